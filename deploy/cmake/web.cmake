@@ -17,7 +17,7 @@ if(PRESENCED_CONSOLE)
                             "./deploy/packages build, or configure with -DPRESENCED_CONSOLE=OFF")
     endif()
     file(GLOB_RECURSE web_sources CONFIGURE_DEPENDS admin/console/web/* node/xmpp/web/chat/*)
-    list(FILTER web_sources EXCLUDE REGEX "/node_modules/")
+    list(FILTER web_sources EXCLUDE REGEX "/node_modules/|/core/messages\\.ts$")
     set(web_libraries ${PRESENCED_NPM_DIR})
 endif()
 add_custom_command(OUTPUT ${web_output} DEPENDS ${web_script} ${web_sources} VERBATIM

@@ -11,6 +11,8 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "deploy/cmake"))
+import api_types
 import cases
 import pws
 import requests
@@ -65,6 +67,18 @@ def files_have_a_policy_and_need_no_login():
         "wrong files",
     )
     expect(get("/v1/events", is_admin=False).status_code == 401, "events without a login")
+
+
+@case
+def generated_types_know_the_write_only_fields():
+    served = {
+        (name, field)
+        for name, schema in get("/openapi.json").json()["components"]["schemas"].items()
+        for field, rules in schema.get("properties", {}).items()
+        if rules.get("writeOnly")
+    }
+    listed = {(name, field) for name, fields in api_types.WRITE_ONLY.items() for field in fields}
+    expect(served == listed, "correct WRITE_ONLY in deploy/cmake/api_types.py:", served ^ listed)
 
 
 @case
@@ -341,6 +355,8 @@ def a_peer_is_added_and_its_failure_shows():
         page.go("peers")
         act(page, row("west"), "Sync")
         page.press("main", "Create peering token")
+        page.see("dialog label.required", "Name")  # it is a part of the route
+        page.fill("dialog", {"Name": "north"})
         page.press("dialog", "Confirm")
         page.see(".token", "")
         page.press("dialog", "Close")

@@ -14,6 +14,8 @@ ROOT = Path(__file__).resolve().parents[2]
 WEB = ROOT / "admin/console/web"
 CHAT = ROOT / "node/xmpp/web/chat"
 sys.path.insert(0, str(ROOT / "tests/support"))
+sys.path.insert(0, str(ROOT / "deploy/cmake"))
+import api_types
 from browser import tools
 
 
@@ -44,6 +46,8 @@ def main():
             WEB, copy, dirs_exist_ok=True, ignore=shutil.ignore_patterns("node_modules")
         )
         shutil.copytree(CHAT, Path(copy) / "chat")
+        types = api_types.typescript(api_types.load_api())
+        (Path(copy) / api_types.OUTPUT).write_text(types, "utf-8")
         codes = [
             subprocess.run([modules / ".bin" / tool], cwd=copy, check=False).returncode
             for tool in ("tsc", "eslint")

@@ -3,6 +3,7 @@ import typescript from "typescript-eslint";
 
 export default typescript.config({
   files: ["**/*.{ts,tsx}"],
+  ignores: ["core/messages.ts"], // generated
   extends: [typescript.configs.recommendedTypeChecked],
   languageOptions: { parserOptions: { projectService: true } },
   rules: {

@@ -2,10 +2,11 @@
 // The console's frame: login, navigation and language. Pages are addressed as #/PAGE/ARGUMENT.
 import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { kinds, loadApi, request, session, type Identity, type Problem } from "./core/api";
+import { kinds, loadApi, request, session, type Problem } from "./core/api";
 import { language, setLanguage, t } from "./core/i18n";
 import { href } from "./core/links";
 import { useLive, type Live } from "./core/live";
+import type { Identity } from "./core/messages";
 import { finishSingleSignOn, Login } from "./pages/login";
 import { menuOf, objectPage, type Entry } from "./pages/menu";
 import { UserSearch } from "./pages/search";

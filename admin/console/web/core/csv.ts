@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sends a CSV file in the layouts of docs/operate/bulk-administration.md as a bulk job.
 import Papa from "papaparse";
-import { call, kindOf, Problem, type Values } from "./api";
+import { call, kindOf, Problem } from "./api";
 import { t } from "./i18n";
-import type { Job } from "./types";
+import type { BulkRow, BulkRowInput, BulkRowsRequestInput, Job } from "./messages";
 
 const FILE_MAX = 64 << 20;
 const PART_CELLS = 500;
@@ -19,11 +19,9 @@ const USER_HEADERS = new Map(Object.entries({
   home_phone: "home_number", pager: "pager_number",
 }));
 
-interface Row {
-  line: number;
-  cells: string[];
-  error?: string;
-}
+export type UploadId = `BulkService_${"InsertUsers" | "UpdateListedUsers" | "DeleteUsers" | "ImportContacts"}`;
+
+type Row = BulkRowInput & Pick<BulkRow, "cells">;
 
 export function snakeCase(field: string): string {
   return field.replace(/[A-Z]/g, (c) => `_${c.toLowerCase()}`);
@@ -65,8 +63,8 @@ function fieldsOf(header: string[], isContacts: boolean, isRemoval: boolean): st
   });
 }
 
-export async function uploadCsv(id: string, file: File, progress: (sent: number, total: number) => void,
-                                options: Values = {}): Promise<Job> {
+export async function uploadCsv(id: UploadId, file: File, progress: (sent: number, total: number) => void,
+                                options: BulkRowsRequestInput = {}): Promise<Job> {
   const isContacts = id === "BulkService_ImportContacts";
   const rows = await readRows(file);
   if (!rows.length) throw new Problem(400, t("The file is empty."));
@@ -92,14 +90,14 @@ export async function uploadCsv(id: string, file: File, progress: (sent: number,
     cells: fields.flatMap((field, i) => (field ? [clean(field, cells[i])] : [])),
     error: error ?? faultOf(cells),
   });
-  const first = { subject: file.name, ...options,
+  const first: BulkRowsRequestInput = { subject: file.name, ...options,
                   ignoredColumns: hasHeader ? header.filter((cell, i) => cell && !fields[i]).slice(0, 512) : [] };
   const size = Math.floor(PART_CELLS / columns.length);
   let job: Job | undefined;
   for (let at = 0; !job || at < rows.length; at += size) {
     progress(at, rows.length);
-    const part = { columns, rows: rows.slice(at, at + size).map(convert), more: at + size < rows.length };
-    job = await call<Job>(id, { ...part, ...(job ? { job: job.name } : first) });
+    const part: BulkRowsRequestInput = { columns, rows: rows.slice(at, at + size).map(convert), more: at + size < rows.length };
+    job = await call(id, { ...part, ...(job ? { job: job.name } : first) });
   }
   return job;
 }

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The event stream, and queries that reload when it reports a change.
 import { useEffect, useRef, useState } from "preact/hooks";
-import { call, Problem, request, type Values } from "./api";
-import type { ClusterEvent, ClusterStatus, Sample } from "./types";
+import { call, Problem, request, type OperationId, type Reply, type Request } from "./api";
+import type { ClusterStatus, Event, MetricSample } from "./messages";
+
+/** The server sets the status of every event. */
+type ClusterEvent = Required<Event>;
 
 const HISTORY = 600;
 const CONNECT_MS = 20000;
@@ -20,7 +23,7 @@ export const ON_ACTION = "action";
 export interface Live {
   status: ClusterStatus;
   kind: string;
-  samples: Sample[];
+  samples: MetricSample[];
   /** When the last event came, if the stream has stopped since. */
   staleSince?: number;
 }
@@ -127,6 +130,6 @@ export function useLoad<T>(key: string, load: () => Promise<T>, topics: string[]
   return query;
 }
 
-export function useQuery<T>(id: string, values: Values, topics: string[]): Query<T> {
-  return useLoad(id + JSON.stringify(values), () => call<T>(id, values), topics);
+export function useQuery<Id extends OperationId>(id: Id, values: Request<Id>, topics: string[]): Query<Reply<Id>> {
+  return useLoad(id + JSON.stringify(values), () => call(id, values), topics);
 }

@@ -1,29 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-import { call, ROLES, type Schema, type Values } from "../core/api";
+import { call, ROLES } from "../core/api";
 import { download } from "../core/download";
 import { t } from "../core/i18n";
-import { Action } from "../ui/action";
+import type { AdminCredential, CreateApiTokenRequestInput } from "../core/messages";
+import { Action, type Ask } from "../ui/action";
 import { ListTable } from "../ui/table";
 import { CopyButton, Section } from "../ui/widgets";
 
 const DAY_SECONDS = 86400;
 
-function showSecret({ holder, token, certificate, key }: Values) {
+function showSecret({ holder, token, certificate, key }: AdminCredential) {
   const secret = [token, certificate, key].join("");
   return (
     <>
       <p>{t("Copy this now. It is not shown again.")}</p>
       <div class="tools">
         <CopyButton text={secret} />
-        <button onClick={() => download(`${String(holder)}.${token ? "token" : "pem"}`, secret)}>{t("Download")}</button>
+        <button onClick={() => download(`${holder}.${token ? "token" : "pem"}`, secret)}>{t("Download")}</button>
       </div>
       <code class="token">{secret}</code>
     </>
   );
 }
 
+type CredentialForm = Pick<CreateApiTokenRequestInput, "holder" | "role"> & { validDays?: number };
+
 interface CredentialsProps {
-  service: string;
+  service: "ApiTokenService" | "AdminCertificateService";
   title: string;
   command: string;
   roles: string[];
@@ -32,18 +35,18 @@ interface CredentialsProps {
 }
 
 function Credentials({ service, title, command, roles, days, empty }: CredentialsProps) {
-  const ask: Record<string, Schema> = {
+  const ask: Ask<CredentialForm> = {
     holder: { "x-required": true, description: t("Who or what uses it. The audit trail shows this name.") },
     role: { "x-required": true, "x-choices": roles },
     validDays: { type: "integer", title: t("Valid for (days)"), default: days, minimum: 1, "x-required": true },
   };
-  const add = ({ validDays = days, ...edited }: Values) => call(`${service}_Create`, { ...edited, validSeconds: String(Number(validDays) * DAY_SECONDS) });
+  const add = ({ validDays = days, ...edited }: CredentialForm) => call(`${service}_Create`, { ...edited, validSeconds: String(validDays * DAY_SECONDS) });
   return (
     <Section title={title} command={command} tools={<Action id={`${service}_Create`} name={t("Add")} subject={title} ask={ask} submit={add} result={showSecret} />}>
-      <ListTable<Values> id={`${service}_List`} list="credentials" topics={["AdminCredential"]} rowKey={(row) => String(row.name)} empty={empty}
-        columns={["holder", [t("Role"), (row) => String(row.role) || t("Revoked")], "createdUs", "createdBy", "expiresUs"]}
+      <ListTable id={`${service}_List`} list="credentials" topics={["AdminCredential"]} rowKey={(row) => row.name} empty={empty}
+        columns={["holder", [t("Role"), (row) => row.role || t("Revoked")], "createdUs", "createdBy", "expiresUs"]}
         actions={({ name, holder, role }) => (
-          <Action id={`${service}_Delete`} name={t("Revoke")} subject={String(holder)} values={{ name }} isHidden={!role}
+          <Action id={`${service}_Delete`} name={t("Revoke")} subject={holder} values={{ name }} isHidden={!role}
                   look="danger" text={t("Its next request is refused, on every node. The holder needs a new one.")} />
         )} />
     </Section>

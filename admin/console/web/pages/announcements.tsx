@@ -1,27 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // Announcements to everybody, and messages to a user, team or room.
-import type { Schema, Values } from "../core/api";
+import type { Schema } from "../core/api";
 import { formatTime, t } from "../core/i18n";
 import { POLL, useQuery } from "../core/live";
-import { Action } from "../ui/action";
+import type { Announcement, AnnounceRequest, SendMessageResponse } from "../core/messages";
+import { Action, type Ask } from "../ui/action";
 import { Facts, Loaded, Section } from "../ui/widgets";
-
-interface Announcement extends Values {
-  kind: string;
-  subject: string;
-  text: string;
-  sinceUs: string;
-}
 
 function textField(): Schema {
   return { title: t("Text"), "x-multiline": true, "x-required": true };
 }
 
-function showSent({ sent, refused }: Values) {
+function showSent({ sent, refused }: SendMessageResponse) {
   return (
     <>
       <p>{t("Recipients: {0}", Number(sent))}</p>
-      {(refused as { user: string; reason: string }[]).map(({ user, reason }) => <small>{user}: {reason}</small>)}
+      {refused.map(({ user, reason }) => <small>{user}: {reason}</small>)}
     </>
   );
 }
@@ -31,9 +25,9 @@ export function SendMessage({ to }: { to: { user: string } | { team: string } | 
                  verb={t("Send")} result={showSent} text={t("The sender is the server, not you. Nobody can reply.")} />;
 }
 
-function Stored({ kind, title, purpose, all }: { kind: string; title: string; purpose: string; all: Announcement[] }) {
+function Stored({ kind, title, purpose, all }: { kind: Announcement["kind"]; title: string; purpose: string; all: Announcement[] }) {
   const stored = all.find((each) => each.kind === kind);
-  const quiet: Record<string, Schema> = kind === "DAY" ? { isQuiet: { type: "boolean", title: t("Not to users who are online") } } : {};
+  const quiet: Ask<AnnounceRequest> = kind === "DAY" ? { isQuiet: { type: "boolean", title: t("Not to users who are online") } } : {};
   const tools = (
     <>
       <Action id="AnnouncementService_Send" name={stored ? t("Edit") : t("Write")} subject={title} text={purpose} initial={stored}
@@ -51,7 +45,7 @@ function Stored({ kind, title, purpose, all }: { kind: string; title: string; pu
 }
 
 export function Announcements() {
-  const query = useQuery<{ announcements: Announcement[] }>("AnnouncementService_List", {}, [POLL]);
+  const query = useQuery("AnnouncementService_List", {}, [POLL]);
   const purpose = t("Every user who is online gets it at once. It is not stored for the others.");
   return (
     <>

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Actions on the archives of users, teams and rooms.
-import { call, Problem, type Values } from "../core/api";
+import { call, Problem } from "../core/api";
 import { t } from "../core/i18n";
+import type { KeepArchiveRequestInput } from "../core/messages";
 import { Action } from "../ui/action";
 
 export function policyText(policy: string): string {
@@ -10,10 +11,10 @@ export function policyText(policy: string): string {
 }
 
 /** values: the users or teams of ArchiveService.Keep. */
-export function ArchivePolicy({ subject, values, isRoom }: { subject: string; values: Values; isRoom?: boolean }) {
+export function ArchivePolicy({ subject, values, isRoom }: { subject: string; values: KeepArchiveRequestInput; isRoom?: boolean }) {
   const policies = isRoom ? ["standard", "days", "forever", "hold"] : ["standard", "off", "days", "forever", "hold"];
   const choices = { "x-choices": policies, "x-labels": policies.map((p) => (p === "days" ? t("Kept for a number of days") : policyText(p))) };
-  const submit = ({ policy, days }: Values) => {
+  const submit = ({ policy, days }: { policy: string; days?: number }) => {
     if (policy === "days" && !days) throw new Problem(400, t("Enter the number of days."));
     return call("ArchiveService_Keep", { ...values, policy: policy === "days" ? String(days) : policy });
   };

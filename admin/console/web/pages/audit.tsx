@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import Papa from "papaparse";
 import { useState } from "preact/hooks";
-import { callUpTo, Problem, type Values } from "../core/api";
+import { callUpTo, Problem, type Request } from "../core/api";
 import { download } from "../core/download";
 import { formatCount, formatTime, t } from "../core/i18n";
+import type { AuditRecord } from "../core/messages";
 import { Action } from "../ui/action";
 import { PagedTable } from "../ui/table";
 import { Badge, Check, Facts, Search, Section, Viewer } from "../ui/widgets";
@@ -11,10 +12,10 @@ import { Badge, Check, Facts, Search, Section, Viewer } from "../ui/widgets";
 const EXPORT_MAX = 100000;
 const EXPORTED = ["caller", "address", "node", "summary", "method", "request", "users", "code", "message"] as const;
 
-type AuditRecord = Record<(typeof EXPORTED)[number] | "name" | "timeUs", string>;
+type Filter = Request<"AuditRecordService_List">;
 
-async function exportRecords(filter: Values): Promise<Values> {
-  const { rows, isCut } = await callUpTo<AuditRecord>("AuditRecordService_List", "records", filter, EXPORT_MAX);
+async function exportRecords(filter: Filter) {
+  const { rows, isCut } = await callUpTo("AuditRecordService_List", "records", filter, EXPORT_MAX);
   if (isCut) throw new Problem(400, t("There are more than {0} records. Choose a shorter time, or use presencectl audit.", formatCount(EXPORT_MAX)));
   const data = rows.map((row) => [new Date(Number(row.timeUs) / 1000).toISOString(), ...EXPORTED.map((field) => row[field])]);
   download("audit.csv", `\uFEFF${Papa.unparse({ fields: ["time", ...EXPORTED], data }, { escapeFormulae: /^[=+\-@\t\r]/ })}`, "text/csv");
@@ -42,9 +43,9 @@ function details(record: AuditRecord) {
 }
 
 export function Audit() {
-  const [filter, setFilter] = useState<Values>({});
-  const set = (field: string) => (value: unknown) => setFilter((old) => ({ ...old, [field]: value }));
-  const time = (name: string, field: string) => (
+  const [filter, setFilter] = useState<Filter>({});
+  const set = (field: keyof Filter) => (value: unknown) => setFilter((old) => ({ ...old, [field]: value }));
+  const time = (name: string, field: keyof Filter) => (
     <label>{name} <input type="datetime-local" aria-label={name} onChange={({ currentTarget: { value } }) => set(field)(value ? new Date(value).getTime() * 1000 : undefined)} /></label>
   );
   const tools = <Action id="AuditRecordService_List" name={t("Export")} verb={t("Download")} submit={() => exportRecords(filter)}
@@ -58,7 +59,7 @@ export function Audit() {
         {time(t("Until"), "untilUs")}
         <Check name={t("Refused only")} set={set("refusedOnly")} />
       </div>
-      <PagedTable<AuditRecord> id="AuditRecordService_List" values={filter} list="records" topics={["AuditRecord"]} rowKey={({ name }) => name}
+      <PagedTable id="AuditRecordService_List" values={filter} list="records" topics={["AuditRecord"]} rowKey={({ name }) => name}
         columns={["timeUs", [t("Action"), Sentence], "address", "node"]} actions={details} empty={t("No record matches. Widen the filters.")} />
     </Section>
   );

@@ -1,43 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Scheduled backups.
-import { kindOf, type Values } from "../core/api";
+import { kindOf } from "../core/api";
 import { formatTime, t, translate } from "../core/i18n";
 import { POLL, useQuery } from "../core/live";
+import type { BackupScheduleStatus, BackupSummary } from "../core/messages";
 import { Action } from "../ui/action";
 import { Table } from "../ui/table";
 import { Badge, Loaded, Section } from "../ui/widgets";
 import { Collection } from "./objects";
-
-interface Run {
-  node: string;
-  phase: string;
-  percent: number;
-  sentSize: string;
-  isCancelled: boolean;
-  error: string;
-  hint: string;
-  warning: string;
-}
-
-interface Schedule extends Values {
-  name: string;
-  enabled: boolean;
-  isOverdue: boolean;
-  lastSuccessUs: string;
-  run?: Run;
-  lastBackup?: Run;
-  lastVerification?: Run;
-}
-
-interface Backup extends Values {
-  name: string;
-  schedule: string;
-  takenUs: string;
-  totalSize: string;
-  sentSize: string;
-  error: string;
-  warning: string;
-}
 
 function formatSize(bytes: string): string {
   const units = ["B", "KiB", "MiB", "GiB", "TiB"];
@@ -45,7 +15,7 @@ function formatSize(bytes: string): string {
   return `${(Number(bytes) / 1024 ** power).toFixed(power ? 1 : 0)} ${units[power] ?? ""}`;
 }
 
-function stateOf({ run, lastBackup, enabled, isOverdue, lastSuccessUs }: Schedule): string {
+function stateOf({ run, lastBackup, enabled, isOverdue, lastSuccessUs }: BackupScheduleStatus): string {
   if (run) return run.node ? "running" : "queued";
   if (lastBackup?.error) return lastBackup.isCancelled ? "cancelled" : "failed";
   if (!enabled) return "disabled";
@@ -53,7 +23,7 @@ function stateOf({ run, lastBackup, enabled, isOverdue, lastSuccessUs }: Schedul
   return Number(lastSuccessUs) ? "ok" : "waiting";
 }
 
-function details({ run, lastBackup, lastVerification }: Schedule) {
+function details({ run, lastBackup, lastVerification }: BackupScheduleStatus) {
   if (run) return run.node && t("{0}, {1} % on {2}; {3} sent", translate(run.phase), run.percent, run.node, formatSize(run.sentSize));
   return (
     <>
@@ -63,7 +33,7 @@ function details({ run, lastBackup, lastVerification }: Schedule) {
   );
 }
 
-function scheduleActions({ name, run }: Schedule) {
+function scheduleActions({ name, run }: BackupScheduleStatus) {
   return (
     <>
       <Action id="ScheduledBackupService_Start" name={t("Back up now")} subject={name} values={{ schedule: name }} isHidden={!!run}
@@ -74,14 +44,14 @@ function scheduleActions({ name, run }: Schedule) {
   );
 }
 
-function backupActions({ name, schedule }: Backup) {
+function backupActions({ name, schedule }: BackupSummary) {
   return <Action id="ScheduledBackupService_Verify" name={t("Verify")} subject={name} values={{ schedule, backup: name }}
                  text={t("Reads the whole backup from the target. The result appears under Status.")} />;
 }
 
 export function Backups() {
-  const status = useQuery<{ schedules: Schedule[] }>("ScheduledBackupService_GetStatus", {}, [POLL]);
-  const list = useQuery<{ backups: Backup[] }>("ScheduledBackupService_ListBackups", {}, [POLL]);
+  const status = useQuery("ScheduledBackupService_GetStatus", {}, [POLL]);
+  const list = useQuery("ScheduledBackupService_ListBackups", {}, [POLL]);
   return (
     <>
       <Section title={t("Status")} command="backup status">

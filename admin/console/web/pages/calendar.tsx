@@ -1,23 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // Calendar presence.
-import { kindOf, type Values } from "../core/api";
+import { kindOf } from "../core/api";
 import { formatTime, t } from "../core/i18n";
 import { POLL, useQuery } from "../core/live";
+import type { CalendarServerStatus, CalendarUser } from "../core/messages";
 import { Action } from "../ui/action";
-import { Table } from "../ui/table";
+import { Table, type Column } from "../ui/table";
 import { Badge, Facts, Loaded, Section, UserLink } from "../ui/widgets";
 import { Collection } from "./objects";
 
-interface Status {
-  servers: Values[];
-  failures: Values[];
-  unassignedUsers: number;
-}
+const SERVER_COLUMNS: Column<CalendarServerStatus>[] = ["name", "type", "users", "current", "stale", "pending", "inMeeting", "failing"];
 
-const SERVER_COLUMNS = ["name", "type", "users", "current", "stale", "pending", "inMeeting", "failing"];
-
-function showUser({ mailbox, state, untilUs, error }: Values) {
-  return <Facts rows={[[t("Mailbox"), String(mailbox)], [t("State"), <Badge state={String(state)} />], [t("Until"), formatTime(String(untilUs))], [t("Error"), String(error)]]} />;
+function showUser({ mailbox, state, untilUs, error }: CalendarUser) {
+  return <Facts rows={[[t("Mailbox"), mailbox], [t("State"), <Badge state={state} />], [t("Until"), formatTime(untilUs)], [t("Error"), error]]} />;
 }
 
 /** Without a user, it asks for one. */
@@ -27,7 +22,7 @@ export function ReadCalendar({ user }: { user?: string }) {
 }
 
 export function Calendars() {
-  const query = useQuery<Status>("CalendarService_GetStatus", {}, [POLL]);
+  const query = useQuery("CalendarService_GetStatus", {}, [POLL]);
   return (
     <>
       <Collection kind={kindOf("calendar")} />
@@ -41,8 +36,8 @@ export function Calendars() {
       </Section>
       <Section title={t("Failed polls")} command="calendar status">
         <Loaded query={query}>{({ failures }) => (
-          <Table rows={failures} rowKey={({ user }) => String(user)} empty={t("No poll has failed.")} actions={({ user }) => <ReadCalendar user={String(user)} />}
-                 columns={[[t("User"), ({ user }) => <UserLink user={String(user)} />], "mailbox", "server", "state", "readUs", "error"]} />
+          <Table rows={failures} rowKey={({ user }) => user} empty={t("No poll has failed.")} actions={({ user }) => <ReadCalendar user={user} />}
+                 columns={[[t("User"), ({ user }) => <UserLink user={user} />], "mailbox", "server", "state", "readUs", "error"]} />
         )}</Loaded>
       </Section>
     </>

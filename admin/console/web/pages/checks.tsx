@@ -1,30 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 // Diagnosis of all nodes: checks, expiry dates and logs.
 import { useState } from "preact/hooks";
-import { call, type Values } from "../core/api";
+import { call } from "../core/api";
 import { capitalize, t, translate } from "../core/i18n";
 import { ON_ACTION, useLoad, type Live } from "../core/live";
+import type { Finding, ListLogsRequest, ListLogsRequestInput } from "../core/messages";
 import { Action } from "../ui/action";
 import { ListTable, Table } from "../ui/table";
 import { Badge, Hint, Loaded, Refresh, Search, Section, Select } from "../ui/widgets";
 
 const LEVELS = ["error", "warn", "info", "debug"];
 
-interface Finding {
-  state: string;
-  id: string;
-  node: string;
-  isClusterWide: boolean;
-  seen: string;
-  fix: string;
-}
-
 function Findings() {
-  const query = useLoad("checks", () => call<{ findings: Finding[] }>("CheckService_Run"), []);
+  const query = useLoad("checks", () => call("CheckService_Run", {}), []);
   const rank = ({ state }: Finding) => ["FAIL", "WARN", "PASS"].indexOf(state);
   return (
     <Loaded query={query}>{({ findings }) => {
-      const count = (state: string) => findings.filter((finding) => finding.state === state).length;
+      const count = (state: Finding["state"]) => findings.filter((finding) => finding.state === state).length;
       return (
         <>
           <p class={`notice ${count("FAIL") ? "bad" : count("WARN") ? "warn" : "good"}`}>
@@ -58,7 +50,7 @@ export function Expiries() {
   const states = new Map([["VALID", t("Valid")], ["EXPIRING", t("Expires soon")], ["EXPIRED", t("Expired")]]);
   return (
     <Section title={t("Certificates and credentials")} command="diag expiry" tools={<Refresh />}>
-      <ListTable<Record<"kind" | "name" | "node" | "state" | "renewal" | "expiresUs", string>> id="DiagService_ListExpiries" list="expiries" topics={[ON_ACTION]}
+      <ListTable id="DiagService_ListExpiries" list="expiries" topics={[ON_ACTION]}
         columns={[[t("State"), ({ state }) => <Badge state={states.get(state) ?? state} tone={state === "VALID" ? "good" : state === "EXPIRED" ? "bad" : "warn"} />],
                   "expiresUs", [t("Kind"), ({ kind }) => kinds.get(kind) ?? kind], "name", [t("Node"), ({ node }) => node || t("All")],
                   [t("Renewal"), ({ renewal }) => <Hint text={renewal} />]]}
@@ -68,8 +60,8 @@ export function Expiries() {
 }
 
 export function Logs({ live: { status } }: { live: Live }) {
-  const [filter, setFilter] = useState({ node: "", level: "", text: "", limit: 1000 });
-  const set = (field: string) => (value: string) => setFilter((old) => ({ ...old, [field]: value }));
+  const [filter, setFilter] = useState<ListLogsRequestInput>({ node: "", level: "", text: "", limit: 1000 });
+  const set = (field: keyof ListLogsRequest) => (value: string) => setFilter((old) => ({ ...old, [field]: value }));
   const level = <Action id="LogService_SetLevel" name={t("Set log level")} subject={status.nodeName}
                         ask={{ level: { "x-choices": LEVELS, "x-required": true }, module: { description: t("Empty: all modules.") } }}
                         text={t("It applies to this node until its next start.")} />;
@@ -80,9 +72,9 @@ export function Logs({ live: { status } }: { live: Live }) {
         <Select name={t("Node")} choose={set("node")} choices={[["", t("All nodes")], ...status.nodes.map(({ name }): [string, string] => [name, name])]} />
         <Select name={t("Level")} choose={set("level")} choices={[["", t("All levels")], ["warn", t("Warnings and errors")], ["error", t("Errors")]]} />
       </div>
-      <ListTable<Values> id="DiagService_ListLogs" values={filter} list="lines" topics={[ON_ACTION]} hasSearch
-        columns={["timeUs", "node", [t("Level"), (line) => <Badge state={translate(String(line.level))} tone={line.level === "error" ? "bad" : line.level === "warn" ? "warn" : "plain"} />],
-                  [t("Text"), (line) => <div class="long">{String(line.text)}</div>]]}
+      <ListTable id="DiagService_ListLogs" values={filter} list="lines" topics={[ON_ACTION]} hasSearch
+        columns={["timeUs", "node", [t("Level"), (line) => <Badge state={translate(line.level)} tone={line.level === "error" ? "bad" : line.level === "warn" ? "warn" : "plain"} />],
+                  [t("Text"), (line) => <div class="long">{line.text}</div>]]}
         empty={t("No recent line matches. Older ones are in each node's journal.")} />
     </Section>
   );

@@ -1,38 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // Search and export for auditors. Each request is audited, so none is sent until a button is pressed.
 import { useEffect, useRef, useState } from "preact/hooks";
-import { call, type Problem, type Values } from "../core/api";
+import { call, type Problem } from "../core/api";
 import { download } from "../core/download";
 import { formatCount, t, translate } from "../core/i18n";
-import type { Job } from "../core/types";
+import type { ExportPiece, MessageCriteriaInput, RecordedMessage, SearchMessagesRequestInput } from "../core/messages";
 import { Table } from "../ui/table";
 import { Badge, Facts, ProblemNotice, Section, Viewer } from "../ui/widgets";
 
 const POLL_MS = 200;
 
-type Text = "position" | "timeUs" | "source" | "type" | "from" | "to" | "room" | "nick" | "id" | "subject" | "text" | "otherText" | "corrects" | "retracts" | "clientAddress";
-
-interface Message extends Record<Text, string>, Record<"isEncrypted" | "isRetracted" | "isShortened", boolean> {
-  recipients: string[];
-  urls: string[];
-  files: { name: string }[];
-}
-
-interface Page {
-  messages: Message[];
-  nextPageToken: string;
-  isUnfinished: boolean;
-}
-
-interface Piece extends Record<"id" | "data" | "messages" | "files" | "missing", string> {
-  isLast: boolean;
-  percent: number;
-}
-
 /** The messages so far, and the request for more; none if there are no more. */
 interface Found {
-  messages: Message[];
-  next?: Values;
+  messages: RecordedMessage[];
+  next?: SearchMessagesRequestInput;
 }
 
 interface Task {
@@ -42,7 +23,7 @@ interface Task {
 
 const pause = () => new Promise((resolve) => setTimeout(resolve, POLL_MS));
 
-function criteriaOf(form: HTMLFormElement): Values {
+function criteriaOf(form: HTMLFormElement): MessageCriteriaInput {
   const data = new FormData(form);
   const text = (name: string) => (data.get(name) as string).trim();
   const list = (name: string) => text(name).split(",").map((item) => item.trim()).filter(Boolean);
@@ -51,12 +32,12 @@ function criteriaOf(form: HTMLFormElement): Values {
 }
 
 /** Returns the job's name, or nothing if the user has stopped it. */
-async function searchInJob(request: Values, task: Task): Promise<string | undefined> {
-  let job = await call<Job>("ComplianceService_StartSearch", request);
+async function searchInJob(request: SearchMessagesRequestInput, task: Task): Promise<string | undefined> {
+  let job = await call("ComplianceService_StartSearch", request);
   while (job.finishedUs === "0" && !task.isStopped) {
     task.progress(job.processed);
     await pause();
-    job = await call<Job>("JobService_Get", { name: job.name });
+    job = await call("JobService_Get", { name: job.name });
   }
   if (job.state === "failed") throw new Error(job.message);
   if (job.finishedUs !== "0") return job.name;
@@ -66,7 +47,7 @@ async function searchInJob(request: Values, task: Task): Promise<string | undefi
 
 /** Reads one more page. If the node needs long for it, a job searches the rest. */
 async function searchMore(found: Found, task: Task, show: (found: Found) => void): Promise<void> {
-  const page = await call<Page>("ComplianceService_Search", found.next);
+  const page = await call("ComplianceService_Search", found.next ?? {});
   const messages = [...found.messages, ...page.messages];
   const next = page.nextPageToken ? { ...found.next, pageToken: page.nextPageToken } : undefined;
   show({ messages, next });
@@ -75,12 +56,12 @@ async function searchMore(found: Found, task: Task, show: (found: Found) => void
 }
 
 /** Returns the last piece, or nothing if the user has stopped it. Only a complete file is saved. */
-async function exportAll(criteria: Values, task: Task): Promise<Piece | undefined> {
-  let piece = await call<Piece>("ComplianceService_OpenExport", { criteria, utcOffsetMinutes: -new Date().getTimezoneOffset() });
+async function exportAll(criteria: MessageCriteriaInput, task: Task): Promise<ExportPiece | undefined> {
+  let piece = await call("ComplianceService_OpenExport", { criteria, utcOffsetMinutes: -new Date().getTimezoneOffset() });
   const parts: Blob[] = [];
   for (let offset = 0; !piece.isLast;) {
     const cancel = task.isStopped;
-    piece = await call<Piece>("ComplianceService_ReadExport", { id: piece.id, offset: String(offset), cancel });
+    piece = await call("ComplianceService_ReadExport", { id: piece.id, offset: String(offset), cancel });
     if (cancel) return undefined;
     const bytes = Uint8Array.from(atob(piece.data), (character) => character.charCodeAt(0));
     parts.push(new Blob([bytes]));
@@ -92,7 +73,7 @@ async function exportAll(criteria: Values, task: Task): Promise<Piece | undefine
   return piece;
 }
 
-function Content(m: Message) {
+function Content(m: RecordedMessage) {
   const isUsual = ["chat", "groupchat"].includes(m.type);
   const badges = [!isUsual && m.type, m.corrects && t("Correction"), m.retracts && t("Retraction"), m.isRetracted && t("Retracted")];
   return (
@@ -109,7 +90,7 @@ function Content(m: Message) {
 
 const bare = (address: string) => address.replace(/\/.*/s, "");
 
-function details(m: Message) {
+function details(m: RecordedMessage) {
   return (
     <Viewer name={t("Details")} title={t("Message")}>{() => (
       <Facts rows={[[t("Sender"), m.from || m.clientAddress], [t("Recipient"), m.to], [t("Room"), m.room], [t("Nickname"), m.nick],
@@ -120,9 +101,9 @@ function details(m: Message) {
   );
 }
 
-function Results({ messages }: { messages: Message[] }) {
+function Results({ messages }: { messages: RecordedMessage[] }) {
   return (
-    <Table<Message> rows={messages} hasSearch pageRows={Number.MAX_SAFE_INTEGER} rowKey={({ position }) => position} actions={details}
+    <Table rows={messages} hasSearch pageRows={Number.MAX_SAFE_INTEGER} rowKey={({ position }) => position} actions={details}
       empty={t("No message matches.")}
       columns={["timeUs", [t("Sender"), (m) => <>{bare(m.from) || m.clientAddress}<small>{m.nick}</small></>],
                 [t("Recipient"), (m) => <>{bare(m.to)}<small>{bare(m.to) !== m.room && m.room}</small></>], [t("Message"), Content]]} />
@@ -156,10 +137,10 @@ export function Compliance() {
   const form = useRef<HTMLFormElement>(null);
   const task = useRef<Task>();
   const [found, setFound] = useState<Found>();
-  const [state, setState] = useState<{ isBusy?: boolean; percent?: number; problem?: Problem; exported?: Piece }>({});
+  const [state, setState] = useState<{ isBusy?: boolean; percent?: number; problem?: Problem; exported?: ExportPiece }>({});
   const stop = () => task.current && (task.current.isStopped = true);
   useEffect(() => stop, []);
-  const run = (work: (task: Task) => Promise<Piece | void>) => {
+  const run = (work: (task: Task) => Promise<ExportPiece | void>) => {
     task.current = { isStopped: false, progress: (percent) => setState({ isBusy: true, percent }) };
     setState({ isBusy: true });
     work(task.current).then((exported) => setState({ exported: exported ?? undefined }), (problem: Problem) => setState({ problem }));

@@ -2,18 +2,10 @@
 import { useState } from "preact/hooks";
 import { t } from "../core/i18n";
 import { ON_ACTION, POLL } from "../core/live";
+import type { ContactGroup } from "../core/messages";
 import { Action } from "../ui/action";
 import { ListTable } from "../ui/table";
 import { Search, Section } from "../ui/widgets";
-
-interface ContactGroup {
-  name: string;
-  directory: string;
-  members: number;
-  addedBy: number;
-  isShared: boolean;
-  hasPresence: boolean;
-}
 
 function keyOf({ name, directory }: ContactGroup) {
   return `${directory}/${name}`;
@@ -27,7 +19,7 @@ export function ContactGroups() {
   const [search, setSearch] = useState("");
   return (
     <Section title={t("Contact groups")} command="contact-group list" tools={<Search name={t("Name")} search={setSearch} />}>
-      <ListTable<ContactGroup> id="ContactGroupService_List" values={{ search }} list="groups" topics={[POLL]} hasSearch rowKey={keyOf}
+      <ListTable id="ContactGroupService_List" values={{ search }} list="groups" topics={[POLL]} hasSearch rowKey={keyOf}
         columns={["name", "directory", "members", [t("Shared"), ({ isShared }) => (isShared ? t("Yes") : t("No"))],
                   [t("Added by users"), ({ addedBy }) => String(addedBy)], [t("Presence"), presenceOf]]}
         empty={search ? t("Nothing matches the search.") : t("An LDAP directory with shared contact groups or enterprise groups creates these.")}
@@ -43,7 +35,7 @@ export function UserContactGroups({ user }: { user: string }) {
   const add = <Action id="ContactGroupService_Assign" name={t("Add a group")} subject={user} values={{ user }} ask={{ name: { "x-required": true }, directory: {} }} />;
   return (
     <Section title={t("Contact groups")} command="contact-group list --user USER" tools={add}>
-      <ListTable<ContactGroup> id="ContactGroupService_List" values={{ user }} list="groups" topics={[ON_ACTION]} pageRows={10} rowKey={keyOf}
+      <ListTable id="ContactGroupService_List" values={{ user }} list="groups" topics={[ON_ACTION]} pageRows={10} rowKey={keyOf}
         columns={["name", "directory", "members", [t("Presence"), presenceOf]]} empty={t("None")}
         actions={({ name, directory }) => (
           <Action id="ContactGroupService_Assign" name={t("Remove")} subject={name} look="danger" values={{ name, directory, user, isRemoved: true }} />

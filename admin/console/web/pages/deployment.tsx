@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // The steps of docs/deploy/centralized-deployment.md. Their state is read from the cluster.
 import type { ComponentChildren } from "preact";
-import { kindOf, type Values } from "../core/api";
+import { kindOf, type StoredObject } from "../core/api";
 import { t } from "../core/i18n";
 import { href, pageOfNoun } from "../core/links";
 import { POLL, useQuery, type Live } from "../core/live";
-import type { Group, ObjectList, StoredObject } from "../core/types";
+import type { AppUser, Domain, FeatureGroupTemplate, LdapDirectory, ServiceProfile, TelephonyCluster } from "../core/messages";
 import { Action } from "../ui/action";
 import { CreateObject, EditObject } from "../ui/object";
 import { ListTable } from "../ui/table";
 import { Badge, ProblemNotice, Section } from "../ui/widgets";
 import { Syncs, useSyncs } from "./ldap";
 import { GroupForm, NodeToken } from "./nodes";
-import { EditSetting, type Setting } from "./settings";
+import { EditSetting } from "./settings";
 
 interface StepProps {
   id: string;
@@ -37,18 +37,19 @@ function Step({ id, title, isDone, isOptional, detail, tools, children }: StepPr
   );
 }
 
-interface ObjectStepProps {
+/** T is the message of the kind that `noun` names. */
+interface ObjectStepProps<T> {
   noun: string;
   title: string;
   /** Preset in the form. */
-  values?: Values;
-  isDone?: (objects: StoredObject[]) => boolean;
+  values?: Partial<T>;
+  isDone?: (objects: T[]) => boolean;
 }
 
-function ObjectStep({ noun, title, values, isDone = (objects) => objects.length > 0 }: ObjectStepProps) {
+function ObjectStep<T extends StoredObject>({ noun, title, values, isDone = (objects) => objects.length > 0 }: ObjectStepProps<T>) {
   const kind = kindOf(noun);
-  const { data, problem } = useQuery<ObjectList>(`${kind.service}_List`, {}, [kind.type]);
-  const objects = data?.objects ?? [];
+  const { data, problem } = useQuery(`${kind.service}_List`, {}, [kind.type]);
+  const objects = (data?.objects ?? []) as T[];
   const names = objects.map((o) => [o.name, o.status, o.reason].filter(Boolean).join(": ")).join(", ");
   return (
     <Step id={noun} title={title} isDone={isDone(objects)} tools={<CreateObject kind={kind} values={values} />}
@@ -59,7 +60,7 @@ function ObjectStep({ noun, title, values, isDone = (objects) => objects.length 
 }
 
 function SettingStep({ name, title, wanted, isOptional }: { name: string; title: string; wanted: string; isOptional?: boolean }) {
-  const setting = useQuery<Setting>("SettingService_Get", { name }, ["Setting"]).data;
+  const setting = useQuery("SettingService_Get", { name }, ["Setting"]).data;
   return <Step id={name} title={title} isDone={setting?.value === wanted} isOptional={isOptional}
                detail={setting && `${name} = ${setting.value}`} tools={setting && <EditSetting setting={setting} />} />;
 }
@@ -67,10 +68,10 @@ function SettingStep({ name, title, wanted, isOptional }: { name: string; title:
 function LdapSteps() {
   const syncs = useSyncs().data ?? [];
   const kind = kindOf("ldapauth");
-  const authentication = useQuery<StoredObject>(`${kind.service}_Get`, {}, [kind.type]).data;
+  const authentication = useQuery("LdapAuthenticationService_Get", {}, [kind.type]).data;
   return (
     <>
-      <ObjectStep noun="ldap" title={t("Add the LDAP directory, with the template")} values={{ syncInterval: 1, syncUnit: "day" }} />
+      <ObjectStep<LdapDirectory> noun="ldap" title={t("Add the LDAP directory, with the template")} values={{ syncInterval: 1, syncUnit: "day" }} />
       <Step id="sync" title={t("Sync the users")} isDone={syncs.length > 0 && syncs.every((sync) => sync.lastSuccessUs !== "0")}
             detail={<a href="#/jobs">{t("Jobs")}</a>}>
         {syncs.length > 0 && <Syncs rows={syncs} />}
@@ -84,7 +85,7 @@ function LdapSteps() {
 }
 
 function NodeSteps({ live }: { live: Live }) {
-  const groups = useQuery<{ groups: Group[] }>("GroupService_List", {}, [POLL]).data?.groups ?? [];
+  const groups = useQuery("GroupService_List", {}, [POLL]).data?.groups ?? [];
   const names = (rows: { name: string }[]) => rows.map(({ name }) => name).join(", ");
   return (
     <>
@@ -102,11 +103,11 @@ function CentralSteps() {
   return (
     <>
       <SettingStep name="directory.im_address_scheme" wanted="directory-uri" isOptional title={t("Use the directory URI as the IM address")} />
-      <ObjectStep noun="domain" title={t("Add each IM domain of the LDAP users")} values={{ authentication: "ldap" }} />
-      <ObjectStep noun="template" title={t("Create a feature group template with IM and presence on")}
+      <ObjectStep<Domain> noun="domain" title={t("Add each IM domain of the LDAP users")} values={{ authentication: "ldap" }} />
+      <ObjectStep<FeatureGroupTemplate> noun="template" title={t("Create a feature group template with IM and presence on")}
                   values={{ homeCluster: true, imEnabled: true }} isDone={(all) => all.some((o) => o.homeCluster && o.imEnabled)} />
       <LdapSteps />
-      <ObjectStep noun="telephony" title={t("Add each telephony cluster, after the steps in its own console")}
+      <ObjectStep<TelephonyCluster> noun="telephony" title={t("Add each telephony cluster, after the steps in its own console")}
                   isDone={(all) => all.length > 0 && all.every((o) => o.status === "Synchronized")} />
     </>
   );
@@ -116,15 +117,15 @@ function TelephonySteps() {
   return (
     <>
       <ObjectStep noun="ucservice" title={t("Create a UC service for the central publisher, and one for the subscriber")} />
-      <ObjectStep noun="profile" title={t("Create the service profile")} values={{ isDefault: true }}
+      <ObjectStep<ServiceProfile> noun="profile" title={t("Create the service profile")} values={{ isDefault: true }}
                   isDone={(all) => all.some((o) => o.imPrimary)} />
-      <ObjectStep noun="template" title={t("Create a feature group template with IM and presence off")}
+      <ObjectStep<FeatureGroupTemplate> noun="template" title={t("Create a feature group template with IM and presence off")}
                   values={{ homeCluster: true, imEnabled: false }} isDone={(all) => all.some((o) => o.homeCluster && !o.imEnabled)} />
       <LdapSteps />
       <SettingStep name="oauth.enabled" wanted="true" title={t("Turn on OAuth")} />
       <ObjectStep noun="oauthclient" title={t("Register the client application")} />
-      <ObjectStep noun="appuser" title={t("Create the AXL account for the central cluster")} values={{ roles: ["axl"] }}
-                  isDone={(all) => all.some((o) => (o.roles as string[]).some((role) => role.startsWith("axl")))} />
+      <ObjectStep<AppUser> noun="appuser" title={t("Create the AXL account for the central cluster")} values={{ roles: ["axl"] }}
+                  isDone={(all) => all.some((o) => o.roles.some((role) => role.startsWith("axl")))} />
     </>
   );
 }
@@ -150,7 +151,7 @@ export function Deployment({ live }: { live: Live }) {
       </Section>
       {isInitialised && (
         <Section title={t("DNS records for your zones")} command="dns" tools={<a href="#/checks">{t("Check the deployment")}</a>}>
-          <ListTable<Values> id="NodeService_ListDns" list="records" topics={[POLL]} columns={["name", "type", "value"]} empty={t("There is none.")} />
+          <ListTable id="NodeService_ListDns" list="records" topics={[POLL]} columns={["name", "type", "value"]} empty={t("There is none.")} />
         </Section>
       )}
     </>

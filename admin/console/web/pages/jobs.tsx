@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import { call, callAll, kindOf, Problem, type Schema, type Values } from "../core/api";
-import { snakeCase, uploadCsv } from "../core/csv";
+import { snakeCase, uploadCsv, type UploadId } from "../core/csv";
 import { download } from "../core/download";
 import { formatCount, t, translate } from "../core/i18n";
 import { href } from "../core/links";
 import { useLoad, useQuery, type Live } from "../core/live";
-import type { Job } from "../core/types";
-import { Action } from "../ui/action";
+import type { BulkRowsRequestInput, Job } from "../core/messages";
+import { Action, type Ask } from "../ui/action";
 import { writableFields } from "../ui/object";
 import { ListTable, Table } from "../ui/table";
 import { Badge, Loaded, Section, Viewer } from "../ui/widgets";
@@ -29,7 +29,7 @@ export function Progress({ job }: { job?: Job }) {
 export function Report({ name }: { name: string }) {
   return (
     <Viewer name={t("Report")} title={`${t("Report")}: ${name}`}>{() => (
-      <ListTable<Values> id="JobService_GetReport" values={{ name }} list="lines" topics={["Job"]} max={Infinity}
+      <ListTable id="JobService_GetReport" values={{ name }} list="lines" topics={["Job"]} max={Infinity}
                          columns={["line", "kind", "subject", "message"]} empty={t("The job has reported no errors or warnings.")} />
     )}</Viewer>
   );
@@ -37,7 +37,7 @@ export function Report({ name }: { name: string }) {
 
 function JobState({ name }: { name: string }) {
   return (
-    <Loaded query={useQuery<Job>("JobService_Get", { name }, ["Job"])}>{(job) => (
+    <Loaded query={useQuery("JobService_Get", { name }, ["Job"])}>{(job) => (
       <>
         <Badge state={job.state} /> <Progress job={job} />
         <p><a href={href("jobs")}>{t("The job goes on if you close this. Jobs has its report.")}</a></p>
@@ -47,8 +47,8 @@ function JobState({ name }: { name: string }) {
 }
 
 /** The result of an action that starts a job. */
-export function showJob({ name }: Values) {
-  return <JobState name={String(name)} />;
+export function showJob({ name }: Job) {
+  return <JobState name={name} />;
 }
 
 function BulkUpdate() {
@@ -61,8 +61,8 @@ function BulkUpdate() {
       [field, fields[field]?.type === "boolean" ? { enum: ["true", "false"] } : { ...fields[field], default: undefined, "x-section": undefined }])),
     dryRun: { type: "boolean" },
   };
-  const submit = ({ where, dryRun, ...edited }: Values) => {
-    const conditions = (where as string[]).map((text) => {
+  const submit = ({ where, dryRun, ...edited }: { where: string[]; dryRun?: boolean } & Values) => {
+    const conditions = where.map((text) => {
       const [, field, negate, pattern] = /^(\w+)(!?)=(.*)$/.exec(text) ?? [];
       if (!field) throw new Problem(400, t("{0} is not FIELD=PATTERN.", text));
       return { field, pattern, negate: !!negate };
@@ -78,10 +78,10 @@ function BulkUpdate() {
 }
 
 interface UploadProps {
-  id: string;
+  id: UploadId;
   name: string;
   columns: string;
-  more?: Record<string, Schema>;
+  more?: Ask<BulkRowsRequestInput>;
   /** Marks the job as dangerous, and says why. */
   danger?: string;
 }
@@ -90,7 +90,7 @@ function Upload({ id, name, columns, more, danger }: UploadProps) {
   const file: Schema = { type: "file", description: t("CSV, with columns such as {0}.", columns), "x-required": true };
   return <Action id={id} name={name} verb={t("Upload")} result={showJob} text={danger} look={danger ? "danger" : undefined}
                  ask={{ file, ...more, dryRun: { type: "boolean" } }}
-                 submit={({ file, ...options }, progress) => uploadCsv(id, file as File, progress, options)} />;
+                 submit={({ file, ...options }: BulkRowsRequestInput & { file: File }, progress) => uploadCsv(id, file, progress, options)} />;
 }
 
 function ExportUsers() {
@@ -98,9 +98,9 @@ function ExportUsers() {
     const pages = ["\ufeff"]; // or Excel assumes a code page
     let pageToken = "";
     do {
-      const page = await call<{ csv?: string; nextPageToken?: string }>("BulkService_ExportUsers", { pageToken });
-      pages.push(page.csv ?? "");
-      pageToken = page.nextPageToken ?? "";
+      const page = await call("BulkService_ExportUsers", { pageToken });
+      pages.push(page.csv);
+      pageToken = page.nextPageToken;
     } while (pageToken);
     download("users.csv", new Blob(pages), "text/csv");
     return {};
@@ -115,7 +115,7 @@ export function InsertUsers() {
 }
 
 export function Jobs({ live }: { live: Live }) {
-  const jobs = useLoad("jobs", async () => (await callAll<Job>("JobService_List", "objects")).reverse(), ["Job"]);
+  const jobs = useLoad("jobs", async () => (await callAll("JobService_List", "objects", {})).reverse(), ["Job"]);
   const tools = (
     <>
       <InsertUsers />

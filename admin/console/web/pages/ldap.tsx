@@ -3,30 +3,22 @@
 import { call, callAll, kindOf } from "../core/api";
 import { formatTime, t } from "../core/i18n";
 import { useLoad } from "../core/live";
-import type { Job, StoredObject } from "../core/types";
+import type { LdapSyncStatus } from "../core/messages";
 import { Action } from "../ui/action";
 import { Table } from "../ui/table";
 import { Badge, Loaded, Section } from "../ui/widgets";
 import { Progress, Report, showJob } from "./jobs";
 import { Collection } from "./objects";
 
-export interface SyncStatus {
-  name: string;
-  state: string;
-  job?: Job;
-  lastSuccessUs: string;
-  nextSyncUs: string;
-}
-
 export function useSyncs() {
   return useLoad("syncs", async () => {
-    const directories = await callAll<StoredObject>("LdapDirectoryService_List", "objects");
-    return Promise.all(directories.map(({ name }) => call<SyncStatus>("LdapService_GetSyncStatus", { name })));
+    const directories = await callAll("LdapDirectoryService_List", "objects", {});
+    return Promise.all(directories.map(({ name }) => call("LdapService_GetSyncStatus", { name })));
   }, ["LdapDirectory", "LdapSyncState", "Job"]);
 }
 
-export function Syncs({ rows }: { rows: SyncStatus[] }) {
-  const next = ({ nextSyncUs }: SyncStatus) => (Number(nextSyncUs) ? <time>{formatTime(nextSyncUs)}</time> : <Badge state={t("Not scheduled")} tone="warn" />);
+export function Syncs({ rows }: { rows: LdapSyncStatus[] }) {
+  const next = ({ nextSyncUs }: LdapSyncStatus) => (Number(nextSyncUs) ? <time>{formatTime(nextSyncUs)}</time> : <Badge state={t("Not scheduled")} tone="warn" />);
   return (
     <Table rows={rows} rowKey={(row) => row.name} empty={t("Add a directory first.")}
       columns={["name", "state", [t("Progress"), (row) => <Progress job={row.job} />], "lastSuccessUs", [t("Next sync"), next, "nextSyncUs"]]}

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from "preact/hooks";
-import { request, type Identity, type Problem } from "../core/api";
+import { request, type Problem } from "../core/api";
 import { t } from "../core/i18n";
 import { useQuery } from "../core/live";
+import type { Identity, LoginRequestInput } from "../core/messages";
 import { ProblemNotice } from "../ui/widgets";
 
 const VERIFIER = "ssoVerifier";
 
-function logIn(fields: object): Promise<Response> {
+function logIn(fields: LoginRequestInput): Promise<Response> {
   return request("/v1/auth:login", { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(fields) });
 }
 
@@ -35,7 +36,7 @@ export async function finishSingleSignOn(): Promise<void> {
 export function Login({ done, refusal }: { done: (identity: Identity) => void; refusal?: Problem }) {
   const [state, setState] = useState<{ isBusy?: boolean; problem?: Problem }>({ problem: refusal });
   const [isRecovery, setRecovery] = useState(location.hash === "#recovery");
-  const options = useQuery<{ ssoUrl: string; recoveryLogin: boolean }>("AuthService_GetOptions", { host: location.hostname }, []).data;
+  const options = useQuery("AuthService_GetOptions", { host: location.hostname }, []).data;
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     setState({ isBusy: true });

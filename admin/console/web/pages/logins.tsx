@@ -5,23 +5,9 @@ import { may } from "../core/api";
 import { capitalize, formatTime, t, translate } from "../core/i18n";
 import { href } from "../core/links";
 import { ON_ACTION } from "../core/live";
+import type { ListLoginsRequestInput, LoginEvent } from "../core/messages";
 import { ListTable, type Column } from "../ui/table";
 import { Badge, Check, Refresh, Search, Section, UserLink } from "../ui/widgets";
-
-export interface LoginEvent {
-  timeUs: string;
-  firstUs: string;
-  count: number;
-  isSuccess: boolean;
-  name: string;
-  account: string;
-  protocol: string;
-  mechanism: string;
-  address: string;
-  node: string;
-  text: string;
-  advice: string;
-}
 
 function LoginResult({ event: { isSuccess, text } }: { event: LoginEvent }) {
   return <Badge state={isSuccess ? t("Logged in") : translate(capitalize(text))} tone={isSuccess ? "good" : "bad"} />;
@@ -43,8 +29,8 @@ export function NoUserFound({ search }: { search: string }) {
 }
 
 export function Logins({ argument }: { argument: string }) {
-  const [filter, setFilter] = useState({ user: argument, address: "", failedOnly: false, limit: 1000 });
-  const set = (field: string) => (value: unknown) => setFilter((old) => ({ ...old, [field]: value }));
+  const [filter, setFilter] = useState<ListLoginsRequestInput>({ user: argument, address: "", failedOnly: false, limit: 1000 });
+  const set = (field: keyof ListLoginsRequestInput) => (value: unknown) => setFilter((old) => ({ ...old, [field]: value }));
   const user = ({ account }: LoginEvent) => (/^[^:]+@/.test(account) ? <UserLink user={account} /> : account);
   return (
     <Section title={t("Recent logins")} command="login list" tools={<Refresh />}>
@@ -53,7 +39,7 @@ export function Logins({ argument }: { argument: string }) {
         <Search name={t("IP address or network")} search={set("address")} />
         <Check name={t("Failed only")} set={set("failedOnly")} />
       </div>
-      <ListTable<LoginEvent> id="LoginService_List" values={filter} list="events" topics={[ON_ACTION]} hasSearch
+      <ListTable id="LoginService_List" values={filter} list="events" topics={[ON_ACTION]} hasSearch
         columns={[...loginColumns(), [t("User"), user]]}
         empty={t("No such login has reached a node since its start. Check the client's server address, DNS and certificate.")} />
     </Section>

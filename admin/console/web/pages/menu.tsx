@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The menu: groups of entries, each with one or more pages, which are its tabs. It has only what the role and the cluster can use.
 import type { FunctionComponent } from "preact";
-import { kinds, may, type Kind } from "../core/api";
+import { kinds, may, type Kind, type OperationId } from "../core/api";
 import { t } from "../core/i18n";
 import { pageOfNoun, pageTitles } from "../core/links";
 import type { Live } from "../core/live";
+import type { StreamId } from "../core/messages";
 import { pluralOf } from "../ui/object";
 import { Access } from "./access";
 import { Announcements } from "./announcements";
@@ -55,7 +56,8 @@ export function objectPage(kind: Kind): Page {
 }
 
 function fullMenu(cluster: string): Group[] {
-  const page = (path: string, title: string, View: Page["View"], needs = "EventService_Watch") => (may(needs) ? [{ path, title, View }] : []);
+  const page = (path: string, title: string, View: Page["View"], needs: OperationId | StreamId = "EventService_Watch") =>
+    (may(needs) ? [{ path, title, View }] : []);
   const on = (wanted: string, ...pages: Page[][]) => (cluster === wanted ? pages.flat() : []);
   // The kinds that no other page shows. Settings gets those that no entry before it names.
   const unplaced = new Map(kinds.filter(({ noun, clusters }) => clusters.includes(cluster) && pageOfNoun(noun) === `objects/${noun}`)

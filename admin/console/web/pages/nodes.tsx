@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-import { call, requestFields, type Schema, type Values } from "../core/api";
+import { call, requestFields } from "../core/api";
 import { enumLabel, formatTime, label, t, translate } from "../core/i18n";
 import { POLL, type Live } from "../core/live";
-import type { Group, NodeStatus } from "../core/types";
-import { Action } from "../ui/action";
+import type { Group, GroupRequestInput, NodeEvent, NodeStatus, NodeToken as JoinToken, OrderNodeRequest_Order, PeerToken } from "../core/messages";
+import { Action, type Ask } from "../ui/action";
 import { ListTable, Table, type Column } from "../ui/table";
 import { Badge, CopyButton, Section } from "../ui/widgets";
 import { showJob } from "./jobs";
 import { modeText, NodeHealth } from "./topology";
 
-export function showToken({ token, address, addresses, expiresUs }: Values) {
+export function showToken(reply: JoinToken | PeerToken) {
+  const { token, expiresUs } = reply;
   return (
     <>
       <p>{t("Enter this token and the address {0} on the other side before {1}.",
-            String(address ?? addresses), formatTime(String(expiresUs)))}</p>
-      <div class="tools"><CopyButton text={String(token)} /></div>
-      <code class="token">{String(token)}</code>
+            String("address" in reply ? reply.address : reply.addresses), formatTime(expiresUs))}</p>
+      <div class="tools"><CopyButton text={token} /></div>
+      <code class="token">{token}</code>
     </>
   );
 }
@@ -28,27 +29,29 @@ export function NodeToken() {
 const MODES = ["BALANCED", "ACTIVE_STANDBY", "BY_HAND"];
 const FALLBACK_SECONDS = 300;
 
+type GroupFields = Pick<GroupRequestInput, "name" | "nodes" | "mode"> & { isHa?: boolean; isManual?: boolean; seconds?: number };
+
 /** Adds a redundancy group, or edits one. The API has -1 seconds for a manual fallback. */
 export function GroupForm({ group }: { group?: Group }) {
   const id = group ? "GroupService_Change" : "GroupService_Create";
   const seconds = Number(group?.fallbackSeconds ?? FALLBACK_SECONDS);
   const initial = { mode: group?.mode ?? "BALANCED", isHa: group?.isHa ?? true, isManual: seconds < 0, seconds: seconds < 0 ? FALLBACK_SECONDS : seconds };
-  const ask: Record<string, Schema> = {
+  const ask: Ask<GroupFields> = {
     ...(!group && { name: { "x-required": true }, nodes: { ...requestFields(id).nodes, "x-required": true } }),
     mode: { "x-choices": MODES, "x-labels": MODES.map(modeText), default: "BALANCED" },
     isHa: { type: "boolean", title: t("Automatic failover") },
     isManual: { type: "boolean", title: t("Manual fallback") },
     seconds: { type: "integer", minimum: 1, title: t("Fallback seconds"), description: t("How long a node must be healthy before its users return.") },
   };
-  const submit = (edited: Values) => {
-    const { isHa, isManual, seconds: wait, ...rest } = { ...initial, name: group?.name, ...edited };
+  const submit = (edited: GroupFields) => {
+    const { isHa, isManual, seconds: wait, ...rest } = { ...initial, name: group?.name ?? "", ...edited };
     return call(id, { ...rest, ha: isHa ? "ON" : "OFF", fallbackSeconds: String(isManual ? -1 : wait) });
   };
   return <Action id={id} name={group ? t("Edit") : t("Add")} subject={group?.name ?? t("Redundancy group")} ask={ask} initial={initial} submit={submit} />;
 }
 
 function Orders({ node }: { node: NodeStatus }) {
-  const order = (value: string, name: string, text: string, isShown: boolean) => (
+  const order = (value: OrderNodeRequest_Order, name: string, text: string, isShown: boolean) => (
     <Action id="NodeService_Order" name={name} subject={node.name} text={text} isHidden={!isShown}
             values={{ name: node.name, order: value }} />
   );
@@ -65,8 +68,8 @@ function Orders({ node }: { node: NodeStatus }) {
   );
 }
 
-function words(field: string): Column<Values> {
-  return [label(field), (row) => translate(String(row[field]))];
+function words(field: "from" | "to" | "reason"): Column<NodeEvent> {
+  return [label(field), (row) => translate(row[field])];
 }
 
 function Rebalance({ group }: { group?: string }) {
@@ -78,7 +81,7 @@ function Groups() {
   const fallback = ({ fallbackSeconds }: Group) => (Number(fallbackSeconds) < 0 ? t("Manual") : t("After {0} s", fallbackSeconds));
   return (
     <Section title={t("Redundancy groups")} command="group list" tools={<><Rebalance /><GroupForm /></>}>
-      <ListTable<Group> id="GroupService_List" list="groups" topics={[POLL]} rowKey={(group) => group.name}
+      <ListTable id="GroupService_List" list="groups" topics={[POLL]} rowKey={(group) => group.name}
         empty={t("There is none. Add one to give each user a primary and a secondary node.")}
         columns={["name", [t("Nodes"), (group) => group.nodes.map((node) => node.name).join(", ")], [t("Mode"), (group) => modeText(group.mode)],
                   [t("Automatic failover"), ({ isHa }) => (isHa ? t("Yes") : t("No"))], [t("Fallback"), fallback]]}
@@ -106,7 +109,7 @@ export function Nodes({ live: { status, kind } }: { live: Live }) {
       </Section>
       {kind === "central" && <Groups />}
       <Section title={t("State changes")} command="node events">
-        <ListTable<Values> id="NodeService_ListEvents" list="events" topics={[POLL]} pageRows={10} empty={t("No node has changed its state.")}
+        <ListTable id="NodeService_ListEvents" list="events" topics={[POLL]} pageRows={10} empty={t("No node has changed its state.")}
                            columns={["timeUs", "node", words("from"), words("to"), words("reason"), "by"]} />
       </Section>
     </>

@@ -2,10 +2,9 @@
 // The page of any kind of configuration object, built from its schema.
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { may, type Kind } from "../core/api";
+import { may, type Kind, type StoredObject } from "../core/api";
 import { formatValue, label, t, translate } from "../core/i18n";
 import { useLoad, useQuery } from "../core/live";
-import type { StoredObject } from "../core/types";
 import { Action } from "../ui/action";
 import { sectionsOf } from "../ui/field";
 import { CreateObject, EditObject, pluralOf, testConnection, titleOf } from "../ui/object";
@@ -79,7 +78,7 @@ function TestObject({ kind, name }: { kind: Kind; name: string }) {
 }
 
 export function Singleton({ kind }: { kind: Kind }) {
-  const query = useQuery<StoredObject>(`${kind.service}_Get`, {}, [kind.type]);
+  const query = useQuery(`${kind.service}_Get`, {}, [kind.type]);
   const tools = query.data && <><TestObject kind={kind} name={query.data.name} /><EditObject kind={kind} object={query.data} /></>;
   return (
     <Section title={titleOf(kind)} command={`${kind.noun} show`} tools={tools}>
@@ -100,7 +99,7 @@ export function Collection({ kind, extraActions }: { kind: Kind; extraActions?: 
   );
   return (
     <Section title={pluralOf(kind)} command={`${kind.noun} list`} tools={tools}>
-      <ListTable<StoredObject> id={`${kind.service}_List`} values={{ prefix }} list="objects" topics={[kind.type]}
+      <ListTable id={`${kind.service}_List`} values={{ prefix }} list="objects" topics={[kind.type]}
         rowKey={(object) => object.uuid || object.name} columns={[[t("Name"), name, "name"], ...columns]}
         empty={prefix ? t("Nothing matches the search.") : `${t("There is none.")} ${purposeOf(kind.noun)}`}
         actions={(object) => (

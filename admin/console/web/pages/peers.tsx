@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Values } from "../core/api";
 import { t } from "../core/i18n";
 import { href } from "../core/links";
 import { POLL } from "../core/live";
-import type { Peer } from "../core/types";
 import { Action } from "../ui/action";
 import { ListTable } from "../ui/table";
 import { Section } from "../ui/widgets";
@@ -12,8 +10,8 @@ import { showToken } from "./nodes";
 export function Federation() {
   return (
     <Section title={t("XMPP federation")} command="federation list" tools={<a href={href("settings", "federation.")}>{t("Settings")}</a>}>
-      <ListTable<Values> id="FederationService_List" list="streams" topics={[POLL]}
-        rowKey={(stream) => `${String(stream.remoteDomain)} ${String(stream.localDomain)}`}
+      <ListTable id="FederationService_List" list="streams" topics={[POLL]}
+        rowKey={(stream) => `${stream.remoteDomain} ${stream.localDomain}`}
         columns={["remoteDomain", "localDomain", "state", "authentication", "waiting", "error"]}
         empty={t("No stream is open. With federation turned on in the settings, one opens when a user writes to another domain.")} />
     </Section>
@@ -23,13 +21,14 @@ export function Federation() {
 export function Peers() {
   const tools = (
     <>
-      <Action id="PeerService_CreateToken" name={t("Create peering token")} ask={["name"]} verb={t("Confirm")} result={showToken} />
+      <Action id="PeerService_CreateToken" name={t("Create peering token")} verb={t("Confirm")} result={showToken}
+              ask={{ name: { "x-required": true, description: t("The name that the other cluster gets here.") } }} />
       <Action id="PeerService_Add" name={t("Add")} subject={t("Peer clusters")} look="primary" ask={["address", "token", "name"]} />
     </>
   );
   return (
     <Section title={t("Peer clusters")} command="peer list" tools={tools}>
-      <ListTable<Peer & Values> id="PeerService_List" list="peers" topics={[POLL]} rowKey={(peer) => peer.name}
+      <ListTable id="PeerService_List" list="peers" topics={[POLL]} rowKey={(peer) => peer.name}
         columns={["name", "state", "error", "domains", "userCount", "queueDepth", "syncedUs"]}
         empty={t("There is none. Create a peering token in one central cluster, and choose Add in the other.")}
         actions={({ name }) => (

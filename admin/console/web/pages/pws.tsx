@@ -1,20 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Presence Web Service.
 import { useState } from "preact/hooks";
-import type { Values } from "../core/api";
 import { t } from "../core/i18n";
 import { POLL, useQuery } from "../core/live";
+import type { PwsSession } from "../core/messages";
 import { Action } from "../ui/action";
 import { Table } from "../ui/table";
 import { Loaded, Search, Section } from "../ui/widgets";
-
-interface Status {
-  sessions: Record<string, string>[];
-  endpoints: Values[];
-  subscriptions: Values[];
-  sessionCount: number;
-  subscriptionCount: number;
-}
 
 function Omitted({ count, total }: { count: number; total: number }) {
   return total > count ? <p class="muted">{t("Only {0} of {1} are shown.", count, total)}</p> : null;
@@ -22,8 +14,8 @@ function Omitted({ count, total }: { count: number; total: number }) {
 
 export function Applications() {
   const [name, setName] = useState("");
-  const query = useQuery<Status>("PwsService_GetStatus", { name }, [POLL]);
-  const logOut = ({ application, user }: Record<string, string>) => (
+  const query = useQuery("PwsService_GetStatus", { name }, [POLL]);
+  const logOut = ({ application, user }: PwsSession) => (
     <Action id="PwsService_Logout" name={t("Log out")} look="danger" subject={user || application} values={{ application, user }}
             text={t("Its endpoints, subscriptions and presence end too.")} />
   );

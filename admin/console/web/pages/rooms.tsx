@@ -4,27 +4,14 @@ import { call, requestFields, resolve, type Schema, type Values } from "../core/
 import { formatTime, formatValue, label, t, translate } from "../core/i18n";
 import { href } from "../core/links";
 import { POLL, useQuery } from "../core/live";
-import { Action } from "../ui/action";
+import type { CreateRoomRequestInput, DestroyRoomRequestInput, ListRoomsRequestInput, Room, RoomOptionsInput } from "../core/messages";
+import { Action, type Ask } from "../ui/action";
 import { ListTable, Table } from "../ui/table";
 import { Badge, Facts, Loaded, Search, Section } from "../ui/widgets";
 import { SendMessage } from "./announcements";
 import { ArchivePolicy, policyText, PurgeArchive } from "./archive";
 
-interface Room {
-  room: string;
-  name: string;
-  createdUs: string;
-  occupants: number;
-  affiliations: number;
-  isPersistent: boolean;
-  isMembersOnly: boolean;
-  hasPassword: boolean;
-  members: { user: string; affiliation: string; nick: string }[];
-  inside: Values[];
-  options: Values;
-  teams: string[];
-  archive: string;
-}
+type RoomForm = Pick<CreateRoomRequestInput, "room" | "owner" | "teams"> & Pick<RoomOptionsInput, "name">;
 
 const AFFILIATIONS = ["member", "admin", "owner", "outcast"];
 
@@ -41,9 +28,9 @@ function optionFields(): Record<string, Schema> {
   return Object.fromEntries(Object.entries(fields).map(([key, schema]) => [key, { ...schema, ...more[key], "x-section": sectionOf(key) }]));
 }
 
-export function RoomTable({ values, empty }: { values: Values; empty: string }) {
+export function RoomTable({ values, empty }: { values: ListRoomsRequestInput; empty: string }) {
   return (
-    <ListTable<Room> id="RoomService_List" values={values} list="rooms" topics={[POLL]} hasSearch={"search" in values} empty={empty} rowKey={({ room }) => room}
+    <ListTable id="RoomService_List" values={values} list="rooms" topics={[POLL]} hasSearch={"search" in values} empty={empty} rowKey={({ room }) => room}
       columns={[[t("Address"), ({ room }) => <a href={href("room", room)}>{room}</a>], "name", "occupants", [t("Members"), (room) => room.affiliations],
                 "isMembersOnly", "isPersistent", "createdUs"]} />
   );
@@ -51,14 +38,14 @@ export function RoomTable({ values, empty }: { values: Values; empty: string }) 
 
 export function Rooms() {
   const [search, setSearch] = useState("");
-  const ask: Record<string, Schema> = {
+  const ask: Ask<RoomForm> = {
     room: { title: t("Address"), "x-required": true, description: t("The part before the @, such as sales.") }, name: {},
     owner: { "x-required": true, description: t("A user, who can then configure the room from a client.") },
     teams: { type: "array", description: t("Their users are members. The room is then for members only.") },
   };
-  const add = async ({ name, teams = [], ...rest }: Values) => {
-    const options = { name, ...((teams as string[]).length > 0 && { membersOnly: true }) };
-    const created = await call<Room>("RoomService_Create", { ...rest, teams, options });
+  const add = async ({ name, teams = [], ...rest }: RoomForm) => {
+    const options = { name, ...(teams.length > 0 && { membersOnly: true }) };
+    const created = await call("RoomService_Create", { ...rest, teams, options });
     location.hash = href("room", created.room);
     return created;
   };
@@ -78,8 +65,8 @@ export function Rooms() {
 
 function Options({ room: { room, options, hasPassword, createdUs, archive } }: { room: Room }) {
   const fields = optionFields();
-  const update = async (edited: Values) => (Object.keys(edited).length ? call("RoomService_Update", { room, options: edited }) : {});
-  const shown: Values = { ...options, password: hasPassword, maxOccupants: options.maxOccupants || "" };
+  const update = async (edited: RoomOptionsInput) => (Object.keys(edited).length ? call("RoomService_Update", { room, options: edited }) : {});
+  const shown: Values = { ...options, password: hasPassword, maxOccupants: options?.maxOccupants || "" };
   const tools = (
     <>
       <Action id="RoomService_Update" name={t("Edit")} subject={room} ask={fields} initial={options} submit={update} />
@@ -132,8 +119,8 @@ function Members({ room: { room, members, teams, affiliations } }: { room: Room 
 }
 
 export function RoomPage({ argument }: { argument: string }) {
-  const query = useQuery<Room>("RoomService_Get", { room: argument }, [POLL]);
-  const remove = async (edited: Values) => {
+  const query = useQuery("RoomService_Get", { room: argument }, [POLL]);
+  const remove = async (edited: DestroyRoomRequestInput) => {
     const response = await call("RoomService_Destroy", { room: argument, ...edited });
     location.hash = href("rooms");
     return response;

@@ -5,7 +5,6 @@ import { call } from "../core/api";
 import { formatCount, t } from "../core/i18n";
 import { href } from "../core/links";
 import { useLoad } from "../core/live";
-import type { User } from "../core/types";
 import { ProblemNotice, Search } from "../ui/widgets";
 import { NoUserFound } from "./logins";
 import { LoginState } from "./users";
@@ -15,8 +14,8 @@ const SUGGESTIONS = 8;
 /** The user who has exactly this ID or address comes first. */
 async function find(search: string) {
   const [{ users, total }, exact] = await Promise.all([
-    call<{ users: User[]; total: string }>("UserService_List", { search, pageSize: SUGGESTIONS }),
-    search ? call<User>("UserService_Get", { user: search }).catch(() => undefined) : undefined,
+    call("UserService_List", { search, pageSize: SUGGESTIONS }),
+    search ? call("UserService_Get", { user: search }).catch(() => undefined) : undefined,
   ]);
   return { total, users: exact ? [exact, ...users.filter(({ user }) => user !== exact.user)] : users };
 }

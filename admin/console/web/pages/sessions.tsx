@@ -2,21 +2,10 @@
 import { useState } from "preact/hooks";
 import { t, translate } from "../core/i18n";
 import { POLL } from "../core/live";
+import type { Session } from "../core/messages";
 import { Action } from "../ui/action";
 import { ListTable, type Column } from "../ui/table";
 import { Badge, Search, Section, UserLink } from "../ui/widgets";
-
-export interface Session {
-  sessionId: string;
-  user: string;
-  resource: string;
-  node: string;
-  protocol: string;
-  address: string;
-  show: string;
-  isOnline: boolean;
-  sinceUs: string;
-}
 
 export function sessionColumns(): Column<Session>[] {
   const state = ({ isOnline, show }: Session) =>
@@ -33,7 +22,7 @@ export function Sessions({ argument }: { argument: string }) {
   const [user, setUser] = useState(argument);
   return (
     <Section title={t("XMPP sessions")} command="session list" tools={<Search name={t("Address begins with")} initial={argument} search={setUser} />}>
-      <ListTable<Session> id="SessionService_List" values={{ user }} list="sessions" topics={[POLL]} rowKey={(row) => row.sessionId}
+      <ListTable id="SessionService_List" values={{ user }} list="sessions" topics={[POLL]} rowKey={(row) => row.sessionId}
         columns={[[t("User"), (row) => <UserLink user={row.user} />], ...sessionColumns()]} actions={EndSession}
         empty={t("No client is logged in. If one has tried, Logins shows why it failed.")} />
     </Section>

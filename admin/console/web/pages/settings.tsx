@@ -2,20 +2,10 @@
 import { useState } from "preact/hooks";
 import { t } from "../core/i18n";
 import { useQuery } from "../core/live";
+import type { Setting } from "../core/messages";
 import { Action } from "../ui/action";
 import { Table } from "../ui/table";
 import { Check, Loaded, Search, Section } from "../ui/widgets";
-
-export interface Setting {
-  name: string;
-  currentName: string;
-  value: string;
-  standard: string;
-  isSet: boolean;
-  isSecret: boolean;
-  range: string;
-  help: string;
-}
 
 export function EditSetting({ setting: { name, currentName, value, range, help, isSecret } }: { setting: Setting }) {
   const choices = /^[\w-]+(, [\w-]+)+$/.test(range) ? range.split(", ") : undefined;
@@ -39,7 +29,7 @@ function settingActions(setting: Setting) {
 export function Settings({ argument }: { argument: string }) {
   const [text, setText] = useState(argument);
   const [isSetOnly, setSetOnly] = useState(false);
-  const query = useQuery<{ settings: Setting[] }>("SettingService_List", {}, ["Setting"]);
+  const query = useQuery("SettingService_List", {}, ["Setting"]);
   const matches = ({ name, currentName, help, isSet }: Setting) =>
     (isSet || !isSetOnly) && `${name} ${currentName} ${help}`.toLowerCase().includes(text.toLowerCase());
   return (

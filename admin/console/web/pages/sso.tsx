@@ -1,20 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-import { kindOf, type Values } from "../core/api";
+import { kindOf } from "../core/api";
 import { t } from "../core/i18n";
 import { POLL, useQuery } from "../core/live";
+import type { SsoMetadata } from "../core/messages";
 import { Action } from "../ui/action";
 import { Badge, Loaded, Section } from "../ui/widgets";
 import { Collection, Singleton } from "./objects";
 
-interface Test {
-  state: string;
-  user: string;
-  reason: string;
-  attributes: string;
-}
-
 function TestProgress({ provider, url }: { provider: string; url: string }) {
-  const query = useQuery<Test>("SsoService_GetTest", { provider }, [POLL]);
+  const query = useQuery("SsoService_GetTest", { provider }, [POLL]);
   return (
     <Loaded query={query}>{({ state, user, reason, attributes }) => (
       <>
@@ -26,13 +20,13 @@ function TestProgress({ provider, url }: { provider: string; url: string }) {
   );
 }
 
-function showRegistration({ entityId, metadata, redirectUris }: Values) {
-  const file = `data:application/samlmetadata+xml,${encodeURIComponent(String(metadata))}`;
+function showRegistration({ entityId, metadata, redirectUris }: SsoMetadata) {
+  const file = `data:application/samlmetadata+xml,${encodeURIComponent(metadata)}`;
   return (
     <>
-      <p><a href={file} download="presenced-sp.xml">{t("Download the SAML metadata")}</a> <code>{String(entityId)}</code></p>
+      <p><a href={file} download="presenced-sp.xml">{t("Download the SAML metadata")}</a> <code>{entityId}</code></p>
       <p>{t("Redirect URIs for OpenID Connect")}</p>
-      {(redirectUris as string[]).map((uri) => <code class="token">{uri}</code>)}
+      {redirectUris.map((uri) => <code class="token">{uri}</code>)}
     </>
   );
 }
@@ -41,7 +35,7 @@ export function SingleSignOn() {
   const test = (provider: string) => (
     <Action id="SsoService_StartTest" name={t("Test")} subject={provider} values={{ provider }}
             text={t("A test login issues no token and works while single sign-on is off.")}
-            result={({ url }) => <TestProgress provider={provider} url={String(url)} />} />
+            result={({ url }) => <TestProgress provider={provider} url={url} />} />
   );
   return (
     <>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from "preact/hooks";
-import { call, callAll, Problem, type Schema, type Values } from "../core/api";
+import { call, callAll, Problem, type Request, type Schema } from "../core/api";
 import { t } from "../core/i18n";
 import { href } from "../core/links";
 import { POLL, useLoad } from "../core/live";
@@ -11,21 +11,14 @@ import { SendMessage } from "./announcements";
 import { ArchivePolicy, policyText } from "./archive";
 import { RoomTable } from "./rooms";
 
-interface Team {
-  team: string;
-  users: number;
-  rooms: number;
-  archive: string;
-}
-
 function usersField(): Schema {
   return { type: "array", title: t("Users"), description: t("User IDs or addresses; at most 1,000 at a time.") };
 }
 
 export function Teams() {
   const [search, setSearch] = useState("");
-  const add = async (edited: Values) => {
-    const created = await call<Team>("TeamService_Change", edited);
+  const add = async (edited: Request<"TeamService_Change">) => {
+    const created = await call("TeamService_Change", edited);
     location.hash = href("team", created.team);
     return created;
   };
@@ -38,7 +31,7 @@ export function Teams() {
   );
   return (
     <Section title={t("Teams")} command="team list" tools={tools}>
-      <ListTable<Team> id="TeamService_List" values={{ search }} list="teams" topics={[POLL]} hasSearch rowKey={({ team }) => team}
+      <ListTable id="TeamService_List" values={{ search }} list="teams" topics={[POLL]} hasSearch rowKey={({ team }) => team}
         columns={[[t("Name"), ({ team }) => <a href={href("team", team)}>{team}</a>], "users", "rooms", [t("Archive"), ({ archive }) => policyText(archive)]]}
         empty={search ? t("Nothing matches the search.") : t("A team's users share rooms and an archive policy. Add a team, or let an LDAP directory sync its groups.")} />
     </Section>
@@ -55,7 +48,7 @@ function Members({ team }: { team: string }) {
   );
   return (
     <Section title={t("Users")} command="team show NAME" tools={tools}>
-      <ListTable<{ user: string }> id="TeamService_ListUsers" values={{ team, search }} list="users" topics={[POLL]} hasSearch
+      <ListTable id="TeamService_ListUsers" values={{ team, search }} list="users" topics={[POLL]} hasSearch
         columns={[[t("Address"), ({ user }) => <UserLink user={user} />]]} rowKey={({ user }) => user}
         empty={search ? t("Nothing matches the search.") : t("The team is empty. Add users.")}
         actions={({ user }) => (
@@ -68,7 +61,7 @@ function Members({ team }: { team: string }) {
 
 export function TeamPage({ argument: team }: { argument: string }) {
   const query = useLoad(team, async () => {
-    const found = (await callAll<Team>("TeamService_List", "teams", { search: team })).find((each) => each.team === team);
+    const found = (await callAll("TeamService_List", "teams", { search: team })).find((each) => each.team === team);
     if (!found) throw new Problem(404, t("There is no such team."), "presencectl team list");
     return found;
   }, [POLL]);

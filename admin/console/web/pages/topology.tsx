@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { enumLabel, t, translate } from "../core/i18n";
 import { POLL, useQuery, type Live } from "../core/live";
-import type { Capacity, Group, NodeStatus, ObjectList, Peer } from "../core/types";
+import type { Capacity, Group, NodeStatus } from "../core/messages";
 import { Badge, toneOf } from "../ui/widgets";
 
 export function capacityText(capacity?: Capacity) {
@@ -56,16 +56,16 @@ function Remotes({ title, link, side, rows }: { title: string; link: string; sid
 }
 
 export function Topology({ live: { status, kind } }: { live: Live }) {
-  const groups = useQuery<{ groups: Group[] }>("GroupService_List", {}, [POLL]).data?.groups ?? [];
-  const peers = useQuery<{ peers: Peer[] }>("PeerService_List", {}, [POLL]).data?.peers ?? [];
-  const telephony = useQuery<ObjectList>("TelephonyClusterService_List", {}, ["TelephonyCluster"]).data?.objects ?? [];
+  const groups = useQuery("GroupService_List", {}, [POLL]).data?.groups ?? [];
+  const peers = useQuery("PeerService_List", {}, [POLL]).data?.peers ?? [];
+  const telephony = useQuery("TelephonyClusterService_List", {}, ["TelephonyCluster"]).data?.objects ?? [];
   const groupOf = (node: NodeStatus) => groups.find((group) => group.nodes.some(({ name }) => name === node.name));
   const cards = (group?: Group) =>
     status.nodes.filter((node) => groupOf(node) === group).map((node) => <NodeCard key={node.name} node={node} />);
   return (
     <div class="topology">
       <Remotes title={t("Telephony clusters")} link="#/objects/telephony" side="left"
-               rows={telephony.map((c) => ({ name: c.name, state: String(c.status), detail: String(c.reason || c.address) }))} />
+               rows={telephony.map((c) => ({ name: c.name, state: c.status, detail: c.reason || c.address }))} />
       <div class="cluster">
         <h3>{kind === "telephony" ? t("Telephony cluster") : t("Central cluster")} · {status.domain}</h3>
         {groups.map((group) => (

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The page of one user.
 import { useRef } from "preact/hooks";
-import { call, may, type Values } from "../core/api";
+import { call, may } from "../core/api";
 import { capitalize, formatTime, t, translate } from "../core/i18n";
 import { href } from "../core/links";
 import { ON_ACTION, POLL, useLoad, useQuery, type Live } from "../core/live";
-import type { SilentNode, StoredObject, User } from "../core/types";
+import type { EndUser, PersonDetails, User } from "../core/messages";
 import { Action } from "../ui/action";
 import { ListTable, Table } from "../ui/table";
 import { Badge, Facts, Hint, Loaded, Refresh, Section, SilentNodes } from "../ui/widgets";
@@ -13,22 +13,13 @@ import { SendMessage } from "./announcements";
 import { ArchivePolicy, policyText, PurgeArchive } from "./archive";
 import { UserContactGroups } from "./contact_groups";
 import { ReadCalendar } from "./calendar";
-import { loginColumns, type LoginEvent } from "./logins";
-import { EndSession, sessionColumns, type Session } from "./sessions";
+import { loginColumns } from "./logins";
+import { EndSession, sessionColumns } from "./sessions";
 import { AccountActions, LoginActions, ProfileActions, Trace } from "./user_actions";
 import { LoginState } from "./users";
 
-export interface Person {
-  account: User;
-  entry: StoredObject;
-  login: { canLogIn: boolean; state: string; text: string; hint: string };
-  hasHistory: boolean;
-  history?: { events: LoginEvent[]; throttles: unknown[]; silentNodes: SilentNode[] };
-  homeNode: string;
-  ldap?: { directory: string; checksPassword: boolean; syncedUs: string };
-  lines: { number: string; state: string }[];
-  isOnHold: boolean;
-}
+/** The server sets these three for every user. */
+export type Person = PersonDetails & Required<Pick<PersonDetails, "account" | "entry" | "login">>;
 
 function Verdict({ person }: { person: Person }) {
   const { canLogIn, state, text, hint } = person.login;
@@ -49,7 +40,7 @@ function Verdict({ person }: { person: Person }) {
 
 function Profile({ person }: { person: Person }) {
   const { account, entry, ldap, homeNode } = person;
-  const text = (...fields: string[]) => fields.map((field) => entry[field] as string).filter(Boolean).join(", ");
+  const text = (...fields: (keyof EndUser)[]) => fields.map((field) => entry[field]).filter(Boolean).join(", ");
   const source = ldap && <><a href={href("ldap")}>{ldap.directory}</a> {formatTime(ldap.syncedUs) && <small>{t("Synced at {0}", formatTime(ldap.syncedUs))}</small>}</>;
   return (
     <Section title={t("Profile")} tools={<ProfileActions person={person} />}>
@@ -64,13 +55,13 @@ function Profile({ person }: { person: Person }) {
 }
 
 function CalendarState({ user }: { user: string }) {
-  const query = useQuery<{ state: string; untilUs: string; error: string }>("CalendarService_GetUser", { user }, [ON_ACTION]);
+  const query = useQuery("CalendarService_GetUser", { user }, [ON_ACTION]);
   return <Loaded query={query}>{({ state, untilUs, error }) => <><Badge state={state} /> {formatTime(untilUs)}<small>{error}</small></>}</Loaded>;
 }
 
 function State({ person: { account, entry, lines, isOnHold } }: { person: Person }) {
   const { user } = account;
-  const published = useQuery<{ records: { source: string; state: string }[] }>("SipService_ListPublications", { user }, [POLL]).data?.records ?? [];
+  const published = useQuery("SipService_ListPublications", { user }, [POLL]).data?.records ?? [];
   const calendar = !entry.calendarPresence ? t("Off") : may("CalendarService_GetUser") ? <CalendarState user={user} /> : t("On");
   const tools = (
     <>
@@ -99,26 +90,20 @@ function Devices({ user }: { user: string }) {
   return (
     <Section title={t("Devices")} tools={<><Trace user={user} />{forget}</>}>
       <h3>{t("XMPP sessions")}</h3>
-      <ListTable<Session> id="SessionService_List" values={{ user }} list="sessions" topics={[POLL]} rowKey={(row) => row.sessionId}
+      <ListTable id="SessionService_List" values={{ user }} list="sessions" topics={[POLL]} rowKey={(row) => row.sessionId}
                           columns={sessionColumns()} actions={EndSession} empty={t("None")} />
       <h3>{t("SIP registrations")}</h3>
-      <ListTable<Values> id="SipService_ListRegistrations" values={{ user }} list="records" topics={[POLL]} empty={t("None")}
-                         columns={["userAgent", "transport", [t("Address"), (row) => String(row.source)], "node", "expiresSeconds"]} />
+      <ListTable id="SipService_ListRegistrations" values={{ user }} list="records" topics={[POLL]} empty={t("None")}
+                         columns={["userAgent", "transport", [t("Address"), (row) => row.source], "node", "expiresSeconds"]} />
       {may("PushDeviceService_ListOfUser") && (
         <>
           <h3>{t("Push devices")}</h3>
-          <ListTable<Values> id="PushDeviceService_ListOfUser" values={{ user }} list="devices" topics={[ON_ACTION]} empty={t("None")}
-            columns={["resource", [t("Service"), (row) => String(row.app || row.service)], "registeredUs", "pushedUs", "lastError"]} />
+          <ListTable id="PushDeviceService_ListOfUser" values={{ user }} list="devices" topics={[ON_ACTION]} empty={t("None")}
+            columns={["resource", [t("Service"), (row) => row.app || row.service], "registeredUs", "pushedUs", "lastError"]} />
         </>
       )}
     </Section>
   );
-}
-
-interface RelatedRoom {
-  room: string;
-  name: string;
-  relation: { affiliation: string; teams: string[]; isPresent: boolean };
 }
 
 function Relations({ account: { user, contacts } }: { account: User }) {
@@ -127,16 +112,16 @@ function Relations({ account: { user, contacts } }: { account: User }) {
   return (
     <>
       <Section title={t("Rooms")} command="room list --user USER">
-        <ListTable<RelatedRoom> id="RoomService_List" values={{ user }} list="rooms" topics={[ON_ACTION]} pageRows={10}
+        <ListTable id="RoomService_List" values={{ user }} list="rooms" topics={[ON_ACTION]} pageRows={10}
           empty={t("The user is in no room. Add members on a room's page.")}
-          columns={[[t("Room"), ({ room }) => <a href={href("room", room)}>{room}</a>], "name", [t("Affiliation"), ({ relation }) => translate(relation.affiliation)],
-                    [t("Through teams"), ({ relation }) => relation.teams.join(", ")], [t("In the room"), ({ relation }) => (relation.isPresent ? t("Yes") : t("No"))]]} />
+          columns={[[t("Room"), ({ room }) => <a href={href("room", room)}>{room}</a>], "name", [t("Affiliation"), ({ relation }) => translate(relation?.affiliation ?? "")],
+                    [t("Through teams"), ({ relation }) => relation?.teams.join(", ")], [t("In the room"), ({ relation }) => (relation?.isPresent ? t("Yes") : t("No"))]]} />
       </Section>
       <UserContactGroups user={user} />
       <Section title={t("Contacts")} command="roster list USER" tools={link}>
         {may("RosterService_List") ? (
-          <ListTable<Values> id="RosterService_List" values={{ user }} list="contacts" topics={[ON_ACTION]} max={Infinity} pageRows={10}
-            columns={["contact", "name", [t("Contact groups"), (row) => (row.groups as string[]).join(", ")], "subscription"]}
+          <ListTable id="RosterService_List" values={{ user }} list="contacts" topics={[ON_ACTION]} max={Infinity} pageRows={10}
+            columns={["contact", "name", [t("Contact groups"), (row) => row.groups.join(", ")], "subscription"]}
             empty={t("The contact list is empty. Users add contacts in their clients.")} />
         ) : <p>{t("Total: {0}", contacts)}</p>}
       </Section>
@@ -147,7 +132,7 @@ function Relations({ account: { user, contacts } }: { account: User }) {
 export function UserPage({ live, argument }: { live: Live; argument: string }) {
   const name = useRef(argument);
   const query = useLoad(argument, async () => {
-    const person = await call<Person>("PersonService_Get", { user: name.current });
+    const person = (await call("PersonService_Get", { user: name.current })) as Person;
     if (person.entry.uuid) name.current = `{${person.entry.uuid}}`; // outlasts a rename
     return person;
   }, [ON_ACTION]);

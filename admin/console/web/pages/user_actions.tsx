@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // What can be done with a user. Each button appears only where it has an effect.
-import { call, kindOf, may, ROLES, session, type Values } from "../core/api";
+import { call, kindOf, may, ROLES, session } from "../core/api";
 import { t } from "../core/i18n";
 import { href } from "../core/links";
+import type { EndUserInput, RemoveUserRequestInput, SetUserRoleRequestInput } from "../core/messages";
 import { Action } from "../ui/action";
 import { EditObject } from "../ui/object";
 import { ListTable } from "../ui/table";
@@ -32,12 +33,12 @@ export function LoginActions({ person: { account, entry, login, history, ldap } 
 
 export function ProfileActions({ person: { account: { user, role }, entry, ldap } }: { person: Person }) {
   const current = role || "none";
-  const rename = async ({ address }: Values) => {
-    const renamed = await call<{ address: string }>("EndUserService_Update", { name: entry.name }, { address });
+  const rename = async ({ address }: EndUserInput) => {
+    const renamed = await call("EndUserService_Update", { name: entry.name }, { address });
     history.replaceState(null, "", href("user", renamed.address));
     return renamed;
   };
-  const losesRights = ({ role: next = current }: Values) => user === session.user && next !== "admin" &&
+  const losesRights = ({ role: next = current }: SetUserRoleRequestInput) => user === session.user && next !== "admin" &&
     t("This is your own role. You cannot give it back to yourself; another admin, or presencectl on a node, can.");
   return (
     <>
@@ -53,7 +54,7 @@ export function ProfileActions({ person: { account: { user, role }, entry, ldap 
 }
 
 export function AccountActions({ person: { account: { user, isDisabled }, ldap, isOnHold } }: { person: Person }) {
-  const remove = async (edited: Values) => {
+  const remove = async (edited: RemoveUserRequestInput) => {
     const response = await call("UserService_Remove", { user, ...edited });
     location.hash = href("users");
     return response;
@@ -75,9 +76,9 @@ export function Trace({ user }: { user: string }) {
   if (!may("UserService_Trace")) return null;
   return (
     <Viewer name={t("Trace messages")} title={`${t("Trace messages")}: ${user}`}>{() => (
-      <ListTable<Values> id="UserService_Trace" values={{ subject: user }} list="steps" topics={[]}
-        columns={["timeUs", [t("Sender"), (step) => String(step.from)], [t("Recipient"), (step) => String(step.to)],
-                  [t("Step"), (step) => <>{String(step.what)}<small>{[step.resource, step.node].filter(Boolean).join(" · ")}</small></>]]}
+      <ListTable id="UserService_Trace" values={{ subject: user }} list="steps" topics={[]}
+        columns={["timeUs", [t("Sender"), (step) => step.from], [t("Recipient"), (step) => step.to],
+                  [t("Step"), (step) => <>{step.what}<small>{[step.resource, step.node].filter(Boolean).join(" · ")}</small></>]]}
         empty={t("There are no recent messages. Have one sent, and look again.")} />
     )}</Viewer>
   );

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from "preact/hooks";
-import { call, kindOf, ROLES, type Schema, type Values } from "../core/api";
+import { call, kindOf, ROLES, type Schema } from "../core/api";
 import { t } from "../core/i18n";
 import { href } from "../core/links";
 import { POLL } from "../core/live";
-import type { User } from "../core/types";
+import type { EndUser, EndUserInput, ListUsersRequestInput } from "../core/messages";
 import { Action } from "../ui/action";
 import { writableFields } from "../ui/object";
 import { PagedTable } from "../ui/table";
@@ -29,11 +29,11 @@ export function LoginState({ state }: { state: string }) {
 
 function AddUser() {
   const fields = writableFields(kindOf("enduser"), true);
-  const asked = ["name", "password", "firstName", "lastName", "mail", "telephoneNumber", "department", "featureGroupTemplate"];
+  const asked: (keyof EndUser)[] = ["name", "password", "firstName", "lastName", "mail", "telephoneNumber", "department", "featureGroupTemplate"];
   const ask = Object.fromEntries(asked.map((key): [string, Schema] =>
     [key, { ...fields[key], "x-section": undefined, ...(key === "name" && { title: t("User ID") }) }]));
-  const submit = async (edited: Values) => {
-    const user = await call<{ address: string }>("EndUserService_Create", edited);
+  const submit = async (edited: EndUserInput) => {
+    const user = await call("EndUserService_Create", edited);
     location.hash = href("user", user.address);
     return user;
   };
@@ -41,8 +41,8 @@ function AddUser() {
 }
 
 export function Users({ argument }: { argument: string }) {
-  const [filter, setFilter] = useState({ search: argument, state: "", role: "" });
-  const set = (field: string) => (value: string) => setFilter((old) => ({ ...old, [field]: value }));
+  const [filter, setFilter] = useState<ListUsersRequestInput>({ search: argument, state: "", role: "" });
+  const set = (field: keyof ListUsersRequestInput) => (value: string) => setFilter((old) => ({ ...old, [field]: value }));
   const empty = filter.state || filter.role ? t("No user matches these filters.")
     : filter.search ? <NoUserFound search={filter.search} />
     : <>{t("There are no users yet. Add one, or insert them from a file.")} <a href={href("ldap")}>{t("Sync them from LDAP")}</a></>;
@@ -54,7 +54,7 @@ export function Users({ argument }: { argument: string }) {
         <Select name={t("Role")} choose={set("role")}
                 choices={[["", t("With or without a role")], ["any", t("With a role")], ...ROLES.map((role): [string, string] => [role, role])]} />
       </div>
-      <PagedTable<User> id="UserService_List" values={filter} list="users" topics={[POLL]} empty={empty} rowKey={(row) => row.user}
+      <PagedTable id="UserService_List" values={filter} list="users" topics={[POLL]} empty={empty} rowKey={(row) => row.user}
         sortBy={(field, descending) => (SORTS.has(field) ? { sort: SORTS.get(field), descending } : undefined)}
         columns={[[t("Address"), ({ user }) => <UserLink user={user} />, "user"], "name", [t("State"), ({ state }) => <LoginState state={state} />],
                   "department", "number", "role", [t("Source"), (row) => row.ldapDirectory || t("Local")], "lastSeenUs"]} />

@@ -2,17 +2,20 @@
 // Buttons that change something: each opens a form, or a confirmation if it has no fields.
 import { createContext, type ComponentChildren } from "preact";
 import { useContext, useState } from "preact/hooks";
-import { call, may, requestFields, type Problem, type Schema, type Values } from "../core/api";
+import { call, may, requestFields, type OperationId, type Problem, type Reply, type Request, type Schema, type Values } from "../core/api";
 import { capitalize, formatCount, t } from "../core/i18n";
 import { announce } from "../core/live";
 import { Fields, toRequest } from "./field";
 import { Dialog, ProblemNotice } from "./widgets";
 
 export type Progress = (done: number, total: number) => void;
+/** The schemas of a form's fields. */
+export type Ask<Form> = Partial<Record<keyof Form, Schema>>;
 
-interface ActionProps {
+/** The form's fields are those of the request, and the result is the reply, unless `submit` takes and returns others. */
+interface ActionProps<Id extends OperationId, Form, Result> {
   /** The operation; the button is hidden from roles that may not call it. */
-  id: string;
+  id: Id;
   name: string;
   /** What it applies to, for the dialog's title. */
   subject?: string;
@@ -24,19 +27,22 @@ interface ActionProps {
   /** The user must type this first. */
   confirm?: string;
   /** Sent without being asked for. */
-  values?: Values;
+  values?: NoInfer<Partial<Request<Id>>>;
   /** Fields of the request by name, or their schemas. */
-  ask?: string[] | Record<string, Schema>;
+  ask?: NoInfer<(keyof Form)[] | Ask<Form>>;
   initial?: Values;
   /** A warning about the values in the form, if any. */
-  warn?: (edited: Values) => string | false;
+  warn?: (edited: NoInfer<Form>) => string | false;
   /** Replaces the call. It gets only the fields that the user has edited. */
-  submit?: (edited: Values, progress: Progress) => Promise<unknown>;
+  submit?: (edited: Form, progress: Progress) => Promise<Result>;
   /** Adds a button that tries the form's values without saving them. */
-  test?: (edited: Values) => Promise<ComponentChildren>;
+  test?: (edited: NoInfer<Form>) => Promise<ComponentChildren>;
   /** Shows the response. Without it, only a `notice` or `warning` in the response is shown. */
-  result?: (response: Values) => ComponentChildren;
+  result?: (response: NoInfer<Result>) => ComponentChildren;
 }
+
+/** The dialog handles the fields of any operation by their schemas. */
+type AnyAction = ActionProps<OperationId, Values, Values>;
 
 interface FormState {
   isBusy?: boolean;
@@ -45,12 +51,13 @@ interface FormState {
   tested?: ComponentChildren;
 }
 
-function ActionForm({ action, close, show }: { action: ActionProps; close: () => void; show: (shown: ComponentChildren) => void }) {
+function ActionForm({ action, close, show }: { action: AnyAction; close: () => void; show: (shown: ComponentChildren) => void }) {
   const { id, name, text, look, verb, confirm, values, ask = [], initial = {}, warn, submit, test, result } = action;
   const [edited, setEdited] = useState<Values>({});
   const [typed, setTyped] = useState("");
   const [state, setState] = useState<FormState>({});
-  const fields = Array.isArray(ask) ? Object.fromEntries(ask.map((key) => [key, requestFields(id)[key] ?? {}])) : ask;
+  const known: Ask<Values> = requestFields(id);
+  const fields = Array.isArray(ask) ? Object.fromEntries(ask.map((key) => [key, known[key] ?? {}])) : (ask as Record<string, Schema>);
   const request = Object.fromEntries(Object.entries(edited).map(([key, value]) => [key, toRequest(fields[key] ?? {}, value)]));
   const attempt = (work: () => Promise<void>) => {
     setState({ isBusy: true });
@@ -58,7 +65,7 @@ function ActionForm({ action, close, show }: { action: ActionProps; close: () =>
   };
   const send = async () => {
     const progress: Progress = (done, total) => setState({ isBusy: true, progress: [done, total] });
-    const response = (await (submit ? submit(request, progress) : call(id, { ...values, ...request }))) as Values;
+    const response: Values = await (submit ? submit(request, progress) : call(id, { ...values, ...request }));
     const shown = result ? result(response) : capitalize([response.notice, response.warning].join(" ").trim());
     if (shown) show(shown);
     else close();
@@ -99,7 +106,7 @@ function ActionForm({ action, close, show }: { action: ActionProps; close: () =>
   );
 }
 
-function ActionDialog({ action, close }: { action: ActionProps; close: () => void }) {
+function ActionDialog({ action, close }: { action: AnyAction; close: () => void }) {
   const [shown, setShown] = useState<ComponentChildren>();
   return (
     <Dialog title={action.subject ? `${action.name}: ${action.subject}` : action.name} close={close}>
@@ -113,14 +120,14 @@ function ActionDialog({ action, close }: { action: ActionProps; close: () => voi
   );
 }
 
-const OpenAction = createContext<(action: ActionProps) => void>(() => undefined);
+const OpenAction = createContext<(action: AnyAction) => void>(() => undefined);
 
 /**
  * Owns the dialog of the actions inside it, so that the dialog stays when its button's row disappears. It keeps the props
  * of the click: later ones would carry the version of somebody else's change, and hide the conflict.
  */
 export function ActionHost({ children }: { children: ComponentChildren }) {
-  const [action, setAction] = useState<ActionProps>();
+  const [action, setAction] = useState<AnyAction>();
   return (
     <OpenAction.Provider value={setAction}>
       {children}
@@ -129,8 +136,8 @@ export function ActionHost({ children }: { children: ComponentChildren }) {
   );
 }
 
-export function Action(props: ActionProps & { isHidden?: boolean }) {
+export function Action<Id extends OperationId, Form = Request<Id>, Result = Reply<Id>>(props: ActionProps<Id, Form, Result> & { isHidden?: boolean }) {
   const open = useContext(OpenAction);
   if (props.isHidden || !may(props.id)) return null;
-  return <button class={props.look === "danger" ? "risky" : props.look} data-action={props.id} onClick={() => open(props)}>{props.name}</button>;
+  return <button class={props.look === "danger" ? "risky" : props.look} data-action={props.id} onClick={() => open(props as AnyAction)}>{props.name}</button>;
 }

@@ -3,7 +3,7 @@ import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
 import { language } from "../core/i18n";
-import type { Sample } from "../core/types";
+import type { MetricSample } from "../core/messages";
 
 const HEIGHT = 120;
 
@@ -26,7 +26,7 @@ function options(width: number): uPlot.Options {
   };
 }
 
-export function Chart({ title, samples, value }: { title: string; samples: Sample[]; value: (sample: Sample) => number }) {
+export function Chart({ title, samples, value }: { title: string; samples: MetricSample[]; value: (sample: MetricSample) => number }) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>();
   const values = samples.map(value);

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The input for one field of a message, chosen by its schema.
 import { useId } from "preact/hooks";
-import { request, resolve, type Schema, type Values } from "../core/api";
+import { request, resolve, type Reply, type Schema, type Values } from "../core/api";
 import { enumLabel, label, t, translate } from "../core/i18n";
 import { useLoad } from "../core/live";
-import type { ObjectList } from "../core/types";
 
 interface FieldProps {
   name: string;
@@ -31,7 +30,7 @@ export function toRequest(schema: Schema, value: unknown): unknown {
 /** Suggests the names of the objects that the field may refer to. */
 function Reference({ schema, value, set, common }: InputProps) {
   const path = `${schema["x-refers"]}?pageSize=20&prefix=${encodeURIComponent(textOf(value))}`;
-  const { data } = useLoad(path, async () => (await (await request(path)).json()) as ObjectList, []);
+  const { data } = useLoad(path, async () => (await (await request(path)).json()) as Reply<"<kind>_List">, []);
   return (
     <>
       <input {...common} list={`${common.id}-names`} autocomplete="off" value={textOf(value)}

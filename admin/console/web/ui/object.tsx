@@ -1,17 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The forms of configuration objects, built from their schemas.
-import { call, type Kind, type Schema, type Values } from "../core/api";
+import { call, type Kind, type Schema, type StoredObject, type Values } from "../core/api";
 import { capitalize, language, t, translate } from "../core/i18n";
-import type { StoredObject } from "../core/types";
 import { Action } from "./action";
 import { Badge } from "./widgets";
-
-interface ConnectionTest {
-  isPassed: boolean;
-  node: string;
-  notice: string;
-  steps: { server: string; isPassed: boolean; text: string }[];
-}
 
 export function titleOf(kind: Kind): string {
   return translate(capitalize(kind.title));
@@ -36,7 +28,7 @@ export function writableFields(kind: Kind, isNew: boolean): Record<string, Schem
 
 /** Tests the stored object of that name, if there is one, with the changes of the form. */
 export async function testConnection(kind: Kind, name: string, edited: Values) {
-  const { isPassed, node, notice, steps } = await call<ConnectionTest>(`${kind.service}_Test`, { name }, edited);
+  const { isPassed, node, notice, steps } = await call(`${kind.service}_Test`, { name }, edited);
   return (
     <div class={`notice ${isPassed ? "good" : "bad"} tested`} aria-live="polite">
       <strong>{isPassed ? t("The connection from {0} works.", node) : t("The connection from {0} does not work.", node)}</strong>
@@ -58,7 +50,7 @@ export function CreateObject({ kind, values, look }: { kind: Kind; values?: Valu
 }
 
 export function EditObject({ kind, object, without = [] }: { kind: Kind; object: StoredObject; without?: string[] }) {
-  const id = `${kind.service}_Update`;
+  const id = `${kind.service}_Update` as const;
   const ask = Object.fromEntries(Object.entries(writableFields(kind, false)).filter(([key]) => !without.includes(key)));
   const save = async (edited: Values) => (Object.keys(edited).length ? call(id, { name: object.name }, { ...edited, version: object.version }) : {});
   return <Action id={id} name={t("Edit")} subject={kind.singleton ? titleOf(kind) : object.name} ask={ask} initial={object}

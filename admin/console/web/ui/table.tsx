@@ -3,10 +3,9 @@
 // PagedTable leaves all three to the server, for lists that are too long to read.
 import { isValidElement, type ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { callUpTo, type Values } from "../core/api";
+import { callUpTo, type ListField, type ListPage, type OperationId, type Request, type Row, type Values } from "../core/api";
 import { formatCount, formatValue, label, language, t, translate } from "../core/i18n";
 import { useLoad, useQuery } from "../core/live";
-import type { SilentNode } from "../core/types";
 import { Badge, Loaded, Search, SilentNodes } from "./widgets";
 
 const PAGE_ROWS = 50;
@@ -156,20 +155,21 @@ export function Table<T>({ rows, empty, hasSearch, pageRows = PAGE_ROWS, ...grid
   );
 }
 
-interface ListProps<T> extends TableProps<T> {
-  id: string;
-  values?: Values;
+interface ListProps<Id extends OperationId, F extends ListField<Id>> extends TableProps<NoInfer<Row<Id, F>>> {
+  id: Id;
+  values?: NoInfer<Request<Id>>;
   /** The field of the response that has the rows. */
-  list: string;
+  list: F;
   topics: string[];
 }
 
-export function ListTable<T>({ id, values = {}, list, topics, max = LIST_ROWS_MAX, ...table }: ListProps<T> & ViewProps & { max?: number }) {
-  const query = useLoad(id + JSON.stringify(values), () => callUpTo<T>(id, list, values, max), topics);
+export function ListTable<Id extends OperationId, F extends ListField<Id>>(props: ListProps<Id, F> & ViewProps & { max?: number }) {
+  const { id, values = {}, list, topics, max = LIST_ROWS_MAX, ...table } = props;
+  const query = useLoad(id + JSON.stringify(values), () => callUpTo(id, list, values, max), topics);
   return (
     <Loaded query={query}>{({ rows, isCut, total, last }) => (
       <>
-        <SilentNodes nodes={last.silentNodes as SilentNode[] | undefined} />
+        <SilentNodes nodes={last.silentNodes} />
         {isCut && (
           <p class="notice warn">
             {total ? t("Only {0} of {1} are shown. Search to find the others.", formatCount(rows.length), formatCount(total))
@@ -182,30 +182,30 @@ export function ListTable<T>({ id, values = {}, list, topics, max = LIST_ROWS_MA
   );
 }
 
-interface PagedProps<T> extends ListProps<T> {
+interface PagedProps<Id extends OperationId, F extends ListField<Id>> extends ListProps<Id, F> {
   /** The request's fields for an order, or undefined if the server cannot sort by that field. */
-  sortBy?: (field: string, isDescending: boolean) => Values | undefined;
+  sortBy?: (field: string, isDescending: boolean) => NoInfer<Request<Id>> | undefined;
 }
 
 /** Other values, or another order, start at the first page. */
-export function PagedTable<T>({ id, values = {}, list, topics, sortBy, empty, ...grid }: PagedProps<T>) {
+export function PagedTable<Id extends OperationId, F extends ListField<Id>>({ id, values = {}, list, topics, sortBy, empty, ...grid }: PagedProps<Id, F>) {
   const [order, setOrder] = useState<Order>();
-  const sorting = (column?: Column<T>, isDescending = false) => sortBy?.(sortField(column) ?? "", isDescending);
+  const sorting = (column?: Column<Row<Id, F>>, isDescending = false) => sortBy?.(sortField(column) ?? "", isDescending);
   const request = { ...values, ...(order && sorting(grid.columns[order.column], order.isDescending)), pageSize: PAGE_ROWS };
   const key = JSON.stringify(request);
   const [position, setPosition] = useState({ key, pages: [] as { token: string; skipped: number }[] });
   const pages = position.key === key ? position.pages : [];
   const { token, skipped = 0 } = pages.at(-1) ?? {};
-  const query = useQuery<Values>(id, { ...request, pageToken: token }, topics);
+  const query = useQuery(id, { ...request, pageToken: token }, topics);
   return (
     <Loaded query={query}>{(page) => {
-      const rows = page[list] as T[], next = page.nextPageToken as string;
+      const rows = page[list] as Row<Id, F>[], { nextPageToken: next, total } = page as ListPage;
       if (!rows.length && !next && !token) return <p class="empty">{empty}</p>;
       return (
         <>
-          {(next || token) && <Count total={Number(page.total)} />}
+          {(next || token) && <Count total={Number(total)} />}
           <Grid {...grid} rows={rows} order={order} setOrder={setOrder} canSort={(column) => !!sorting(column)} />
-          <Pager skipped={skipped} count={rows.length} total={Number(page.total) || undefined}
+          <Pager skipped={skipped} count={rows.length} total={Number(total) || undefined}
             previous={token ? () => setPosition({ key, pages: pages.slice(0, -1) }) : undefined}
             next={next && next !== token ? () => setPosition({ key, pages: [...pages, { token: next, skipped: skipped + rows.length }] }) : undefined} />
         </>

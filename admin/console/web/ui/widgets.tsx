@@ -5,7 +5,7 @@ import type { Problem } from "../core/api";
 import { capitalize, t, translate } from "../core/i18n";
 import { href, pageOfNoun, pageTitles } from "../core/links";
 import { announce, ON_ACTION, type Query } from "../core/live";
-import type { SilentNode } from "../core/types";
+import type { SilentNode } from "../core/messages";
 
 export type Tone = "good" | "warn" | "bad" | "plain";
 
