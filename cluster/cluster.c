@@ -482,7 +482,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     rc = cert_renewal_open(&c->identity, &c->self, replica, c->links, why);
     c->look = (struct wheel_timer){.expired = cluster_look_due, .arg = c};
     c->asked.home = c->loop;
-    c->asked.told = cluster_group_returned;
+    c->asked.returned = cluster_group_returned;
     if (rc == 0)
         loop_timer_after(c->loop, &c->look, 0);
     /* Start the thread even after an error: only it can close the open links. */

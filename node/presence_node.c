@@ -121,10 +121,10 @@ static void node_try_serving(void *arg)
         !(status.is_ready || node_may_serve_alone(node, &status)))
         return;
     const int found = read_cluster(replica_view(node->replica), &cluster);
-    if (found <= 0 && node->is_waiting_told)
+    if (found <= 0 && node->is_waiting_logged)
         return;
     if (found <= 0) {
-        node->is_waiting_told = true;
+        node->is_waiting_logged = true;
         log_info("node: waiting for presencectl cluster init");
         return;
     }

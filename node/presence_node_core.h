@@ -22,7 +22,7 @@ struct presence_node {
     struct atomic_cell phase;    /* enum node_phase; set by the main thread, read by admin */
     struct atomic_cell stall_ms; /* set by the monitor, read by the cluster thread */
     enum presence_node_exit exit;
-    bool is_waiting_told; /* the wait for `cluster init` was logged */
+    bool is_waiting_logged; /* the wait for `cluster init` was logged */
     struct node_report report;
     uint64_t started_ms;
 

@@ -61,14 +61,14 @@ struct checkpoint_source {
 
 /* ---- Answers ---------------------------------------------------------------------------- */
 
-static void question_returned(struct message *self, void *owner)
+static void request_returned(struct message *self, void *owner)
 {
     struct checkpoint_source_request *q =
         CONTAINER_OF(self, struct checkpoint_source_request, job.done);
     q->answered(q, owner);
 }
 
-static void question_undeliverable(struct message *self)
+static void request_undeliverable(struct message *self)
 {
     struct checkpoint_source_request *q =
         CONTAINER_OF(self, struct checkpoint_source_request, job.done);
@@ -78,8 +78,8 @@ static void question_undeliverable(struct message *self)
 void checkpoint_source_answer(struct checkpoint_source_request *q, int rc)
 {
     q->rc = rc;
-    q->job.done.deliver = question_returned;
-    q->job.done.discard = question_undeliverable;
+    q->job.done.deliver = request_returned;
+    q->job.done.discard = request_undeliverable;
     loop_reply(q->job.home, &q->job.done);
 }
 
@@ -390,7 +390,7 @@ static void ask_chunk(struct checkpoint_source *d, struct checkpoint_source_requ
         q->files = f;
         q->job.work = read_chunk;
         q->job.done =
-            (struct message){.deliver = question_returned, .discard = question_undeliverable};
+            (struct message){.deliver = request_returned, .discard = request_undeliverable};
         const int rc = pool_submit(d->config.pool, &q->job);
         if (rc < 0)
             checkpoint_source_answer(q, rc);

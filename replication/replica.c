@@ -351,7 +351,7 @@ void replica_free(struct replica *r)
 static void group_returned(struct message *self, void *owner)
 {
     struct replica_group *group = CONTAINER_OF(self, struct replica_group, message);
-    group->told(group, owner);
+    group->returned(group, owner);
 }
 
 static void group_asked(struct message *self, void *owner)
@@ -485,13 +485,13 @@ int replica_receive(struct replica *r, uint64_t from, struct span message)
     return rc;
 }
 
-static void question_arrived(struct message *self, void *owner)
+static void checkpoint_request_arrived(struct message *self, void *owner)
 {
     checkpoint_source_ask(((struct replica *)owner)->checkpoint_source,
                           CONTAINER_OF(self, struct checkpoint_source_request, job.done));
 }
 
-static void question_rejected(struct message *self)
+static void checkpoint_request_rejected(struct message *self)
 {
     checkpoint_source_answer(CONTAINER_OF(self, struct checkpoint_source_request, job.done),
                              ERR_CLOSED);
@@ -503,7 +503,8 @@ int replica_give(struct replica *r, struct checkpoint_source_request *q)
         return ERR_CLOSED;
     if (r->config.is_witness)
         return ERR_NOT_FOUND;
-    q->job.done = (struct message){.deliver = question_arrived, .discard = question_rejected};
+    q->job.done = (struct message){.deliver = checkpoint_request_arrived,
+                                   .discard = checkpoint_request_rejected};
     return loop_post(r->loop, &q->job.done);
 }
 

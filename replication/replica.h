@@ -170,7 +170,7 @@ struct replica_member {
 struct replica_group {
     struct message message; /* owned by the replica until the callback */
     struct loop *home;
-    void (*told)(struct replica_group *group, void *owner); /* originating loop */
+    void (*returned)(struct replica_group *group, void *owner); /* originating loop */
     uint64_t term, leader;
     bool is_leader;
     bool is_changing; /* the leader accepts no membership change now */

@@ -60,7 +60,7 @@ struct replicator {
     uint64_t sent_leader, sent_term; /* the leader that was sent everything in flight */
     bool is_sent_taken;              /* it had committed an entry of its term by then */
     uint64_t moved_ms;               /* when a proposal was last resent or answered */
-    uint64_t patience_ms;            /* resend timeout */
+    uint64_t timeout_ms;             /* resend timeout */
     uint64_t submit_by_ms;           /* all waiting proposals may wait until then */
     uint64_t leader_seen_ms;         /* last time that a leader was known */
     uint64_t asked_leader, asked_ms; /* node and time of the last ReadIndex request */

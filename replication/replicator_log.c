@@ -34,8 +34,8 @@ static void log_add_entries(struct replicator *r, const struct consensus_update 
     }
     for (uint64_t i = 0; i < u->append_count; i++) {
         struct consensus_entry e;
-        const bool is_there = consensus_entry(r->consensus, u->append_from + i, &e);
-        assert(is_there); /* this step added it */
+        const bool exists = consensus_entry(r->consensus, u->append_from + i, &e);
+        assert(exists); /* this step added it */
         log_writer_request_add(w->request, &(struct log_record){.term = e.term,
                                                                 .type = (uint8_t)e.type,
                                                                 .payload = e.payload});

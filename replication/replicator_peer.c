@@ -70,15 +70,15 @@ void replicator_peer_read(struct replicator *r, struct read_index_read *read)
 static void peer_send_index(struct replicator *r)
 {
     for (size_t i = 0; i < r->reads.asking_count; i++) {
-        const struct read_index_asker *asker = &r->reads.asking[i];
+        const struct read_index_requester *requester = &r->reads.asking[i];
         const struct raft_rpc answer = {.kind = RAFT_RPC_READ_ANSWER,
                                         .group = r->config->group,
-                                        .round = asker->round,
+                                        .round = requester->round,
                                         .index = r->reads.index};
-        if (asker->node == r->config->node_id)
-            read_index_answered(&r->reads, asker->round, r->reads.index);
+        if (requester->node == r->config->node_id)
+            read_index_answered(&r->reads, requester->round, r->reads.index);
         else
-            peer_send(r, asker->node, &answer);
+            peer_send(r, requester->node, &answer);
     }
     read_index_end(&r->reads);
 }

@@ -138,7 +138,7 @@ void replicator_submit_look_up(struct replicator *r)
 void replicator_submit_moved(struct replicator *r)
 {
     r->moved_ms = r->io.now_ms(r->io.arg);
-    r->patience_ms = SUBMIT_TIMEOUT_MS;
+    r->timeout_ms = SUBMIT_TIMEOUT_MS;
 }
 
 /* Resends all proposals in flight in three cases: the leader has changed and may lack them; the
@@ -151,9 +151,9 @@ static void submit_again(struct replicator *r, uint64_t leader, uint64_t now_ms)
     const bool is_new =
         leader != r->sent_leader || term != r->sent_term || is_taken != r->is_sent_taken;
     if (is_new)
-        r->patience_ms = SUBMIT_TIMEOUT_MS;
-    else if (r->own.in_flight.head && now_ms - r->moved_ms >= r->patience_ms)
-        r->patience_ms = backoff_next(r->patience_ms, SUBMIT_TIMEOUT_MS, SUBMIT_TIMEOUT_MAX_MS);
+        r->timeout_ms = SUBMIT_TIMEOUT_MS;
+    else if (r->own.in_flight.head && now_ms - r->moved_ms >= r->timeout_ms)
+        r->timeout_ms = backoff_next(r->timeout_ms, SUBMIT_TIMEOUT_MS, SUBMIT_TIMEOUT_MAX_MS);
     else
         return;
     r->sent_leader = leader;
@@ -207,8 +207,7 @@ uint64_t replicator_submit_wake_ms(const struct replicator *r)
         return UINT64_MAX; /* until the next apply */
     if (!r->is_up)
         return submit_can_go_up(r) ? r->up_asked_ms + SUBMIT_UP_MS : UINT64_MAX;
-    const uint64_t resend_ms =
-        r->own.in_flight.head ? r->moved_ms + r->patience_ms : UINT64_MAX;
+    const uint64_t resend_ms = r->own.in_flight.head ? r->moved_ms + r->timeout_ms : UINT64_MAX;
     const bool is_waiting = r->own.waiting.head && r->submit_by_ms;
     return is_waiting && r->submit_by_ms < resend_ms ? r->submit_by_ms : resend_ms;
 }

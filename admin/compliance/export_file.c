@@ -29,7 +29,7 @@ FILE *export_file_temporary(struct export_file *f)
 {
     CLEANUP(strbuf_done) struct strbuf path = {0};
 
-    if (!export_file_check(f, file_store_has_room(f->folder, 0) ? 0 : ERR_NO_SPACE))
+    if (!export_file_check(f, file_store_has_space(f->folder, 0) ? 0 : ERR_NO_SPACE))
         return NULL;
     strbuf_printf(&path, "%s/export-XXXXXX", f->folder);
     const int fd = mkostemp(path.data, O_CLOEXEC);

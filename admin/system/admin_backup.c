@@ -21,7 +21,7 @@
 
 /* One request to the checkpoint source, on behalf of a call. */
 struct backup_ask {
-    struct checkpoint_source_request question;
+    struct checkpoint_source_request source_request;
     /* Runs first, so that the checkpoint contains every write acknowledged so far. */
     struct read_index_read read;
     struct rpc_call *call;
@@ -56,12 +56,12 @@ static void backup_retry(struct wheel_timer *timer, void *arg)
 static void backup_ask_done(struct checkpoint_source_request *q)
 {
     strbuf_done(&q->bytes);
-    free(CONTAINER_OF(q, struct backup_ask, question));
+    free(CONTAINER_OF(q, struct backup_ask, source_request));
 }
 
 static void backup_answered(struct checkpoint_source_request *q, void *owner)
 {
-    struct backup_ask *ask = CONTAINER_OF(q, struct backup_ask, question);
+    struct backup_ask *ask = CONTAINER_OF(q, struct backup_ask, source_request);
     (void)owner;
     if (q->rc == ERR_FULL && !q->id && ask->retry_count++ < BACKUP_RETRIES_MAX) {
         ask->retry = (struct wheel_timer){.expired = backup_retry, .arg = ask};
@@ -85,20 +85,20 @@ static void backup_answered(struct checkpoint_source_request *q, void *owner)
 
 static void backup_ask_source(struct backup_ask *ask)
 {
-    const int rc = replica_give(services_context_of(ask->call)->replica, &ask->question);
+    const int rc = replica_give(services_context_of(ask->call)->replica, &ask->source_request);
     if (rc == 0)
         return;
-    ask->question.rc = rc;
-    backup_answered(&ask->question, NULL);
+    ask->source_request.rc = rc;
+    backup_answered(&ask->source_request, NULL);
 }
 
 static struct backup_ask *backup_ask_new(struct rpc_call *call,
                                          void (*answered)(struct backup_ask *ask))
 {
     struct backup_ask *ask = mem_zeroed(1, sizeof(*ask));
-    ask->question.job.home = services_context_of(call)->loop;
-    ask->question.answered = backup_answered;
-    ask->question.dropped = backup_ask_done;
+    ask->source_request.job.home = services_context_of(call)->loop;
+    ask->source_request.answered = backup_answered;
+    ask->source_request.dropped = backup_ask_done;
     ask->call = call;
     ask->answered = answered;
     return ask;
@@ -145,7 +145,7 @@ static uint32_t backup_level(struct replica *replica)
 static void backup_describe(struct backup_ask *ask)
 {
     struct rpc_call *call = ask->call;
-    const struct span manifest = strbuf_span(&ask->question.bytes);
+    const struct span manifest = strbuf_span(&ask->source_request.bytes);
     const char *domain = directory_account_domain(call);
     Admin__Backup answer = ADMIN__BACKUP__INIT;
     /* The format is read after the checkpoint was taken, so it is never too low. */
@@ -156,12 +156,12 @@ static void backup_describe(struct backup_ask *ask)
     }
     answer.domain = UNCONST(domain);
     answer.version = UNCONST(services_context_of(call)->version);
-    answer.index = ask->question.checkpoint_index;
+    answer.index = ask->source_request.checkpoint_index;
     answer.taken_us = monoclock_wall_us();
     answer.id = checkpoint_id(manifest);
     answer.is_alone = ask->read.rc < 0;
     answer.manifest = (ProtobufCBinaryData){.len = manifest.size,
-                                            .data = (uint8_t *)ask->question.bytes.data};
+                                            .data = (uint8_t *)ask->source_request.bytes.data};
     rpc_call_finish(call, &answer.base);
 }
 
@@ -174,12 +174,12 @@ static void backup_is_up_to_date(struct read_index_read *read, void *owner)
     struct replica_status status;
     (void)owner;
     replica_status(replica, &status);
-    ask->question.index = status.applied_index;
-    ask->question.form = backup_level(replica) < BACKUP_REFERENCE_LEVEL &&
-                                 status.store_size <= BACKUP_HASHED_SIZE_MAX
-                             ? CHECKPOINT_SOURCE_HASHED
-                             : CHECKPOINT_SOURCE_REFERENCE;
-    ask->question.size_max = BACKUP_HASHED_MANIFEST_MAX;
+    ask->source_request.index = status.applied_index;
+    ask->source_request.form = backup_level(replica) < BACKUP_REFERENCE_LEVEL &&
+                                       status.store_size <= BACKUP_HASHED_SIZE_MAX
+                                   ? CHECKPOINT_SOURCE_HASHED
+                                   : CHECKPOINT_SOURCE_REFERENCE;
+    ask->source_request.size_max = BACKUP_HASHED_MANIFEST_MAX;
     backup_ask_source(ask);
 }
 
@@ -207,8 +207,8 @@ void admin_backup_open(struct rpc_call *call, const ProtobufCMessage *request)
 static void backup_give_piece(struct backup_ask *ask)
 {
     Admin__BackupPiece answer = ADMIN__BACKUP_PIECE__INIT;
-    answer.data = (ProtobufCBinaryData){.len = ask->question.bytes.size,
-                                        .data = (uint8_t *)ask->question.bytes.data};
+    answer.data = (ProtobufCBinaryData){.len = ask->source_request.bytes.size,
+                                        .data = (uint8_t *)ask->source_request.bytes.data};
     rpc_call_finish(ask->call, &answer.base);
 }
 
@@ -220,8 +220,8 @@ void admin_backup_read(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     }
     struct backup_ask *ask = backup_ask_new(call, backup_give_piece);
-    ask->question.id = asked->id;
-    ask->question.file = asked->file;
-    ask->question.offset = asked->offset;
+    ask->source_request.id = asked->id;
+    ask->source_request.file = asked->file;
+    ask->source_request.offset = asked->offset;
     backup_ask_source(ask);
 }

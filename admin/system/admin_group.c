@@ -65,17 +65,17 @@ static Admin__Group *group_describe(struct rpc_call *call, const Store__GroupRow
         CLEANUP(group_node_free) Store__NodeRow *node = NULL;
         if (read_node(group_view(call), row->node_ids[i], &node) != 1)
             continue;
-        Admin__GroupNode *told = arena_zeroed(&call->arena, sizeof(*told));
-        admin__group_node__init(told);
-        told->name = group_copy(call, node->name);
+        Admin__GroupNode *item = arena_zeroed(&call->arena, sizeof(*item));
+        admin__group_node__init(item);
+        item->name = group_copy(call, node->name);
         const struct cluster_node *observed = observed_state_find(all, node->node_id);
-        told->state = group_copy(
+        item->state = group_copy(
             call, failover_state_text(observed ? observed->state
                                                : (enum failover_state)node->condition));
-        told->state_reason = group_copy(
+        item->state_reason = group_copy(
             call, failover_reason_text(observed ? observed->state_reason
                                                 : (enum failover_reason)node->reason));
-        group->nodes[group->n_nodes++] = told;
+        group->nodes[group->n_nodes++] = item;
     }
     size_t node_count = 0;
     (void)read_node_table(group_view(call), group_count_node, &node_count);

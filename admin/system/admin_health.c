@@ -139,7 +139,7 @@ struct health_watch {
     struct wheel_timer timer;
     struct rpc_call *call;
     bool is_known;
-    int told; /* status last sent, or -1 */
+    int last_status; /* status last sent, or -1 */
 };
 
 static void health_watch_look(struct wheel_timer *timer, void *arg)
@@ -152,9 +152,9 @@ static void health_watch_look(struct wheel_timer *timer, void *arg)
                     : admin_health_ready(services, SPAN_NONE, NULL) ? SERVING
                                                                     : NOT_SERVING;
     loop_timer_after(services->loop, timer, WATCH_MS);
-    if ((int)answer.status == watch->told)
+    if ((int)answer.status == watch->last_status)
         return;
-    watch->told = (int)answer.status;
+    watch->last_status = (int)answer.status;
     rpc_call_send(watch->call, &answer.base);
 }
 
@@ -170,7 +170,7 @@ void admin_health_watch(struct rpc_call *call, const ProtobufCMessage *request)
     const Grpc__Health__V1__HealthCheckRequest *ask = (const void *)request;
     struct health_watch *watch = arena_zeroed(&call->arena, sizeof(*watch));
     watch->call = call;
-    watch->told = -1;
+    watch->last_status = -1;
     watch->is_known = is_service_known(call, ask->service);
     watch->timer.expired = health_watch_look;
     watch->timer.arg = watch;

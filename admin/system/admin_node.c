@@ -315,7 +315,7 @@ void admin_node_list(struct rpc_call *call, const ProtobufCMessage *request)
 struct node_removal {
     const char *name;
     uint64_t id; /* 0: this node, or unknown */
-    uint64_t patience_ms;
+    uint64_t timeout_ms;
 };
 
 /* Answers once the node has left the Raft configuration, or after a timeout. Stopping the
@@ -325,12 +325,12 @@ static bool removal_is_over(struct rpc_call *call)
     const struct services_context *services = services_context_of(call);
     const struct node_removal *removal = call->user;
     struct cluster_nodes *known = services->cluster ? cluster_nodes(services->cluster) : NULL;
-    bool is_there = false;
+    bool exists = false;
     for (size_t i = 0; known && i < known->count; i++)
-        is_there = is_there || known->nodes[i].id == removal->id;
+        exists = exists || known->nodes[i].id == removal->id;
     if (known)
         shared_ref_unref(&known->value);
-    if (is_there && loop_now_ms(services->loop) < removal->patience_ms)
+    if (exists && loop_now_ms(services->loop) < removal->timeout_ms)
         return false;
     const Admin__RemoveNodeResponse answer = ADMIN__REMOVE_NODE_RESPONSE__INIT;
     rpc_call_finish(call, &answer.base);
@@ -352,7 +352,7 @@ static void node_removed(struct rpc_call *call, const Store__Result *result)
         return;
     }
     log_info("admin: node removed", LOG_STR("peer", name));
-    removal->patience_ms = loop_now_ms(services_context_of(call)->loop) + SERVICES_WAIT_MS / 2;
+    removal->timeout_ms = loop_now_ms(services_context_of(call)->loop) + SERVICES_WAIT_MS / 2;
     services_wait_start(call, removal_is_over,
                         "the node is removed but still in the Raft configuration");
 }

@@ -9,18 +9,19 @@
 #include "cluster/ha/observed_state.h"
 #include "cluster/services/core/services_propose.h"
 
-static void word_set(char *room, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void word_set(char *buffer, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
-static void word_set(char *room, const char *format, ...)
+static void word_set(char *buffer, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    (void)vsnprintf(room, CLUSTER_HEALTH_TEXT_SIZE, format, arguments);
+    (void)vsnprintf(buffer, CLUSTER_HEALTH_TEXT_SIZE, format, arguments);
     va_end(arguments);
 }
 
 /* "12 s", "3 min", "2 h", "5 days". */
-static const char *duration_format(char room[32], uint64_t ms)
+static const char *duration_format(char buffer[32], uint64_t ms)
 {
     static const struct {
         uint64_t ms;
@@ -29,8 +30,8 @@ static const char *duration_format(char room[32], uint64_t ms)
     size_t i = 0;
     while (i < 3 && ms < 2 * units[i].ms)
         i++;
-    (void)snprintf(room, 32, "%" PRIu64 " %s", ms / units[i].ms, units[i].name);
-    return room;
+    (void)snprintf(buffer, 32, "%" PRIu64 " %s", ms / units[i].ms, units[i].name);
+    return buffer;
 }
 
 /* ---- One node --------------------------------------------------------------------------- */
@@ -38,13 +39,13 @@ static const char *duration_format(char room[32], uint64_t ms)
 /* The node has sent no heartbeat for too long. */
 static void judge_silent(const struct cluster_node *node, struct cluster_health_node *ret)
 {
-    char room[32];
+    char buffer[32];
     ret->state = CLUSTER_HEALTH_DOWN;
     if (node->silent_ms == UINT64_MAX)
         word_set(ret->why.text, "no heartbeat yet");
     else
         word_set(ret->why.text, "no heartbeat for %s",
-                 duration_format(room, MAX(node->silent_ms, 1000)));
+                 duration_format(buffer, MAX(node->silent_ms, 1000)));
     if (node->why[0] && !node->is_up) {
         const size_t size = strlen(ret->why.text);
         (void)snprintf(ret->why.text + size, CLUSTER_HEALTH_TEXT_SIZE - size, ": %s",

@@ -99,7 +99,7 @@ static void disk_ticked(struct wheel_timer *timer, void *arg)
 }
 
 /* The archive's indexes are about a quarter of the store, and are rewritten whole. */
-static void disk_check_room(struct check_report *check)
+static void disk_check_space(struct check_report *check)
 {
     struct replica_status status;
 
@@ -119,7 +119,7 @@ static void disk_check(struct check_report *check)
 {
     struct disk_monitor *m = services_module_state(check->services, &disk_monitor_module);
 
-    disk_check_room(check);
+    disk_check_space(check);
     disk_measure(m);
     if (m->history.count <= DISK_FORECAST_DAYS_MIN)
         check_report_add(check, "disk.forecast", CHECK_REPORT_PASS, NULL,

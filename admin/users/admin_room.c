@@ -132,13 +132,13 @@ static bool room_add_member(struct span address, const Store__RoomMemberRow *row
 {
     const struct room_users *users = arg;
     Admin__Room *room = users->room;
-    Admin__RoomMember *told = arena_zeroed(&users->call->arena, sizeof(*told));
+    Admin__RoomMember *item = arena_zeroed(&users->call->arena, sizeof(*item));
 
-    admin__room_member__init(told);
-    told->user = arena_text(&users->call->arena, address);
-    told->affiliation = UNCONST(room_affiliations[row->affiliation]);
-    told->nick = room_text(users->call, row->nick);
-    room->members[room->n_members++] = told;
+    admin__room_member__init(item);
+    item->user = arena_text(&users->call->arena, address);
+    item->affiliation = UNCONST(room_affiliations[row->affiliation]);
+    item->nick = room_text(users->call, row->nick);
+    room->members[room->n_members++] = item;
     return room->n_members < ROOM_USERS_MAX;
 }
 
@@ -146,13 +146,13 @@ static bool room_add_occupant(const Store__RoomOccupantRow *row, void *arg)
 {
     const struct room_users *users = arg;
     Admin__Room *room = users->room;
-    Admin__RoomOccupant *told = arena_zeroed(&users->call->arena, sizeof(*told));
+    Admin__RoomOccupant *item = arena_zeroed(&users->call->arena, sizeof(*item));
 
-    admin__room_occupant__init(told);
-    told->nick = room_text(users->call, row->nick);
-    told->address = room_text(users->call, row->address);
-    told->role = UNCONST(room_roles[row->role]);
-    room->inside[room->n_inside++] = told;
+    admin__room_occupant__init(item);
+    item->nick = room_text(users->call, row->nick);
+    item->address = room_text(users->call, row->address);
+    item->role = UNCONST(room_roles[row->role]);
+    room->inside[room->n_inside++] = item;
     return room->n_inside < ROOM_USERS_MAX;
 }
 

@@ -12,7 +12,7 @@ struct wakeup {
     struct loop_notify notify;
     void (*woken)(uint64_t value, void *arg); /* loop's thread only, like arg */
     void *arg;
-    uint64_t told; /* loop's thread only: the last value passed to woken */
+    uint64_t last_value; /* loop's thread only: the last value passed to woken */
     atomic_uint ref_count;
     atomic_uint_fast64_t value;
 };
@@ -21,9 +21,9 @@ static void wakeup_rung(void *arg)
 {
     struct wakeup *w = arg;
     const uint64_t value = atomic_load(&w->value);
-    if (value == w->told)
+    if (value == w->last_value)
         return;
-    w->told = value;
+    w->last_value = value;
     w->woken(value, w->arg);
 }
 

@@ -244,7 +244,7 @@ static void stream_handshake(struct bytestream *b)
 }
 
 /* Whether this is a TLS client that has yet to send its ClientHello. */
-static bool stream_must_greet(const struct bytestream *b)
+static bool stream_must_send_hello(const struct bytestream *b)
 {
     return b->ssl && !b->is_ending && SSL_in_before(b->ssl) && !SSL_is_server(b->ssl);
 }
@@ -437,7 +437,7 @@ static void stream_turn_ended(struct message *self, void *owner)
     }
     if (b->is_finished)
         return;
-    if (stream_must_greet(b))
+    if (stream_must_send_hello(b))
         stream_handshake(b);
     stream_feed_held(b);
     stream_send_pending(b);

@@ -44,8 +44,8 @@ static void proxy_wait_end(struct proxy_wait *w, int rc)
 static void proxy_wait_read(uv_poll_t *poll, int status, int events)
 {
     struct proxy_wait *w = poll->data;
-    char *room = w->bytes + w->size;
-    const ssize_t seen = recv(w->fd, room, sizeof(w->bytes) - w->size, MSG_PEEK);
+    char *buffer = w->bytes + w->size;
+    const ssize_t seen = recv(w->fd, buffer, sizeof(w->bytes) - w->size, MSG_PEEK);
     (void)events;
     if (status == 0 && seen < 0 && (errno == EAGAIN || errno == EINTR))
         return;
@@ -55,7 +55,7 @@ static void proxy_wait_read(uv_poll_t *poll, int status, int events)
     }
     const int rc = proxy_header_parse(span_of(w->bytes, w->size + (size_t)seen), &w->peer);
     const size_t taken = rc > 0 ? (size_t)rc - w->size : (size_t)seen;
-    if (rc < 0 || recv(w->fd, room, taken, 0) != (ssize_t)taken)
+    if (rc < 0 || recv(w->fd, buffer, taken, 0) != (ssize_t)taken)
         proxy_wait_end(w, rc < 0 ? rc : ERR_PROTOCOL);
     else if (rc > 0)
         proxy_wait_end(w, 0);

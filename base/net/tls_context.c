@@ -170,12 +170,12 @@ static int endpoint_hash_of_own(const SSL *ssl, uint8_t *out)
 
 int tls_context_endpoint_hash(const SSL *ssl, uint8_t *out)
 {
-    void *told = NULL;
+    void *stored = NULL;
     size_t size = 0;
     if (SSL_session_reused(ssl) &&
-        SSL_SESSION_get0_ticket_appdata(SSL_get_session(ssl), &told, &size) == 1 && size > 0 &&
-        size <= TLS_CONTEXT_ENDPOINT_HASH_MAX) {
-        memcpy(out, told, size);
+        SSL_SESSION_get0_ticket_appdata(SSL_get_session(ssl), &stored, &size) == 1 &&
+        size > 0 && size <= TLS_CONTEXT_ENDPOINT_HASH_MAX) {
+        memcpy(out, stored, size);
         return (int)size;
     }
     return endpoint_hash_of_own(ssl, out);

@@ -20,8 +20,8 @@ static pthread_mutex_t ring_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static size_t ring_until_wrap(uint64_t position, size_t size)
 {
-    const size_t room = LOG_RING_SIZE - position % LOG_RING_SIZE;
-    return MIN(size, room);
+    const size_t capacity = LOG_RING_SIZE - position % LOG_RING_SIZE;
+    return MIN(size, capacity);
 }
 
 static void ring_read(uint64_t position, void *out, size_t size)

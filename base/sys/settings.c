@@ -234,8 +234,8 @@ static int setting_parse_in_range(const struct settings_key *key, struct span te
 static int setting_check_text(const struct settings_key *key, struct span text,
                               struct strbuf *why)
 {
-    if (text.size >= key->room) {
-        strbuf_printf(why, "the text is longer than %zu bytes", key->room - 1);
+    if (text.size >= key->capacity) {
+        strbuf_printf(why, "the text is longer than %zu bytes", key->capacity - 1);
         return ERR_INVALID;
     }
     while (text.size > 0) {
@@ -260,16 +260,16 @@ static void setting_store(const struct settings_key *key, void *values, uint64_t
     switch (key->type) {
     case SETTINGS_TYPE_U32:
     case SETTINGS_TYPE_CHOICE:
-        assert(key->room == sizeof(narrow) && number <= UINT32_MAX);
+        assert(key->capacity == sizeof(narrow) && number <= UINT32_MAX);
         memcpy(field, &narrow, sizeof(narrow));
         break;
     case SETTINGS_TYPE_BOOL:
-        assert(key->room == sizeof(is_true));
+        assert(key->capacity == sizeof(is_true));
         memcpy(field, &is_true, sizeof(is_true));
         break;
     case SETTINGS_TYPE_DURATION:
     case SETTINGS_TYPE_SIZE:
-        assert(key->room == sizeof(number));
+        assert(key->capacity == sizeof(number));
         memcpy(field, &number, sizeof(number));
         break;
     case SETTINGS_TYPE_TEXT:
@@ -310,7 +310,7 @@ static int setting_apply(const struct settings_key *key, void *values, struct sp
         if (rc < 0 || !values)
             return rc;
         char *field = (char *)values + key->offset;
-        memset(field, 0, key->room);
+        memset(field, 0, key->capacity);
         if (text.size)
             memcpy(field, text.ptr, text.size);
         return 0;

@@ -3,7 +3,7 @@
  * parsing, range checks, the admin API and the manual all read that table, so that none of
  * them can disagree.
  *
- *     struct c2s_settings { uint64_t resume_window_ms; char greeting[64]; bool is_on; };
+ *     struct c2s_settings { uint64_t resume_window_ms; char banner[64]; bool is_on; };
  *     static const struct settings_key c2s_keys[] = {
  *         SETTINGS_DURATION(struct c2s_settings, resume_window_ms, "xmpp.resume_window",
  *                           "300s", "0s", "1d", "How long a lost stream can be resumed."),
@@ -25,8 +25,8 @@ enum settings_type {
     SETTINGS_TYPE_BOOL,     /* bool; text: true, false (also on, off, yes, no) */
     SETTINGS_TYPE_DURATION, /* uint64_t milliseconds; text: 500ms 10s 5m 2h 7d */
     SETTINGS_TYPE_SIZE,     /* uint64_t bytes; text: 4096 64KiB 1MiB 2GiB */
-    SETTINGS_TYPE_TEXT,     /* char[room], NUL-terminated UTF-8 without control characters */
-    SETTINGS_TYPE_CHOICE,   /* uint32_t index into choices */
+    SETTINGS_TYPE_TEXT,   /* char[capacity], NUL-terminated UTF-8 without control characters */
+    SETTINGS_TYPE_CHOICE, /* uint32_t index into choices */
 };
 
 struct settings_key {
@@ -35,7 +35,7 @@ struct settings_key {
     enum settings_type type;
     bool is_secret;             /* the value is never displayed */
     size_t offset;              /* of the field in the settings struct */
-    size_t room;                /* size of the field, or of the text array */
+    size_t capacity;            /* size of the field, or of the text array */
     const char *standard;       /* the default, as text */
     const char *min, *max;      /* inclusive bounds, as text; NULL for text settings */
     const char *const *choices; /* ends with NULL */
@@ -49,7 +49,7 @@ struct settings_table {
 #define SETTINGS_FIELD(type_, field_, kind_, name_, standard_, min_, max_, help_)              \
     {                                                                                          \
         .name = (name_), .help = (help_), .type = (kind_), .offset = offsetof(type_, field_),  \
-        .room = sizeof(((type_ *)NULL)->field_), .standard = (standard_), .min = (min_),       \
+        .capacity = sizeof(((type_ *)NULL)->field_), .standard = (standard_), .min = (min_),   \
         .max = (max_)                                                                          \
     }
 #define SETTINGS_U32(type, field, name, standard, min, max, help)                              \
@@ -65,13 +65,13 @@ struct settings_table {
 #define SETTINGS_SECRET(type_, field_, name_, help_)                                           \
     {                                                                                          \
         .name = (name_), .help = (help_), .type = SETTINGS_TYPE_TEXT,                          \
-        .offset = offsetof(type_, field_), .room = sizeof(((type_ *)NULL)->field_),            \
+        .offset = offsetof(type_, field_), .capacity = sizeof(((type_ *)NULL)->field_),        \
         .standard = "", .is_secret = true                                                      \
     }
 #define SETTINGS_CHOICE(type_, field_, name_, standard_, choices_, help_)                      \
     {                                                                                          \
         .name = (name_), .help = (help_), .type = SETTINGS_TYPE_CHOICE,                        \
-        .offset = offsetof(type_, field_), .room = sizeof(((type_ *)NULL)->field_),            \
+        .offset = offsetof(type_, field_), .capacity = sizeof(((type_ *)NULL)->field_),        \
         .standard = (standard_), .choices = (choices_)                                         \
     }
 

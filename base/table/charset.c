@@ -37,14 +37,14 @@ static int charset_convert(struct span bytes, const char *encoding, struct strbu
     size_t in_left = bytes.size;
     int rc = 0;
     for (bool is_flushed = false; rc == 0 && !is_flushed;) {
-        const size_t room = in_left * 2 + 16;
-        char *to = strbuf_reserve(out, room);
-        size_t to_left = room;
+        const size_t capacity = in_left * 2 + 16;
+        char *to = strbuf_reserve(out, capacity);
+        size_t to_left = capacity;
         is_flushed = in_left == 0;
         if (iconv(converter, is_flushed ? NULL : &in, &in_left, &to, &to_left) == (size_t)-1 &&
             errno != E2BIG)
             rc = ERR_INVALID;
-        out->size += room - to_left;
+        out->size += capacity - to_left;
         *to = '\0';
     }
     (void)iconv_close(converter);

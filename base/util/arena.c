@@ -54,14 +54,14 @@ void arena_reset(struct arena *a)
 void *arena_zeroed(struct arena *a, size_t size)
 {
     const size_t grain = alignof(max_align_t);
-    const size_t room = (size + grain - 1) / grain * grain;
+    const size_t capacity = (size + grain - 1) / grain * grain;
 
-    if (!a->blocks || a->blocks->capacity - a->blocks->used < room)
-        a->blocks = block_new(MAX(room, ARENA_BLOCK_SIZE), a->blocks);
+    if (!a->blocks || a->blocks->capacity - a->blocks->used < capacity)
+        a->blocks = block_new(MAX(capacity, ARENA_BLOCK_SIZE), a->blocks);
 
     void *memory = a->blocks->bytes + a->blocks->used;
-    a->blocks->used += room;
-    a->size += room;
+    a->blocks->used += capacity;
+    a->size += capacity;
     memset(memory, 0, size);
     return memory;
 }

@@ -45,9 +45,9 @@ void strbuf_grow(struct strbuf *b, size_t more)
 
 void strbuf_add(struct strbuf *b, struct span bytes)
 {
-    char *room = strbuf_reserve(b, bytes.size);
+    char *buffer = strbuf_reserve(b, bytes.size);
     if (bytes.size)
-        memcpy(room, bytes.ptr, bytes.size);
+        memcpy(buffer, bytes.ptr, bytes.size);
     b->size += bytes.size;
     b->data[b->size] = '\0';
 }
@@ -84,9 +84,9 @@ void strbuf_printf(struct strbuf *b, const char *format, ...)
     if (size < 0)
         abort(); /* an invalid format string is a bug */
 
-    char *room = strbuf_reserve(b, (size_t)size);
+    char *buffer = strbuf_reserve(b, (size_t)size);
     va_start(args, format);
-    (void)vsnprintf(room, (size_t)size + 1, format, args);
+    (void)vsnprintf(buffer, (size_t)size + 1, format, args);
     va_end(args);
     b->size += (size_t)size;
 }

@@ -38,9 +38,9 @@ void strbuf_add(struct strbuf *b, struct span bytes);
 void strbuf_add_text(struct strbuf *b, const char *text);
 static inline void strbuf_add_byte(struct strbuf *b, char byte)
 {
-    char *room = strbuf_reserve(b, 1);
-    room[0] = byte;
-    room[1] = '\0';
+    char *buffer = strbuf_reserve(b, 1);
+    buffer[0] = byte;
+    buffer[1] = '\0';
     b->size++;
 }
 void strbuf_add_u32be(struct strbuf *b, uint32_t number);

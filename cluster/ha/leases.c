@@ -31,12 +31,12 @@ static size_t leases_rows(const struct node_view *view, const struct links *link
 static bool leases_take(struct leases *l, uint64_t id, const struct cluster_report *report,
                         uint64_t commit_index, uint64_t now_ms)
 {
-    const struct liveness_node_report told = {.epoch = report->epoch,
-                                              .applied_index = report->applied_index,
-                                              .stall_ms = report->stall_ms,
-                                              .gone = report->gone,
-                                              .gone_count = report->gone_count};
-    return liveness_report(&l->liveness, id, &told, commit_index, now_ms);
+    const struct liveness_node_report health = {.epoch = report->epoch,
+                                                .applied_index = report->applied_index,
+                                                .stall_ms = report->stall_ms,
+                                                .gone = report->gone,
+                                                .gone_count = report->gone_count};
+    return liveness_report(&l->liveness, id, &health, commit_index, now_ms);
 }
 
 void leases_report(struct leases *l, const struct node_view *view, const struct links *links,
@@ -112,9 +112,10 @@ void leases_look(struct leases *l, const struct node_view *view, const struct li
     struct liveness_node nodes[LIVENESS_NODES_MAX];
     struct liveness_verdict verdicts[LIVENESS_NODES_MAX];
     const size_t count = leases_rows(view, links, nodes);
-    const size_t said = liveness_judge(&l->liveness, nodes, count, view->self,
-                                       group->is_leader ? group->term : 0, now_ms, verdicts);
-    for (size_t i = 0; i < said; i++)
+    const size_t verdict_count =
+        liveness_judge(&l->liveness, nodes, count, view->self,
+                       group->is_leader ? group->term : 0, now_ms, verdicts);
+    for (size_t i = 0; i < verdict_count; i++)
         leases_send(replica, &verdicts[i], node_view_find(view, verdicts[i].id));
     leases_yield(l, view, group, replica, now_ms);
 }

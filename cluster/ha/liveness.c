@@ -63,24 +63,25 @@ static uint64_t liveness_mark(struct liveness_sighting *seen, uint64_t applied_i
     return 0;
 }
 
-bool liveness_report(struct liveness *l, uint64_t id, const struct liveness_node_report *told,
+bool liveness_report(struct liveness *l, uint64_t id, const struct liveness_node_report *report,
                      uint64_t commit_index, uint64_t now_ms)
 {
     struct liveness_sighting *seen = liveness_see(l, id);
-    const uint64_t late_ms = liveness_mark(seen, told->applied_index, commit_index, now_ms);
-    const bool is_news = told->gone_count > seen->gone_count;
-    seen->gone_count = MIN(told->gone_count, LIVENESS_GONE_MAX);
+    const uint64_t late_ms = liveness_mark(seen, report->applied_index, commit_index, now_ms);
+    const bool is_news = report->gone_count > seen->gone_count;
+    seen->gone_count = MIN(report->gone_count, LIVENESS_GONE_MAX);
     if (seen->gone_count > 0)
-        memcpy(seen->gone, told->gone, seen->gone_count * sizeof(seen->gone[0]));
+        memcpy(seen->gone, report->gone, seen->gone_count * sizeof(seen->gone[0]));
 
-    if (told->epoch == 0 || told->stall_ms >= LIVENESS_STALL_MS || late_ms > LIVENESS_LATE_MS) {
+    if (report->epoch == 0 || report->stall_ms >= LIVENESS_STALL_MS ||
+        late_ms > LIVENESS_LATE_MS) {
         seen->healthy_since_ms = 0;
         return is_news;
     }
-    if (seen->healthy_since_ms == 0 || seen->epoch != told->epoch ||
+    if (seen->healthy_since_ms == 0 || seen->epoch != report->epoch ||
         now_ms - seen->healthy_ms >= LIVENESS_LEASE_MS)
         seen->healthy_since_ms = now_ms;
-    seen->epoch = told->epoch;
+    seen->epoch = report->epoch;
     seen->healthy_ms = now_ms;
     return is_news;
 }
@@ -169,7 +170,7 @@ static void liveness_take_rows(struct liveness *l, const struct liveness_node *n
         seen->row_epoch = nodes[i].epoch;
         seen->since_ms = now_ms;
         seen->is_refused = false;
-        seen->said_ms = 0;
+        seen->proposed_ms = 0;
     }
 }
 
@@ -196,7 +197,7 @@ size_t liveness_judge(struct liveness *l, const struct liveness_node *nodes, siz
                       uint64_t self, uint64_t term, uint64_t now_ms,
                       struct liveness_verdict ret_verdicts[LIVENESS_NODES_MAX])
 {
-    size_t said = 0;
+    size_t verdict_count = 0;
     if (count > LIVENESS_NODES_MAX)
         count = LIVENESS_NODES_MAX;
     liveness_take_rows(l, nodes, count, now_ms);
@@ -208,7 +209,7 @@ size_t liveness_judge(struct liveness *l, const struct liveness_node *nodes, siz
         const struct liveness_node *node = &nodes[i];
         struct liveness_sighting *seen = liveness_see(l, node->id);
         if (node->is_removed || node->epoch == 0 ||
-            (seen->said_ms > 0 && now_ms - seen->said_ms < LIVENESS_AGAIN_MS))
+            (seen->proposed_ms > 0 && now_ms - seen->proposed_ms < LIVENESS_AGAIN_MS))
             continue;
         const bool is_change =
             node->is_down
@@ -217,11 +218,11 @@ size_t liveness_judge(struct liveness *l, const struct liveness_node *nodes, siz
                                        liveness_all_miss(l, nodes, count, self, node, now_ms));
         if (!is_change)
             continue;
-        seen->said_ms = now_ms;
-        ret_verdicts[said++] =
+        seen->proposed_ms = now_ms;
+        ret_verdicts[verdict_count++] =
             (struct liveness_verdict){.action = node->is_down ? LIVENESS_UP : LIVENESS_DOWN,
                                       .id = node->id,
                                       .epoch = node->epoch};
     }
-    return said;
+    return verdict_count;
 }

@@ -51,7 +51,7 @@ struct liveness_sighting {
     uint64_t healthy_since_ms;    /* start of its unbroken healthy reports */
     uint64_t mark_index, mark_ms; /* a commit index it has not applied, and when */
     uint64_t commit_index;        /* at its last report */
-    uint64_t said_ms;             /* when a verdict was last proposed; 0: never */
+    uint64_t proposed_ms;         /* when a verdict was last proposed; 0: never */
     bool is_refused;              /* the last connection attempt was refused */
     uint64_t gone[LIVENESS_GONE_MAX];
     size_t gone_count;
@@ -75,7 +75,7 @@ struct liveness_node {
 
 /* Records a report, including this node's own. commit_index: our commit index. Returns whether
  * the report lists more dead nodes than before. */
-bool liveness_report(struct liveness *l, uint64_t id, const struct liveness_node_report *told,
+bool liveness_report(struct liveness *l, uint64_t id, const struct liveness_node_report *report,
                      uint64_t commit_index, uint64_t now_ms);
 
 /* Our link to a node came up or failed to connect; is_refused: connection refused. Returns

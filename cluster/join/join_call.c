@@ -12,7 +12,7 @@
 struct join_call {
     struct tls_context *tls;
     struct node_client *client;
-    struct node_call *question; /* NULL once started */
+    struct node_call *call; /* NULL once started */
     node_call_done_fn done;
     void *arg;
 };
@@ -21,7 +21,7 @@ static void join_call_answered(const struct node_call_answer *answer, void *arg)
 {
     struct join_call *j = arg;
     j->done(answer, j->arg);
-    if (!j->question) /* otherwise the connection closed before the call started */
+    if (!j->call) /* otherwise the connection closed before the call started */
         node_client_close(j->client, UV_ECANCELED, "the call is complete");
 }
 
@@ -29,15 +29,15 @@ static void join_call_opened(const struct node_subject *name, void *arg)
 {
     struct join_call *j = arg;
     (void)name; /* any node of the cluster will do */
-    node_call_start(STEAL(j->question), j->client);
+    node_call_start(STEAL(j->call), j->client);
 }
 
 static void join_call_closed(int rc, const char *why, void *arg)
 {
     struct join_call *j = arg;
     (void)rc;
-    if (j->question)
-        node_call_fail(j->question, span_text(why));
+    if (j->call)
+        node_call_fail(j->call, span_text(why));
     tls_context_free(j->tls);
     free(j);
 }
@@ -72,8 +72,8 @@ int join_call_start(const struct join_call_config *config, node_call_done_fn don
     }
     j->done = done;
     j->arg = arg;
-    j->question = node_call_new(config->loop, config->path, config->request,
-                                config->deadline_ms, join_call_answered, j);
+    j->call = node_call_new(config->loop, config->path, config->request, config->deadline_ms,
+                            join_call_answered, j);
     *ret_call = STEAL(j); /* join_call_closed() frees it */
     return 0;
 }

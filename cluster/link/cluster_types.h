@@ -80,11 +80,10 @@ struct cluster_post {
     struct message message; /* in use until returned() */
     struct loop *home;      /* must outlive the post */
     uint64_t to;            /* node id; 0: every node that has an open stream */
-    struct strbuf
-        parcel;       /* link_batch_add(&parcel, LINK_BATCH_LIVE, message) for each message */
-    bool wants_taken; /* return when another node has it, not when it is sent */
-    bool wants_all;   /* with wants_taken and to = 0: is_taken means every other full node */
-    /* Called once on home, with the parcel unchanged. is_taken: another node has all of it.
+    struct strbuf batch; /* link_batch_add(&batch, LINK_BATCH_LIVE, message) for each message */
+    bool wants_taken;    /* return when another node has it, not when it is sent */
+    bool wants_all;      /* with wants_taken and to = 0: is_taken means every other full node */
+    /* Called once on home, with the batch unchanged. is_taken: another node has all of it.
      * False if no other node is reachable, a stream broke before acknowledging it (opened() or
      * lost() follows), or wants_taken was not set. */
     void (*returned)(struct cluster_post *p, bool is_taken, void *owner);

@@ -15,25 +15,25 @@
 #include "proto/rpc/rpc_message.h"
 
 enum {
-    LANE_PARCEL_SIZE = 64 * 1024, /* a new parcel starts above this size */
-    LANE_FEED_SIZE = 128 * 1024,  /* bytes queued in the connection at a time */
-    STEADY_MS = 10000,            /* this much uptime resets the backoff */
+    LANE_BATCH_SIZE = 64 * 1024, /* a new batch starts above this size */
+    LANE_FEED_SIZE = 128 * 1024, /* bytes queued in the connection at a time */
+    STEADY_MS = 10000,           /* this much uptime resets the backoff */
     WHY_SIZE = 256,
 };
 
-struct lane_parcel {
-    struct lane_parcel *next;
+struct lane_batch {
+    struct lane_batch *next;
     struct strbuf frame; /* starts with room for the gRPC prefix */
 };
 
 /* The send queue of one priority class. */
 struct lane {
-    struct lane_parcel *first, *last;
+    struct lane_batch *first, *last;
 };
 
-/* The states of a link (pause is the backoff; greeted means that Hello was accepted):
+/* The states of a link (pause is the backoff; accepted refers to Hello):
  *
- *     pause -> dial -> opened -> greeted -> up
+ *     pause -> dial -> opened -> accepted -> up
  *       ^------------- closed -----------/        */
 struct link {
     const struct link_home *home;
@@ -57,10 +57,10 @@ struct link {
 static void lane_drop(struct lane *lane)
 {
     while (lane->first) {
-        struct lane_parcel *parcel = lane->first;
-        lane->first = parcel->next;
-        strbuf_done(&parcel->frame);
-        free(parcel);
+        struct lane_batch *batch = lane->first;
+        lane->first = batch->next;
+        strbuf_done(&batch->frame);
+        free(batch);
     }
     lane->last = NULL;
 }
@@ -68,32 +68,32 @@ static void lane_drop(struct lane *lane)
 /* Returns by how many bytes the lane has grown. */
 static size_t lane_add(struct lane *lane, enum link_batch_channel channel, struct span message)
 {
-    struct lane_parcel *parcel = lane->last;
-    if (!parcel || parcel->frame.size + message.size > LANE_PARCEL_SIZE) {
-        parcel = mem_zeroed(1, sizeof(*parcel));
-        (void)strbuf_reserve(&parcel->frame,
+    struct lane_batch *batch = lane->last;
+    if (!batch || batch->frame.size + message.size > LANE_BATCH_SIZE) {
+        batch = mem_zeroed(1, sizeof(*batch));
+        (void)strbuf_reserve(&batch->frame,
                              RPC_FRAME_PREFIX_SIZE + LINK_BATCH_FIELD_MAX + message.size);
-        strbuf_add(&parcel->frame, span_of("\0\0\0\0\0", RPC_FRAME_PREFIX_SIZE));
+        strbuf_add(&batch->frame, span_of("\0\0\0\0\0", RPC_FRAME_PREFIX_SIZE));
         if (lane->last)
-            lane->last->next = parcel;
+            lane->last->next = batch;
         else
-            lane->first = parcel;
-        lane->last = parcel;
+            lane->first = batch;
+        lane->last = batch;
     }
-    const size_t before = parcel->frame.size;
-    link_batch_add(&parcel->frame, channel, message);
-    return parcel->frame.size - before;
+    const size_t before = batch->frame.size;
+    link_batch_add(&batch->frame, channel, message);
+    return batch->frame.size - before;
 }
 
-static struct lane_parcel *lane_take(struct lane *lane)
+static struct lane_batch *lane_take(struct lane *lane)
 {
-    struct lane_parcel *parcel = lane->first;
-    if (!parcel)
+    struct lane_batch *batch = lane->first;
+    if (!batch)
         return NULL;
-    lane->first = parcel->next;
+    lane->first = batch->next;
     if (!lane->first)
         lane->last = NULL;
-    return parcel;
+    return batch;
 }
 
 static void link_drop_queue(struct link *l)
@@ -103,22 +103,22 @@ static void link_drop_queue(struct link *l)
     l->queued = 0;
 }
 
-/* Moves parcels to the connection, urgent ones first, until it has LANE_FEED_SIZE bytes
+/* Moves batches to the connection, urgent ones first, until it has LANE_FEED_SIZE bytes
  * queued. */
 static void link_pump(struct link *l)
 {
     while (l->carry && rpc_client_queued(l->carry) < LANE_FEED_SIZE) {
-        struct lane_parcel *parcel = lane_take(&l->lanes[LINK_URGENT]);
-        if (!parcel)
-            parcel = lane_take(&l->lanes[LINK_ORDINARY]);
-        if (!parcel)
+        struct lane_batch *batch = lane_take(&l->lanes[LINK_URGENT]);
+        if (!batch)
+            batch = lane_take(&l->lanes[LINK_ORDINARY]);
+        if (!batch)
             break;
-        struct strbuf *frame = &parcel->frame;
+        struct strbuf *frame = &batch->frame;
         l->queued -= frame->size - RPC_FRAME_PREFIX_SIZE;
         rpc_frame_fill(frame->data, frame->size - RPC_FRAME_PREFIX_SIZE);
         rpc_client_send_frames(l->carry, strbuf_span(frame));
         strbuf_done(frame);
-        free(parcel);
+        free(batch);
     }
 }
 
@@ -211,7 +211,7 @@ static void link_go_up(struct link *l)
     link_notify(l, true, 0, "");
 }
 
-static void link_greeted(const struct node_call_answer *answer, void *arg)
+static void link_hello_answered(const struct node_call_answer *answer, void *arg)
 {
     struct link *l = arg;
     char why[WHY_SIZE];
@@ -250,7 +250,7 @@ static void link_opened(const struct node_subject *name, void *arg)
     Link__Hello hello;
     link_hello_fill(l->home->self, &hello);
     node_call_start(node_call_new(l->home->loop, "/presenced.link.v1.LinkService/Greet",
-                                  &hello.base, LINK_GREET_MS, link_greeted, l),
+                                  &hello.base, LINK_HELLO_TIMEOUT_MS, link_hello_answered, l),
                     l->client);
 }
 
@@ -379,9 +379,9 @@ int link_send(struct link *l, enum link_class class, enum link_batch_channel cha
     return 0;
 }
 
-void link_ask(struct link *l, struct node_call *question)
+void link_ask(struct link *l, struct node_call *call)
 {
-    node_call_start(question, link_is_up(l) ? l->client : NULL);
+    node_call_start(call, link_is_up(l) ? l->client : NULL);
 }
 
 void link_hurry(struct link *l)

@@ -31,7 +31,7 @@ enum {
     LINK_QUEUE_MAX = 8 * 1024 * 1024, /* bytes */
     LINK_PAUSE_MIN_MS = 100,
     LINK_PAUSE_MAX_MS = 5000,
-    LINK_GREET_MS = 5000, /* timeout for the reply to Hello */
+    LINK_HELLO_TIMEOUT_MS = 5000, /* timeout for the reply to Hello */
 };
 
 enum link_class { LINK_URGENT, LINK_ORDINARY, LINK_CLASSES };
@@ -69,7 +69,7 @@ int link_send(struct link *l, enum link_class class, enum link_batch_channel cha
               struct span message);
 
 /* Starts an RPC to the node. */
-void link_ask(struct link *l, struct node_call *question);
+void link_ask(struct link *l, struct node_call *call);
 
 /* Ends the current backoff, because the node seems to be back. */
 void link_hurry(struct link *l);

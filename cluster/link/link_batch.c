@@ -7,10 +7,10 @@
 
 enum { FIELD_BYTES = 2 }; /* protobuf's wire type of bytes */
 
-void link_batch_add(struct strbuf *parcel, enum link_batch_channel channel, struct span message)
+void link_batch_add(struct strbuf *batch, enum link_batch_channel channel, struct span message)
 {
     assert(message.size <= LINK_BATCH_MESSAGE_MAX);
-    char *field = strbuf_reserve(parcel, LINK_BATCH_FIELD_MAX + message.size);
+    char *field = strbuf_reserve(batch, LINK_BATCH_FIELD_MAX + message.size);
     size_t at = 0, left = message.size;
     field[at++] = (char)((unsigned)channel << 3 | FIELD_BYTES);
     for (; left >= 0x80; left >>= 7)
@@ -18,8 +18,8 @@ void link_batch_add(struct strbuf *parcel, enum link_batch_channel channel, stru
     field[at++] = (char)left;
     if (message.size > 0)
         memcpy(field + at, message.ptr, message.size);
-    parcel->size += at + message.size;
-    parcel->data[parcel->size] = '\0';
+    batch->size += at + message.size;
+    batch->data[batch->size] = '\0';
 }
 
 int link_batch_next(struct cursor *in, enum link_batch_channel *ret_channel,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A batch of small messages, encoded as presenced.link.v1.Parcel. Written and read in place,
+/* A batch of small messages, encoded as presenced.link.v1.Batch. Written and read in place,
  * without per-message allocation or copying. Pure. */
 #pragma once
 
@@ -20,10 +20,9 @@ enum {
 };
 
 /* Adds a message of at most LINK_BATCH_MESSAGE_MAX bytes. */
-void link_batch_add(struct strbuf *parcel, enum link_batch_channel channel,
-                    struct span message);
+void link_batch_add(struct strbuf *batch, enum link_batch_channel channel, struct span message);
 
 /* Reads the next message: 1 and the message, borrowed; 0 at the end; ERR_PROTOCOL for an
- * invalid parcel. Unknown channels are skipped. */
+ * invalid batch. Unknown channels are skipped. */
 int link_batch_next(struct cursor *in, enum link_batch_channel *ret_channel,
                     struct span *ret_message);

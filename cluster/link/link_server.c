@@ -98,7 +98,7 @@ static bool caller_admits(struct link_server_conn *c, struct rpc_call *call,
     return version > 0 && *ret_version > 0;
 }
 
-static void method_greet(struct rpc_call *call, const ProtobufCMessage *request)
+static void method_hello(struct rpc_call *call, const ProtobufCMessage *request)
 {
     struct link_server_conn *c = call->caller.line;
     const struct link_server_config *config = &caller_server(c)->config;
@@ -115,7 +115,7 @@ static void method_greet(struct rpc_call *call, const ProtobufCMessage *request)
     welcome.version = (uint32_t)version;
     welcome.epoch = config->self->epoch;
     welcome.product = UNCONST(config->self->product);
-    config->events->greeted(hello, config->arg);
+    config->events->accepted(hello, config->arg);
     rpc_call_finish(call, &welcome.base);
 }
 
@@ -138,16 +138,16 @@ static void method_carry(struct rpc_call *call, const ProtobufCMessage *request)
     call->gone = carry_gone;
 }
 
-static void method_carry_received(struct rpc_call *call, struct span parcel)
+static void method_carry_received(struct rpc_call *call, struct span batch)
 {
     const struct link_server_conn *c = call->caller.line;
     const struct link_server_config *config = &caller_server(c)->config;
-    if (span_is_none(parcel)) {
+    if (span_is_none(batch)) {
         const Link__CarryResponse response = LINK__CARRY_RESPONSE__INIT;
         rpc_call_finish(call, &response.base);
         return;
     }
-    struct cursor in = cursor_of(parcel.ptr, parcel.size);
+    struct cursor in = cursor_of(batch.ptr, batch.size);
     enum link_batch_channel channel;
     struct span message;
     int rc = 0;
@@ -155,7 +155,7 @@ static void method_carry_received(struct rpc_call *call, struct span parcel)
            (rc = link_batch_next(&in, &channel, &message)) == 1)
         config->events->received(call->caller.node_id, channel, message, config->arg);
     if (rc < 0)
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "malformed Parcel");
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "malformed Batch");
 }
 
 static const struct rpc_method own_methods[] = {
@@ -163,9 +163,9 @@ static const struct rpc_method own_methods[] = {
      .in = &link__hello__descriptor,
      .out = &link__welcome__descriptor,
      .role = (enum rpc_role)ROLE_UNGREETED,
-     .handle = method_greet},
+     .handle = method_hello},
     {.path = "/presenced.link.v1.LinkService/Carry",
-     .in = &link__parcel__descriptor,
+     .in = &link__batch__descriptor,
      .out = &link__carry_response__descriptor,
      .kind = RPC_KIND_CLIENT_STREAM,
      .role = (enum rpc_role)LINK_SERVER_ROLE_NODE,

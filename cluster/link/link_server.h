@@ -48,7 +48,7 @@ enum { LINK_SERVER_ROLE_JOINER = RPC_ROLE_ANYONE, LINK_SERVER_ROLE_NODE = RPC_RO
 /* All required. */
 struct link_server_events {
     enum link_server_verdict (*judge)(uint64_t node_id, void *arg);
-    void (*greeted)(const Link__Hello *hello, void *arg); /* a node was accepted */
+    void (*accepted)(const Link__Hello *hello, void *arg); /* a node was accepted */
     /* One message that a node sent; borrowed for the call. */
     void (*received)(uint64_t from, enum link_batch_channel channel, struct span message,
                      void *arg);

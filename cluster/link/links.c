@@ -13,8 +13,8 @@
 
 struct member {
     uint64_t id;
-    struct link *link;   /* NULL: not dialed */
-    uint64_t told_place; /* address hash from links_set_peers(); 0: not listed */
+    struct link *link;     /* NULL: not dialed */
+    uint64_t listed_place; /* address hash from links_set_peers(); 0: not listed */
 };
 
 struct links {
@@ -65,7 +65,7 @@ static void links_dial(struct links *l, struct member *m, const char *const *add
 
 /* A node has connected to us: dial it back at the addresses in its Hello, without waiting for
  * the backoff. */
-static void links_greeted(const Link__Hello *hello, void *arg)
+static void links_node_accepted(const Link__Hello *hello, void *arg)
 {
     struct links *l = arg;
     struct member *m = links_find(l, hello->node_id);
@@ -101,7 +101,7 @@ static void links_closed(void *arg)
 }
 
 static const struct link_server_events server_events = {.judge = links_judge,
-                                                        .greeted = links_greeted,
+                                                        .accepted = links_node_accepted,
                                                         .received = links_received,
                                                         .closed = links_closed};
 
@@ -242,9 +242,9 @@ static void links_take_peer(struct links *l, const struct links_peer *peer, stru
 {
     const uint64_t place = links_place(peer);
     m->id = peer->id;
-    if (!m->link || m->told_place != place)
+    if (!m->link || m->listed_place != place)
         links_dial(l, m, peer->addresses, peer->address_count, peer->port);
-    m->told_place = place;
+    m->listed_place = place;
 }
 
 void links_set_peers(struct links *l, const struct links_peer *peers, size_t count)
@@ -299,10 +299,10 @@ void links_call(struct links *l, uint64_t to, const char *path, const ProtobufCM
                 uint32_t deadline_ms, node_call_done_fn done, void *arg)
 {
     const struct member *m = links_find(l, to);
-    struct node_call *question =
+    struct node_call *call =
         node_call_new(l->config.loop, path, request, deadline_ms, done, arg);
     if (m && m->link)
-        link_ask(m->link, question);
+        link_ask(m->link, call);
     else
-        node_call_start(question, NULL);
+        node_call_start(call, NULL);
 }

@@ -18,7 +18,7 @@ struct live_frame {
     uint64_t position;       /* bytes of messages before these, in this run */
     uint64_t heard_epoch, heard_run, heard_position; /* acknowledges target's stream */
     bool is_lost;                                    /* that run cannot continue */
-    struct span messages;                            /* a parcel (link_batch.h) */
+    struct span messages;                            /* a batch (link_batch.h) */
 };
 
 /* Adds the frame's bytes. */

@@ -25,7 +25,7 @@ static int peer_frame(struct live_mesh *m, struct live_mesh_peer *p, uint64_t vi
                                      .target = p->id,
                                      .epoch = m->epoch,
                                      .run = run,
-                                     .position = run ? p->out.said : 0,
+                                     .position = run ? p->out.sent : 0,
                                      .heard_epoch = p->heard.epoch,
                                      .heard_run = p->heard.run,
                                      .heard_position = p->heard.position,
@@ -138,7 +138,7 @@ static void peer_review(struct live_mesh *m, struct live_mesh_peer *p, uint64_t 
     p->unanswered = 0;
     live_stream_begin(&p->out, ++m->run,
                       via == p->id ? LIVE_STREAM_WINDOW : LIVE_STREAM_RELAYED_WINDOW);
-    (void)peer_send_frame(m, p, SPAN("")); /* the greeting; each beat repeats it */
+    (void)peer_send_frame(m, p, SPAN("")); /* the handshake; each beat repeats it */
 }
 
 static void mesh_review(struct live_mesh *m, uint64_t now_ms)
@@ -160,7 +160,7 @@ static void peer_was_answered(struct live_mesh *m, struct live_mesh_peer *p,
         return;
     }
     if (!p->is_open || frame->heard_position > p->out.taken ||
-        frame->heard_position == p->out.said)
+        frame->heard_position == p->out.sent)
         p->unanswered = 0;
     if (!p->is_open) {
         p->is_open = p->is_known = true;
@@ -325,7 +325,7 @@ void live_mesh_post(struct live_mesh *m, struct cluster_post *post, uint64_t now
 static uint32_t peer_silent_beats(const struct live_mesh *m, const struct live_mesh_peer *p)
 {
     const bool may_return = p->via != p->id && live_route_leads(&m->route, p->id, p->id);
-    return may_return ? LIVE_MESH_GREET_BEATS : LIVE_MESH_SILENT_BEATS;
+    return may_return ? LIVE_MESH_HANDSHAKE_BEATS : LIVE_MESH_SILENT_BEATS;
 }
 
 static void peer_beat(struct live_mesh *m, struct live_mesh_peer *p, uint64_t now_ms)
@@ -333,7 +333,7 @@ static void peer_beat(struct live_mesh *m, struct live_mesh_peer *p, uint64_t no
     const bool is_third = p->via && p->via != p->id;
     if (p->via && p->is_open && p->unanswered >= peer_silent_beats(m, p)) {
         peer_fail_run(p, 0, now_ms);
-    } else if (is_third && !p->is_open && p->unanswered >= LIVE_MESH_GREET_BEATS) {
+    } else if (is_third && !p->is_open && p->unanswered >= LIVE_MESH_HANDSHAKE_BEATS) {
         p->failed_via = p->via;
         peer_end_run(p, now_ms);
     } else if (p->via) {

@@ -2,12 +2,12 @@
 /* The live message streams between this node and all others (see cluster.h), and relaying for
  * nodes that have no direct link.
  *
- *   no route -> greeting -> open         a lost or changed route starts over
+ *   no route -> handshake -> open        a lost or changed route starts over
  *
- * A run (one lifetime of a stream) starts with an empty frame, the greeting. An answer shows
+ * A run (one lifetime of a stream) starts with an empty frame, the handshake. An answer shows
  * that the other node accepts messages (an older version would not answer), and the upper
  * layers are notified. Every frame acknowledges what was received from its target; a node with
- * nothing to send answers with an empty frame. A periodic beat repeats greetings and asks open
+ * nothing to send answers with an empty frame. A periodic beat repeats handshakes and asks open
  * streams whether they are complete.
  *
  * A node without a route is lost after a delay, or at once if its host refuses the connection.
@@ -27,9 +27,9 @@
 enum {
     LIVE_MESH_BEAT_MS = 500,
     LIVE_MESH_SILENT_BEATS = 12, /* without an answer: the route has failed */
-    /* The same for a greeting through a relay, and for any relayed route while a direct link
+    /* The same for a handshake through a relay, and for any relayed route while a direct link
      * exists. */
-    LIVE_MESH_GREET_BEATS = 2,
+    LIVE_MESH_HANDSHAKE_BEATS = 2,
     LIVE_MESH_SEEK_MS = 1000,     /* to find another route before a node is lost */
     LIVE_MESH_PAUSE_MIN_MS = 200, /* after a second failed run */
     LIVE_MESH_PAUSE_MAX_MS = 30000,

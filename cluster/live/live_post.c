@@ -23,18 +23,18 @@ static void live_post_free(struct live_post *p)
 
 struct span live_post_messages(const struct live_post *p)
 {
-    return strbuf_span(p->post ? &p->post->parcel : &p->kept);
+    return strbuf_span(p->post ? &p->post->batch : &p->kept);
 }
 
 void live_post_hold(struct live_post *p)
 {
     p->holder_count++;
-    p->unsaid_count++;
+    p->unsent_count++;
 }
 
 void live_post_unload(struct live_post *p)
 {
-    if (--p->unsaid_count == 0 && !p->post)
+    if (--p->unsent_count == 0 && !p->post)
         strbuf_done(&p->kept);
 }
 
@@ -77,8 +77,8 @@ struct cluster_post *live_post_next_home(struct live_post_tray *tray, bool *ret_
     if (!tray->first)
         tray->last = NULL;
     *ret_is_taken = p->is_taken;
-    if (p->unsaid_count > 0)
-        strbuf_add(&p->kept, strbuf_span(&post->parcel));
+    if (p->unsent_count > 0)
+        strbuf_add(&p->kept, strbuf_span(&post->batch));
     p->post = NULL;
     if (p->holder_count == 0)
         live_post_free(p);

@@ -27,7 +27,7 @@ struct live_post {
     struct cluster_post *post; /* NULL: already returned */
     struct strbuf kept;        /* copy of its messages after that */
     size_t holder_count;
-    size_t unsaid_count; /* holders that still need the bytes */
+    size_t unsent_count; /* holders that still need the bytes */
     bool wants_taken, wants_all, is_for_all, is_due, is_taken;
 };
 
@@ -35,7 +35,7 @@ struct live_post {
  * bytes. */
 struct live_post *live_post_new(struct cluster_post *post, struct live_post_tray *tray);
 
-/* The parcel; borrowed until the tray is emptied. */
+/* The batch; borrowed until the tray is emptied. */
 struct span live_post_messages(const struct live_post *p);
 
 /* Call when all streams that must send it hold it. is_held_by_all: no node was left out. */

@@ -75,35 +75,36 @@ int live_stream_add(struct live_stream *s, struct live_post *post)
     return 0;
 }
 
-/* The longest prefix of whole messages that fits in room. With is_first, at least one
+/* The longest prefix of whole messages that fits in capacity. With is_first, at least one
  * message. */
-static struct span entry_cut(struct span messages, size_t room, bool is_first)
+static struct span entry_cut(struct span messages, size_t capacity, bool is_first)
 {
     struct cursor in = cursor_of(messages.ptr, messages.size);
     enum link_batch_channel channel;
     struct span message;
     size_t size = 0;
-    if (messages.size <= room)
+    if (messages.size <= capacity)
         return messages;
     while (link_batch_next(&in, &channel, &message) == 1) {
         const size_t end = messages.size - cursor_left(&in);
-        if (end > room && (size > 0 || !is_first))
+        if (end > capacity && (size > 0 || !is_first))
             break;
         size = end;
     }
-    assert(size > 0 || !is_first); /* link_batch_add() writes only valid parcels */
+    assert(size > 0 || !is_first); /* link_batch_add() writes only valid batches */
     return span_first(messages, size);
 }
 
 bool live_stream_next(const struct live_stream *s, struct strbuf *out)
 {
-    if (s->said - s->taken >= s->window)
+    if (s->sent - s->taken >= s->window)
         return false;
     size_t size = 0;
     for (const struct live_stream_entry *e = s->first; e; e = e->next) {
         const struct span rest = span_from(live_post_messages(e->post), e->at);
-        const size_t room = size < LIVE_STREAM_FRAME_SIZE ? LIVE_STREAM_FRAME_SIZE - size : 0;
-        const struct span part = entry_cut(rest, room, size == 0);
+        const size_t capacity =
+            size < LIVE_STREAM_FRAME_SIZE ? LIVE_STREAM_FRAME_SIZE - size : 0;
+        const struct span part = entry_cut(rest, capacity, size == 0);
         strbuf_add(out, part);
         size += part.size;
         if (part.size < rest.size)
@@ -114,7 +115,7 @@ bool live_stream_next(const struct live_stream *s, struct strbuf *out)
 
 void live_stream_went(struct live_stream *s, size_t size)
 {
-    s->said += size;
+    s->sent += size;
     while (size > 0) {
         struct live_stream_entry *e = s->first;
         const size_t whole = live_post_messages(e->post).size, rest = whole - e->at;
@@ -123,7 +124,7 @@ void live_stream_went(struct live_stream *s, size_t size)
             return;
         }
         size -= rest;
-        e->end = s->said - size;
+        e->end = s->sent - size;
         s->queued -= e->post->is_for_all ? whole : 0;
         (void)entry_take(&s->first, &s->last);
         live_post_unload(e->post);
@@ -136,7 +137,7 @@ void live_stream_went(struct live_stream *s, size_t size)
 
 void live_stream_was_taken(struct live_stream *s, uint64_t position)
 {
-    if (position <= s->taken || position > s->said)
+    if (position <= s->taken || position > s->sent)
         return;
     s->taken = position;
     while (s->oldest && s->oldest->end <= position)

@@ -31,7 +31,7 @@ struct live_stream_entry;
 
 struct live_stream {
     uint64_t run;
-    uint64_t said, taken; /* positions sent and acknowledged */
+    uint64_t sent, taken; /* positions sent and acknowledged */
     size_t window;
     size_t queued;                             /* unsent bytes of broadcast posts */
     struct live_stream_entry *first, *last;    /* unsent */

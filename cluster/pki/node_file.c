@@ -39,8 +39,8 @@ int node_file_read(const char *data_dir, const char *name, struct strbuf *out,
     CLEANUP(node_file_close) const int fd = open(path.data, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return errno == ENOENT ? 0 : node_file_failed("read", path.data, why);
-    char *room = strbuf_reserve(out, NODE_FILE_FILE_MAX);
-    const ssize_t size = read(fd, room, NODE_FILE_FILE_MAX);
+    char *buffer = strbuf_reserve(out, NODE_FILE_FILE_MAX);
+    const ssize_t size = read(fd, buffer, NODE_FILE_FILE_MAX);
     if (size < 0)
         return node_file_failed("read", path.data, why);
     out->size += (size_t)size;

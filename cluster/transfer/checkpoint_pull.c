@@ -35,7 +35,7 @@ enum {
     PULL_CHUNK_MS = 4,
     PULL_CHUNK_MIN = 16 << 10,
     PULL_SAMPLE_MS = 1000, /* of the speed */
-    PULL_PATIENCE_FACTOR = 10,
+    PULL_TIMEOUT_FACTOR = 10,
     PULL_RESTART_MS = 10000,     /* the source restarts and is linked again within this time */
     PULL_RESTART_SIZE = 1 << 20, /* fewer bytes are not worth that wait */
 };
@@ -72,8 +72,8 @@ static bool pull_choose_next(struct checkpoint_pull *p)
 static bool pull_is_patient(const struct checkpoint_pull *p)
 {
     const uint64_t silent_ms = loop_now_ms(p->loop) - p->heard_ms;
-    return silent_ms < CHECKPOINT_PULL_PATIENCE_MAX_MS &&
-           (silent_ms < p->kept * 1000 / p->rate * PULL_PATIENCE_FACTOR ||
+    return silent_ms < CHECKPOINT_PULL_TIMEOUT_MAX_MS &&
+           (silent_ms < p->kept * 1000 / p->rate * PULL_TIMEOUT_FACTOR ||
             (silent_ms < PULL_RESTART_MS && p->kept >= PULL_RESTART_SIZE));
 }
 

@@ -24,10 +24,10 @@ struct replica_group;
 
 enum {
     CHECKPOINT_PULL_RATE = 32 << 20, /* bytes per second, unless the source names a rate */
-    CHECKPOINT_PULL_PATIENCE_MAX_MS = 30 * 60000, /* for a source that does not answer */
-    CHECKPOINT_PULL_TRIES = 3,                    /* per node, without receiving a chunk */
-    CHECKPOINT_PULL_PAUSE_MS = 500,               /* before another try */
-    CHECKPOINT_PULL_OPEN_MS = 600000, /* an old release first hashes all its files */
+    CHECKPOINT_PULL_TIMEOUT_MAX_MS = 30 * 60000, /* for a source that does not answer */
+    CHECKPOINT_PULL_TRIES = 3,                   /* per node, without receiving a chunk */
+    CHECKPOINT_PULL_PAUSE_MS = 500,              /* before another try */
+    CHECKPOINT_PULL_OPEN_MS = 600000,            /* an old release first hashes all its files */
     CHECKPOINT_PULL_CHUNK_MS = 20000,
 };
 

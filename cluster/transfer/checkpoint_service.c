@@ -11,14 +11,14 @@
 #include "replication/replica.h"
 
 struct checkpoint_ask {
-    struct checkpoint_source_request question;
+    struct checkpoint_source_request source_request;
     struct rpc_call *call;
 };
 
 static void ask_free(struct checkpoint_source_request *q)
 {
     strbuf_done(&q->bytes);
-    free(CONTAINER_OF(q, struct checkpoint_ask, question));
+    free(CONTAINER_OF(q, struct checkpoint_ask, source_request));
 }
 
 static enum rpc_status status_of(int rc)
@@ -35,7 +35,7 @@ static enum rpc_status status_of(int rc)
 
 static void ask_answered(struct checkpoint_source_request *q, void *owner)
 {
-    struct rpc_call *call = CONTAINER_OF(q, struct checkpoint_ask, question)->call;
+    struct rpc_call *call = CONTAINER_OF(q, struct checkpoint_ask, source_request)->call;
     const ProtobufCBinaryData bytes = {.len = q->bytes.size, .data = (uint8_t *)q->bytes.data};
     (void)owner;
     if (q->rc < 0) {
@@ -61,16 +61,16 @@ static void ask_checkpoint_source(struct rpc_call *call,
 {
     const struct link_context *service = link_context_of(call);
     struct checkpoint_ask *ask = mem_zeroed(1, sizeof(*ask));
-    ask->question = *what;
-    ask->question.job.home = service->loop;
-    ask->question.answered = ask_answered;
-    ask->question.dropped = ask_free;
+    ask->source_request = *what;
+    ask->source_request.job.home = service->loop;
+    ask->source_request.answered = ask_answered;
+    ask->source_request.dropped = ask_free;
     ask->call = call;
-    const int rc = replica_give(service->replica, &ask->question);
+    const int rc = replica_give(service->replica, &ask->source_request);
     if (rc == 0)
         return;
-    ask->question.rc = rc;
-    ask_answered(&ask->question, NULL);
+    ask->source_request.rc = rc;
+    ask_answered(&ask->source_request, NULL);
 }
 
 void checkpoint_service_open(struct rpc_call *call, const ProtobufCMessage *request)

@@ -220,8 +220,8 @@ static void file_job_read(uv_work_t *work)
         file_store_open(job->service->pulls.data_dir, span_text(job->id), &job->label, &fd);
     if (job->rc < 0)
         return;
-    char *room = strbuf_reserve(&job->piece, FILE_PULL_PIECE_SIZE);
-    const long size = file_store_read(fd, job->offset, room, FILE_PULL_PIECE_SIZE);
+    char *buffer = strbuf_reserve(&job->piece, FILE_PULL_PIECE_SIZE);
+    const long size = file_store_read(fd, job->offset, buffer, FILE_PULL_PIECE_SIZE);
     (void)close(fd);
     job->piece.size = size > 0 ? (size_t)size : 0;
     job->rc = size < 0 ? (int)size : 0;

@@ -100,7 +100,7 @@ int file_store_label_read(struct span bytes, struct file_store_label *ret_label)
 
 /* ---- Writing ---------------------------------------------------------------------------- */
 
-bool file_store_has_room(const char *data_dir, uint64_t size)
+bool file_store_has_space(const char *data_dir, uint64_t size)
 {
     struct free_space space;
     if (free_space_read(data_dir, &space) < 0)
@@ -135,7 +135,7 @@ int file_store_create(const char *data_dir, struct span id,
         return rc;
     if (access(path, F_OK) == 0)
         return ERR_EXISTS;
-    if (!file_store_has_room(data_dir, label->size))
+    if (!file_store_has_space(data_dir, label->size))
         return ERR_NO_SPACE;
     rc = file_store_make_folder(path);
     if (rc < 0)

@@ -88,4 +88,4 @@ uint64_t file_store_sweep(const char *data_dir, const struct file_store_expiry *
 
 /* Whether the disk has room for size bytes. Uploads must leave twice the store's default
  * free-space threshold. */
-bool file_store_has_room(const char *data_dir, uint64_t size);
+bool file_store_has_space(const char *data_dir, uint64_t size);

@@ -8,15 +8,15 @@
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_state.h"
 
-struct uds_question {
+struct uds_request {
     struct telephony_token_request request;
     struct auth_service *service;
     uint64_t number; /* of the check */
 };
 
-static void uds_question_free(struct message *message)
+static void uds_request_free(struct message *message)
 {
-    struct uds_question *q = CONTAINER_OF(message, struct uds_question, request.done);
+    struct uds_request *q = CONTAINER_OF(message, struct uds_request, request.done);
     strbuf_done(&q->request.address);
     strbuf_done(&q->request.user_id);
     strbuf_wipe(&q->request.token);
@@ -33,9 +33,9 @@ static void uds_refuse(struct auth_check *check, enum login_reason reason, const
     check->result.reason = "The token is not valid for this user";
 }
 
-static void uds_question_answered(struct message *message, void *owner)
+static void uds_request_answered(struct message *message, void *owner)
 {
-    const struct uds_question *q = CONTAINER_OF(message, struct uds_question, request.done);
+    const struct uds_request *q = CONTAINER_OF(message, struct uds_request, request.done);
     struct auth_check *check =
         hashmap_find(&q->service->checks, span_of(&q->number, sizeof(q->number)));
     (void)owner;
@@ -52,7 +52,7 @@ static void uds_question_answered(struct message *message, void *owner)
         auth_service_finish(check, AUTH_UNAVAILABLE, LOGIN_REASON_UNAVAILABLE,
                             q->request.reason);
     }
-    uds_question_free(message);
+    uds_request_free(message);
 }
 
 /* RFC 6750, 2.1. Nothing else goes into a header. */
@@ -75,9 +75,9 @@ static void uds_ask(struct wheel_timer *timer, void *arg)
                    check->has_account ? "The token is not valid" : "There is no such user");
         return;
     }
-    struct uds_question *q = mem_zeroed(1, sizeof(*q));
-    *q = (struct uds_question){
-        .request = {.done = {.deliver = uds_question_answered, .discard = uds_question_free},
+    struct uds_request *q = mem_zeroed(1, sizeof(*q));
+    *q = (struct uds_request){
+        .request = {.done = {.deliver = uds_request_answered, .discard = uds_request_free},
                     .home = s->loop},
         .service = s,
         .number = check->number};
@@ -86,7 +86,7 @@ static void uds_ask(struct wheel_timer *timer, void *arg)
     strbuf_add(&q->request.token, check->request.secret);
     if (telephony_token_submit(s->services, &q->request))
         return;
-    uds_question_free(&q->request.done);
+    uds_request_free(&q->request.done);
     auth_service_finish(check, AUTH_UNAVAILABLE, LOGIN_REASON_UNAVAILABLE,
                         "The server cannot verify tokens now");
 }

@@ -39,7 +39,7 @@ struct credentials_check {
     struct wheel_timer timer; /* the throttle's delay */
     struct auth_check *auth;
     uint64_t number;
-    uint64_t question;
+    uint64_t request_id;
     enum sasl_exchange_action need;
     struct address_text user_text;
     struct span user; /* bare; empty if a token came without a name */
@@ -213,9 +213,9 @@ static void check_authenticated(const struct auth_result *result, void *arg)
     const enum sasl_exchange_verdict verdict = verdicts[result->verdict];
     const enum sasl_exchange_action next =
         check->need == SASL_EXCHANGE_NEED_BEARER
-            ? sasl_exchange_bearer(x, check->question, verdict, span_text(result->user),
+            ? sasl_exchange_bearer(x, check->request_id, verdict, span_text(result->user),
                                    result->reason)
-            : sasl_exchange_verdict(x, check->question, verdict);
+            : sasl_exchange_verdict(x, check->request_id, verdict);
     if (next == SASL_EXCHANGE_FAILURE && !x->why && result->verdict >= AUTH_DISABLED)
         x->why = result->reason;
     struct credentials_context *context = check->context;
@@ -260,7 +260,7 @@ static enum sasl_exchange_action check_account(const struct credentials_check *c
     if (rc == 1 && (account.is_disabled || !account.is_im_enabled))
         verdict = SASL_EXCHANGE_DISABLED;
     if (check->need == SASL_EXCHANGE_NEED_EXTERNAL)
-        return sasl_exchange_verdict(x, check->question,
+        return sasl_exchange_verdict(x, check->request_id,
                                      rc == 0 ? SASL_EXCHANGE_WRONG : verdict);
 
     uint8_t nonce[SASL_EXCHANGE_NONCE_SIZE];
@@ -268,7 +268,7 @@ static enum sasl_exchange_action check_account(const struct credentials_check *c
     entropy_fill(nonce, sizeof(nonce));
     if (fake_verifier_make(view, check->user, x->kind, &fake) < 0)
         verdict = SASL_EXCHANGE_UNAVAILABLE;
-    return sasl_exchange_credentials(x, check->question, verdict, stored ? stored : &fake,
+    return sasl_exchange_credentials(x, check->request_id, verdict, stored ? stored : &fake,
                                      nonce);
 }
 
@@ -310,7 +310,7 @@ struct credentials_check *credentials_serve(struct credentials_context *context,
     *check = (struct credentials_check){.context = context,
                                         .exchange = x,
                                         .need = need,
-                                        .question = x->question,
+                                        .request_id = x->request_id,
                                         .number = ++context->number,
                                         .answered = answered,
                                         .arg = arg,

@@ -48,12 +48,12 @@ static bool fake_verifier_share(uint64_t iterations, uint64_t users, void *arg)
 
 /* Picks an iteration count, so that the counts of fake verifiers are distributed like those of
  * real users. As users move to a new count, fakes follow, and each changes only once. */
-static int fake_verifier_iterations(const struct statedb_view *view, uint32_t dice,
+static int fake_verifier_iterations(const struct statedb_view *view, uint32_t draw,
                                     uint32_t *ret_iterations)
 {
     struct fake_verifier_shares shares = {.count = 0};
     const int rc = read_iterations(view, fake_verifier_share, &shares);
-    uint64_t left = dice * shares.sum >> 32;
+    uint64_t left = draw * shares.sum >> 32;
     *ret_iterations = SCRAM_VERIFIER_ITERATIONS; /* if there are no users */
     for (size_t i = 0; i < shares.count; i++) {
         *ret_iterations = (uint32_t)shares.iterations[i];
@@ -73,8 +73,8 @@ int fake_verifier_make(const struct statedb_view *view, struct span user,
     if (rc < 0)
         return rc;
     fake_verifier_hash(span_of(key, sizeof(key)), user, hash);
-    struct cursor dice = cursor_of(hash, sizeof(hash));
-    rc = fake_verifier_iterations(view, cursor_u32be(&dice), &iterations);
+    struct cursor draw = cursor_of(hash, sizeof(hash));
+    rc = fake_verifier_iterations(view, cursor_u32be(&draw), &iterations);
     if (rc == 0)
         scram_verifier_fake(kind, span_of(key, sizeof(key)), user, iterations, ret_verifier);
     OPENSSL_cleanse(key, sizeof(key));

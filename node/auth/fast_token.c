@@ -43,7 +43,7 @@ struct token_call {
     fast_token_checked_fn checked; /* for a check */
     struct sasl_exchange *exchange;
     uint64_t *login_index;
-    uint64_t question;
+    uint64_t request_id;
     char *user;
     uint8_t agent[USER_AGENT_KEY_SIZE];
     uint64_t count;
@@ -157,7 +157,7 @@ static void token_finish(struct token_call *call)
     void *const arg = call->arg;
     const bool is_old = call->is_old;
     const enum sasl_exchange_action next =
-        sasl_exchange_token(call->exchange, call->question, call->verdict, call->key);
+        sasl_exchange_token(call->exchange, call->request_id, call->verdict, call->key);
     token_call_free(call);
     checked(next, is_old, arg);
 }
@@ -310,7 +310,7 @@ struct token_call *fast_token_check(struct fast_token *tokens, struct sasl_excha
     assert(x->state == SASL_EXCHANGE_AWAITS_ANSWER && x->asked == SASL_EXCHANGE_NEED_TOKEN);
     struct token_call *call = token_call_new(tokens, use->user, use->agent, arg);
     call->exchange = x;
-    call->question = x->question;
+    call->request_id = x->request_id;
     call->checked = checked;
     call->count = use->count;
     call->login_index = use->login_index;

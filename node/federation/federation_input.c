@@ -66,7 +66,7 @@ Peering__Stanza federation_input_stanza(const struct federation_input *in, struc
 static struct xmpp_iq foreign_request(const struct federation_input *in)
 {
     return (struct xmpp_iq){.worker = in->context->worker,
-                            .asker = address_bare(&in->from),
+                            .requester = address_bare(&in->from),
                             .arena = in->arena,
                             .stanza = &in->stanza,
                             .to = in->to};
@@ -101,7 +101,7 @@ void federation_input_refuse(const struct federation_input *in,
                                                   .to = stanza.from,
                                                   .id = stanza.id,
                                                   .body = span_of(error.data, error.len)});
-    actor_msg_add_user(n, iq.asker);
+    actor_msg_add_user(n, iq.requester);
     actor_msg_send(iq.worker, n);
 }
 

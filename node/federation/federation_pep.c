@@ -88,8 +88,8 @@ static bool pep_wants(const struct federation_context *c, const struct pep_resou
 }
 
 /* Sends the resource the last items, after asking for its capabilities if necessary. */
-static void pep_greet(struct federation_pep *pep, struct span user,
-                      const struct pep_resource *r, const struct caps *caps)
+static void pep_send_initial(struct federation_pep *pep, struct span user,
+                             const struct pep_resource *r, const struct caps *caps)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct federation_context *c = pep->context;
@@ -224,7 +224,7 @@ static void pep_available(struct federation_pep *pep, struct pep_contact *contac
         return;
     free(r->caps);
     r->caps = mem_text(name.data, name.size);
-    pep_greet(pep, user, r, &caps);
+    pep_send_initial(pep, user, r, &caps);
 }
 
 static void pep_presence_to(struct federation_pep *pep, struct span user,

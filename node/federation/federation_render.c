@@ -175,21 +175,21 @@ static void export_room_update(const struct statedb_view *view,
                                const Peering__RoomUpdate *update, struct strbuf *out)
 {
     struct export_room r = {.update = update, .out = out};
-    const Peering__Stanza *said = update->stanza;
+    const Peering__Stanza *stanza = update->stanza;
     struct packet *p = NULL;
     struct xml_node *message = NULL;
     Store__RoomRow *row = NULL;
 
     (void)read_room(view, span_text(update->room), &row);
     r.row = row;
-    if (said && said->occupant) {
-        p = remote_peer_packet_of(said, said->occupant->host_index);
+    if (stanza && stanza->occupant) {
+        p = remote_peer_packet_of(stanza, stanza->occupant->host_index);
         struct packet fields = *p;
         fields.room = span_text(update->room);
         message =
             muc_render_stored(&r.arena, &fields, row ? export_bytes(row->secret) : SPAN_NONE);
         if (update->kind == PEERING__ROOM_UPDATE__KIND__HISTORY)
-            delay_add(&r.arena, message, fields.room, said->stamp_us);
+            delay_add(&r.arena, message, fields.room, stanza->stamp_us);
     } else if (update->kind == PEERING__ROOM_UPDATE__KIND__OPEN) {
         message = export_subject(&r);
     }

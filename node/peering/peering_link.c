@@ -187,9 +187,9 @@ static void peering_link_begin_snapshot(struct peering_link *l)
 
 /* ---- The gate --------------------------------------------------------------------------- */
 
-static void peering_link_added(struct peering_link *l, bool has_room)
+static void peering_link_added(struct peering_link *l, bool has_space)
 {
-    if (has_room)
+    if (has_space)
         peering_link_wake(l);
     else
         peering_link_fail(l, SPAN("the peer does not keep up with presence"));

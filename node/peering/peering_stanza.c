@@ -41,7 +41,7 @@ static void remote_answer_request(struct im_worker *w, const Peering__Stanza *fr
     struct xml_node *node = peering_item_parse(from->body, &arena);
     struct stanza stanza;
     struct xmpp_iq iq = {
-        .worker = w, .asker = im_bare(p->from), .arena = &arena, .stanza = &stanza};
+        .worker = w, .requester = im_bare(p->from), .arena = &arena, .stanza = &stanza};
 
     if (!node || address_parse_in(p->to, &arena, &iq.to) < 0)
         return;

@@ -163,17 +163,17 @@ static enum push_content_kind select_kind_in_room(struct select_job *job, struct
                                                   const Store__RoomOccupantRow *occupant)
 {
     const Store__MessageRow *message = job->event->message;
-    const Store__RoomMessage *said = message->room;
+    const Store__RoomMessage *groupchat = message->room;
     const struct span to_nick = im_resource(span_text(message->to));
     const bool is_archived = message->class_ == STORE__MESSAGE_CLASS__KEEP &&
                              !(job->room->config && job->room->config->is_passing);
 
-    if (span_equal(im_bare(span_text(message->from)), user) || said->only_role ||
-        (occupant ? span_is(nick, said->nick) : !is_archived))
+    if (span_equal(im_bare(span_text(message->from)), user) || groupchat->only_role ||
+        (occupant ? span_is(nick, groupchat->nick) : !is_archived))
         return PUSH_CONTENT_NONE;
-    if (!said->only_user[0])
+    if (!groupchat->only_user[0])
         return select_room_kind(job, user, nick);
-    return occupant && span_is(user, said->only_user) &&
+    return occupant && span_is(user, groupchat->only_user) &&
                    (span_is_none(to_nick) || span_equal(to_nick, nick))
                ? job->content.kind
                : PUSH_CONTENT_NONE;

@@ -316,7 +316,7 @@ static void notify_due(struct wheel_timer *timer, void *arg)
 
 /* Makes room for a notification. A busy room takes one place, so that it displaces no chat. The
  * first notification stays, because it may be in flight. */
-static void notify_make_room(struct push_target *t, enum push_content_kind kind)
+static void notify_make_space(struct push_target *t, enum push_content_kind kind)
 {
     for (size_t at = 1; kind == PUSH_CONTENT_ROOM && at < t->count; at++)
         if (t->entries[at].notice.kind == PUSH_CONTENT_ROOM)
@@ -348,7 +348,7 @@ static void notify_queue(void *arg, const char *name, const struct push_select_n
     }
     if (notice->index <= t->last_index)
         return;
-    notify_make_room(t, notice->kind);
+    notify_make_space(t, notice->kind);
     t->last_index = notice->index;
     t->entries[t->count++] = (struct notify_entry){
         .notice = *notice,

@@ -53,7 +53,7 @@ struct component {
     struct stream_channel *channel; /* set after the handshake */
     char id[2 * COMPONENT_ID_SIZE + 1], proof[COMPONENT_PROOF_SIZE];
     char *domain; /* from the stream header; NULL until then */
-    struct wheel_timer patience, later;
+    struct wheel_timer deadline, later;
     struct token_bucket bucket;
     struct xml_reader_event held; /* stanza that waits for space in the mailbox */
     bool has_header, is_held, is_paused, is_ahead;
@@ -67,7 +67,7 @@ static void component_free(struct component *c)
 {
     struct component_service *s = c->service;
     SLIST_REMOVE(&s->components, c, component, entry);
-    wheel_cancel(loop_wheel(s->config.loop), &c->patience);
+    wheel_cancel(loop_wheel(s->config.loop), &c->deadline);
     wheel_cancel(loop_wheel(s->config.loop), &c->later);
     xml_reader_free(c->reader);
     c->ended(c->ended_arg);
@@ -191,7 +191,7 @@ static void component_report(const struct component *c, enum login_reason reason
                                              .mechanism = "handshake"});
 }
 
-static void component_greet(struct component *c, const struct xml_reader_event *opened)
+static void component_open_stream(struct component *c, const struct xml_reader_event *opened)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
     struct address_part part;
@@ -251,7 +251,7 @@ static void component_prove(struct component *c, const struct xml_reader_event *
         return;
     }
     c->channel = channel;
-    wheel_cancel(loop_wheel(s->config.loop), &c->patience);
+    wheel_cancel(loop_wheel(s->config.loop), &c->deadline);
     component_apply_limits(c);
     component_report(c, LOGIN_REASON_NONE);
     log_info("component: connected", LOG_STR("domain", c->domain));
@@ -275,7 +275,7 @@ static void component_read_on(struct component *c)
     struct xml_reader_event event;
     while (component_may_read(c) && xml_reader_next(c->reader, &event) == 1) {
         if (event.kind == XML_READER_OPENED) {
-            component_greet(c, &event);
+            component_open_stream(c, &event);
         } else if (event.kind == XML_READER_FAILED) {
             component_end(c, stream_error_of_reader(event.error), event.why);
         } else if (event.kind == XML_READER_CLOSED) {
@@ -339,7 +339,7 @@ void component_open(struct component_service *s, int fd, const struct sockaddr_s
         .service = s,
         .peer = *peer,
         .reader = xml_reader_new(&xml_reader_limits_unauthenticated, salt),
-        .patience = {.expired = component_timed_out, .arg = c},
+        .deadline = {.expired = component_timed_out, .arg = c},
         .later = {.expired = component_later, .arg = c},
         .bucket = {.left = (int64_t)COMPONENT_BURST_S * s->limits.component_rate,
                    .at_ms = loop_now_ms(s->config.loop)},
@@ -353,7 +353,7 @@ void component_open(struct component_service *s, int fd, const struct sockaddr_s
         return;
     }
     component_apply_limits(c);
-    loop_timer_after(s->config.loop, &c->patience, s->limits.sign_in_ms);
+    loop_timer_after(s->config.loop, &c->deadline, s->limits.sign_in_ms);
 }
 
 struct component_service *component_service_open(const struct component_config *config,

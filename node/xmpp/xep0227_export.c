@@ -87,8 +87,8 @@ static void writer_add_verifier(struct portable_writer *w, const Store__Verifier
 }
 
 /* Writes a pending subscription request as a presence stanza, outside the roster. */
-static void writer_add_asker(struct portable_writer *w, struct span contact,
-                             const Store__RosterRow *row)
+static void writer_add_requester(struct portable_writer *w, struct span contact,
+                                 const Store__RosterRow *row)
 {
     struct xml_node *n = xml_node_new(&w->arena, "presence", XMPP_NS_CLIENT);
     xml_node_set(&w->arena, n, "type", SPAN("subscribe"));
@@ -125,7 +125,7 @@ static bool writer_contact(struct span contact, const Store__RosterRow *row, voi
 static bool writer_request(struct span contact, const Store__RosterRow *row, void *arg)
 {
     if (row->is_pending_in && writer_advance(arg, contact))
-        writer_add_asker(arg, contact, row);
+        writer_add_requester(arg, contact, row);
     return !writer_is_full(arg);
 }
 

@@ -70,11 +70,11 @@ static void mail_add_address(struct span address, struct strbuf *out)
                                                 : SPAN("unknown");
 
     for (size_t i = 0; i < local.size; i++) {
-        const size_t room = MAIL_LOCAL_MAX - (out->size - start);
+        const size_t capacity = MAIL_LOCAL_MAX - (out->size - start);
         const bool may_be_dot =
-            i > 0 && i + 1 < local.size && local.ptr[i - 1] != '.' && room > 3;
+            i > 0 && i + 1 < local.size && local.ptr[i - 1] != '.' && capacity > 3;
         const bool is_plain = mail_is_plain(local.ptr[i], may_be_dot ? "-_+." : "-_+");
-        if (room < (is_plain ? 1U : 3U))
+        if (capacity < (is_plain ? 1U : 3U))
             break;
         if (is_plain)
             strbuf_add_byte(out, local.ptr[i]);

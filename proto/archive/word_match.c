@@ -34,9 +34,9 @@ static void word_match_normalize(struct span text, struct strbuf *out)
 
     u_strFromUTF8WithSub(wide, (int32_t)text.size + 1, &wide_size, text.ptr, (int32_t)text.size,
                          WORD_MATCH_REPLACEMENT, NULL, &error);
-    for (int32_t room = wide_size + 1; U_SUCCESS(error); room = size + 1) {
-        folded = mem_resized(folded, (size_t)room, sizeof(*folded));
-        size = unorm2_normalize(form, wide, wide_size, folded, room, &error);
+    for (int32_t capacity = wide_size + 1; U_SUCCESS(error); capacity = size + 1) {
+        folded = mem_resized(folded, (size_t)capacity, sizeof(*folded));
+        size = unorm2_normalize(form, wide, wide_size, folded, capacity, &error);
         if (error != U_BUFFER_OVERFLOW_ERROR)
             break;
         error = U_ZERO_ERROR;

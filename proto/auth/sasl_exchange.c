@@ -119,7 +119,7 @@ static void exchange_reset(struct sasl_exchange *x)
     strbuf_done(&x->password);
     x->state = SASL_EXCHANGE_IDLE;
     x->is_account_disabled = false;
-    x->question++;
+    x->request_id++;
 }
 
 void sasl_exchange_done(struct sasl_exchange *x)
@@ -180,7 +180,7 @@ static enum sasl_exchange_action exchange_asks(struct sasl_exchange *x,
                                                enum sasl_exchange_action action)
 {
     x->state = SASL_EXCHANGE_AWAITS_ANSWER;
-    x->question++;
+    x->request_id++;
     x->asked = action;
     return action;
 }
@@ -454,16 +454,16 @@ enum sasl_exchange_action sasl_exchange_abort(struct sasl_exchange *x)
     return exchange_failed(x, SASL_CONDITION_ABORTED, NULL);
 }
 
-static bool is_question_open(const struct sasl_exchange *x, uint64_t question)
+static bool is_request_open(const struct sasl_exchange *x, uint64_t request_id)
 {
-    return x->state == SASL_EXCHANGE_AWAITS_ANSWER && x->question == question;
+    return x->state == SASL_EXCHANGE_AWAITS_ANSWER && x->request_id == request_id;
 }
 
 enum sasl_exchange_action sasl_exchange_credentials(
-    struct sasl_exchange *x, uint64_t question, enum sasl_exchange_verdict verdict,
+    struct sasl_exchange *x, uint64_t request_id, enum sasl_exchange_verdict verdict,
     const struct scram_verifier *verifier, const uint8_t nonce[SASL_EXCHANGE_NONCE_SIZE])
 {
-    if (!is_question_open(x, question) || x->asked != SASL_EXCHANGE_NEED_CREDENTIALS)
+    if (!is_request_open(x, request_id) || x->asked != SASL_EXCHANGE_NEED_CREDENTIALS)
         return SASL_EXCHANGE_WAIT;
     exchange_clear(x);
     if (verdict == SASL_EXCHANGE_UNAVAILABLE)
@@ -483,21 +483,21 @@ enum sasl_exchange_action sasl_exchange_credentials(
     return SASL_EXCHANGE_CHALLENGE;
 }
 
-enum sasl_exchange_action sasl_exchange_verdict(struct sasl_exchange *x, uint64_t question,
+enum sasl_exchange_action sasl_exchange_verdict(struct sasl_exchange *x, uint64_t request_id,
                                                 enum sasl_exchange_verdict verdict)
 {
-    if (!is_question_open(x, question) || x->asked == SASL_EXCHANGE_NEED_CREDENTIALS ||
+    if (!is_request_open(x, request_id) || x->asked == SASL_EXCHANGE_NEED_CREDENTIALS ||
         x->asked == SASL_EXCHANGE_NEED_TOKEN || x->asked == SASL_EXCHANGE_NEED_BEARER)
         return SASL_EXCHANGE_WAIT;
     exchange_clear(x);
     return exchange_judged(x, verdict);
 }
 
-enum sasl_exchange_action sasl_exchange_bearer(struct sasl_exchange *x, uint64_t question,
+enum sasl_exchange_action sasl_exchange_bearer(struct sasl_exchange *x, uint64_t request_id,
                                                enum sasl_exchange_verdict verdict,
                                                struct span user, const char *why)
 {
-    if (!is_question_open(x, question) || x->asked != SASL_EXCHANGE_NEED_BEARER)
+    if (!is_request_open(x, request_id) || x->asked != SASL_EXCHANGE_NEED_BEARER)
         return SASL_EXCHANGE_WAIT;
     exchange_clear(x);
     if (verdict == SASL_EXCHANGE_RIGHT) {
@@ -532,11 +532,11 @@ bool sasl_exchange_proves(const struct sasl_exchange *x,
     return hashed_token_matches(key, span_of(binding->bytes, binding->size), x->proof);
 }
 
-enum sasl_exchange_action sasl_exchange_token(struct sasl_exchange *x, uint64_t question,
+enum sasl_exchange_action sasl_exchange_token(struct sasl_exchange *x, uint64_t request_id,
                                               enum sasl_exchange_verdict verdict,
                                               const uint8_t key[HASHED_TOKEN_KEY_SIZE])
 {
-    if (!is_question_open(x, question) || x->asked != SASL_EXCHANGE_NEED_TOKEN)
+    if (!is_request_open(x, request_id) || x->asked != SASL_EXCHANGE_NEED_TOKEN)
         return SASL_EXCHANGE_WAIT;
     exchange_clear(x);
     if (verdict != SASL_EXCHANGE_RIGHT)

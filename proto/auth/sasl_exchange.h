@@ -87,7 +87,7 @@ struct sasl_exchange {
     size_t binding_count;
 
     const char *mechanism; /* last tried, one of the lists above; NULL: unknown name */
-    uint64_t question;     /* number of the last NEED_... */
+    uint64_t request_id;   /* number of the last NEED_... */
     enum sasl_exchange_action asked; /* its action */
     enum sasl_exchange_state state;
     unsigned tries;
@@ -136,21 +136,21 @@ enum sasl_exchange_action sasl_exchange_respond(struct sasl_exchange *x, struct 
 /* <abort/> */
 enum sasl_exchange_action sasl_exchange_abort(struct sasl_exchange *x);
 
-/* Answers NEED_CREDENTIALS number `question`. verdict: RIGHT or DISABLED with a verifier of
+/* Answers NEED_CREDENTIALS number `request_id`. verdict: RIGHT or DISABLED with a verifier of
  * x->kind (for an unknown user a fake one, scram_verifier_fake()), or UNAVAILABLE with NULL.
  * nonce: fresh random bytes. */
 enum sasl_exchange_action sasl_exchange_credentials(
-    struct sasl_exchange *x, uint64_t question, enum sasl_exchange_verdict verdict,
+    struct sasl_exchange *x, uint64_t request_id, enum sasl_exchange_verdict verdict,
     const struct scram_verifier *verifier, const uint8_t nonce[SASL_EXCHANGE_NONCE_SIZE]);
 
-/* Answers NEED_PLAIN_CHECK or NEED_EXTERNAL number `question`. */
-enum sasl_exchange_action sasl_exchange_verdict(struct sasl_exchange *x, uint64_t question,
+/* Answers NEED_PLAIN_CHECK or NEED_EXTERNAL number `request_id`. */
+enum sasl_exchange_action sasl_exchange_verdict(struct sasl_exchange *x, uint64_t request_id,
                                                 enum sasl_exchange_verdict verdict);
 
-/* Answers NEED_BEARER number `question`. With that action x->user is empty if the client gave
+/* Answers NEED_BEARER number `request_id`. With that action x->user is empty if the client gave
  * no name. user: the token's bare address if the verdict is RIGHT. why: a constant sentence for
  * the client otherwise, or NULL. */
-enum sasl_exchange_action sasl_exchange_bearer(struct sasl_exchange *x, uint64_t question,
+enum sasl_exchange_action sasl_exchange_bearer(struct sasl_exchange *x, uint64_t request_id,
                                                enum sasl_exchange_verdict verdict,
                                                struct span user, const char *why);
 
@@ -158,8 +158,8 @@ enum sasl_exchange_action sasl_exchange_bearer(struct sasl_exchange *x, uint64_t
 bool sasl_exchange_proves(const struct sasl_exchange *x,
                           const uint8_t key[HASHED_TOKEN_KEY_SIZE]);
 
-/* Answers NEED_TOKEN number `question`. key: the token's key if the verdict is RIGHT. */
-enum sasl_exchange_action sasl_exchange_token(struct sasl_exchange *x, uint64_t question,
+/* Answers NEED_TOKEN number `request_id`. key: the token's key if the verdict is RIGHT. */
+enum sasl_exchange_action sasl_exchange_token(struct sasl_exchange *x, uint64_t request_id,
                                               enum sasl_exchange_verdict verdict,
                                               const uint8_t key[HASHED_TOKEN_KEY_SIZE]);
 

@@ -275,7 +275,7 @@ void websocket_close(struct strbuf *out, enum websocket_code code)
 /* ---- Opening handshake ------------------------------------------------------------------- */
 
 /* Whether a header field of this name has the token in its list (RFC 9110, 5.6.1). */
-static bool greeting_has(const struct http_msg *m, const char *name, const char *word)
+static bool handshake_has(const struct http_msg *m, const char *name, const char *word)
 {
     for (size_t i = 0; i < m->field_count; i++) {
         struct span rest = m->fields[i].value;
@@ -295,8 +295,8 @@ static bool greeting_has(const struct http_msg *m, const char *name, const char 
     return false;
 }
 
-int websocket_greet(const struct http_msg *request, const char *protocol,
-                    struct strbuf *ret_accept)
+int websocket_handshake(const struct http_msg *request, const char *protocol,
+                        struct strbuf *ret_accept)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     const struct span text = http_msg_find(request, "sec-websocket-key");
@@ -305,13 +305,13 @@ int websocket_greet(const struct http_msg *request, const char *protocol,
 
     if (!span_is(request->method, "GET"))
         return 405;
-    if (!greeting_has(request, "upgrade", "websocket") ||
-        !greeting_has(request, "connection", "upgrade") ||
+    if (!handshake_has(request, "upgrade", "websocket") ||
+        !handshake_has(request, "connection", "upgrade") ||
         !span_is(http_msg_find(request, "sec-websocket-version"), "13"))
         return 426;
     if (http_msg_count(request, "sec-websocket-key") != 1 || request->body.size > 0 ||
         base64_decode(&key, text) < 0 || key.size != WEBSOCKET_KEY_SIZE ||
-        !greeting_has(request, "sec-websocket-protocol", protocol))
+        !handshake_has(request, "sec-websocket-protocol", protocol))
         return 400;
     strbuf_clear(&key);
     strbuf_add(&key, text);

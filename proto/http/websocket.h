@@ -76,5 +76,5 @@ void websocket_close(struct strbuf *out, enum websocket_code code);
 
 /* Validates an opening handshake for a subprotocol (RFC 6455, 4.2.1). Returns 0 and the value
  * for Sec-WebSocket-Accept, or an HTTP error status. */
-int websocket_greet(const struct http_msg *request, const char *protocol,
-                    struct strbuf *ret_accept);
+int websocket_handshake(const struct http_msg *request, const char *protocol,
+                        struct strbuf *ret_accept);

@@ -42,21 +42,21 @@ static size_t presence_state_dialogs_size(const struct presence_state *fields)
     return size;
 }
 
-/* Copies the dialogs to aligned room, and returns the room after them. */
+/* Copies the dialogs to aligned memory, and returns the address after them. */
 static char *presence_state_copy_dialogs(struct presence_state *s,
                                          const struct presence_state *fields, void *aligned)
 {
     struct presence_dialog *dialogs = aligned;
     s->dialogs = dialogs;
     s->dialog_count = presence_state_dialog_count(fields);
-    char *room = (char *)(dialogs + s->dialog_count);
+    char *buffer = (char *)(dialogs + s->dialog_count);
     for (size_t i = 0; i < s->dialog_count; i++) {
         dialogs[i] = fields->dialogs[i];
         for (size_t k = 0; k < PRESENCE_DIALOG_TEXTS; k++)
             dialogs[i].texts[k] =
-                presence_state_copy(&room, dialogs[i].texts[k], PRESENCE_STATE_ID_MAX);
+                presence_state_copy(&buffer, dialogs[i].texts[k], PRESENCE_STATE_ID_MAX);
     }
-    return room;
+    return buffer;
 }
 
 /* Cutting would break its XML. */
@@ -81,22 +81,22 @@ struct presence_state *presence_state_new(const struct presence_state *fields)
     }
     struct presence_state *s = mem_zeroed(1, size + presence_state_dialogs_size(fields));
     struct presence_state_tuple *tuples = (struct presence_state_tuple *)(s + 1);
-    char *room = presence_state_copy_dialogs(s, fields, tuples + count);
+    char *buffer = presence_state_copy_dialogs(s, fields, tuples + count);
     shared_ref_value_init(&s->ref, presence_state_release);
     s->activities = fields->activities;
-    s->note = presence_state_copy(&room, fields->note, NOTE);
-    s->lang = presence_state_copy(&room, fields->lang, ID);
-    s->rich = presence_state_copy(&room, presence_state_rich(fields->rich), SIZE_MAX);
+    s->note = presence_state_copy(&buffer, fields->note, NOTE);
+    s->lang = presence_state_copy(&buffer, fields->lang, ID);
+    s->rich = presence_state_copy(&buffer, presence_state_rich(fields->rich), SIZE_MAX);
     s->tuples = tuples;
     s->tuple_count = count;
     for (size_t i = 0; i < count; i++) {
         struct presence_state_tuple *t = &tuples[i];
         *t = fields->tuples[i];
-        t->id = presence_state_copy(&room, t->id, ID);
-        t->contact = presence_state_copy(&room, t->contact, ID);
-        t->note = presence_state_copy(&room, t->note, NOTE);
-        t->lang = presence_state_copy(&room, t->lang, ID);
-        t->rich = presence_state_copy(&room, presence_state_rich(t->rich), SIZE_MAX);
+        t->id = presence_state_copy(&buffer, t->id, ID);
+        t->contact = presence_state_copy(&buffer, t->contact, ID);
+        t->note = presence_state_copy(&buffer, t->note, NOTE);
+        t->lang = presence_state_copy(&buffer, t->lang, ID);
+        t->rich = presence_state_copy(&buffer, presence_state_rich(t->rich), SIZE_MAX);
     }
     return s;
 }
@@ -280,8 +280,8 @@ void presence_state_pack(const struct presence_state *s, struct strbuf *out)
         to->is_open = from->is_open;
         to->stamp_us = from->stamp_us;
     }
-    char *room = strbuf_reserve(out, live__state__get_packed_size(&m));
-    out->size += live__state__pack(&m, (uint8_t *)room);
+    char *buffer = strbuf_reserve(out, live__state__get_packed_size(&m));
+    out->size += live__state__pack(&m, (uint8_t *)buffer);
     out->data[out->size] = '\0';
 }
 

@@ -84,14 +84,14 @@ static void client_call_ended(struct h2_request *r, const struct http_msg *answe
         return;
     }
     const int http = client_number(http_msg_find(answer, ":status"));
-    const int told = client_number(http_msg_find(answer, "grpc-status"));
+    const int grpc_status = client_number(http_msg_find(answer, "grpc-status"));
     CLEANUP(strbuf_done) struct strbuf message = {0};
     CLEANUP(strbuf_done) struct strbuf hint = {0};
     rpc_status_unescape(&message, span_first(http_msg_find(answer, "grpc-message"), TEXT_MAX));
     rpc_status_unescape(&hint, span_first(http_msg_find(answer, "presenced-hint"), TEXT_MAX));
-    struct rpc_client_outcome outcome = {.status = told < 0 ? rpc_status_of_http(http)
-                                                   : told < RPC_STATUS_COUNT
-                                                       ? (enum rpc_status)told
+    struct rpc_client_outcome outcome = {.status = grpc_status < 0 ? rpc_status_of_http(http)
+                                                   : grpc_status < RPC_STATUS_COUNT
+                                                       ? (enum rpc_status)grpc_status
                                                        : RPC_STATUS_UNKNOWN,
                                          .hint = hint.size ? strbuf_span(&hint) : SPAN_NONE};
     outcome.message =

@@ -116,8 +116,8 @@ int rpc_message_unpack(const ProtobufCMessageDescriptor *type, struct span bytes
 void rpc_message_pack(const ProtobufCMessage *message, struct strbuf *out)
 {
     const size_t size = protobuf_c_message_get_packed_size(message);
-    char *room = strbuf_reserve(out, size);
-    out->size += protobuf_c_message_pack(message, (uint8_t *)room);
+    char *buffer = strbuf_reserve(out, size);
+    out->size += protobuf_c_message_pack(message, (uint8_t *)buffer);
     out->data[out->size] = '\0';
 }
 

@@ -69,7 +69,7 @@ static void applier_forget(struct apply *a, const struct command_header *h, uint
 
 /* Advances the proposer's window to the header's oldest unanswered sequence. */
 static void applier_move_window(struct apply *a, const struct command_header *h,
-                                Store__ProposerRow *row, bool is_there)
+                                Store__ProposerRow *row, bool exists)
 {
     uint64_t oldest = h->oldest_unanswered;
 
@@ -78,11 +78,11 @@ static void applier_move_window(struct apply *a, const struct command_header *h,
     if (h->sequence - oldest > APPLIER_WINDOW_MAX)
         oldest = h->sequence - APPLIER_WINDOW_MAX;
     const bool is_new_epoch = h->proposer_epoch > row->epoch;
-    if (is_there && !is_new_epoch && oldest <= row->oldest)
+    if (exists && !is_new_epoch && oldest <= row->oldest)
         return;
-    if (is_there && is_new_epoch)
+    if (exists && is_new_epoch)
         applier_forget(a, h, row->epoch, 0, UINT64_MAX);
-    else if (is_there)
+    else if (exists)
         applier_forget(a, h, row->epoch, row->oldest, oldest);
     row->epoch = h->proposer_epoch;
     row->oldest = oldest;
@@ -100,7 +100,7 @@ static bool applier_is_first(struct apply *a, const struct command_header *h)
     Store__ProposerRow *row =
         apply_get(a, KEYSPACE_PROPOSERS, &store__proposer_row__descriptor);
     Store__ProposerRow fresh = STORE__PROPOSER_ROW__INIT;
-    const bool is_there = row != NULL;
+    const bool exists = row != NULL;
     if (!row)
         row = &fresh;
 
@@ -108,7 +108,7 @@ static bool applier_is_first(struct apply *a, const struct command_header *h)
         apply_outcome(a, STORE__RESULT__OUTCOME__STALE);
         return false;
     }
-    if (h->proposer_epoch == row->epoch && is_there) {
+    if (h->proposer_epoch == row->epoch && exists) {
         if (h->sequence < row->oldest) {
             apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
             a->result->reason = apply_text(a, SPAN("already-applied"));
@@ -122,7 +122,7 @@ static bool applier_is_first(struct apply *a, const struct command_header *h)
             return false;
         }
     }
-    applier_move_window(a, h, row, is_there);
+    applier_move_window(a, h, row, exists);
     return true;
 }
 

@@ -198,11 +198,11 @@ bool apply_has_prefix(struct apply *a, enum keyspace_cf cf)
         apply_fail(a, rc);
         return false;
     }
-    const bool is_there = statedb_scan_next(scan, &key, &value);
+    const bool exists = statedb_scan_next(scan, &key, &value);
     rc = statedb_scan_close(scan);
     if (rc < 0)
         apply_fail(a, rc);
-    return is_there;
+    return exists;
 }
 
 void apply_delete_prefix(struct apply *a, enum keyspace_cf cf)
@@ -395,7 +395,7 @@ bool apply_is_blocked(struct apply *a, struct span user, struct span address)
     return apply_has_block(a, user, span_from(address, bare.size - domain.size));
 }
 
-bool apply_is_asker(struct apply *a, struct span user)
+bool apply_is_requester(struct apply *a, struct span user)
 {
     if (apply_is_bare(user) && (!a->session || span_is(user, a->session->user)))
         return true;

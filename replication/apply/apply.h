@@ -136,7 +136,7 @@ bool apply_is_blocked(struct apply *a, struct span user, struct span address);
 
 /* Returns false and sets MALFORMED if the command's user is not a bare JID or does not own the
  * requesting session. */
-bool apply_is_asker(struct apply *a, struct span user);
+bool apply_is_requester(struct apply *a, struct span user);
 
 /* ---- Addresses -------------------------------------------------------------------------- */
 

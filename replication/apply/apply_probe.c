@@ -7,7 +7,7 @@
 struct probe {
     enum keyspace_probe what;
     struct span name;
-    bool is_there;
+    bool exists;
     struct span value; /* points into a->value; empty if there is no row */
 };
 
@@ -15,8 +15,8 @@ static struct probe probe_find(struct apply *a, enum keyspace_probe what, const 
 {
     struct probe p = {.what = what, .name = span_text(name)};
     keyspace_probe(&a->key, a->group, what, p.name);
-    p.is_there = apply_has(a, KEYSPACE_PROBES);
-    p.value = p.is_there ? strbuf_span(&a->value) : SPAN("");
+    p.exists = apply_has(a, KEYSPACE_PROBES);
+    p.value = p.exists ? strbuf_span(&a->value) : SPAN("");
     return p;
 }
 
@@ -37,7 +37,7 @@ static bool probe_admit(struct apply *a, uint64_t rows)
 
 static void probe_put(struct apply *a, const struct probe *p, ProtobufCBinaryData value)
 {
-    if (!probe_admit(a, !p->is_there))
+    if (!probe_admit(a, !p->exists))
         return;
     keyspace_probe(&a->key, a->group, p->what, p->name);
     apply_put_bytes(a, KEYSPACE_PROBES, span_of(value.data, value.len));
@@ -65,7 +65,7 @@ static void probe_count(struct apply *a, const struct probe *p, uint64_t number)
 static void probe_add(struct apply *a, const struct probe *p, uint32_t amount)
 {
     const uint64_t sum = keyspace_tail_u64(p->value, sizeof(uint64_t)) + amount;
-    if (probe_admit(a, !p->is_there))
+    if (probe_admit(a, !p->exists))
         probe_count(a, p, sum);
 }
 
@@ -76,7 +76,7 @@ static void probe_append(struct apply *a, const struct probe *p, ProtobufCBinary
         apply_refuse(a, "list-full");
         return;
     }
-    if (!probe_admit(a, 1 + !p->is_there))
+    if (!probe_admit(a, 1 + !p->exists))
         return;
     probe_count(a, p, count);
     keyspace_probe_value(&a->key, a->group, p->name, count);
@@ -90,7 +90,7 @@ static void probe_remove(struct apply *a, const char *name)
     uint64_t rows = 0;
     for (size_t i = 0; i < COUNT_OF(kinds); i++) {
         const struct probe p = probe_find(a, kinds[i], name);
-        if (!p.is_there)
+        if (!p.exists)
             continue;
         apply_delete(a, KEYSPACE_PROBES);
         rows++;

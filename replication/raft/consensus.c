@@ -102,9 +102,9 @@ static int leave_term(struct consensus *c)
                                                       .disrupt_leader = true};
     struct raft_event event = consensus_core_event(c, RAFT_RECEIVE);
     event.receive.message = &message;
-    const size_t said = c->update->message_count;
+    const size_t old_count = c->update->message_count;
     const int rc = consensus_core_step(c, &event);
-    c->update->message_count = said; /* drop the refusal */
+    c->update->message_count = old_count; /* drop the refusal */
     return rc;
 }
 

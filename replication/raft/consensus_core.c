@@ -69,11 +69,11 @@ struct consensus_message *consensus_core_part(struct consensus *c, uint64_t to,
                                               const struct raft_append_entries *in,
                                               size_t size_max)
 {
-    const size_t room = MIN(in->n_entries, CONSENSUS_MESSAGE_ENTRIES_MAX);
+    const size_t capacity = MIN(in->n_entries, CONSENSUS_MESSAGE_ENTRIES_MAX);
     struct consensus_entry *entries =
-        room ? arena_zeroed(&c->arena, room * sizeof(*entries)) : NULL;
+        capacity ? arena_zeroed(&c->arena, capacity * sizeof(*entries)) : NULL;
     size_t count = 0;
-    for (size_t size = 0; count < room; count++) {
+    for (size_t size = 0; count < capacity; count++) {
         if (consensus_core_fetch(c, in->prev_log_index + 1 + count, &entries[count]) < 0)
             return NULL;
         size += entries[count].payload.size;

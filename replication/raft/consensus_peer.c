@@ -109,12 +109,12 @@ static int receive_append(struct consensus *c, struct raft_message *message,
         while (end < in->entry_count && in->entries[end].type != CONSENSUS_CHANGE)
             end++;
         if (rc == 0) {
-            const size_t said = c->update->message_count;
+            const size_t old_count = c->update->message_count;
             const uint64_t appended = c->update->append_count;
             rc = feed_part(c, message, in, from, end);
-            const bool is_refused = c->update->message_count == said
+            const bool is_refused = c->update->message_count == old_count
                                         ? c->update->append_count == appended
-                                        : c->messages[said].rejected != 0;
+                                        : c->messages[old_count].rejected != 0;
             if (is_refused)
                 break;
         }

@@ -82,7 +82,7 @@ int read_index_asked(struct read_index *r, uint64_t node, uint64_t round)
         }
     if (r->next_count == MEMBERSHIP_MAX)
         return ERR_FULL;
-    r->next[r->next_count++] = (struct read_index_asker){.node = node, .round = round};
+    r->next[r->next_count++] = (struct read_index_requester){.node = node, .round = round};
     return 0;
 }
 

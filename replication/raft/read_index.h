@@ -36,7 +36,7 @@ struct read_index_read {
     uint64_t index; /* the read index; 0: not known yet */
 };
 
-struct read_index_asker {
+struct read_index_requester {
     uint64_t node, round;
 };
 
@@ -49,8 +49,8 @@ struct read_index {
     bool is_asked; /* a request is outstanding */
 
     /* The leader's side. */
-    struct read_index_asker asking[MEMBERSHIP_MAX], /* in the current round */
-        next[MEMBERSHIP_MAX];                       /* arrived since it began */
+    struct read_index_requester asking[MEMBERSHIP_MAX], /* in the current round */
+        next[MEMBERSHIP_MAX];                           /* arrived since it began */
     size_t asking_count, next_count;
     uint64_t term_round, term, index;
     uint64_t agreed[MEMBERSHIP_MAX];

@@ -275,7 +275,7 @@ static int take_for_manifest(struct checkpoint_receive *in, struct span bytes)
 }
 
 /* Bytes up to the end of the manifest or the current file. */
-static uint64_t room_left(const struct checkpoint_receive *in)
+static uint64_t capacity_left(const struct checkpoint_receive *in)
 {
     if (!in->checkpoint)
         return in->reference.manifest_size - in->start;
@@ -289,7 +289,7 @@ int checkpoint_receive_take(struct checkpoint_receive *in, struct span bytes, ui
     const uint64_t from = checkpoint_receive_received(in);
     int rc = 0;
     if (bytes.size == 0 ||
-        bytes.size > (in->reference.size > 0 ? in->size - from : room_left(in)))
+        bytes.size > (in->reference.size > 0 ? in->size - from : capacity_left(in)))
         return ERR_PROTOCOL;
     if (crc32c_add(0, bytes) != crc)
         return ERR_CORRUPT;
@@ -297,7 +297,7 @@ int checkpoint_receive_take(struct checkpoint_receive *in, struct span bytes, ui
     for (uint64_t at = 0; rc == 0 && at < bytes.size;
          at = checkpoint_receive_received(in) - from) {
         const struct span part =
-            span_first(span_from(bytes, (size_t)at), (size_t)room_left(in));
+            span_first(span_from(bytes, (size_t)at), (size_t)capacity_left(in));
         rc = in->checkpoint ? take_for_file(in, part) : take_for_manifest(in, part);
     }
     return rc;

@@ -20,7 +20,7 @@
 void checkpoint_staging_manifest(const char *data_dir, struct strbuf *ret_manifest);
 
 /* Makes c, whose encoding is manifest, the stored manifest. Keeps the files that it shares with
- * the previous one, as told by their identities or hashes. */
+ * the previous one, judged by their identities or hashes. */
 int checkpoint_staging_prepare(const char *data_dir, const Store__Checkpoint *c,
                                struct span manifest);
 

@@ -144,7 +144,7 @@ bool compaction_plan_messages(struct compaction_plan_file *files, size_t count,
 }
 
 bool compaction_plan_is_index_due(const struct compaction_plan_file *files, size_t count,
-                                  uint64_t room)
+                                  uint64_t capacity)
 {
     uint64_t rows = 0, deletions = 0, size = 0;
     bool has_uncompressed = false;
@@ -155,7 +155,7 @@ bool compaction_plan_is_index_due(const struct compaction_plan_file *files, size
         size += files[i].is_uncompressed ? files[i].size / 2 : files[i].size;
     }
     const double kept = deletions < rows ? 1 - (double)deletions / (double)rows : 0;
-    if ((double)size * kept > (double)room)
+    if ((double)size * kept > (double)capacity)
         return false;
     return has_uncompressed || (deletions >= DELETIONS_MIN && deletions * DELETED_SHARE > rows);
 }

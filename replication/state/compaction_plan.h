@@ -32,4 +32,4 @@ bool compaction_plan_messages(struct compaction_plan_file *files, size_t count,
 /* Whether a family that can only be compacted as a whole should be, given so many bytes of
  * disk for the result. */
 bool compaction_plan_is_index_due(const struct compaction_plan_file *files, size_t count,
-                                  uint64_t room);
+                                  uint64_t capacity);

@@ -103,7 +103,7 @@ static void compact_range(const struct statedb_disk *base, enum keyspace_cf cf,
 }
 
 /* The free disk space above the reserve. */
-static uint64_t compact_room(const struct statedb_disk *base)
+static uint64_t compact_free_space(const struct statedb_disk *base)
 {
     struct free_space space = {0};
     (void)free_space_read(base->path, &space);
@@ -118,7 +118,7 @@ static void compact_work(struct pool_job *self)
     const uint64_t converted_from = compact_converted_from(job->base, live);
     struct compaction_plan_file *files =
         mem_zeroed((size_t)rocksdb_livefiles_count(live) + 1, sizeof(*files));
-    const uint64_t room = compact_room(job->base);
+    const uint64_t capacity = compact_free_space(job->base);
     uint64_t uncompressed_size = 0;
     struct compaction_plan plan = {0};
     enum keyspace_cf chosen = KEYSPACE_CF_COUNT;
@@ -134,7 +134,7 @@ static void compact_work(struct pool_job *self)
             continue;
         plan = (struct compaction_plan){0};
         if (layout == ROCKS_ASCENDING ? compaction_plan_messages(files, count, &plan)
-                                      : compaction_plan_is_index_due(files, count, room))
+                                      : compaction_plan_is_index_due(files, count, capacity))
             chosen = cf;
     }
     atomic_cell_set(&job->base->rocks.is_converted, uncompressed_size == 0);

@@ -101,7 +101,7 @@ static void bench_returned(struct cluster_post *p, bool is_taken, void *owner)
 {
     (void)is_taken, (void)owner;
     pair.out_count--;
-    strbuf_done(&p->parcel);
+    strbuf_done(&p->batch);
     free(p);
 }
 
@@ -113,7 +113,7 @@ static void bench_say(size_t batch)
     *p = (struct cluster_post){
         .home = end->node->loop, .wants_taken = true, .returned = bench_returned};
     for (size_t i = 0; i < batch; i++)
-        link_batch_add(&p->parcel, LINK_BATCH_LIVE, span_of(bytes, sizeof(bytes)));
+        link_batch_add(&p->batch, LINK_BATCH_LIVE, span_of(bytes, sizeof(bytes)));
     pair.out_count++;
     live_mesh_post(live_link_mesh(&end->live), p, loop_now_ms(end->node->loop));
 }

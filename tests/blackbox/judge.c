@@ -17,8 +17,8 @@ struct chain {
 
 struct trial {
     const struct judge *judge;
-    bool *is_there; /* values that the register once had, as far as is known */
-    size_t *next;   /* what took the place of a value by a swap; 0: nothing */
+    bool *exists; /* values that the register once had, as far as is known */
+    size_t *next; /* what took the place of a value by a swap; 0: nothing */
     struct chain *chains;
     size_t chain_count;
     struct strbuf *why;
@@ -78,11 +78,11 @@ bool judge_read(struct judge *j, size_t value, uint64_t began, uint64_t now)
 static void trial_find_values(const struct trial *t)
 {
     const struct judge_value *values = t->judge->values;
-    t->is_there[0] = true;
+    t->exists[0] = true;
     for (size_t i = 1; i < t->judge->count; i++) {
         size_t at = values[i].first_end ? i : 0;
-        while (at < t->judge->count && !t->is_there[at]) {
-            t->is_there[at] = true;
+        while (at < t->judge->count && !t->exists[at]) {
+            t->exists[at] = true;
             if (values[at].former != JUDGE_ANY)
                 at = values[at].former;
         }
@@ -93,7 +93,7 @@ static bool trial_link(const struct trial *t)
 {
     for (size_t i = 1; i < t->judge->count; i++) {
         const struct judge_value *v = &t->judge->values[i];
-        if (!t->is_there[i])
+        if (!t->exists[i])
             continue;
         if (v->is_refused) {
             strbuf_printf(t->why, "value %zu was seen, and its write refused", i);
@@ -152,9 +152,9 @@ static bool trial_make_chains(struct trial *t)
 {
     size_t left = 0;
     for (size_t i = 0; i < t->judge->count; i++)
-        left += t->is_there[i];
+        left += t->exists[i];
     for (size_t i = 0; i < t->judge->count; i++) {
-        if (!t->is_there[i] || t->judge->values[i].former != JUDGE_ANY)
+        if (!t->exists[i] || t->judge->values[i].former != JUDGE_ANY)
             continue;
         const size_t count = trial_follow(t, i);
         if (count == 0)
@@ -220,11 +220,10 @@ bool judge_check(const struct judge *j, struct strbuf *why)
 {
     if (j->count == 0)
         return true;
-    CLEANUP(mem_release) bool *is_there = mem_zeroed(j->count, sizeof(*is_there));
+    CLEANUP(mem_release) bool *exists = mem_zeroed(j->count, sizeof(*exists));
     CLEANUP(mem_release) size_t *next = mem_zeroed(j->count, sizeof(*next));
     CLEANUP(mem_release) struct chain *chains = mem_zeroed(j->count, sizeof(*chains));
-    struct trial t = {
-        .judge = j, .is_there = is_there, .next = next, .chains = chains, .why = why};
+    struct trial t = {.judge = j, .exists = exists, .next = next, .chains = chains, .why = why};
     trial_find_values(&t);
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): CLEANUP() frees them */
     return trial_link(&t) && trial_make_chains(&t) && trial_check(&t);

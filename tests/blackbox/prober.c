@@ -76,9 +76,9 @@ static uint64_t prober_number(ProtobufCBinaryData value)
 /* What a client knows of its register now. */
 static void prober_learn(const struct prober_caller *c)
 {
-    const bool was_told = c->verb == PROBER_READ || c->answer->is_refused;
+    const bool has_value = c->verb == PROBER_READ || c->answer->is_refused;
     if (c->kind == 'r' && c->key->number == c->number)
-        c->key->latest = was_told ? prober_number(c->answer->value) : c->value;
+        c->key->latest = has_value ? prober_number(c->answer->value) : c->value;
 }
 
 /* What the answer says beyond the operation itself. */

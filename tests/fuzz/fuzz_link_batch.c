@@ -13,12 +13,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 /* Whether protobuf finds so many messages in each channel, if it reads the bytes at all. */
 static bool fuzz_agrees(struct span bytes, const size_t *counts)
 {
-    Link__Parcel *read = link__parcel__unpack(NULL, bytes.size, (const uint8_t *)bytes.ptr);
+    Link__Batch *read = link__batch__unpack(NULL, bytes.size, (const uint8_t *)bytes.ptr);
     const bool is_same = !read || (read->n_store == counts[LINK_BATCH_STORE] &&
                                    read->n_live == counts[LINK_BATCH_LIVE] &&
                                    read->n_stream == counts[LINK_BATCH_STREAM]);
     if (read)
-        link__parcel__free_unpacked(read, NULL);
+        link__batch__free_unpacked(read, NULL);
     return is_same;
 }
 

@@ -50,7 +50,7 @@ static enum sasl_exchange_action one_event(struct sasl_exchange *x, struct curso
 {
     static const uint8_t nonce_bytes[SASL_EXCHANGE_NONCE_SIZE] = {9};
     const uint8_t event = cursor_u8(in);
-    const uint64_t question = x->question - (event >> 7U);
+    const uint64_t request_id = x->request_id - (event >> 7U);
     struct scram_verifier v;
     switch (event & 7U) {
     case 0:
@@ -68,15 +68,16 @@ static enum sasl_exchange_action one_event(struct sasl_exchange *x, struct curso
         if (x->kind == 0)
             return SASL_EXCHANGE_WAIT;
         scram_verifier_fake(x->kind, SPAN("k"), x->user, SCRAM_VERIFIER_ITERATIONS, &v);
-        return sasl_exchange_credentials(x, question, SASL_EXCHANGE_RIGHT, &v, nonce_bytes);
+        return sasl_exchange_credentials(x, request_id, SASL_EXCHANGE_RIGHT, &v, nonce_bytes);
     default:
-        *ret_is_right = x->state == SASL_EXCHANGE_AWAITS_ANSWER && question == x->question &&
+        *ret_is_right = x->state == SASL_EXCHANGE_AWAITS_ANSWER &&
+                        request_id == x->request_id &&
                         x->asked != SASL_EXCHANGE_NEED_CREDENTIALS && !(event & 8U);
         if (x->asked == SASL_EXCHANGE_NEED_BEARER)
-            return sasl_exchange_bearer(x, question,
+            return sasl_exchange_bearer(x, request_id,
                                         event & 8U ? SASL_EXCHANGE_WRONG : SASL_EXCHANGE_RIGHT,
                                         SPAN("a@demo.example"), NULL);
-        return sasl_exchange_verdict(x, question,
+        return sasl_exchange_verdict(x, request_id,
                                      event & 8U ? SASL_EXCHANGE_WRONG : SASL_EXCHANGE_RIGHT);
     }
 }

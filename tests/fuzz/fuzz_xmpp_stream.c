@@ -33,7 +33,7 @@ struct drive {
     struct xmpp_stream *stream;
     struct xml_reader *reader;
     struct strbuf written; /* since the last restart */
-    unsigned dice;
+    unsigned choices;
 };
 
 static void check_written(const struct strbuf *written)
@@ -53,12 +53,12 @@ static enum xmpp_stream_action answer_auth(struct drive *d, struct strbuf *out)
 {
     struct xmpp_stream *s = d->stream;
     assert(xmpp_stream_is_secured(s) && !xmpp_stream_is_authenticated(s));
-    if (d->dice % 3 == 0) {
+    if (d->choices % 3 == 0) {
         xmpp_stream_challenge(s, SPAN("Yw=="), out);
         return XMPP_STREAM_CONTINUE;
     }
-    if (d->dice % 3 == 1)
-        return xmpp_stream_refused(s, SASL_CONDITION_NOT_AUTHORIZED, NULL, d->dice % 2 == 0,
+    if (d->choices % 3 == 1)
+        return xmpp_stream_refused(s, SASL_CONDITION_NOT_AUTHORIZED, NULL, d->choices % 2 == 0,
                                    out);
     xmpp_stream_grant(s, SPAN("t"), 0);
     return xmpp_stream_authenticated(s, SPAN("a@d"), SPAN(""), out);
@@ -69,7 +69,7 @@ static enum xmpp_stream_action answer_register(struct drive *d, struct strbuf *o
     struct xmpp_stream *s = d->stream;
     assert(xmpp_stream_is_secured(s) && !xmpp_stream_is_authenticated(s));
     return xmpp_stream_registered(
-        s, d->dice % 2 == 0 ? STANZA_ERROR_CONFLICT : STANZA_ERROR_CONDITIONS, NULL, out);
+        s, d->choices % 2 == 0 ? STANZA_ERROR_CONFLICT : STANZA_ERROR_CONDITIONS, NULL, out);
 }
 
 static enum xmpp_stream_action answer(struct drive *d, enum xmpp_stream_action action,
@@ -90,13 +90,13 @@ static enum xmpp_stream_action answer(struct drive *d, enum xmpp_stream_action a
     case XMPP_STREAM_REGISTER:
         return answer_register(d, out);
     case XMPP_STREAM_BIND:
-        if (d->dice % 2 == 0)
+        if (d->choices % 2 == 0)
             return xmpp_stream_bind_refused(s, STANZA_ERROR_CONFLICT, out);
         xmpp_stream_bound(s, SPAN("a@d/r"), SPAN("<on xmlns='x'/>"), out);
         return XMPP_STREAM_CONTINUE;
     case XMPP_STREAM_RESUME:
-        d->dice = d->dice * 5 + 1;
-        if (d->dice % 2 == 0)
+        d->choices = d->choices * 5 + 1;
+        if (d->choices % 2 == 0)
             return answer(
                 d, xmpp_stream_resume_refused(s, STANZA_ERROR_ITEM_NOT_FOUND, true, 1, out),
                 out);
@@ -143,7 +143,7 @@ static void drive_on(struct drive *d)
             strbuf_clear(&out);
         }
         action = answer(d, action, &out);
-        d->dice = d->dice * 5 + 1;
+        d->choices = d->choices * 5 + 1;
         assert(!was_closed || out.size == 0);
         assert(xmpp_stream_is_closed(d->stream) == (action == XMPP_STREAM_CLOSE));
         strbuf_add(&d->written, strbuf_span(&out));
@@ -168,7 +168,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
                                               .stanza_max = 262144};
     struct drive d = {.stream = xmpp_stream_new(&config),
                       .reader = xml_reader_new(&xml_reader_limits_standard, 1),
-                      .dice = bytes[0]};
+                      .choices = bytes[0]};
     const struct span in = span_of(bytes + 1, size - 1);
     const size_t half = in.size / 2;
     xml_reader_feed(d.reader, span_first(in, half));

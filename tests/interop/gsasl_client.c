@@ -46,10 +46,10 @@ static enum sasl_exchange_action answered(struct sasl_exchange *x,
                                                SPAN("0123456789abcdef"),
                                                SCRAM_VERIFIER_ITERATIONS, &v),
                          0);
-        return sasl_exchange_credentials(x, x->question, SASL_EXCHANGE_RIGHT, &v, nonce);
+        return sasl_exchange_credentials(x, x->request_id, SASL_EXCHANGE_RIGHT, &v, nonce);
     }
     if (action == SASL_EXCHANGE_NEED_PLAIN_CHECK)
-        return sasl_exchange_verdict(x, x->question,
+        return sasl_exchange_verdict(x, x->request_id,
                                      span_is(strbuf_span(&x->password), "secret")
                                          ? SASL_EXCHANGE_RIGHT
                                          : SASL_EXCHANGE_WRONG);

@@ -18,9 +18,9 @@
 #include "replication/state/statedb_flush.h"
 
 enum {
-    PATIENCE_US = 200 * SIM_CLOCK_MS, /* until a request is resent */
-    TRIES_MAX = 5,                    /* then the fetch is abandoned */
-    KEPT_US = 3000 * SIM_CLOCK_MS,    /* until an idle checkpoint is removed */
+    TIMEOUT_US = 200 * SIM_CLOCK_MS, /* until a request is resent */
+    TRIES_MAX = 5,                   /* then the fetch is abandoned */
+    KEPT_US = 3000 * SIM_CLOCK_MS,   /* until an idle checkpoint is removed */
     PATH_SIZE = 300,
 };
 
@@ -33,7 +33,7 @@ struct sim_fetch {
     struct statedb *statedb;
 
     /* Fetching. */
-    struct sim_clock_event patience;
+    struct sim_clock_event deadline;
     size_t source, tries;
     uint64_t wanted, id; /* wanted 0: no fetch is running */
     struct checkpoint_receive *arrival;
@@ -141,7 +141,7 @@ static void serve_chunk(struct sim_fetch *f, size_t to, struct cursor *c, struct
 
 static void give_up(struct sim_fetch *f)
 {
-    sim_clock_cancel(f->config.clock, &f->patience);
+    sim_clock_cancel(f->config.clock, &f->deadline);
     checkpoint_receive_close(f->arrival);
     f->arrival = NULL;
     f->wanted = 0;
@@ -149,23 +149,23 @@ static void give_up(struct sim_fetch *f)
 
 static void ask(struct sim_fetch *f)
 {
-    CLEANUP(strbuf_done) struct strbuf question = {0};
+    CLEANUP(strbuf_done) struct strbuf request = {0};
     uint32_t file = 0;
     uint64_t offset = 0;
     if (f->arrival && checkpoint_receive_next(f->arrival, &file, &offset)) {
-        strbuf_add_byte(&question, ASK_CHUNK);
-        strbuf_add_u64be(&question, f->id);
-        strbuf_add_u32be(&question, file);
-        strbuf_add_u64be(&question, offset);
+        strbuf_add_byte(&request, ASK_CHUNK);
+        strbuf_add_u64be(&request, f->id);
+        strbuf_add_u32be(&request, file);
+        strbuf_add_u64be(&request, offset);
     } else {
-        strbuf_add_byte(&question, ASK_OPEN);
-        strbuf_add_u64be(&question, f->wanted);
+        strbuf_add_byte(&request, ASK_OPEN);
+        strbuf_add_u64be(&request, f->wanted);
     }
-    fetch_send(f, f->source, &question);
-    sim_clock_set(f->config.clock, &f->patience, f->config.clock->now_us + PATIENCE_US);
+    fetch_send(f, f->source, &request);
+    sim_clock_set(f->config.clock, &f->deadline, f->config.clock->now_us + TIMEOUT_US);
 }
 
-static void patience_ends(struct sim_clock_event *event, void *arg)
+static void deadline_expired(struct sim_clock_event *event, void *arg)
 {
     (void)event;
     struct sim_fetch *f = arg;
@@ -230,7 +230,7 @@ void sim_fetch_want(struct sim_fetch *f, uint64_t index, size_t from)
     f->source = from;
     if (prng_below(f->config.prng, 4) == 0)
         f->source = prng_below(f->config.prng, f->config.net->node_count);
-    sim_clock_set(f->config.clock, &f->patience, f->config.clock->now_us + 1);
+    sim_clock_set(f->config.clock, &f->deadline, f->config.clock->now_us + 1);
 }
 
 void sim_fetch_received(struct sim_fetch *f, size_t from, struct span message)
@@ -267,7 +267,7 @@ struct sim_fetch *sim_fetch_new(const struct sim_fetch_config *config)
 {
     struct sim_fetch *f = mem_zeroed(1, sizeof(*f));
     f->config = *config;
-    f->patience = (struct sim_clock_event){.happens = patience_ends, .arg = f};
+    f->deadline = (struct sim_clock_event){.happens = deadline_expired, .arg = f};
     f->expiry = (struct sim_clock_event){.happens = expiry_happens, .arg = f};
     return f;
 }

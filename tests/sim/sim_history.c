@@ -125,11 +125,11 @@ void sim_history_check_messages(struct sim_history *h, const struct statedb *sta
     uint8_t *seen = NULL;
     const size_t count = history_count(h, state, node, &seen);
     for (size_t i = 0; i < h->message_count; i++) {
-        const bool is_there = i < count && seen[i];
-        if (!is_there && h->messages[i] == SIM_HISTORY_ACKNOWLEDGED)
+        const bool exists = i < count && seen[i];
+        if (!exists && h->messages[i] == SIM_HISTORY_ACKNOWLEDGED)
             sim_history_broken(h, "node %" PRIu64 " has lost message %zu, acknowledged before",
                                node, i);
-        if (is_there && h->messages[i] == SIM_HISTORY_REFUSED)
+        if (exists && h->messages[i] == SIM_HISTORY_REFUSED)
             sim_history_broken(h, "node %" PRIu64 " has message %zu, refused before", node, i);
     }
     free(seen);

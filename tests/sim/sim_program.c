@@ -160,10 +160,10 @@ static bool find_all_mutants(struct runner *l)
 static int run(struct runner *l)
 {
     const clock_t began = clock();
-    (void)log_set_level(NULL, l->config.is_told ? LOG_LEVEL_DEBUG : LOG_LEVEL_ERROR);
+    (void)log_set_level(NULL, l->config.is_traced ? LOG_LEVEL_DEBUG : LOG_LEVEL_ERROR);
     if (l->are_mutants)
         return find_all_mutants(l) ? 0 : 1;
-    if (l->mutant && !l->config.is_told)
+    if (l->mutant && !l->config.is_traced)
         return find_mutant(l, l->mutant) ? 0 : 1;
     if (!l->program->plant(l->mutant, l->config.dir) || (l->seeds && !run_list(l))) {
         (void)fprintf(stderr, "%s: there is no %s\n", l->program->name,
@@ -202,7 +202,7 @@ static bool take_option(struct runner *l, int option)
         l->config.is_strict = true;
         break;
     case 't':
-        l->config.is_told = true;
+        l->config.is_traced = true;
         break;
     case '2':
         l->is_twice = true;

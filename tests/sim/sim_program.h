@@ -16,7 +16,7 @@ struct sim_config {
     uint32_t node_count; /* 0: random */
     uint32_t seconds;    /* virtual time until the faults end; 0: random */
     bool is_strict;      /* also reports the known faults in README.md */
-    bool is_told;        /* prints a trace */
+    bool is_traced;      /* prints a trace */
 };
 
 /* Equal for two runs with the same seed. */

@@ -206,8 +206,8 @@ static inline bool clusterworld_has(const struct clusterworld *w, size_t at, con
                                     const char *value)
 {
     Store__SettingRow *row = NULL;
-    const bool is_there = read_setting(replica_view(w->nodes[at].replica), name, &row) == 1;
-    const bool is_same = is_there && strcmp(row->value, value) == 0;
+    const bool exists = read_setting(replica_view(w->nodes[at].replica), name, &row) == 1;
+    const bool is_same = exists && strcmp(row->value, value) == 0;
     store__setting_row__free_unpacked(row, NULL);
     return is_same;
 }

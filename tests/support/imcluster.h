@@ -58,7 +58,7 @@ static inline void imcluster_carry(struct cluster_post *post, void *arg)
         if (to == w || c->is_dead[i] || c->is_dead[w->node_id - 1] || !to->im ||
             c->is_deaf[i][w->node_id - 1] || (post->to && post->to != to->node_id))
             continue;
-        struct cursor in = cursor_of(post->parcel.data, post->parcel.size);
+        struct cursor in = cursor_of(post->batch.data, post->batch.size);
         while (link_batch_next(&in, &channel, &note) == 1)
             im_peer_received(to->im, w->node_id, note);
         taken_count++;

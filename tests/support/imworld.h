@@ -322,14 +322,14 @@ static inline void imclient_render_roster(void *arg, struct span contact,
 {
     (void)arg;
     assert_true(version > 0);
-    const bool is_there = row && row->is_listed;
+    const bool exists = row && row->is_listed;
     strbuf_printf(out, "R %.*s %s%s", SPAN_ARG(contact),
-                  !is_there                    ? "removed"
+                  !exists                      ? "removed"
                   : row->is_to && row->is_from ? "both"
                   : row->is_to                 ? "to"
                   : row->is_from               ? "from"
                                                : "none",
-                  is_there && row->is_pending_out ? " asked" : "");
+                  exists && row->is_pending_out ? " asked" : "");
 }
 
 static inline void imclient_render_blocks(void *arg, const Store__FeedRow *change,

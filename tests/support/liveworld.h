@@ -34,7 +34,7 @@ struct liveworld_node {
     uint64_t id, epoch;
     bool is_dead, is_witness, is_old; /* old: a version without this channel */
     struct live_mesh mesh;
-    char told[LIVEWORLD_TEXT]; /* "open 2/1;" "began 2/1;" "lost 2;" "gone 2;" "2:text;" */
+    char events[LIVEWORLD_TEXT]; /* "open 2/1;" "began 2/1;" "lost 2;" "gone 2;" "2:text;" */
     size_t returned_count, taken_count;
     /* Optional hooks. received replaces the recording of messages. */
     void (*received)(struct liveworld_node *n, uint64_t from, struct span message);
@@ -52,12 +52,12 @@ struct liveworld {
 static inline void liveworld_tell(struct liveworld_node *n, const char *what, uint64_t node,
                                   uint64_t epoch)
 {
-    const size_t at = strlen(n->told);
+    const size_t at = strlen(n->events);
     if (epoch)
-        (void)snprintf(n->told + at, sizeof(n->told) - at, "%s %d/%d;", what, (int)node,
+        (void)snprintf(n->events + at, sizeof(n->events) - at, "%s %d/%d;", what, (int)node,
                        (int)epoch);
     else
-        (void)snprintf(n->told + at, sizeof(n->told) - at, "%s %d;", what, (int)node);
+        (void)snprintf(n->events + at, sizeof(n->events) - at, "%s %d;", what, (int)node);
 }
 
 static inline void liveworld_opened(uint64_t to, uint64_t epoch, void *arg)
@@ -84,11 +84,11 @@ static inline void liveworld_lost(uint64_t node, bool is_refused, void *arg)
 static inline void liveworld_received(uint64_t from, struct span message, void *arg)
 {
     struct liveworld_node *n = arg;
-    const size_t at = strlen(n->told);
+    const size_t at = strlen(n->events);
     if (n->received)
         n->received(n, from, message);
     else
-        (void)snprintf(n->told + at, sizeof(n->told) - at, "%d:%.*s;", (int)from,
+        (void)snprintf(n->events + at, sizeof(n->events) - at, "%d:%.*s;", (int)from,
                        SPAN_ARG(message));
 }
 
@@ -114,7 +114,7 @@ static inline void liveworld_returned(struct cluster_post *post, bool is_taken, 
     struct liveworld_node *n = arg;
     n->returned_count++;
     n->taken_count += is_taken;
-    strbuf_done(&post->parcel);
+    strbuf_done(&post->batch);
     free(post);
 }
 
@@ -289,14 +289,15 @@ static inline void liveworld_post(struct liveworld_node *n, uint64_t to, bool wa
     struct cluster_post *post = mem_zeroed(1, sizeof(*post));
     post->to = to;
     post->wants_taken = wants_taken;
-    link_batch_add(&post->parcel, LINK_BATCH_LIVE, message);
+    link_batch_add(&post->batch, LINK_BATCH_LIVE, message);
     live_mesh_post(&n->mesh, post, n->world->now_ms);
 }
 
 /* Compares the events recorded by node `at`, and clears them. */
-static inline void liveworld_expect(struct liveworld *w, size_t at, const char *told)
+static inline void liveworld_expect(struct liveworld *w, size_t at, const char *events)
 {
-    if (strcmp(w->nodes[at].told, told) != 0)
-        fail_msg("node %zu recorded\n  %s\ninstead of\n  %s", at + 1, w->nodes[at].told, told);
-    w->nodes[at].told[0] = '\0';
+    if (strcmp(w->nodes[at].events, events) != 0)
+        fail_msg("node %zu recorded\n  %s\ninstead of\n  %s", at + 1, w->nodes[at].events,
+                 events);
+    w->nodes[at].events[0] = '\0';
 }

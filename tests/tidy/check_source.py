@@ -133,11 +133,11 @@ def check_tested():
         if not name(path).startswith(("proto/", "replication/", "cluster/")) \
                 or re.match("cluster/services/(?!http/)", name(path)):
             continue
-        is_there = f"test_{path.stem}.c" in tests
+        has_test = f"test_{path.stem}.c" in tests
         other = elsewhere.get(name(path), "").split(" ")[0]
-        if not is_there and other not in tests:
+        if not has_test and other not in tests:
             yield f"{name(path)}: no tests/unit/test_{path.stem}.c, nor a line in tested_elsewhere.txt"
-        if is_there and other:
+        if has_test and other:
             yield f"{name(path)}: has its own test now, take it out of tested_elsewhere.txt"
 
 
@@ -266,8 +266,8 @@ def offered():
     texts = [(folder / f).read_text() if (folder / f).exists() else ""
              for f in ("core/xmpp_ns.h", "core/disco.c", "stream/xmpp_features.c")]
     names = dict(re.findall(r'#define (\w+)\s+"([^"]*)"', texts[0]))
-    said = re.sub(r"\bXMPP_NS_\w+", lambda m: f'"{names.get(m[0], m[0])}"', "".join(texts[1:]))
-    return re.sub(r'"\s*"', "", said).replace("'", '"')
+    text = re.sub(r"\bXMPP_NS_\w+", lambda m: f'"{names.get(m[0], m[0])}"', "".join(texts[1:]))
+    return re.sub(r'"\s*"', "", text).replace("'", '"')
 
 
 def missing_proofs(page, text):
@@ -286,10 +286,10 @@ def check_promised():
     rows = [[cell.strip() for cell in line.strip("|").split("|")]
             for line in (page.read_text() if page.exists() else "").splitlines()
             if line.startswith("|")]
-    for _, what, _, is_there, missing, features, proofs in rows[2:]:
-        if is_there != "yes" and not missing:
+    for _, what, _, supported, missing, features, proofs in rows[2:]:
+        if supported != "yes" and not missing:
             yield f"{name(page)}: {what}: what is missing?"
-        if is_there == "yes" and " " not in proofs:
+        if supported == "yes" and " " not in proofs:
             yield f"{name(page)}: {what}: no proof"
         for feature in re.findall(r"`([^`]+)`", features):
             if f'"{feature}"' not in offered():

@@ -35,13 +35,13 @@ static int ldapcli_status(struct cli_command *command)
                          &admin__ldap_sync_status__descriptor, &exit_code);
     if (!status || cli_command_print(command, status))
         return exit_code;
-    char room[CLI_OUTPUT_CELL];
+    char buffer[CLI_OUTPUT_CELL];
     (void)printf("state:         %s\n", status->state);
     (void)printf("last success:  %s\n", status->last_success_us
-                                            ? cli_output_time(room, status->last_success_us)
+                                            ? cli_output_time(buffer, status->last_success_us)
                                             : "never");
     (void)printf("next sync:     %s\n", status->next_sync_us
-                                            ? cli_output_time(room, status->next_sync_us)
+                                            ? cli_output_time(buffer, status->next_sync_us)
                                             : "not scheduled");
     if (!status->job)
         return exit_code;

@@ -21,14 +21,14 @@ void cli_backup_close(struct cli_backupfile **f)
 
 void cli_backup_advance(struct cli_backup_progress *p, uint64_t done)
 {
-    char room[CLI_OUTPUT_CELL];
+    char buffer[CLI_OUTPUT_CELL];
     p->done = done;
     const uint64_t percent = p->size ? p->done * 100 / p->size : 100;
     if (percent + 1 == p->shown || isatty(STDERR_FILENO) != 1)
         return;
     p->shown = percent + 1;
     (void)fprintf(stderr, "\r\033[K%s: %llu %% of %s%s", p->what, (unsigned long long)percent,
-                  cli_output_bytes(room, p->size), percent == 100 ? "\r\033[K" : "");
+                  cli_output_bytes(buffer, p->size), percent == 100 ? "\r\033[K" : "");
 }
 
 void cli_backup_print_summary(const struct cli_command *command, const char *what,

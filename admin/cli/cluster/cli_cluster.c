@@ -39,19 +39,19 @@ static const char *status_role(const Admin__NodeStatus *node)
 }
 
 /* Time since the last contact with a node, by the clock of the reporting node. */
-static const char *status_heard(char *room, uint64_t heard_us, uint64_t now_us)
+static const char *status_heard(char *buffer, uint64_t heard_us, uint64_t now_us)
 {
     if (heard_us == 0)
         return "never";
-    return cli_output_duration(room, now_us > heard_us ? (now_us - heard_us) / 1000000 : 0);
+    return cli_output_duration(buffer, now_us > heard_us ? (now_us - heard_us) / 1000000 : 0);
 }
 
-static const char *status_clock(char *room, int64_t ahead_ms)
+static const char *status_clock(char *buffer, int64_t ahead_ms)
 {
     const bool is_small = ahead_ms > -1000 && ahead_ms < 1000;
-    (void)snprintf(room, CLI_OUTPUT_CELL, is_small ? "%+.0f ms" : "%+.1f s",
+    (void)snprintf(buffer, CLI_OUTPUT_CELL, is_small ? "%+.0f ms" : "%+.1f s",
                    (double)ahead_ms / (is_small ? 1 : 1000));
-    return room;
+    return buffer;
 }
 
 static void status_row(struct cli_table *table, const Admin__ClusterStatus *status,
@@ -61,28 +61,28 @@ static void status_row(struct cli_table *table, const Admin__ClusterStatus *stat
     const char *health = (unsigned)node->health < 4 ? healths[node->health] : "?";
     const bool is_heard = node->heard_us != 0; /* otherwise only its name is known */
     const uint64_t capacity = node->capacity ? node->capacity->total : 0;
-    char room[12][CLI_OUTPUT_CELL];
+    char buffers[12][CLI_OUTPUT_CELL];
     const char *cells[] = {
         node->name,
         health,
         status_role(node),
-        is_heard ? cli_output_number(room[0], node->term) : "",
-        is_heard ? cli_output_number(room[1], node->trails_by) : "",
-        status_heard(room[2], node->heard_us, status->now_us),
-        is_heard ? status_clock(room[3], node->clock_ahead_ms) : "",
-        is_heard ? cli_output_bytes(room[4], node->disk_free) : "",
-        is_heard ? cli_output_number(room[5], node->sessions) : "",
-        capacity ? cli_output_number(room[11], capacity) : "",
+        is_heard ? cli_output_number(buffers[0], node->term) : "",
+        is_heard ? cli_output_number(buffers[1], node->trails_by) : "",
+        status_heard(buffers[2], node->heard_us, status->now_us),
+        is_heard ? status_clock(buffers[3], node->clock_ahead_ms) : "",
+        is_heard ? cli_output_bytes(buffers[4], node->disk_free) : "",
+        is_heard ? cli_output_number(buffers[5], node->sessions) : "",
+        capacity ? cli_output_number(buffers[11], capacity) : "",
         node->version,
         node->address,
         node->is_drained && strcmp(node->state, "Idle") == 0 ? "Idle (drained)" : node->state,
         /* columns of -o wide */
         node->group,
-        cli_output_number(room[6], node->commit_index),
-        cli_output_number(room[7], node->applied_index),
-        cli_output_number(room[8], node->epoch),
-        cli_output_duration(room[9], node->up_seconds),
-        cli_output_bytes(room[10], node->store_size),
+        cli_output_number(buffers[6], node->commit_index),
+        cli_output_number(buffers[7], node->applied_index),
+        cli_output_number(buffers[8], node->epoch),
+        cli_output_duration(buffers[9], node->up_seconds),
+        cli_output_bytes(buffers[10], node->store_size),
         node->reason,
     };
     cli_output_row(table, cells);

@@ -74,11 +74,11 @@ static void group_print(const Admin__Group *const *groups, size_t count)
     struct cli_table *table = cli_output_table(headers, 7);
     for (size_t i = 0; i < count; i++) {
         const Admin__Group *group = groups[i];
-        char room[CLI_OUTPUT_CELL];
+        char buffer[CLI_OUTPUT_CELL];
         const char *fallback =
             group->fallback_seconds < 0
                 ? "manual"
-                : cli_output_duration(room, (uint64_t)group->fallback_seconds);
+                : cli_output_duration(buffer, (uint64_t)group->fallback_seconds);
         for (size_t k = 0; k < group->n_nodes; k++) {
             const bool is_first = k == 0;
             const char *cells[] = {
@@ -214,8 +214,8 @@ int cli_node_events(struct cli_command *command)
     struct cli_table *table = cli_output_table(headers, 6);
     for (size_t i = 0; i < answer->n_events; i++) {
         const Admin__NodeEvent *event = answer->events[i];
-        char room[CLI_OUTPUT_CELL];
-        const char *cells[] = {cli_output_time(room, event->time_us),
+        char buffer[CLI_OUTPUT_CELL];
+        const char *cells[] = {cli_output_time(buffer, event->time_us),
                                event->node,
                                event->from,
                                event->to,

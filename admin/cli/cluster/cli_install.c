@@ -108,11 +108,11 @@ void cli_install_node_file(const struct cli_install *node, struct strbuf *out)
         strbuf_printf(out, "listeners:\n  admin: {address: \"%s\"}\n", node->address);
 }
 
-static const char *install_path(char room[INSTALL_PATH_SIZE], const struct cli_install *node,
+static const char *install_path(char buffer[INSTALL_PATH_SIZE], const struct cli_install *node,
                                 const char *suffix)
 {
-    (void)snprintf(room, INSTALL_PATH_SIZE, INSTALL_FOLDER "/%s%s", node->name, suffix);
-    return room;
+    (void)snprintf(buffer, INSTALL_PATH_SIZE, INSTALL_FOLDER "/%s%s", node->name, suffix);
+    return buffer;
 }
 
 /* Returns false with errno set. */

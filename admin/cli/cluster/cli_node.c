@@ -105,11 +105,11 @@ static int join_find(const char *where, struct join_place *ret_place)
 }
 
 /* Any local user can read the command line, so "--token -" reads from standard input. */
-static const char *join_token(const struct cli_command *command, char room[TOKEN_LINE_SIZE])
+static const char *join_token(const struct cli_command *command, char buffer[TOKEN_LINE_SIZE])
 {
     if (!command->token || strcmp(command->token, "-") != 0)
         return command->token;
-    return fgets(room, TOKEN_LINE_SIZE, stdin) ? room : "";
+    return fgets(buffer, TOKEN_LINE_SIZE, stdin) ? buffer : "";
 }
 
 struct join_progress {
@@ -217,9 +217,9 @@ int cli_node_wait_until_joined(struct cli_command *command)
 
 int cli_node_join(struct cli_command *command)
 {
-    char room[TOKEN_LINE_SIZE] = "";
+    char buffer[TOKEN_LINE_SIZE] = "";
     struct join_place place;
-    const char *token = join_token(command, room);
+    const char *token = join_token(command, buffer);
     if (!token || !token[0]) {
         cli_output_error("create one on a node of the cluster: presencectl node token",
                          "the token is missing");
@@ -237,7 +237,7 @@ int cli_node_join(struct cli_command *command)
     Admin__JoinNodeResponse *answer =
         cli_command_call(command, SERVICE "Join", &request.base,
                          &admin__join_node_response__descriptor, &exit_code);
-    explicit_bzero(room, sizeof(room));
+    explicit_bzero(buffer, sizeof(buffer));
     if (!answer)
         return exit_code;
     if (command->format == CLI_TABLE || command->format == CLI_WIDE)
@@ -264,17 +264,17 @@ int cli_node_list(struct cli_command *command)
     for (size_t i = 0; i < answer->n_nodes; i++) {
         const Admin__Node *node = answer->nodes[i];
         CLEANUP(strbuf_done) struct strbuf addresses = {0};
-        char room[3][CLI_OUTPUT_CELL];
+        char buffers[3][CLI_OUTPUT_CELL];
         for (size_t k = 0; k < node->n_addresses; k++)
             strbuf_printf(&addresses, "%s%s", k ? " " : "", node->addresses[k]);
         const char *cells[] = {
             node->name,
             node->role,
-            cli_output_number(room[0], node->port),
+            cli_output_number(buffers[0], node->port),
             node->group,
             node->version,
-            cli_output_time(room[1], node->joined_us),
-            cli_output_number(room[2], node->epoch),
+            cli_output_time(buffers[1], node->joined_us),
+            cli_output_number(buffers[2], node->epoch),
             addresses.data ? addresses.data : "",
         };
         cli_output_row(table, cells);

@@ -19,7 +19,7 @@ static void schedule_print_list(const struct cli_command *command,
 {
     static const char *const headers[] = {"BACKUP", "TAKEN", "NODE",  ">USERS", ">UPLOADS",
                                           ">TOTAL", ">SENT", ">TOOK", "FOLDER", "NOTE"};
-    char room[6][CLI_OUTPUT_CELL];
+    char buffers[6][CLI_OUTPUT_CELL];
     if (cli_command_print(command, list))
         return;
     struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
@@ -28,12 +28,12 @@ static void schedule_print_list(const struct cli_command *command,
         const char *slash = strrchr(b->location, '/');
         cli_output_row(
             table,
-            (const char *[]){b->name, cli_output_time(room[0], b->taken_us), b->node,
-                             cli_output_number(room[1], b->users),
-                             cli_output_number(room[2], b->uploads),
-                             cli_output_bytes(room[3], b->total_size),
-                             cli_output_bytes(room[4], b->sent_size),
-                             cli_output_duration(room[5], b->duration_ms / 1000),
+            (const char *[]){b->name, cli_output_time(buffers[0], b->taken_us), b->node,
+                             cli_output_number(buffers[1], b->users),
+                             cli_output_number(buffers[2], b->uploads),
+                             cli_output_bytes(buffers[3], b->total_size),
+                             cli_output_bytes(buffers[4], b->sent_size),
+                             cli_output_duration(buffers[5], b->duration_ms / 1000),
                              slash && command->format != CLI_WIDE ? slash + 1 : b->location,
                              b->error[0] ? b->error : b->warning});
     }
@@ -97,7 +97,7 @@ static int schedule_status(struct cli_command *command)
 {
     static const char *const headers[] = {"SCHEDULE", "NEWEST BACKUP", "NEXT", "STATE",
                                           "LOCATION"};
-    char room[2][CLI_OUTPUT_CELL];
+    char buffers[2][CLI_OUTPUT_CELL];
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__BackupStatus *status = schedule_get_status(command, &exit_code);
@@ -115,13 +115,13 @@ static int schedule_status(struct cli_command *command)
             strbuf_add_text(&state, !s->enabled     ? "disabled"
                                     : s->is_overdue ? "overdue"
                                                     : "ok");
-        cli_output_row(table,
-                       (const char *[]){s->name,
-                                        s->last_success_us
-                                            ? cli_output_time(room[0], s->last_success_us)
-                                            : "none",
-                                        s->next_us ? cli_output_time(room[1], s->next_us) : "-",
-                                        state.data, s->location});
+        cli_output_row(
+            table, (const char *[]){s->name,
+                                    s->last_success_us
+                                        ? cli_output_time(buffers[0], s->last_success_us)
+                                        : "none",
+                                    s->next_us ? cli_output_time(buffers[1], s->next_us) : "-",
+                                    state.data, s->location});
     }
     cli_output_print(table);
     for (size_t i = 0; i < status->n_schedules; i++) {

@@ -184,9 +184,9 @@ int cli_job_show(struct cli_command *command)
         return exit_code;
     if (jobcli_is_table(command)) {
         CLEANUP(strbuf_done) struct strbuf columns = {0};
-        char room[CLI_OUTPUT_CELL];
+        char buffer[CLI_OUTPUT_CELL];
         cli_output_line("%s of %s, submitted by %s at %s", job->type, job->subject,
-                        job->submitted_by, cli_output_time(room, job->submitted_us));
+                        job->submitted_by, cli_output_time(buffer, job->submitted_us));
         for (size_t i = 0; i < job->n_ignored_columns; i++)
             strbuf_printf(&columns, "%s%s", i ? ", " : "", job->ignored_columns[i]);
         if (columns.size)

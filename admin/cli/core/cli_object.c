@@ -68,11 +68,12 @@ void cli_object_print(const struct cli_command *command, const struct object_kin
 
 /* ---- Calls ------------------------------------------------------------------------------ */
 
-static const char *verb_path(char room[OBJECT_PATH_SIZE], const struct object_kind *kind,
+static const char *verb_path(char buffer[OBJECT_PATH_SIZE], const struct object_kind *kind,
                              const char *method)
 {
-    (void)snprintf(room, OBJECT_PATH_SIZE, "/presenced.admin.v1.%s/%s", kind->service, method);
-    return room;
+    (void)snprintf(buffer, OBJECT_PATH_SIZE, "/presenced.admin.v1.%s/%s", kind->service,
+                   method);
+    return buffer;
 }
 
 /* Calls the method and prints `done` ("added"), or the whole object if done is NULL. */

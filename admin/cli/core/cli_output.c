@@ -170,13 +170,13 @@ void cli_output_error(const char *hint, const char *format, ...)
     }
 }
 
-const char *cli_output_number(char *room, uint64_t number)
+const char *cli_output_number(char *buffer, uint64_t number)
 {
-    (void)snprintf(room, CLI_OUTPUT_CELL, "%" PRIu64, number);
-    return room;
+    (void)snprintf(buffer, CLI_OUTPUT_CELL, "%" PRIu64, number);
+    return buffer;
 }
 
-const char *cli_output_bytes(char *room, uint64_t size)
+const char *cli_output_bytes(char *buffer, uint64_t size)
 {
     static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB"};
     double value = (double)size;
@@ -185,32 +185,32 @@ const char *cli_output_bytes(char *room, uint64_t size)
         value /= 1024;
         unit++;
     }
-    (void)snprintf(room, CLI_OUTPUT_CELL, unit ? "%.1f %s" : "%.0f %s", value, units[unit]);
-    return room;
+    (void)snprintf(buffer, CLI_OUTPUT_CELL, unit ? "%.1f %s" : "%.0f %s", value, units[unit]);
+    return buffer;
 }
 
-const char *cli_output_time(char *room, uint64_t us)
+const char *cli_output_time(char *buffer, uint64_t us)
 {
     const time_t seconds = (time_t)(us / 1000000);
     struct tm parts;
-    room[0] = '\0';
+    buffer[0] = '\0';
     if (us && localtime_r(&seconds, &parts))
-        (void)strftime(room, CLI_OUTPUT_CELL, "%Y-%m-%d %H:%M:%S", &parts);
-    return room;
+        (void)strftime(buffer, CLI_OUTPUT_CELL, "%Y-%m-%d %H:%M:%S", &parts);
+    return buffer;
 }
 
-const char *cli_output_duration(char *room, uint64_t seconds)
+const char *cli_output_duration(char *buffer, uint64_t seconds)
 {
     if (seconds >= 86400)
-        (void)snprintf(room, CLI_OUTPUT_CELL, "%" PRIu64 "d %" PRIu64 "h", seconds / 86400,
+        (void)snprintf(buffer, CLI_OUTPUT_CELL, "%" PRIu64 "d %" PRIu64 "h", seconds / 86400,
                        seconds / 3600 % 24);
     else if (seconds >= 3600)
-        (void)snprintf(room, CLI_OUTPUT_CELL, "%" PRIu64 "h %" PRIu64 "m", seconds / 3600,
+        (void)snprintf(buffer, CLI_OUTPUT_CELL, "%" PRIu64 "h %" PRIu64 "m", seconds / 3600,
                        seconds / 60 % 60);
     else if (seconds >= 60)
-        (void)snprintf(room, CLI_OUTPUT_CELL, "%" PRIu64 "m %" PRIu64 "s", seconds / 60,
+        (void)snprintf(buffer, CLI_OUTPUT_CELL, "%" PRIu64 "m %" PRIu64 "s", seconds / 60,
                        seconds % 60);
     else
-        (void)snprintf(room, CLI_OUTPUT_CELL, "%" PRIu64 "s", seconds);
-    return room;
+        (void)snprintf(buffer, CLI_OUTPUT_CELL, "%" PRIu64 "s", seconds);
+    return buffer;
 }

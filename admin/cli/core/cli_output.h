@@ -32,8 +32,8 @@ void cli_output_error(const char *hint, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Cell formatters. Each writes into a 32-byte buffer and returns it. */
-const char *cli_output_number(char *room, uint64_t number);
-const char *cli_output_bytes(char *room, uint64_t size); /* "1.2 GiB" */
-const char *cli_output_time(char *room, uint64_t us);    /* local, "2026-01-02 03:04:05" */
-const char *cli_output_duration(char *room, uint64_t seconds); /* "3d 4h" */
+const char *cli_output_number(char *buffer, uint64_t number);
+const char *cli_output_bytes(char *buffer, uint64_t size); /* "1.2 GiB" */
+const char *cli_output_time(char *buffer, uint64_t us);    /* local, "2026-01-02 03:04:05" */
+const char *cli_output_duration(char *buffer, uint64_t seconds); /* "3d 4h" */
 enum { CLI_OUTPUT_CELL = 32 };

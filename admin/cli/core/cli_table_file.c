@@ -17,8 +17,8 @@ static bool table_file_read(const char *path, struct strbuf *out)
     }
     size_t got;
     do {
-        char *room = strbuf_reserve(out, 65536);
-        got = fread(room, 1, 65536, file);
+        char *buffer = strbuf_reserve(out, 65536);
+        got = fread(buffer, 1, 65536, file);
         out->size += got;
     } while (got > 0 && out->size <= TABLE_FILE_MAX);
     const char *fault = ferror(file)                 ? strerror(errno)

@@ -11,8 +11,8 @@ enum { STREAM_PIECE = 8 << 20, STREAM_WIDE_MAX = 64 << 20 }; /* bytes */
 static bool stream_fill(struct cli_table_stream *s, size_t size)
 {
     while (!s->is_at_end && s->bytes.size < size) {
-        char *room = strbuf_reserve(&s->bytes, 65536);
-        const size_t got = fread(room, 1, 65536, s->file);
+        char *buffer = strbuf_reserve(&s->bytes, 65536);
+        const size_t got = fread(buffer, 1, 65536, s->file);
         s->bytes.size += got;
         s->is_at_end = got < 65536;
     }

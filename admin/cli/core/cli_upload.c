@@ -239,7 +239,7 @@ static void upload_add_row(struct cli_upload *u, bool is_readable)
 }
 
 /* A node also refuses a message that grows too much when it is unpacked, as empty cells do. */
-static bool upload_has_room(const struct cli_upload *u)
+static bool upload_has_space(const struct cli_upload *u)
 {
     const size_t cells = (u->request.n_rows + 1) * (u->request.n_columns + 2);
     return u->request.n_rows < UPLOAD_ROWS && u->size < UPLOAD_BYTES &&
@@ -250,7 +250,7 @@ static bool upload_has_room(const struct cli_upload *u)
 /* Reads the rows of the next part. Returns false if the file cannot be read. */
 static bool upload_fill_part(struct cli_upload *u, size_t *rows_left)
 {
-    for (; *rows_left > 0 && upload_has_room(u); --*rows_left) {
+    for (; *rows_left > 0 && upload_has_space(u); --*rows_left) {
         const int rc = cli_table_stream_next(&u->stream);
         u->is_at_end = rc == 0;
         u->is_unreadable = rc == ERR_STORAGE;

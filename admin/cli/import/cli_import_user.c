@@ -146,10 +146,10 @@ static void import_user_send_spool(struct cli_import_user *u)
     size_t size = 0;
     bool is_read = fseek(u->spool, 0, SEEK_SET) == 0;
     while (is_read && fread(&size, sizeof(size), 1, u->spool) == 1) {
-        char *room = strbuf_reserve(&batch, size);
-        is_read = fread(room, size, 1, u->spool) == 1;
+        char *buffer = strbuf_reserve(&batch, size);
+        is_read = fread(buffer, size, 1, u->spool) == 1;
         if (is_read)
-            import_user_restore(u, span_of(room, size));
+            import_user_restore(u, span_of(buffer, size));
     }
     if (!is_read || ferror(u->spool))
         cli_import_report_fail(u->report, u->line, "the temporary file cannot be read");

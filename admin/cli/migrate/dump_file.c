@@ -110,8 +110,8 @@ enum dump_table dump_file_table(const char *path)
 /* Appends to the buffer. Returns false at the end of the file, or after an error. */
 static bool dump_fill(struct dump_file *f, size_t size)
 {
-    char *room = strbuf_reserve(&f->buffer, size);
-    const ssize_t got = pread(f->fd, room, size, (off_t)(f->buffer_offset + f->buffer.size));
+    char *buffer = strbuf_reserve(&f->buffer, size);
+    const ssize_t got = pread(f->fd, buffer, size, (off_t)(f->buffer_offset + f->buffer.size));
     if (got < 0)
         migration_fail(f->m, f->at, strerror(errno));
     if (got <= 0)

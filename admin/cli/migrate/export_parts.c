@@ -112,8 +112,8 @@ static bool parts_looks_like(const char *path, const struct cli_upload_table *ta
     FILE *file = fopen(path, "re");
     if (!file)
         return false;
-    char *room = strbuf_reserve(&start, PARTS_SAMPLE_SIZE);
-    start.size = fread(room, 1, PARTS_SAMPLE_SIZE, file);
+    char *buffer = strbuf_reserve(&start, PARTS_SAMPLE_SIZE);
+    start.size = fread(buffer, 1, PARTS_SAMPLE_SIZE, file);
     (void)fclose(file);
     FILE *sample = start.size ? fmemopen(start.data, start.size, "r") : NULL;
     if (!sample)

@@ -25,10 +25,10 @@ static void sip_add_rows(struct cli_table *table, const void *page, const void *
     const Admin__SipRecordList *list = page;
     const enum sip_column *columns = arg;
     const char *cells[SIP_COLUMNS];
-    char room[CLI_OUTPUT_CELL];
+    char buffer[CLI_OUTPUT_CELL];
     for (size_t i = 0; i < list->n_records; i++) {
         const Admin__SipRecord *r = list->records[i];
-        const char *expires = cli_output_duration(room, r->expires_seconds);
+        const char *expires = cli_output_duration(buffer, r->expires_seconds);
         const char *values[SIP_COLUMNS] = {"",       r->user,    r->watcher,   r->event,
                                            r->state, r->contact, r->source,    r->transport,
                                            expires,  r->node,    r->user_agent};

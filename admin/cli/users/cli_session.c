@@ -14,20 +14,20 @@ static void session_add_rows(struct cli_table *table, const void *page)
     const Admin__ListSessionsResponse *answer = page;
     for (size_t i = 0; i < answer->n_sessions; i++) {
         const Admin__Session *session = answer->sessions[i];
-        char room[3][CLI_OUTPUT_CELL];
-        (void)snprintf(room[0], CLI_OUTPUT_CELL, "%d", session->priority);
+        char buffers[3][CLI_OUTPUT_CELL];
+        (void)snprintf(buffers[0], CLI_OUTPUT_CELL, "%d", session->priority);
         const char *cells[] = {
             session->user,
             session->resource,
             session->is_online ? "online" : "away",
             session->show,
-            room[0],
-            cli_output_time(room[1], session->since_us),
+            buffers[0],
+            cli_output_time(buffers[1], session->since_us),
             session->node,
             session->address,
             session->protocol,
             session->tls,
-            cli_output_number(room[2], session->unacked),
+            cli_output_number(buffers[2], session->unacked),
         };
         cli_output_row(table, cells);
     }

@@ -105,22 +105,22 @@ static void user_rows(struct cli_table *table, const void *answer)
     const Admin__ListUsersResponse *page = answer;
     for (size_t i = 0; i < page->n_users; i++) {
         const Admin__User *user = page->users[i];
-        char room[4][CLI_OUTPUT_CELL];
+        char buffers[4][CLI_OUTPUT_CELL];
         const char *cells[] = {
             user->user,
             user->state[0]      ? user->state
             : user->is_disabled ? "disabled"
                                 : "active",
-            cli_output_number(room[0], user->contacts),
-            cli_output_number(room[1], user->waiting_messages),
-            cli_output_time(room[2], user->created_us),
+            cli_output_number(buffers[0], user->contacts),
+            cli_output_number(buffers[1], user->waiting_messages),
+            cli_output_time(buffers[2], user->created_us),
             user->name,
             user->mail,
             user->number,
             user->department,
             user->role,
             user->ldap_directory[0] ? user->ldap_directory : "local",
-            user->last_seen_us ? cli_output_time(room[3], user->last_seen_us) : "never",
+            user->last_seen_us ? cli_output_time(buffers[3], user->last_seen_us) : "never",
         };
         cli_output_row(table, cells);
     }

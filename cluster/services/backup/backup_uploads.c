@@ -56,8 +56,8 @@ static int upload_read_local(struct upload_reader *in)
                                                  span_text(in->copy->id), &in->label, &in->fd);
     if (rc < 0)
         return rc;
-    char *room = strbuf_reserve(&in->content, UPLOADS_READ_SIZE);
-    const long size = file_store_read(in->fd, in->offset, room, UPLOADS_READ_SIZE);
+    char *buffer = strbuf_reserve(&in->content, UPLOADS_READ_SIZE);
+    const long size = file_store_read(in->fd, in->offset, buffer, UPLOADS_READ_SIZE);
     in->content.size = size > 0 ? (size_t)size : 0;
     return size > 0 ? 0 : ERR_CORRUPT;
 }

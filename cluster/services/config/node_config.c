@@ -396,8 +396,8 @@ int node_config_read(const char *file, struct node_config **ret_config,
     }
     CLEANUP(strbuf_done) struct strbuf text = {0};
     for (;;) {
-        char *room = strbuf_reserve(&text, 4096);
-        const ssize_t size = read(fd, room, 4096);
+        char *buffer = strbuf_reserve(&text, 4096);
+        const ssize_t size = read(fd, buffer, 4096);
         if (size < 0 && errno == EINTR)
             continue;
         if (size < 0) {

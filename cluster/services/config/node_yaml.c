@@ -210,11 +210,11 @@ static void read_scalar(struct yaml_reader *r, const struct settings_key *key,
     }
     if (settings_set(r->schema->table, r->schema->values, span_text(key->name), text, &why) <
         0) {
-        const char *said = why.data ? why.data : "is not allowed";
+        const char *reason = why.data ? why.data : "is not allowed";
         const size_t named = strlen(key->name);
-        if (strncmp(said, key->name, named) == 0 && strncmp(said + named, ": ", 2) == 0)
-            said += named + 2; /* do not repeat the key's name */
-        fault_at(r, e->start_mark, event_width(e), hint, "%s: %s", key->name, said);
+        if (strncmp(reason, key->name, named) == 0 && strncmp(reason + named, ": ", 2) == 0)
+            reason += named + 2; /* do not repeat the key's name */
+        fault_at(r, e->start_mark, event_width(e), hint, "%s: %s", key->name, reason);
         return;
     }
     char copy[4096];

@@ -173,7 +173,7 @@ static struct team_page team_page_new(struct rpc_call *call, uint32_t requested,
 }
 
 /* Whether the page has room for another item. If not, sets the next page's token. */
-static bool team_page_has_room(struct team_page *page)
+static bool team_page_has_space(struct team_page *page)
 {
     if (page->count == page->max)
         page->next = page->last;
@@ -188,7 +188,7 @@ static bool team_page_takes(struct team_page *page, struct span name)
     if (!strcasestr(strbuf_span(&text).ptr, page->search))
         return false;
     page->total++;
-    return span_compare(name, span_text(page->token)) > 0 && team_page_has_room(page);
+    return span_compare(name, span_text(page->token)) > 0 && team_page_has_space(page);
 }
 
 static bool team_page_add(struct span name, const Store__TeamRow *row, void *arg)
@@ -262,7 +262,7 @@ void directory_team_rpc_list_users(struct rpc_call *call, const ProtobufCMessage
 static bool team_add_name(struct span name, void *arg)
 {
     struct team_page *page = arg;
-    if (team_page_has_room(page))
+    if (team_page_has_space(page))
         page->items[page->count++] = arena_text(page->arena, name);
     return true;
 }

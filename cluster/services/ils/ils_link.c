@@ -29,7 +29,7 @@ struct ils_link {
     struct services_context *services;
     char name[PEER_INFO_NAME_MAX + 1];
     struct ils_client *client;
-    enum { ILS_GREETING, ILS_WATCHING, ILS_FETCHING, ILS_MERGING } state;
+    enum { ILS_HANDSHAKING, ILS_WATCHING, ILS_FETCHING, ILS_MERGING } state;
     size_t endpoint, failures;
     uint64_t retry_ms, failed_ms; /* the first failure of this outage */
     char error[256];
@@ -239,14 +239,14 @@ static void ils_link_answered(void *answer, const char *why, void *arg)
 
     if (!answer)
         l->client = NULL;
-    else if (l->state == ILS_GREETING)
+    else if (l->state == ILS_HANDSHAKING)
         why = ils_link_hello_fault(l, answer);
     else
         why = l->state == ILS_WATCHING ? ils_message_snapshot_fault(answer)
                                        : ils_message_pages_fault(answer);
     if (why || !answer)
         ils_link_fail(l, why ? why : "");
-    else if (l->state == ILS_GREETING)
+    else if (l->state == ILS_HANDSHAKING)
         ils_link_watch(l, 0, 0);
     else if (l->state == ILS_WATCHING)
         ils_link_begin_merge(l, answer);
@@ -275,7 +275,7 @@ static void ils_link_connect(struct ils_link *l, const struct ils_network *netwo
         .config = network->config,
         .own = network->own->member,
         .to = n < member->n_endpoints ? member->endpoints[n] : server};
-    l->state = ILS_GREETING;
+    l->state = ILS_HANDSHAKING;
     l->client = ils_client_open(l->services, &config, ils_link_answered, l);
 }
 

@@ -36,11 +36,11 @@ static bool ils_methods_authenticate(const struct ils_network *network, struct i
     CLEANUP(strbuf_done) struct strbuf trouble = {0};
     const char *fault = ils_message_hello_fault(hello);
 
-    if (c->has_greeted)
+    if (c->has_sent_hello)
         fault = "a connection has one Hello";
     else if (!network->own)
         fault = "ILS is not active there";
-    c->has_greeted = true;
+    c->has_sent_hello = true;
     if (fault) {
         strbuf_add_text(why, fault);
         return false;

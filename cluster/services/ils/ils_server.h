@@ -16,7 +16,7 @@ struct ils_server;
 struct ils_conn {
     struct rpc_conn rpc;
     char cluster[PEER_INFO_NAME_MAX + 1]; /* the caller, once it has authenticated */
-    bool has_greeted, is_hub;
+    bool has_sent_hello, is_hub;
     struct rpc_call *watch;  /* the pending Watch call */
     uint64_t watch_until_ms; /* its deadline */
     uint64_t watch_version;  /* of the clusters, when they were last compared */

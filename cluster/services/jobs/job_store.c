@@ -14,10 +14,10 @@ static uint64_t job_expiry_us(const Admin__Job *job)
     return job->submitted_us + JOB_STORE_RETENTION_DAYS * UINT64_C(86400000000);
 }
 
-static char *job_chunk_name(char *room, const char *id, const char *part, uint32_t number)
+static char *job_chunk_name(char *buffer, const char *id, const char *part, uint32_t number)
 {
-    (void)snprintf(room, JOB_NAME_SIZE, "%.40s/%s/%06u", id, part, number);
-    return room;
+    (void)snprintf(buffer, JOB_NAME_SIZE, "%.40s/%s/%06u", id, part, number);
+    return buffer;
 }
 
 Admin__Job *job_store_new(const char *type, const char *subject, const char *submitted_by,

@@ -416,11 +416,11 @@ bool ldap_conn_value(struct ldap_conn *c, LDAPMessage *entry, const char *attrib
                      struct strbuf *out)
 {
     struct berval **values = ldap_get_values_len(c->ld, entry, attribute);
-    const bool is_there = values && values[0];
-    if (is_there)
+    const bool exists = values && values[0];
+    if (exists)
         strbuf_add(out, span_of(values[0]->bv_val, values[0]->bv_len));
     ldap_value_free_len(values);
-    return is_there;
+    return exists;
 }
 
 /* ---- Syntax --------------------------------------------------------------------------- */

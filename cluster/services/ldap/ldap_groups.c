@@ -93,10 +93,10 @@ static int groups_compare(const void *left, const void *right)
     return strcmp(a->name, b->name);
 }
 
-/* Adds the user to at most `room` teams. Groups with fewer members come first, because they say
- * more about a user. */
+/* Adds the user to at most `capacity` teams. Groups with fewer members come first, because they
+ * say more about a user. */
 static void groups_join_teams(struct groups_step *step, const struct ldap_fetch_user *entry,
-                              char *address, size_t room)
+                              char *address, size_t capacity)
 {
     struct job_run *run = step->sync->run;
     CLEANUP(strbuf_done) struct strbuf left_out = {0};
@@ -114,15 +114,15 @@ static void groups_join_teams(struct groups_step *step, const struct ldap_fetch_
     }
     qsort(groups, count, sizeof(void *), groups_compare);
     for (size_t i = 0; i < count; i++)
-        if (i < room)
+        if (i < capacity)
             groups_note_member(step, &step->joining, groups[i]->name, address);
         else
-            strbuf_printf(&left_out, "%s%s", i > room ? ", " : "", groups[i]->name);
-    if (count > room)
+            strbuf_printf(&left_out, "%s%s", i > capacity ? ", " : "", groups[i]->name);
+    if (count > capacity)
         job_run_report(
             run, (struct job_item){0, address, NULL}, "warning",
             "a user is in at most %zu teams; narrow the group filter. Not added to %zu: %s",
-            step->teams_max, count - room, left_out.data);
+            step->teams_max, count - capacity, left_out.data);
 }
 
 static void groups_sync_teams(struct groups_step *step, const struct ldap_fetch_user *entry,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Why a login failed: the one table behind the log, the API and the manual. A client that has
- * proved nothing is not told whether the user exists. Pure. */
+ * proved nothing does not learn whether the user exists. Pure. */
 #pragma once
 
 #include "presenced/admin/v1/directory.pb-c.h"

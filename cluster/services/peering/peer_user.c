@@ -75,7 +75,7 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
         SHARED_SIZE_MAX = 3500
     }; /* bytes of values; a page of 200 entries must fit an item */
     Admin__EndUser *user = NULL;
-    size_t room = SHARED_SIZE_MAX;
+    size_t capacity = SHARED_SIZE_MAX;
 
     if (entry->is_removed || entry->kind != PEERING__DIRECTORY_ENTRY__KIND__USER ||
         directory_user_by_address(view, span_text(entry->address), arena, &user) != 1)
@@ -85,9 +85,9 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
     for (size_t i = 0; i < SHARED_COUNT; i++) {
         char *value = *shared_field(user, i);
         const size_t size = strlen(value) * (shared_fields[i].is_key ? 2 : 1);
-        if (!value[0] || size > room)
+        if (!value[0] || size > capacity)
             continue;
-        room -= size;
+        capacity -= size;
         shared_add(entry, shared_fields[i].name, value, arena);
         if (shared_fields[i].is_key)
             entry->keys[entry->n_keys++] = shared_key(span_text(value), arena);

@@ -68,9 +68,9 @@ int target_name_size(const char *location)
 }
 
 /* Copies without cutting a character in two. */
-static void target_copy_text(char *to, size_t room, const char *text)
+static void target_copy_text(char *to, size_t capacity, const char *text)
 {
-    const size_t size = utf8_cut(span_text(text), room - 1).size;
+    const size_t size = utf8_cut(span_text(text), capacity - 1).size;
     memmove(to, text, size);
     to[size] = '\0';
 }

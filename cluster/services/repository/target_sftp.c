@@ -120,7 +120,7 @@ static int sftp_check_host_key(void *arg, int type, const char *key, size_t size
 
 /* ---- Requests ---------------------------------------------------------------------------- */
 
-static size_t sftp_read(char *buffer, size_t one, size_t room, void *arg)
+static size_t sftp_read(char *buffer, size_t one, size_t capacity, void *arg)
 {
     struct sftp_stream *stream = arg;
     (void)one;
@@ -129,7 +129,7 @@ static size_t sftp_read(char *buffer, size_t one, size_t room, void *arg)
     stream->active_ms = monoclock_ms();
     if (stream->rc < 0)
         return CURL_READFUNC_ABORT;
-    const struct span next = span_first(stream->pending, room);
+    const struct span next = span_first(stream->pending, capacity);
     if (next.size == 0)
         return 0;
     memcpy(buffer, next.ptr, next.size);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One round of questions whether the original of a restored cluster runs. Neither changes
- * anything at the other end:
+/* One round of probes that check whether the original of a restored cluster runs. Neither
+ * changes anything at the other end:
  *
  *   - a TLS handshake with port 7500 of each of its nodes, whose certificate names the cluster;
  *   - LinkStateService.Get at each node of each peer.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decides whether a restored cluster may act in place of the original (ADR 18), from one round
- * of questions to the original's nodes and to the peers (restore_probe.h). Pure. */
+ * of probes of the original's nodes and of the peers (restore_probe.h). Pure. */
 #pragma once
 
 #include <stdbool.h>

@@ -90,13 +90,13 @@ static void table_remove(struct contact_table *t, size_t position)
 void contact_table_set(struct contact_table *t, struct span contact, struct user_contact state)
 {
     size_t position = 0;
-    const bool is_there = table_search(t, contact, &position);
+    const bool exists = table_search(t, contact, &position);
     if (!state.is_to && !state.is_from && !state.is_asked) {
-        if (is_there)
+        if (exists)
             table_remove(t, position);
         return;
     }
-    if (!is_there)
+    if (!exists)
         table_insert(t, position, contact);
     t->entries[position].state = state;
 }

@@ -31,5 +31,5 @@ uint64_t session_info_safe(const struct session *s)
 uint32_t session_info_resume_window_ms(const struct session *s)
 {
     const uint32_t now_ms = s->worker->settings.resume_window_ms;
-    return MAX(s->window_told_ms, now_ms);
+    return MAX(s->window_reported_ms, now_ms);
 }

@@ -40,12 +40,12 @@ struct session {
     /* Input from the client. */
     struct inbound_seq inbound;
     TAILQ_HEAD(, pending_op) ops; /* pending operations, ordered by n */
-    struct order_barrier_log said;
-    uint64_t safe_told;
+    struct order_barrier_log barrier_log;
+    uint64_t safe_reported;
     uint64_t safe_local;     /* acknowledged without a quorum (degraded_send.h) */
     uint64_t spool_sequence; /* of its last spooled message */
     /* advertised resume window; a shorter setting does not reduce it */
-    uint32_t window_told_ms;
+    uint32_t window_reported_ms;
     struct fanout_limit reach;
 
     /* Output to the client. */

@@ -67,15 +67,15 @@ void hub_publish(struct im_hub *hub, const struct publication_request *request,
     const size_t size = request->user.size + request->source.size + request->etag.size +
                         request->key.size + request->copied_etag.size + 5;
     struct hub_publish_call *c = mem_zeroed(1, sizeof(*c) + size);
-    char *room = c->text;
+    char *buffer = c->text;
     c->call = (struct hub_link_call){
         .run = hub_publish_run, .done = hub_publish_done, .release = hub_publish_release};
     c->request = *request;
-    c->request.user = hub_publish_copy(&room, request->user);
-    c->request.source = hub_publish_copy(&room, request->source);
-    c->request.etag = hub_publish_copy(&room, request->etag);
-    c->request.key = hub_publish_copy(&room, request->key);
-    c->request.copied_etag = hub_publish_copy(&room, request->copied_etag);
+    c->request.user = hub_publish_copy(&buffer, request->user);
+    c->request.source = hub_publish_copy(&buffer, request->source);
+    c->request.etag = hub_publish_copy(&buffer, request->etag);
+    c->request.key = hub_publish_copy(&buffer, request->key);
+    c->request.copied_etag = hub_publish_copy(&buffer, request->copied_etag);
     if (request->state)
         presence_state_ref(request->state);
     c->done = done;

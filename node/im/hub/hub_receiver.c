@@ -104,8 +104,8 @@ static void hub_receiver_render_packet(void *arg, const struct packet *p, enum p
     packet_borrow_row(p, &row);
     row.message.stamp_us = is_delayed ? p->stamp_us : 0;
     strbuf_add_byte(out, HUB_RECEIVER_MESSAGE);
-    char *room = strbuf_reserve(out, store__message_row__get_packed_size(&row.message));
-    out->size += store__message_row__pack(&row.message, (uint8_t *)room);
+    char *buffer = strbuf_reserve(out, store__message_row__get_packed_size(&row.message));
+    out->size += store__message_row__pack(&row.message, (uint8_t *)buffer);
 }
 
 static void hub_receiver_render_presence(void *arg, const struct presence *p,

@@ -10,11 +10,11 @@
 #include "replication/read/read_account.h"
 
 static struct packet *announcement_packet(const struct im_worker *w,
-                                          const Store__Announce *said)
+                                          const Store__Announce *announce)
 {
     CLEANUP(strbuf_done) struct strbuf body = {0};
-    const size_t size = store__announce__get_packed_size(said);
-    body.size = store__announce__pack(said, (uint8_t *)strbuf_reserve(&body, size));
+    const size_t size = store__announce__get_packed_size(announce);
+    body.size = store__announce__pack(announce, (uint8_t *)strbuf_reserve(&body, size));
     return packet_new(&(struct packet){.kind = PACKET_ANNOUNCEMENT,
                                        .class = PACKET_PASS,
                                        .is_important = true,
@@ -23,9 +23,9 @@ static struct packet *announcement_packet(const struct im_worker *w,
                                        .body = strbuf_span(&body)});
 }
 
-void announcement_deliver(struct im_worker *w, const Store__Announce *said)
+void announcement_deliver(struct im_worker *w, const Store__Announce *announce)
 {
-    struct packet *p = announcement_packet(w, said);
+    struct packet *p = announcement_packet(w, announce);
     void *value = NULL;
     for (size_t position = 0; hashmap_next(&w->users, &position, NULL, &value);) {
         const struct user *u = value;
@@ -36,8 +36,8 @@ void announcement_deliver(struct im_worker *w, const Store__Announce *said)
     packet_unref(p);
 }
 
-static void announcement_greet_with(struct session *s, Store__Announce__Kind kind,
-                                    uint64_t away_since_us)
+static void announcement_send_stored(struct session *s, Store__Announce__Kind kind,
+                                     uint64_t away_since_us)
 {
     Store__AnnouncementRow *row = NULL;
     if (read_account_announcement(im_view(s->worker->im), kind, &row) != 1)
@@ -52,7 +52,7 @@ static void announcement_greet_with(struct session *s, Store__Announce__Kind kin
 
 /* A user has already received an announcement if another session is available, or if it was
  * made before the user was last seen. No per-user delivery record is needed. */
-void announcement_greet(struct session *s)
+void announcement_on_login(struct session *s)
 {
     Store__UserRow *row = NULL;
     for (const struct live_session *l = s->user->live_sessions; l; l = l->next)
@@ -63,6 +63,6 @@ void announcement_greet(struct session *s)
     const uint64_t last_seen_us = row->last_seen_us;
     store__user_row__free_unpacked(row, NULL);
     if (last_seen_us == 0)
-        announcement_greet_with(s, STORE__ANNOUNCE__KIND__WELCOME, 0);
-    announcement_greet_with(s, STORE__ANNOUNCE__KIND__DAY, last_seen_us);
+        announcement_send_stored(s, STORE__ANNOUNCE__KIND__WELCOME, 0);
+    announcement_send_stored(s, STORE__ANNOUNCE__KIND__DAY, last_seen_us);
 }

@@ -11,7 +11,7 @@ struct im_worker;
 struct session;
 
 /* Sends an announcement from the change feed to all sessions of the worker. */
-void announcement_deliver(struct im_worker *w, const Store__Announce *said);
+void announcement_deliver(struct im_worker *w, const Store__Announce *announce);
 
 /* On initial presence: sends the announcements that the user has not yet received. */
-void announcement_greet(struct session *s);
+void announcement_on_login(struct session *s);

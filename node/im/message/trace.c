@@ -17,9 +17,9 @@
 #include "node/im/core/packet.h"
 #include "node/im/sync/live_send.h"
 
-static void trace_copy(char *room, size_t size, struct span text)
+static void trace_copy(char *buffer, size_t size, struct span text)
 {
-    (void)snprintf(room, size, "%.*s",
+    (void)snprintf(buffer, size, "%.*s",
                    SPAN_ARG(span_is_none(text) ? SPAN("") : utf8_cut(text, size - 1)));
 }
 
@@ -145,7 +145,7 @@ static void trace_close(struct trace_pending *q)
 
 static void trace_finish(struct trace_pending *q)
 {
-    SLIST_REMOVE(&q->worker->trace.questions, q, trace_pending, entry);
+    SLIST_REMOVE(&q->worker->trace.queries, q, trace_pending, entry);
     trace_close(q);
 }
 
@@ -176,7 +176,7 @@ static void trace_answer_node(struct im_worker *w, uint64_t to, const Live__Note
 
 void trace_receive(struct im_worker *w, uint64_t from, const Live__Note *note)
 {
-    struct trace_pending *q = SLIST_FIRST(&w->trace.questions);
+    struct trace_pending *q = SLIST_FIRST(&w->trace.queries);
     if (!note->trace->is_answer) {
         trace_answer_node(w, from, note);
         return;
@@ -196,12 +196,12 @@ static void trace_begin(struct message *message, void *owner)
     struct trace_pending *q = CONTAINER_OF(message, struct trace_pending, message);
     struct im_worker *w = im_worker_of(q->im, span_text(q->ask->user));
     CLEANUP(arena_done) struct arena arena = {0};
-    Live__Trace own = LIVE__TRACE__INIT, question = LIVE__TRACE__INIT;
+    Live__Trace own = LIVE__TRACE__INIT, query = LIVE__TRACE__INIT;
     (void)owner;
     q->worker = w;
-    q->ticket = question.ticket = ++w->trace.last_ticket;
+    q->ticket = query.ticket = ++w->trace.last_ticket;
     q->missing_count = w->is_open && !w->is_closing ? w->peer_count : 0;
-    SLIST_INSERT_HEAD(&w->trace.questions, q, entry);
+    SLIST_INSERT_HEAD(&w->trace.queries, q, entry);
     trace_gather(w, span_text(q->ask->user), &arena, &own);
     trace_take(q->ask, &own);
     if (q->missing_count == 0) {
@@ -210,7 +210,7 @@ static void trace_begin(struct message *message, void *owner)
     }
     q->timer = (struct wheel_timer){.expired = trace_overdue, .arg = q};
     loop_timer_after(w->loop, &q->timer, TRACE_ANSWER_MS);
-    trace_send(w, 0, span_text(q->ask->user), &question);
+    trace_send(w, 0, span_text(q->ask->user), &query);
 }
 
 /* Called if the worker's loop has ended. */
@@ -235,8 +235,8 @@ int trace_ask(struct im *im, struct admin_hooks_trace *ask)
 void trace_done(struct im_worker *w)
 {
     struct trace_pending *q;
-    while ((q = SLIST_FIRST(&w->trace.questions))) {
-        SLIST_REMOVE_HEAD(&w->trace.questions, entry);
+    while ((q = SLIST_FIRST(&w->trace.queries))) {
+        SLIST_REMOVE_HEAD(&w->trace.queries, entry);
         trace_close(q);
     }
     free(w->trace.entries);

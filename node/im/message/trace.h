@@ -53,7 +53,7 @@ struct trace_entry {
 struct trace {
     struct trace_entry *entries; /* a ring of TRACE_MAX */
     uint64_t count;              /* total ever added */
-    SLIST_HEAD(, trace_pending) questions;
+    SLIST_HEAD(, trace_pending) queries;
     uint64_t last_ticket;
 };
 

@@ -213,16 +213,16 @@ void availability_ask_since(struct session *s, uint64_t since_ms)
 {
     const struct presence fields = {.kind = PRESENCE_AVAILABLE,
                                     .from = session_info_address(s)};
-    struct presence *asker = presence_new(&fields);
+    struct presence *requester = presence_new(&fields);
     struct actor_msg_fan probes = {.from = s->worker,
                                    .kind = ACTOR_MSG_PROBE,
-                                   .presence = asker,
+                                   .presence = requester,
                                    .since_ms = since_ms ? since_ms : 1};
     actor_msg_fan_open(&probes);
     user_each_contact(s->user, availability_ask_contact, &probes);
     actor_msg_fan_add(&probes, s->live.bare);
     actor_msg_fan_close(&probes);
-    presence_unref(asker);
+    presence_unref(requester);
 }
 
 /* Handles initial presence: sends the presence of the user's other resources and the pending
@@ -231,9 +231,9 @@ static void availability_arrived(struct session *s)
 {
     const struct presence fields = {.kind = PRESENCE_AVAILABLE,
                                     .from = session_info_address(s)};
-    struct presence *asker = presence_new(&fields);
+    struct presence *requester = presence_new(&fields);
     struct availability_arrival arrival = {
-        s, {.from = s->worker, .kind = ACTOR_MSG_PROBE, .presence = asker}};
+        s, {.from = s->worker, .kind = ACTOR_MSG_PROBE, .presence = requester}};
     for (const struct live_session *other = availability_resources(s->user); other;
          other = other->next)
         if (other != &s->live && other->shown && !availability_has_successor(s->user, other))
@@ -242,7 +242,7 @@ static void availability_arrived(struct session *s)
     read_roster_subscriptions(im_view(s->worker->im), s->live.bare, availability_arrive,
                               &arrival);
     actor_msg_fan_close(&arrival.probes);
-    presence_unref(asker);
+    presence_unref(requester);
 }
 
 /* Sets and broadcasts the session's presence, and takes over the reference to `shown`. If
@@ -321,7 +321,7 @@ void availability_set(struct session *s, uint64_t n, struct presence *p)
         if (!took_messages)
             spool_backlog_flush(s->worker, l->bare);
         if (is_new)
-            announcement_greet(s);
+            announcement_on_login(s);
     } else {
         availability_show(s->user, l, n, NULL, p);
     }
@@ -346,8 +346,8 @@ void availability_show_again(struct session *s, struct span body)
 struct packet *availability_direct(struct session *s, uint64_t n, struct presence *p)
 {
     const struct span to = p->to;
-    const bool is_there = im_realm(s->worker->im, to) != ROUTING_ELSEWHERE;
-    if (!is_there || p->kind == PRESENCE_FAULT || user_blocks(s->user, to)) {
+    const bool exists = im_realm(s->worker->im, to) != ROUTING_ELSEWHERE;
+    if (!exists || p->kind == PRESENCE_FAULT || user_blocks(s->user, to)) {
         const bool is_quiet = p->kind != PRESENCE_AVAILABLE;
         const struct presence fault = {
             .kind = PRESENCE_FAULT,
@@ -384,14 +384,15 @@ void availability_gone(struct user *u, struct live_session *l)
     availability_show(u, l, 0, NULL, NULL);
 }
 
-void availability_copied(struct user *u, struct live_session *l, struct presence *told)
+void availability_copied(struct user *u, struct live_session *l, struct presence *published)
 {
-    struct presence *shown = told && told->kind == PRESENCE_AVAILABLE ? told : NULL;
+    struct presence *shown =
+        published && published->kind == PRESENCE_AVAILABLE ? published : NULL;
     const bool is_same = shown && l->shown && shown->stamp_us == l->shown->stamp_us &&
                          shown->priority == l->shown->priority &&
                          span_equal(shown->body, l->shown->body);
     if (!is_same)
-        availability_show(u, l, 0, shown ? presence_ref(shown) : NULL, told);
+        availability_show(u, l, 0, shown ? presence_ref(shown) : NULL, published);
 }
 
 void availability_copied_directed(struct user *u, struct live_session *l,

@@ -50,7 +50,7 @@ static void last_seen_answer(struct message *m, void *owner)
     last_seen_discard(m);
 }
 
-static bool last_seen_is_there(const struct user *u)
+static bool last_seen_is_online(const struct user *u)
 {
     for (const struct live_session *l = u ? u->live_sessions : NULL; l; l = l->next)
         if (l->shown)
@@ -76,8 +76,8 @@ static void last_seen_look(struct message *m, void *owner)
     (void)owner;
     struct last_seen *l = CONTAINER_OF(m, struct last_seen, message);
     struct im_worker *w = im_worker_of(l->im, span_text(l->user));
-    const bool is_there = w->is_open && last_seen_is_there(user_find(w, span_text(l->user)));
-    l->seconds = is_there ? 0 : last_seen_away_s(l);
+    const bool exists = w->is_open && last_seen_is_online(user_find(w, span_text(l->user)));
+    l->seconds = exists ? 0 : last_seen_away_s(l);
     l->message.deliver = last_seen_answer;
     loop_reply(l->home->loop, &l->message);
 }

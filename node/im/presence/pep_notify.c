@@ -174,7 +174,7 @@ static void pep_notify_offer(struct session *s, struct packet *p, bool is_delaye
 {
     struct pep_notify *e = &s->eventing;
 
-    if (!s->live.is_available || s->is_ending || p->event_number <= e->told_number ||
+    if (!s->live.is_available || s->is_ending || p->event_number <= e->notified_number ||
         live_session_has_event(&s->live, p->event_number, UINT64_MAX)) /* sent as a last item */
         return;
     if (e->state == PEP_NOTIFY_ASKING)
@@ -334,18 +334,18 @@ static void pep_notify_replay_row(const Store__FeedRow *row, void *arg)
 
     if (pubsub_notify_is_for(row))
         return;
-    e->told_number = row->item_number;
+    e->notified_number = row->item_number;
     if (!pep_notify_has(strbuf_span(&e->interests),
                         span_text(directory_profile_public_node(row->contact))) ||
         live_session_has_event(&s->live, row->item_number, e->resumed_h) ||
         (!row->options && read_item_node(view, owner, span_text(row->contact), &node) != 1))
         return;
     const Store__ItemOptions *options = row->options ? row->options : node->options;
-    const bool is_told = span_equal(owner, s->live.bare) ||
-                         user_contact(s->user, owner).is_to ||
-                         pep_notify_is_subscriber(options, s->live.bare);
-    struct packet *p = is_told && pep_notify_may_get(view, owner, span_text(row->contact),
-                                                     options, session_info_address(s))
+    const bool is_notified = span_equal(owner, s->live.bare) ||
+                             user_contact(s->user, owner).is_to ||
+                             pep_notify_is_subscriber(options, s->live.bare);
+    struct packet *p = is_notified && pep_notify_may_get(view, owner, span_text(row->contact),
+                                                         options, session_info_address(s))
                            ? item_event_of_change(view, row, options)
                            : NULL;
     if (p)
@@ -414,14 +414,14 @@ bool pep_notify_has_interest(const struct session *s, struct span node)
 void pep_notify_written(struct session *s, uint64_t event_number, uint64_t seq)
 {
     live_session_add_event(&s->live, event_number, seq);
-    s->eventing.is_untold = s->is_resumable;
+    s->eventing.is_unreported = s->is_resumable;
 }
 
 void pep_notify_send_written(struct session *s)
 {
-    if (!s->eventing.is_untold || s->eventing.is_telling || s->is_ending)
+    if (!s->eventing.is_unreported || s->eventing.is_telling || s->is_ending)
         return;
-    s->eventing.is_untold = false;
+    s->eventing.is_unreported = false;
     live_send_update(s, 0, NULL);
 }
 

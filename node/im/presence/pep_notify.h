@@ -45,12 +45,12 @@ struct pep_notify {
     struct strbuf interests; /* +notify interests: NUL-terminated node names */
     struct packet **waiting;
     size_t waiting_count, waiting_size;
-    uint64_t since_index; /* RESUMED: the client may lack events after this index */
-    uint64_t resumed_h;   /* RESUMED: stanzas that the client has received */
-    uint64_t told_number; /* events up to this number were handled */
-    bool has_new_contact; /* RESUMED: it is owed last items */
-    bool is_untold;       /* written events are not yet reported to other nodes */
-    bool is_telling;      /* more events are about to be written */
+    uint64_t since_index;     /* RESUMED: the client may lack events after this index */
+    uint64_t resumed_h;       /* RESUMED: stanzas that the client has received */
+    uint64_t notified_number; /* events up to this number were handled */
+    bool has_new_contact;     /* RESUMED: it is owed last items */
+    bool is_unreported;       /* written events are not yet reported to other nodes */
+    bool is_telling;          /* more events are about to be written */
 };
 
 void pep_notify_done(struct pep_notify *e);

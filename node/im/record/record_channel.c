@@ -152,14 +152,14 @@ static void record_channel_returned(struct cluster_post *post, bool is_taken, vo
     struct record_channel_batch *batch = CONTAINER_OF(post, struct record_channel_batch, post);
     struct record_channel *c = batch->channel;
     c->flight_count--;
-    c->flight_size -= post->parcel.size;
+    c->flight_size -= post->batch.size;
     if (is_taken || !batch->waits)
         record_channel_complete(c, batch->waits);
     else /* one stream broke: the other nodes have the batch when they answer a ping */
         record_channel_ping_all(c, SPAN_NONE, batch->waits);
     if (c->closed)
         record_channel_ask_turn(c);
-    strbuf_done(&post->parcel);
+    strbuf_done(&post->batch);
     free(batch);
 }
 
@@ -169,7 +169,7 @@ static void record_channel_flush(struct record_channel *c)
     if (!batch)
         return;
     c->flight_count++;
-    c->flight_size += batch->post.parcel.size;
+    c->flight_size += batch->post.batch.size;
     batch->post.home = c->loop;
     batch->post.returned = record_channel_returned;
     batch->post.wants_taken = batch->waits != NULL;
@@ -182,7 +182,7 @@ void record_channel_send(struct record_channel *c, uint64_t to, Live__Record *m)
     if (c->closed || !c->im->config.post || (to == 0 && !record_peers_reachable(&c->peers)))
         return;
     if (c->open &&
-        (c->open->post.to != to || c->open->post.parcel.size > RECORD_CHANNEL_BATCH_SIZE))
+        (c->open->post.to != to || c->open->post.batch.size > RECORD_CHANNEL_BATCH_SIZE))
         record_channel_flush(c);
     if (!c->open) {
         c->open = mem_zeroed(1, sizeof(*c->open));
@@ -197,7 +197,7 @@ void record_channel_send(struct record_channel *c, uint64_t to, Live__Record *m)
     live_session_pack_for(c->is_sharded && key.size ? span_first(key, span_index(key, '\0'))
                                                     : SPAN(RECORD_CHANNEL_UNSHARDED),
                           &note, &bytes);
-    link_batch_add(&c->open->post.parcel, LINK_BATCH_LIVE, strbuf_span(&bytes));
+    link_batch_add(&c->open->post.batch, LINK_BATCH_LIVE, strbuf_span(&bytes));
     record_channel_ask_turn(c);
 }
 

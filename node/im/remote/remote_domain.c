@@ -208,8 +208,8 @@ static void remote_domain_presence(struct im_worker *w, struct gate_place *place
                                    struct presence *p, bool may_pass)
 {
     /* Every node has all presence, and sends it to its own gate. */
-    const bool is_told = p->kind == PRESENCE_AVAILABLE || p->kind == PRESENCE_UNAVAILABLE;
-    const uint64_t node = may_pass && !is_told ? remote_domain_node(w, place) : 0;
+    const bool is_broadcast = p->kind == PRESENCE_AVAILABLE || p->kind == PRESENCE_UNAVAILABLE;
+    const uint64_t node = may_pass && !is_broadcast ? remote_domain_node(w, place) : 0;
     if (place->here && (node == 0 || node == w->im->config.node_id)) {
         place->here->frontend->presence(place->here->arg, p);
     } else if (node) {

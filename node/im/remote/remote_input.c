@@ -119,7 +119,7 @@ static bool remote_input_is_held(struct remote_input *op)
     const struct remote_input_queue *q = op->queue;
     op->barrier.over = remote_input_passed;
     return !op->is_flying && !op->is_done &&
-           order_barrier_holds(&op->barrier, &q->said, q->worker, SPAN_NONE, op->target);
+           order_barrier_holds(&op->barrier, &q->barrier_log, q->worker, SPAN_NONE, op->target);
 }
 
 static bool remote_input_propose(struct remote_input *op)
@@ -155,7 +155,7 @@ static void remote_input_advance(struct remote_input_queue *q, struct span addre
             break;
         if (op->msg) {
             op->msg->after_index = q->last_index;
-            order_barrier_record(&q->said, q->worker, target, false);
+            order_barrier_record(&q->barrier_log, q->worker, target, false);
             q->pass(q->arg, STEAL(op->msg));
             remote_input_free(op);
         } else if (!op->is_done && (op->is_flying || remote_input_propose(op))) {

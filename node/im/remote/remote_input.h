@@ -25,8 +25,8 @@ struct remote_input_queue {
     struct im_worker *worker;
     struct remote_input *first, *last;
     size_t count;
-    uint64_t last_index;           /* log index of the newest applied entry */
-    struct order_barrier_log said; /* recent transient stanzas */
+    uint64_t last_index;                  /* log index of the newest applied entry */
+    struct order_barrier_log barrier_log; /* recent transient stanzas */
     /* A transient stanza may proceed. Takes ownership of n, whose after_index is set. */
     void (*pass)(void *arg, struct actor_msg *n);
     void (*counted)(void *arg); /* count has changed */

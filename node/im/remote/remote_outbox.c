@@ -26,7 +26,7 @@ static void remote_outbox_reported(struct proposal *p, void *owner)
     q->is_telling = false;
     w->pending--;
     if (p->rc == 0) {
-        q->told_to = q->telling_to;
+        q->reported_to = q->reporting_to;
         remote_outbox_report(q);
     } else if (!w->is_closing) {
         loop_timer_after(w->loop, &q->again, REMOTE_OUTBOX_AGAIN_MS);
@@ -40,10 +40,10 @@ static void remote_outbox_report(struct remote_outbox *q)
     Store__GateProgress gate = STORE__GATE_PROGRESS__INIT;
     Store__GateProgress *gates[] = {&gate};
     Store__Progress progress = STORE__PROGRESS__INIT;
-    if (q->is_telling || q->told_to >= q->handed_to)
+    if (q->is_telling || q->reported_to >= q->handed_to)
         return;
     gate.domain = UNCONST(q->domain);
-    gate.last = q->telling_to = q->handed_to;
+    gate.last = q->reporting_to = q->handed_to;
     progress.gates = gates;
     progress.n_gates = 1;
     proposal_fill(&q->proposal, STORE_COMMAND(PROGRESS, progress, &progress));

@@ -19,8 +19,8 @@ struct packet;
 struct remote_outbox {
     struct proposal proposal; /* records the position */
     struct im_worker *worker;
-    const char *domain;                      /* borrowed */
-    uint64_t handed_to, telling_to, told_to; /* log indexes */
+    const char *domain;                            /* borrowed */
+    uint64_t handed_to, reporting_to, reported_to; /* log indexes */
     struct wheel_timer again;
     bool is_telling;
     void (*hand)(void *arg, const struct packet *p);

@@ -258,8 +258,8 @@ void binding_bind(struct im_worker *w, const struct session_options *options,
             progress_flush_session(s);
     r->seen_index = w->feed.position;
     r->claimed = binding_bound;
-    r->patience = (struct wheel_timer){.expired = binding_timed_out, .arg = r};
-    loop_timer_after(w->loop, &r->patience, w->outage.is_on ? 0 : DEGRADED_MODE_LOOK_MS);
+    r->leader_wait = (struct wheel_timer){.expired = binding_timed_out, .arg = r};
+    loop_timer_after(w->loop, &r->leader_wait, w->outage.is_on ? 0 : DEGRADED_MODE_LOOK_MS);
     claim_send(r);
 }
 

@@ -50,7 +50,7 @@ void claim_free(struct session_request *r)
         user_release(r->user);
     }
     wheel_cancel(loop_wheel(w->loop), &r->retry);
-    wheel_cancel(loop_wheel(w->loop), &r->patience);
+    wheel_cancel(loop_wheel(w->loop), &r->leader_wait);
     live_receive_forget(&w->live_receive, &r->live_barrier);
     proposal_release(&r->proposal);
     takeover_sent_done(&r->sent);

@@ -51,9 +51,9 @@ void resumption_complete(struct session *s)
     live_send_update(s, 0, NULL);
     im_worker_count(s->worker, IM_GAUGE_DETACHED, -1);
     s->is_window_closed = false;
-    s->safe_told = session_info_safe(s);
+    s->safe_reported = session_info_safe(s);
     outbound_queue_set_active(&s->outbound, true); /* XEP-0352: not restored */
-    claim_answer_resume(r, SESSION_RESUMED, s, s->safe_told);
+    claim_answer_resume(r, SESSION_RESUMED, s, s->safe_reported);
     if (s->frontend) {
         outbound_queue_thaw(&s->outbound);
         session_output_pump(s);

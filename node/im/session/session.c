@@ -108,7 +108,7 @@ void session_presence(struct session *s, uint64_t n, struct presence *p)
         rooms_leave(s, n, SPAN_NONE, p->body, SPAN_NONE, NULL);
         return;
     }
-    if (!pending_op_is_there(s, n))
+    if (!pending_op_exists(s, n))
         inbound_seq_finish(&s->inbound, n);
     session_input_moved(s);
 }
@@ -302,8 +302,8 @@ void session_enable_acks(struct session *s, bool is_resumable)
     inbound_seq_enable(&s->inbound);
     outbound_queue_enable(&s->outbound, is_resumable);
     s->is_resumable = s->live.has_marks = is_resumable;
-    s->window_told_ms = s->worker->settings.resume_window_ms;
-    s->safe_told = 0;
+    s->window_reported_ms = s->worker->settings.resume_window_ms;
+    s->safe_reported = 0;
     /* Store the resumable flag before the first message that is queued for resending. */
     progress_flush_session(s);
 }

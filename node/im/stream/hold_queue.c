@@ -101,7 +101,7 @@ void hold_queue_post(struct session *s, struct actor_msg *msg)
             feed_follow(s->worker, s->live.last_put); /* carbons keep the order, too */
         delivery_carbons(s->user, session_info_id(s), p);
     }
-    order_barrier_record(&s->said, s->worker, actor_msg_user(msg), p->is_carbon_sent);
+    order_barrier_record(&s->barrier_log, s->worker, actor_msg_user(msg), p->is_carbon_sent);
     const int rc = actor_msg_post(s->worker->im, s->worker, msg);
     if (rc < 0) {
         actor_msg_free(msg);
@@ -234,7 +234,8 @@ bool hold_queue_holds(struct pending_op *op)
     if (is_behind_one) /* the earlier message has already passed the barrier */
         return false;
     op->barrier.over = hold_queue_passed;
-    return order_barrier_holds(&op->barrier, &s->said, s->worker, s->live.bare, op->target) ||
+    return order_barrier_holds(&op->barrier, &s->barrier_log, s->worker, s->live.bare,
+                               op->target) ||
            hold_queue_is_reserving(op);
 }
 

@@ -26,14 +26,14 @@ void order_barrier_record(struct order_barrier_log *log, const struct im_worker 
                           struct span to, bool is_shown)
 {
     const uint32_t now_ms = (uint32_t)im_worker_now_ms(w) | 1;
-    log->said_ms[order_barrier_slot(to)] = now_ms;
+    log->sent_ms[order_barrier_slot(to)] = now_ms;
     if (is_shown)
         log->shown_ms = now_ms;
 }
 
-static bool order_barrier_is_fresh(uint32_t said_ms, const struct im_worker *w)
+static bool order_barrier_is_fresh(uint32_t sent_ms, const struct im_worker *w)
 {
-    return said_ms && (uint32_t)im_worker_now_ms(w) - (said_ms & ~1U) < ORDER_BARRIER_MS;
+    return sent_ms && (uint32_t)im_worker_now_ms(w) - (sent_ms & ~1U) < ORDER_BARRIER_MS;
 }
 
 /* ---- The barrier request ---------------------------------------------------------------- */
@@ -165,7 +165,7 @@ bool order_barrier_holds(struct order_barrier_wait *wait, const struct order_bar
     if (wait->is_over || wait->out)
         return !wait->is_over;
     const bool is_local_only =
-        w->peer_count == 0 || !order_barrier_is_fresh(log->said_ms[order_barrier_slot(to)], w);
+        w->peer_count == 0 || !order_barrier_is_fresh(log->sent_ms[order_barrier_slot(to)], w);
     if (is_local_only && !im_peer_of(w->im, to))
         return false;
     struct order_barrier *p = mem_zeroed(1, sizeof(*p));

@@ -30,7 +30,7 @@ enum {
 
 /* When a sender last sent a transient stanza, by recipient JID. A zeroed struct is valid. */
 struct order_barrier_log {
-    uint32_t said_ms[ORDER_BARRIER_SLOTS]; /* 0: never */
+    uint32_t sent_ms[ORDER_BARRIER_SLOTS]; /* 0: never */
     uint32_t shown_ms; /* the same for copies to the sender's other clients */
 };
 

@@ -124,28 +124,28 @@ static bool outbound_queue_is_addressed(const struct outbound_queue_item *item)
            (p->kind == PACKET_GROUPCHAT || p->kind == PACKET_FAULT || packet_is_presence(p));
 }
 
-static void outbound_queue_count_said(struct outbound_queue *o,
-                                      struct outbound_queue_item *item)
+static void outbound_queue_count_groupchat(struct outbound_queue *o,
+                                           struct outbound_queue_item *item)
 {
     const bool is_addressed = outbound_queue_is_addressed(item);
-    item->is_said = is_addressed || !span_is_none(item->packet->room);
+    item->is_groupchat = is_addressed || !span_is_none(item->packet->room);
     item->weight = is_addressed ? item->packet->body.size : 0;
-    o->said_count += item->is_said;
-    o->said_size += item->weight;
+    o->groupchat_count += item->is_groupchat;
+    o->groupchat_size += item->weight;
 }
 
-static void outbound_queue_uncount_said(struct outbound_queue *o,
-                                        const struct outbound_queue_item *item)
+static void outbound_queue_uncount_groupchat(struct outbound_queue *o,
+                                             const struct outbound_queue_item *item)
 {
-    o->said_count -= item->is_said;
-    o->said_size -= item->is_said ? item->weight : 0;
+    o->groupchat_count -= item->is_groupchat;
+    o->groupchat_size -= item->is_groupchat ? item->weight : 0;
 }
 
 void outbound_queue_add(struct outbound_queue *o, struct outbound_queue_item *item)
 {
     assert(item->seq == 0);
     if (item->message && item->packet)
-        outbound_queue_count_said(o, item);
+        outbound_queue_count_groupchat(o, item);
     if (!item->message) {
         item->weight = item->wire_size + item->change_size +
                        (item->packet ? item->packet->body.size : 0) +
@@ -180,7 +180,7 @@ static bool outbound_queue_may_number(const struct outbound_queue *o)
 static void outbound_queue_number(struct outbound_queue *o, struct outbound_queue_item *item)
 {
     outbound_queue_unlink(&o->backlog, item);
-    outbound_queue_uncount_said(o, item);
+    outbound_queue_uncount_groupchat(o, item);
     const struct span subject = outbound_queue_subject(item);
     if (!span_is_none(subject) && hashmap_find(&o->news, subject) == item)
         hashmap_remove(&o->news, subject);
@@ -251,7 +251,7 @@ void outbound_queue_discard(struct outbound_queue *o)
 {
     assert(o->backlog.head && o->backlog.head->message);
     struct outbound_queue_item *item = outbound_queue_pop(&o->backlog);
-    outbound_queue_uncount_said(o, item);
+    outbound_queue_uncount_groupchat(o, item);
     o->packet_count -= item->packet != NULL;
     o->bounce_count -= item->bounce != NULL;
     outbound_queue_item_free(item);
@@ -458,8 +458,8 @@ bool outbound_queue_is_over(const struct outbound_queue *o,
 {
     const size_t count_max = limits->count_max, size_max = limits->size_max;
     return o->bounce_count > OUTBOUND_QUEUE_BOUNCES_MAX ||
-           o->said_count > OUTBOUND_QUEUE_SAID_FACTOR * count_max ||
-           o->said_size > OUTBOUND_QUEUE_ROOMS_BYTES_FACTOR * size_max ||
+           o->groupchat_count > OUTBOUND_QUEUE_GROUPCHAT_FACTOR * count_max ||
+           o->groupchat_size > OUTBOUND_QUEUE_ROOMS_BYTES_FACTOR * size_max ||
            o->other_count - o->room_count > count_max ||
            o->other_size - o->room_size > size_max ||
            o->room_count > OUTBOUND_QUEUE_ROOMS_FACTOR * count_max ||

@@ -34,7 +34,7 @@ enum {
      * a large room causes a burst. The same applies to room messages in the backlog. */
     OUTBOUND_QUEUE_ROOMS_FACTOR = 20,
     OUTBOUND_QUEUE_ROOMS_BYTES_FACTOR = 8,
-    OUTBOUND_QUEUE_SAID_FACTOR = 10,
+    OUTBOUND_QUEUE_GROUPCHAT_FACTOR = 10,
     OUTBOUND_QUEUE_BOUNCES_MAX =
         32768, /* bounces with an inbox row; beyond it the session ends */
     /* backlog messages held in memory; the rest keep only their index */
@@ -70,7 +70,7 @@ struct outbound_queue_item {
     bool is_from_inbox;                /* from the login flush: skip if another device has it */
     bool can_wait;                     /* CSI may hold it */
     bool is_room;                      /* a room event */
-    bool is_said;                      /* a room message */
+    bool is_groupchat;                 /* a room message */
     bool is_mark_asked, is_marked, is_mark_waived, is_written;
 };
 
@@ -95,8 +95,8 @@ struct outbound_queue {
     size_t other_size; /* their weight */
     size_t room_count; /* the room events among them */
     size_t room_size;
-    size_t said_count; /* room messages in the backlog */
-    size_t said_size;  /* bytes of those that are stored for this session alone */
+    size_t groupchat_count; /* room messages in the backlog */
+    size_t groupchat_size;  /* bytes of those that are stored for this session alone */
     uint64_t added_count;
     uint64_t released_to; /* items up to this number go even to an inactive client */
     bool has_acks, has_marks;

@@ -61,7 +61,7 @@ void pending_op_add_taker(struct pending_op *op, const struct send_marks_mark *b
     op->taker_count += i == op->taker_count;
 }
 
-bool pending_op_is_there(const struct session *s, uint64_t n)
+bool pending_op_exists(const struct session *s, uint64_t n)
 {
     TAILQ_EACH (at, &s->ops, entry)
         if (at->n == n)
@@ -94,6 +94,6 @@ uint64_t pending_op_newest_message(const struct session *s)
 
 void pending_op_finish(struct session *s, uint64_t n)
 {
-    if (n && !pending_op_is_there(s, n))
+    if (n && !pending_op_exists(s, n))
         inbound_seq_finish(&s->inbound, n);
 }

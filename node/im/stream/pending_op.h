@@ -74,7 +74,7 @@ static inline bool pending_op_is_transient(const struct pending_op *op)
 /* Adds a mark for its MessagePut. It replaces a reservation of the same session. */
 void pending_op_add_taker(struct pending_op *op, const struct send_marks_mark *by);
 
-bool pending_op_is_there(const struct session *s, uint64_t n);
+bool pending_op_exists(const struct session *s, uint64_t n);
 /* Whether it waits for a leader, like a message, instead of being refused. Leaving a room, for
  * example, cannot be refused. */
 bool pending_op_waits(const struct pending_op *op);

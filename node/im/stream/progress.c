@@ -128,7 +128,7 @@ static bool progress_is_wanted(const struct session *s)
 }
 
 /* Whether the client may know of a safe count that is not in the log. */
-static bool progress_is_told_ahead(const struct session *s)
+static bool progress_is_acked_ahead(const struct session *s)
 {
     return s->safe_wanted > s->safe_stored && s->inbound.safe > s->safe_stored;
 }
@@ -139,7 +139,7 @@ static bool progress_needs_safe(const struct session *s)
 {
     return s->outbound.has_acks && s->inbound.safe > s->safe_stored &&
            (s->inbound.safe > s->live.safe || progress_is_wanted(s) ||
-            (s->worker->is_alone && progress_is_told_ahead(s)));
+            (s->worker->is_alone && progress_is_acked_ahead(s)));
 }
 
 void progress_safe_moved(struct session *s)
@@ -150,7 +150,7 @@ void progress_safe_moved(struct session *s)
         live_send_safe(s);
     if (progress_needs_safe(s))
         progress_touch(s);
-    if (progress_is_told_ahead(s) && !w->is_closing && !wheel_is_set(&w->progress.mirrored))
+    if (progress_is_acked_ahead(s) && !w->is_closing && !wheel_is_set(&w->progress.mirrored))
         loop_timer_after(w->loop, &w->progress.mirrored, PROGRESS_MIRRORED_MS);
 }
 
@@ -161,7 +161,7 @@ static void progress_mirrored_due(struct wheel_timer *t, void *arg)
     void *value = NULL;
     for (size_t position = 0; hashmap_next(&p->worker->sessions, &position, NULL, &value);) {
         struct session *s = value;
-        if (progress_is_told_ahead(s)) {
+        if (progress_is_acked_ahead(s)) {
             s->is_safe_due = true;
             progress_touch(s);
         }

@@ -479,7 +479,7 @@ void session_input_subscription(struct session *s, uint64_t n, struct presence *
 
 static bool session_input_keeps(uint64_t n, void *arg)
 {
-    return pending_op_is_there(arg, n);
+    return pending_op_exists(arg, n);
 }
 
 void session_input_abandon(struct session *s)
@@ -548,8 +548,8 @@ void session_input_moved(struct session *s)
             inbound_seq_safe_past(&s->inbound, s->safe_local, session_input_is_leave);
     progress_safe_moved(s);
     const uint64_t safe = session_info_safe(s);
-    if (s->frontend && s->outbound.has_acks && safe != s->safe_told) {
-        s->safe_told = safe;
+    if (s->frontend && s->outbound.has_acks && safe != s->safe_reported) {
+        s->safe_reported = safe;
         s->frontend->safe_moved(s->arg, safe);
     }
     session_input_notify_window(s);

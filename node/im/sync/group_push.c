@@ -91,11 +91,11 @@ static void push_contact(struct session *s, const struct group_backlog_task *tas
 static void push_to_session(struct session *s, const struct group_backlog_task *task,
                             struct span names)
 {
-    struct presence *asker = presence_new(
+    struct presence *requester = presence_new(
         &(struct presence){.kind = PRESENCE_AVAILABLE, .from = session_info_address(s)});
     struct actor_msg_fan probes = {.from = s->worker,
                                    .kind = ACTOR_MSG_PROBE,
-                                   .presence = asker,
+                                   .presence = requester,
                                    .after_index = task->index};
 
     actor_msg_fan_open(&probes);
@@ -105,7 +105,7 @@ static void push_to_session(struct session *s, const struct group_backlog_task *
         push_contact(s, task, contact, at == names.size ? task->index : 0, &probes);
     }
     actor_msg_fan_close(&probes);
-    presence_unref(asker);
+    presence_unref(requester);
 }
 
 struct push_revocation {

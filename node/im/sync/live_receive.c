@@ -291,7 +291,7 @@ struct live_receive_change {
     struct message message;
     struct im_worker *worker;
     uint64_t node, epoch;
-    bool is_there;
+    bool exists;
 };
 
 static struct live_receive_peer *live_receive_peer(struct live_receive *in, uint64_t node)
@@ -314,7 +314,7 @@ static void live_receive_change_arrived(struct message *m, void *owner)
     struct live_receive_peer *peer =
         w->is_open ? live_receive_peer(&w->live_receive, change->node) : NULL;
     const bool was_there = peer && peer->lost_ms == 0;
-    if (peer && change->is_there) {
+    if (peer && change->exists) {
         w->peer_count += !was_there;
         if (w->index == 0)
             log_debug("im: live stream to a node is up", LOG_U64("peer", change->node));
@@ -340,9 +340,9 @@ static void live_receive_change_arrived(struct message *m, void *owner)
                                    ? peer->lost_ms - LIVE_RECEIVE_RECENT_MS
                                    : 0);
     }
-    if (peer && (change->is_there || was_there))
-        hub_link_set_peer(
-            w, (struct record_peers_node){peer->node, peer->epoch, change->is_there});
+    if (peer && (change->exists || was_there))
+        hub_link_set_peer(w,
+                          (struct record_peers_node){peer->node, peer->epoch, change->exists});
     free(change);
 }
 
@@ -352,7 +352,7 @@ static void live_receive_change_discard(struct message *m)
 }
 
 static void live_receive_notify_workers(struct im *im, uint64_t node, uint64_t epoch,
-                                        bool is_there)
+                                        bool exists)
 {
     for (unsigned i = 0; i < im->config.worker_count; i++) {
         struct live_receive_change *change = mem_zeroed(1, sizeof(*change));
@@ -361,7 +361,7 @@ static void live_receive_notify_workers(struct im *im, uint64_t node, uint64_t e
         change->worker = im->workers[i];
         change->node = node;
         change->epoch = epoch;
-        change->is_there = is_there;
+        change->exists = exists;
         loop_reply(change->worker->loop, &change->message);
     }
 }

@@ -53,7 +53,7 @@ static void live_send_release(struct live_send_post *p)
 
 static void live_send_post_free(struct live_send_post *p)
 {
-    strbuf_done(&p->post.parcel);
+    strbuf_done(&p->post.batch);
     free(p->effects);
     free(p);
 }
@@ -127,7 +127,7 @@ static struct live_send_way *live_send_way(struct live_send *o, uint64_t node)
 
 static void live_send_depart(struct live_send *o, struct live_send_post *p)
 {
-    o->flight_size += p->post.parcel.size;
+    o->flight_size += p->post.batch.size;
     o->worker->pending++;
     p->departed_ms = im_worker_now_ms(o->worker);
     p->way = p->post.to ? live_send_way(o, p->post.to) : NULL;
@@ -138,7 +138,7 @@ static void live_send_depart(struct live_send *o, struct live_send_post *p)
 
 static void live_send_arrive(struct live_send *o, struct live_send_post *p)
 {
-    o->flight_size -= p->post.parcel.size;
+    o->flight_size -= p->post.batch.size;
     o->worker->pending--;
     if (!p->way)
         return;
@@ -262,7 +262,7 @@ static struct live_send_post *live_send_add(struct im_worker *w, uint64_t to, bo
                   LOG_U64("size", note->size));
     } else {
         p = live_send_batch(&w->live_send, to, wants_all);
-        link_batch_add(&p->post.parcel, LINK_BATCH_LIVE, strbuf_span(note));
+        link_batch_add(&p->post.batch, LINK_BATCH_LIVE, strbuf_span(note));
     }
     strbuf_done(note);
     return p;
@@ -487,10 +487,10 @@ void live_send_done(struct live_send *o)
         o->broken = p->next_broken;
         live_send_post_free(p);
     }
-    struct live_send_post *unsaid = o->open;
+    struct live_send_post *unsent = o->open;
     o->open = NULL;
-    if (unsaid) {
-        live_send_release(unsaid);
-        live_send_post_free(unsaid);
+    if (unsent) {
+        live_send_release(unsent);
+        live_send_post_free(unsent);
     }
 }

@@ -204,11 +204,11 @@ static struct live_session *session_mirror_new(struct im_worker *w, const Live__
 
 static void session_mirror_show(struct user *u, struct live_session *l, const Live__Session *m)
 {
-    struct presence *told = live_session_presence(m->shown);
+    struct presence *published = live_session_presence(m->shown);
     l->presence_n = m->presence_n;
-    l->is_available = m->is_available && told && told->kind == PRESENCE_AVAILABLE;
-    availability_copied(u, l, told);
-    presence_unref(told);
+    l->is_available = m->is_available && published && published->kind == PRESENCE_AVAILABLE;
+    availability_copied(u, l, published);
+    presence_unref(published);
 }
 
 /* Whether m has newer presence from the client than l. A former owner's report without presence

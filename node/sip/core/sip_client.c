@@ -395,13 +395,13 @@ struct sip_client_call *sip_client_send(struct sip_context *context,
         .is_secure = sip_text_is(span_first(request->uri, 5), "sips:"),
         .has_flow = request->flow != NULL,
         .is_flow_only = request->flow && request->is_flow_only};
-    char *room = call->text;
-    const struct span text = call_keep(&room, strbuf_span(&client->text));
+    char *buffer = call->text;
+    const struct span text = call_keep(&buffer, strbuf_span(&client->text));
     call->start_line = span_first(text, span_index(text, '\n') + 1);
     call->rest = span_from(text, call->start_line.size);
-    call->next_uri = call_keep(&room, next_uri);
-    call->tls_name = call_keep(&room, name).ptr;
-    call->tls_ca = call_keep(&room, ca).ptr;
+    call->next_uri = call_keep(&buffer, next_uri);
+    call->tls_name = call_keep(&buffer, name).ptr;
+    call->tls_ca = call_keep(&buffer, ca).ptr;
     LIST_INSERT_HEAD(&client->calls, call, entry);
     metric_add(client->sent[request->method], 1);
     call_begin(call);

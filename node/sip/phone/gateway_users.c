@@ -22,8 +22,8 @@ enum {
 struct gateway_user {
     struct gateway_user *next; /* in a queue */
     bool is_queued, is_signed_in, is_dnd, was_dnd, retries, refreshes;
-    /* DND ended while another node was responsible, which may have failed before it told the
-     * gateway. Until this time the gateway may still have it set. */
+    /* DND ended while another node was responsible, which may have failed before it notified
+     * the gateway. Until this time the gateway may still have it set. */
     uint64_t dnd_until_ms;
     char address[];
 };

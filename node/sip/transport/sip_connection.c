@@ -96,11 +96,11 @@ static void connection_end(struct sip_connection *c, const char *why)
 static uint64_t connection_deadline(const struct sip_connection *c)
 {
     const struct sip_context *context = c->transport->context;
-    const uint64_t patience_ms = context->node->limits.header_seconds * 1000ULL;
+    const uint64_t timeout_ms = context->node->limits.header_seconds * 1000ULL;
     if (!c->is_admitted)
-        return c->opened_ms + patience_ms;
+        return c->opened_ms + timeout_ms;
     if (c->message_ms)
-        return c->message_ms + patience_ms;
+        return c->message_ms + timeout_ms;
     return c->active_ms + context->settings->sip_expires_max_ms + CONNECTION_IDLE_MARGIN_MS;
 }
 

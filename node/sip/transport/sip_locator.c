@@ -36,7 +36,7 @@ struct locator_request {
 struct locator_entry {
     struct pool_job job;
     struct sip_locator *locator; /* NULL once that is freed */
-    struct locator_request question;
+    struct locator_request request;
     struct sip_hop hops[SIP_LOCATOR_HOPS_MAX];
     size_t count;
     bool is_running; /* the pool owns hops and count */
@@ -76,7 +76,7 @@ static void locator_add_host(struct locator_entry *e, const char *host, struct s
 {
     struct dns_lookup_addresses addresses;
     if (e->count == SIP_LOCATOR_HOPS_MAX ||
-        dns_lookup_host(e->question.servers, host, &addresses) < 0)
+        dns_lookup_host(e->request.servers, host, &addresses) < 0)
         return;
     for (size_t i = 0; i < addresses.count && e->count < SIP_LOCATOR_HOPS_MAX; i++)
         if (sip_hop_set_address(&hop, span_text(addresses.texts[i])))
@@ -88,13 +88,13 @@ static void locator_add_host(struct locator_entry *e, const char *host, struct s
 static struct dns_lookup_srv locator_draw(struct dns_lookup_services *services)
 {
     struct dns_lookup_srv *records = services->records;
-    uint32_t sum = 1, dice = 0;
+    uint32_t sum = 1, draw = 0;
     size_t at = 0;
     for (size_t i = 0; i < services->count && records[i].priority == records[0].priority; i++)
         sum += records[i].weight;
-    entropy_fill(&dice, sizeof(dice));
-    for (dice %= sum; dice > records[at].weight; at++)
-        dice -= records[at].weight;
+    entropy_fill(&draw, sizeof(draw));
+    for (draw %= sum; draw > records[at].weight; at++)
+        draw -= records[at].weight;
     const struct dns_lookup_srv drawn = records[at];
     memmove(records + at, records + at + 1, (--services->count - at) * sizeof(*records));
     return drawn;
@@ -104,7 +104,7 @@ static void locator_work(struct pool_job *job)
 {
     static const char *const names[] = {"_sip._udp", "_sip._tcp", "_sips._tcp"};
     struct locator_entry *e = CONTAINER_OF(job, struct locator_entry, job);
-    const struct locator_request *q = &e->question;
+    const struct locator_request *q = &e->request;
     const uint64_t deadline_ms = monoclock_ms() + LOCATOR_WORK_MS;
     struct dns_lookup_services services;
     for (uint16_t over = 0; over <= SIP_HOP_TLS && !q->has_port; over++) {
@@ -150,7 +150,7 @@ static void locator_answer(struct wheel_timer *timer, void *arg)
 static void locator_expired(struct wheel_timer *timer, void *arg)
 {
     struct locator_entry *e = arg;
-    hashmap_remove(&e->locator->entries, span_of(&e->question, sizeof(e->question)));
+    hashmap_remove(&e->locator->entries, span_of(&e->request, sizeof(e->request)));
     wheel_cancel(loop_wheel(e->locator->context->loop), &e->answer);
     locator_answer(timer, e);
     free(e);
@@ -176,7 +176,7 @@ static void locator_worked(struct message *self, void *owner)
 }
 
 static struct locator_entry *locator_start(struct sip_locator *locator,
-                                           const struct locator_request *question)
+                                           const struct locator_request *request)
 {
     if (hashmap_count(&locator->entries) >= LOCATOR_ENTRIES_MAX ||
         (!locator->pool && pool_new(LOCATOR_THREADS, LOCATOR_ENTRIES_MAX, &locator->pool) < 0))
@@ -187,13 +187,13 @@ static struct locator_entry *locator_start(struct sip_locator *locator,
                           .work = locator_work,
                           .home = locator->context->loop};
     e->locator = locator;
-    e->question = *question;
+    e->request = *request;
     e->is_running = true;
     e->answer = (struct wheel_timer){.expired = locator_answer, .arg = e};
     e->expiry = (struct wheel_timer){.expired = locator_expired, .arg = e};
     if (pool_submit(locator->pool, &e->job) < 0)
         return &locator->overflow;
-    hashmap_set(&locator->entries, span_of(question, sizeof(*question)), e);
+    hashmap_set(&locator->entries, span_of(request, sizeof(*request)), e);
     return STEAL(e);
 }
 
@@ -201,17 +201,17 @@ struct sip_locator_query *sip_locator_find(struct sip_locator *locator,
                                            const struct sip_msg_uri *uri, bool is_secure,
                                            sip_locator_done_fn done, void *arg)
 {
-    struct locator_request question = {.has_port = uri->port != 0};
-    sip_locator_read(uri, is_secure, &question.hop);
-    question.has_transport =
-        question.hop.transport != SIP_HOP_UDP || sip_text_param(uri->params, "transport").ptr;
-    (void)snprintf(question.host, sizeof(question.host), "%.*s", SPAN_ARG(uri->host));
-    (void)snprintf(question.servers, sizeof(question.servers), "%s",
+    struct locator_request request = {.has_port = uri->port != 0};
+    sip_locator_read(uri, is_secure, &request.hop);
+    request.has_transport =
+        request.hop.transport != SIP_HOP_UDP || sip_text_param(uri->params, "transport").ptr;
+    (void)snprintf(request.host, sizeof(request.host), "%.*s", SPAN_ARG(uri->host));
+    (void)snprintf(request.servers, sizeof(request.servers), "%s",
                    locator->context->settings->dns_servers);
     struct locator_entry *e =
-        hashmap_find(&locator->entries, span_of(&question, sizeof(question)));
+        hashmap_find(&locator->entries, span_of(&request, sizeof(request)));
     if (!e)
-        e = locator_start(locator, &question);
+        e = locator_start(locator, &request);
     struct sip_locator_query *query = mem_zeroed(1, sizeof(*query));
     *query = (struct sip_locator_query){.done = done, .arg = arg};
     LIST_INSERT_HEAD(&e->queries, query, entry);

@@ -18,7 +18,7 @@ static void sip_websocket_requested(struct http_exchange *x, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf accept = {0};
     struct sip_websocket *w = arg;
-    const int status = websocket_greet(&x->request, "sip", &accept);
+    const int status = websocket_handshake(&x->request, "sip", &accept);
     if (status) {
         const struct http_msg_field version = {SPAN("sec-websocket-version"), SPAN("13")};
         w->is_refused = true;

@@ -83,7 +83,7 @@ void c2s_free(struct c2s *c)
     struct c2s_service *s = c->service;
     struct wheel *wheel = loop_wheel(s->config.loop);
 
-    wheel_cancel(wheel, &c->patience);
+    wheel_cancel(wheel, &c->deadline);
     wheel_cancel(wheel, &c->later);
     wheel_cancel(wheel, &c->drain);
     c2s_parser_lru_forget(c);
@@ -218,7 +218,7 @@ static void c2s_received(struct span bytes, void *arg)
     if (!c->web || !c2s_web_is_taking(c->web)) /* uploads have their own limits */
         c2s_charge(c, bytes.size);
     if (c->channel)
-        loop_timer_after(c->service->config.loop, &c->patience, C2S_PARK_MS);
+        loop_timer_after(c->service->config.loop, &c->deadline, C2S_PARK_MS);
 }
 
 static void c2s_later(struct wheel_timer *timer, void *arg)
@@ -517,7 +517,7 @@ static struct c2s *c2s_new(struct c2s_service *s, const struct sockaddr_storage 
                       .is_direct_tls = is_direct_tls,
                       .bucket = {.left = (int64_t)s->config.limits.burst,
                                  .at_ms = loop_now_ms(s->config.loop)},
-                      .patience = {.expired = c2s_timed_out, .arg = c},
+                      .deadline = {.expired = c2s_timed_out, .arg = c},
                       .later = {.expired = c2s_later, .arg = c},
                       .drain = {.expired = c2s_channel_drain_due, .arg = c}};
     const struct xmpp_stream_config xmpp = {.hooks = &c2s_stream_hooks,
@@ -550,7 +550,7 @@ void c2s_open(struct c2s_service *s, int fd, const struct sockaddr_storage *peer
         return;
     }
     c2s_apply_limits(c);
-    loop_timer_after(s->config.loop, &c->patience, s->config.limits.sign_in_ms);
+    loop_timer_after(s->config.loop, &c->deadline, s->config.limits.sign_in_ms);
     if (c->is_direct_tls && listener_kind != C2S_LISTENER_BOSH)
         c2s_login_queue_take(c, LOGIN_LIMIT_HANDSHAKE);
 }

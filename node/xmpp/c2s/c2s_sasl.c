@@ -270,7 +270,7 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
     if (need == SASL_EXCHANGE_NEED_BEARER && edge_policy_has(&s->peer, EDGE_NO_TOKEN) &&
         jwt_token_is_signed(strbuf_span(&s->exchange.password))) { /* in CISCO-VTG-TOKEN */
         c2s_sasl_report_failure(s, LOGIN_REASON_NOT_ALLOWED);
-        c2s_sasl_follow(s, sasl_exchange_bearer(&s->exchange, s->exchange.question,
+        c2s_sasl_follow(s, sasl_exchange_bearer(&s->exchange, s->exchange.request_id,
                                                 SASL_EXCHANGE_WRONG, SPAN_NONE,
                                                 "OAuth tokens are not accepted from outside"));
         return;
@@ -297,12 +297,12 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
     /* Too many throttled attempts are already waiting: fail temporarily. */
     c2s_sasl_report_failure(s, LOGIN_REASON_THROTTLED);
     const uint8_t nonce[SASL_EXCHANGE_NONCE_SIZE] = {0};
-    const uint64_t question = s->exchange.question;
+    const uint64_t request_id = s->exchange.request_id;
     c2s_sasl_follow(
         s, need == SASL_EXCHANGE_NEED_CREDENTIALS
-               ? sasl_exchange_credentials(&s->exchange, question, SASL_EXCHANGE_UNAVAILABLE,
+               ? sasl_exchange_credentials(&s->exchange, request_id, SASL_EXCHANGE_UNAVAILABLE,
                                            NULL, nonce)
-               : sasl_exchange_verdict(&s->exchange, question, SASL_EXCHANGE_UNAVAILABLE));
+               : sasl_exchange_verdict(&s->exchange, request_id, SASL_EXCHANGE_UNAVAILABLE));
 }
 
 static void c2s_sasl_answered(enum sasl_exchange_action action, void *arg)

@@ -69,7 +69,7 @@ struct c2s {
     bool is_coming;                  /* counted in the login batch's coming_count */
 
     /* Login deadline; after login, the idle timer that frees the parser. */
-    struct wheel_timer patience;
+    struct wheel_timer deadline;
     uint64_t login_index;     /* c2s_sasl_login_index() */
     struct wheel_timer later; /* mailbox retry, or end of a rate limit pause */
     struct wheel_timer drain;

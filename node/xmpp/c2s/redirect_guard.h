@@ -20,7 +20,8 @@ enum { REDIRECT_GUARD_SLOTS = 4096, REDIRECT_GUARD_BACK_MS = 120000 };
 
 /* A zeroed struct is valid. */
 struct redirect_guard {
-    struct atomic_cell told_ms[REDIRECT_GUARD_SLOTS]; /* indexed by address hash; 0: unused */
+    struct atomic_cell
+        redirected_ms[REDIRECT_GUARD_SLOTS]; /* indexed by address hash; 0: unused */
 };
 
 /* Records a connection from peer. Returns true if it should be redirected. */

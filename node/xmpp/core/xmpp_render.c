@@ -107,10 +107,10 @@ static struct xml_node *render_announcement(struct arena *arena, const struct xm
 {
     struct xml_node *n = stanza_new(arena, STANZA_MESSAGE, STANZA_NORMAL, p->from,
                                     session_info_address(f->session), SPAN_NONE);
-    ProtobufCMessage *said = NULL;
-    if (rpc_message_unpack(&store__announce__descriptor, p->body, arena, &said) < 0)
+    ProtobufCMessage *unpacked = NULL;
+    if (rpc_message_unpack(&store__announce__descriptor, p->body, arena, &unpacked) < 0)
         return n;
-    const Store__Announce *announce = (const Store__Announce *)said;
+    const Store__Announce *announce = (const Store__Announce *)unpacked;
     if (announce->subject[0])
         xml_node_add_leaf(arena, n, "subject", span_text(announce->subject));
     xml_node_add_leaf(arena, n, "body", span_text(announce->text));

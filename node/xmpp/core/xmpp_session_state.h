@@ -85,8 +85,8 @@ struct xmpp_session {
     char *caps;                /* the client's last capabilities, or NULL (xmpp_caps.h) */
     struct hashmap directed;   /* bare JID to the unresolved capabilities sent to it */
     const char *roster_suffix; /* of roster versions (iq_roster.c); NULL before a roster get */
-    bool has_empty_hash;      /* the server, not the client, has said that there is no avatar */
-    bool is_shut;             /* the stream is closing: no input or output */
+    bool has_empty_hash; /* the server, not the client, has announced that there is no avatar */
+    bool is_shut;        /* the stream is closing: no input or output */
     bool is_gone, is_orderly; /* the connection has ended, but stanzas are still queued */
     struct xmpp_flow flow;
     struct xmpp_order order;

@@ -28,19 +28,19 @@ static void config_take_field(struct import_migration *m, const struct xml_node 
     const char *name = arena_text(arena, xml_node_attr(field, "var"));
     const struct span value = dataform_value(field, arena);
     struct xml_node *form = xml_node_new(arena, "x", XMPP_NS_DATA);
-    struct muc_config said;
+    struct muc_config given;
     bool is_true = true;
 
     if (!name || value.size == 0 || strcmp(name, "FORM_TYPE") == 0 ||
         strcmp(name, "persistent") == 0)
         return;
     xml_node_add(form, xml_node_copy(arena, field));
-    if (muc_config_parse(form, arena, &said) == 0 && said.fields) {
-        muc_iq_owner_take(arena, &said, config);
-        access->fields |= said.fields;
-        access->is_protected |= said.is_protected;
+    if (muc_config_parse(form, arena, &given) == 0 && given.fields) {
+        muc_iq_owner_take(arena, &given, config);
+        access->fields |= given.fields;
+        access->is_protected |= given.is_protected;
         access->is_unprotected |=
-            (said.fields & MUC_CONFIG_HAS_IS_PROTECTED) && !said.is_protected;
+            (given.fields & MUC_CONFIG_HAS_IS_PROTECTED) && !given.is_protected;
         return;
     }
     (void)dataform_bool(value, &is_true);

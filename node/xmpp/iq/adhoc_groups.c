@@ -106,7 +106,7 @@ static void groups_ask_which(struct xmpp_iq *iq, const struct adhoc *adhoc, stru
     adhoc_add_actions(iq->arena, answer);
     offer.field = groups_form(iq->arena, answer, "group", "list-single", "Group");
     xml_node_add_new(iq->arena, offer.field, "required", XMPP_NS_DATA);
-    int rc = read_contact_group_of(view, iq->asker, &offer.mine);
+    int rc = read_contact_group_of(view, iq->requester, &offer.mine);
     if (rc >= 0 && !span_is_none(search))
         rc = read_contact_group_search(view, search, groups_offer_found, &offer);
     for (size_t i = 0; span_is_none(search) && offer.mine && i < offer.mine->n_added; i++) {

@@ -117,7 +117,7 @@ static void account_change_start(struct xmpp_iq *iq, struct span password)
     struct cluster_settings settings;
     struct auth_account account;
     struct object_error error;
-    if (auth_account_find(xmpp_iq_view(iq), AUTH_ACCOUNT_ADDRESS, iq->asker, iq->arena,
+    if (auth_account_find(xmpp_iq_view(iq), AUTH_ACCOUNT_ADDRESS, iq->requester, iq->arena,
                           &account) == 1 &&
         account.uses_ldap) {
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED); /* LDAP manages the password */

@@ -29,7 +29,7 @@ static void blocking_list(struct xmpp_iq *iq)
     listing->arena = iq->arena;
 
     session_want_blocks(iq->xmpp->session);
-    if (read_blocks(xmpp_iq_view(iq), iq->asker, blocking_add_row, listing) < 0)
+    if (read_blocks(xmpp_iq_view(iq), iq->requester, blocking_add_row, listing) < 0)
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
     else
         xmpp_iq_result(iq, blocking_stanza_new(iq->arena, BLOCKING_STANZA_LIST, listing->items,
@@ -53,7 +53,7 @@ void iq_blocking_handle(struct xmpp_iq *iq, const struct xml_node *payload)
     }
     const bool is_block = blocking.kind == BLOCKING_STANZA_BLOCK;
     for (size_t i = 0; is_block && i < blocking.item_count; i++)
-        if (span_equal(blocking.items[i], iq->asker)) {
+        if (span_equal(blocking.items[i], iq->requester)) {
             xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED); /* users cannot block themselves */
             return;
         }

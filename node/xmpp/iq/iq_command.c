@@ -191,7 +191,7 @@ void iq_command_remove_account(struct xmpp_iq *iq)
     struct iq_command_run *run = command_run_new(iq, RPC_ROLE_ADMIN);
     run->is_removal = true;
     run->plan.command = adhoc_admin_find(SPAN(XMPP_NS_ADMIN "#delete-user"));
-    adhoc_admin_remove(&run->plan, iq->asker);
+    adhoc_admin_remove(&run->plan, iq->requester);
     command_continue(run);
 }
 
@@ -200,7 +200,7 @@ void iq_command_remove_account(struct xmpp_iq *iq)
 enum rpc_role iq_command_role(const struct xmpp_iq *iq)
 {
     Store__UserRow *row = NULL;
-    if (!iq->xmpp || !iq->xmpp->admin || read_user(xmpp_iq_view(iq), iq->asker, &row) != 1)
+    if (!iq->xmpp || !iq->xmpp->admin || read_user(xmpp_iq_view(iq), iq->requester, &row) != 1)
         return RPC_ROLE_UNSET;
     const enum rpc_role role = rpc_table_role_parse(span_text(row->role));
     store__user_row__free_unpacked(row, NULL);

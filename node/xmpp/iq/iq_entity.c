@@ -26,9 +26,10 @@
 bool iq_entity_is_shown(const struct xmpp_iq *iq)
 {
     Store__RosterRow *row = NULL;
-    if (span_is_none(iq->to.local) || span_equal(address_full(&iq->to), iq->asker))
+    if (span_is_none(iq->to.local) || span_equal(address_full(&iq->to), iq->requester))
         return true; /* the server, or the requester's own account */
-    const int rc = read_roster_item(xmpp_iq_view(iq), address_bare(&iq->to), iq->asker, &row);
+    const int rc =
+        read_roster_item(xmpp_iq_view(iq), address_bare(&iq->to), iq->requester, &row);
     if (rc <= 0)
         return false;
     const bool is_shown = row->is_from;
@@ -60,7 +61,7 @@ static void entity_account_info(struct xmpp_iq *iq)
 
 static void entity_info(struct xmpp_iq *iq, struct span node)
 {
-    const bool is_own = span_equal(address_full(&iq->to), iq->asker);
+    const bool is_own = span_equal(address_full(&iq->to), iq->requester);
 
     if (span_is_none(iq->to.local))
         entity_server_info(iq, node);

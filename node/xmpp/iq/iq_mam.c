@@ -242,7 +242,7 @@ static int archive_search(struct archive_request *r)
         filter.sender = sender;
     /* The results would reveal that user's nickname. */
     if (r->is_of_room && filter.sender.size && !r->shows_addresses &&
-        !span_equal(sender, r->iq->asker))
+        !span_equal(sender, r->iq->requester))
         return archive_refuse(r, STANZA_ERROR_FORBIDDEN);
     if (!r->is_of_room && q->has_from && !is_owner && !q->has_with)
         bounds.with = sender;
@@ -259,7 +259,7 @@ void iq_mam_query(struct xmpp_iq *iq, const struct xml_node *payload)
     struct archive_request *r = arena_zeroed(iq->arena, sizeof(*r));
     r->iq = iq;
     r->page.owner = archive_owner(r);
-    r->page.asker = iq->xmpp ? session_info_address(iq->xmpp->session) : iq->stanza->from;
+    r->page.requester = iq->xmpp ? session_info_address(iq->xmpp->session) : iq->stanza->from;
     archive_find_room(r);
     int rc = archive_read_request(r, payload);
     const bool is_search = r->query.has_from || r->query.words.size > 0;

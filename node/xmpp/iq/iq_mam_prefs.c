@@ -102,7 +102,7 @@ void iq_mam_prefs_handle(struct xmpp_iq *iq, const struct xml_node *payload)
         prefs_set(iq, payload);
         return;
     }
-    struct xml_node *now = prefs_stored(iq->arena, xmpp_iq_view(iq), iq->asker);
+    struct xml_node *now = prefs_stored(iq->arena, xmpp_iq_view(iq), iq->requester);
     if (now)
         xmpp_iq_result(iq, now);
     else

@@ -45,7 +45,7 @@ static int privacy_read(const struct xmpp_iq *iq, struct span name, struct xml_n
     struct privacy_listing listing = {.arena = iq->arena,
                                       .list = xml_node_new(iq->arena, "list", XMPP_NS_PRIVACY)};
     xml_node_set(iq->arena, listing.list, "name", name);
-    const int rc = read_blocks(xmpp_iq_view(iq), iq->asker, privacy_add_row, &listing);
+    const int rc = read_blocks(xmpp_iq_view(iq), iq->requester, privacy_add_row, &listing);
     *ret_list = listing.list;
     return rc < 0 ? rc : (int)listing.count;
 }
@@ -125,7 +125,7 @@ static int privacy_read_item(const struct xmpp_iq *iq, const struct xml_node *it
     if (address_parse_in(value, iq->arena, &address) < 0)
         return STANZA_ERROR_JID_MALFORMED;
     const struct span text = address_full(&address);
-    if (is_deny && span_equal(address_bare(&address), iq->asker))
+    if (is_deny && span_equal(address_bare(&address), iq->requester))
         return STANZA_ERROR_NOT_ALLOWED; /* users cannot block themselves */
     if (is_deny)
         change->denied[change->denied_count++] = text;

@@ -121,7 +121,7 @@ static void enable_store(const struct xmpp_iq *iq, Admin__PushDevice *device)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     const struct push_device_list known =
-        push_device_list(xmpp_iq_view(iq), iq->asker, iq->arena);
+        push_device_list(xmpp_iq_view(iq), iq->requester, iq->arena);
     const Admin__PushDevice *oldest = NULL, *same = NULL;
     unsigned char random[ENABLE_HANDLE_SIZE];
     char digits[2 * ENABLE_HANDLE_SIZE];
@@ -130,13 +130,13 @@ static void enable_store(const struct xmpp_iq *iq, Admin__PushDevice *device)
     Store__UserRow *user = NULL;
 
     entropy_fill(random, sizeof(random));
-    device->name = push_device_name(iq->asker, device, iq->arena);
+    device->name = push_device_name(iq->requester, device, iq->arena);
     device->handle = arena_text(iq->arena, hex_write(span_of(random, sizeof(random)), digits));
     device->resource =
         arena_text(iq->arena, im_resource(session_info_address(iq->xmpp->session)));
     device->registered_us = wallclock_us();
     device->pushed_index = replica_applied(im_replica(iq->xmpp->im));
-    if (read_user(xmpp_iq_view(iq), iq->asker, &user) == 1) {
+    if (read_user(xmpp_iq_view(iq), iq->requester, &user) == 1) {
         device->user_created_us = user->created_us;
         device->credentials_index = user->credentials_index;
     }
@@ -164,7 +164,7 @@ static void enable_remove(const struct xmpp_iq *iq, const Admin__PushDevice *ask
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     const struct push_device_list known =
-        push_device_list(xmpp_iq_view(iq), iq->asker, iq->arena);
+        push_device_list(xmpp_iq_view(iq), iq->requester, iq->arena);
 
     for (size_t i = 0; i < known.count; i++)
         if (strcmp(known.devices[i]->service, asked->service) == 0 &&
@@ -186,7 +186,7 @@ void iq_push_handle(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
         return;
     }
-    const bool is_direct = span_equal(address_full(&service), routing_domain(iq->asker));
+    const bool is_direct = span_equal(address_full(&service), routing_domain(iq->requester));
     if (!is_direct)
         device.service = arena_text(iq->arena, address_full(&service));
     if (node.size)

@@ -42,8 +42,8 @@ static bool roster_add_row(struct span contact, const Store__RosterRow *row, voi
     item->name = row->name[0]
                      ? arena_copy(listing->arena, item->name)
                      : directory_profile_roster_name(xmpp_iq_view(listing->iq), listing->mode,
-                                                     listing->iq->asker, contact, row->is_to,
-                                                     listing->arena);
+                                                     listing->iq->requester, contact,
+                                                     row->is_to, listing->arena);
     for (size_t i = 0; i < item->group_count; i++)
         item->groups[i] = arena_copy(listing->arena, item->groups[i]);
     roster_stanza_add_item(listing->arena, listing->query, item);
@@ -53,7 +53,7 @@ static bool roster_add_row(struct span contact, const Store__RosterRow *row, voi
 static void roster_get(struct xmpp_iq *iq, const struct xml_node *payload)
 {
     const struct statedb_view *view = xmpp_iq_view(iq);
-    const struct span user = iq->asker;
+    const struct span user = iq->requester;
     const struct span known_text = roster_stanza_version(payload);
     const enum cluster_settings_visibility mode = directory_profile_roster_mode(view);
     CLEANUP(strbuf_done) struct strbuf version = {0};
@@ -107,12 +107,12 @@ static bool roster_is_supplied_name(const struct xmpp_iq *iq,
     const struct statedb_view *view = xmpp_iq_view(iq);
     Store__RosterRow *row = NULL;
     const bool is_subscribed =
-        read_roster_item(view, iq->asker, item->jid, &row) == 1 && row->is_to;
+        read_roster_item(view, iq->requester, item->jid, &row) == 1 && row->is_to;
 
     store__roster_row__free_unpacked(row, NULL);
     return item->name.size > 0 &&
            span_equal(item->name, directory_profile_roster_name(
-                                      view, directory_profile_roster_mode(view), iq->asker,
+                                      view, directory_profile_roster_mode(view), iq->requester,
                                       item->jid, is_subscribed, iq->arena));
 }
 
@@ -126,7 +126,7 @@ static void roster_set(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, condition);
         return;
     }
-    if (span_equal(item->jid, iq->asker)) { /* RFC 6121, 2.3.3 */
+    if (span_equal(item->jid, iq->requester)) { /* RFC 6121, 2.3.3 */
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED);
         return;
     }
@@ -148,7 +148,7 @@ void iq_roster_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 {
     const bool is_get = iq->stanza->type == STANZA_GET;
 
-    if (!span_equal(address_full(&iq->to), iq->asker)) /* RFC 6121, 2.1.5 */
+    if (!span_equal(address_full(&iq->to), iq->requester)) /* RFC 6121, 2.1.5 */
         xmpp_iq_fail(iq, is_get ? STANZA_ERROR_SERVICE_UNAVAILABLE : STANZA_ERROR_FORBIDDEN);
     else if (is_get)
         roster_get(iq, payload);

@@ -58,9 +58,9 @@ static const struct iq_handler {
 void iq_router_handle(struct xmpp_iq *iq)
 {
     const struct xml_node *payload = stanza_payload(iq->stanza);
-    const unsigned target = span_is_none(iq->to.local)                     ? IQ_SERVER
-                            : span_equal(address_full(&iq->to), iq->asker) ? IQ_OWN
-                                                                           : IQ_OTHER;
+    const unsigned target = span_is_none(iq->to.local)                         ? IQ_SERVER
+                            : span_equal(address_full(&iq->to), iq->requester) ? IQ_OWN
+                                                                               : IQ_OTHER;
 
     for (size_t i = 0; payload && i < COUNT_OF(iq_handlers); i++) {
         const struct iq_handler *h = &iq_handlers[i];

@@ -148,7 +148,7 @@ static void search_start(struct xmpp_iq *iq, const struct search_stanza *wanted,
     xmpp_iq_ticket(iq, &search->ticket);
     search->result = search_stanza_result(&search->arena, wanted->is_form);
     search_want(search, wanted);
-    if (directory_index_submit(search->view, &search->job, iq->asker) < 0) {
+    if (directory_index_submit(search->view, &search->job, iq->requester) < 0) {
         search_free(&search->job.done);
         xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
         return;

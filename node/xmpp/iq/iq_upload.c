@@ -113,7 +113,7 @@ static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *r
     uint8_t random[UPLOAD_SLOT_ID_SIZE / 2], key[UPLOAD_SLOT_KEY_SIZE];
     char id[UPLOAD_SLOT_ID_SIZE];
     CLEANUP(strbuf_done) struct strbuf put = {0}, ticket = {0};
-    if (!file_store_has_room(iq->xmpp->uploads->data_dir, request->size) ||
+    if (!file_store_has_space(iq->xmpp->uploads->data_dir, request->size) ||
         upload_key(iq, key) < 0) {
         xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
         return;

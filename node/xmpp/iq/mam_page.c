@@ -44,8 +44,8 @@ struct xml_node *mam_page_stanza(const struct mam_page *page, size_t position,
     /* XEP-0313, 4.2: flip-page reverses the sending order, but not the first and last ID. */
     const struct packet *p =
         page->rows[page->is_flipped ? page->row_count - 1 - position : position];
-    struct xml_node *message =
-        stanza_new(arena, STANZA_MESSAGE, STANZA_NORMAL, page->owner, page->asker, SPAN_NONE);
+    struct xml_node *message = stanza_new(arena, STANZA_MESSAGE, STANZA_NORMAL, page->owner,
+                                          page->requester, SPAN_NONE);
     struct xml_node *stored = span_is_none(p->room) ? xmpp_render_stored(arena, p, page->owner)
                                                     : muc_render_stored(arena, p, page->secret);
 

@@ -17,10 +17,10 @@ enum {
 
 /* Fill in the first part; the spans are borrowed. */
 struct mam_page {
-    struct span owner;    /* the user or the room */
-    struct span asker;    /* full JID */
-    struct span secret;   /* the room's, for occupant ids */
-    struct span query_id; /* SPAN_NONE: none */
+    struct span owner;     /* the user or the room */
+    struct span requester; /* full JID */
+    struct span secret;    /* the room's, for occupant ids */
+    struct span query_id;  /* SPAN_NONE: none */
     bool is_flipped;
 
     struct packet *rows[MAM_PAGE_MAX];

@@ -122,7 +122,7 @@ static void mam_search_answer(struct mam_search *s)
     struct arena *arena = &s->arena;
     struct xml_node *reply =
         stanza_new(arena, STANZA_IQ, s->rc < 0 ? STANZA_ERROR : STANZA_RESULT, asked.to,
-                   s->page.asker, asked.id);
+                   s->page.requester, asked.id);
     struct rsm_page ids = mam_page_finish(&s->page, arena);
 
     if (!s->page.is_complete && !s->is_full && s->position) { /* the time was up */
@@ -158,11 +158,11 @@ static struct span mam_search_copy(struct mam_search *s, struct span text)
     return span_is_none(text) ? text : arena_copy(&s->arena, text);
 }
 
-static bool mam_search_submit(struct mam_search *s, struct span asker)
+static bool mam_search_submit(struct mam_search *s, struct span requester)
 {
     struct im_worker *w = s->worker;
     return (w->searches || pool_new(1, MAM_SEARCH_QUEUE_MAX, &w->searches) == 0) &&
-           pool_submit_for(w->searches, &s->job, hashmap_hash(asker)) == 0;
+           pool_submit_for(w->searches, &s->job, hashmap_hash(requester)) == 0;
 }
 
 void mam_search_start(struct xmpp_iq *iq, const struct mam_page *page,
@@ -186,7 +186,7 @@ void mam_search_start(struct xmpp_iq *iq, const struct mam_page *page,
     s->sender = mam_search_copy(s, filter->sender);
     s->nick = mam_search_copy(s, filter->nick);
     s->page = (struct mam_page){.owner = mam_search_copy(s, page->owner),
-                                .asker = mam_search_copy(s, page->asker),
+                                .requester = mam_search_copy(s, page->requester),
                                 .secret = mam_search_copy(s, page->secret),
                                 .query_id = mam_search_copy(s, page->query_id),
                                 .is_flipped = page->is_flipped};
@@ -195,7 +195,7 @@ void mam_search_start(struct xmpp_iq *iq, const struct mam_page *page,
         xmpp_iq_fail_with(iq,
                           stanza_error_node(iq->arena, STANZA_ERROR_POLICY_VIOLATION,
                                             "a search has at most 16 words and 1024 bytes"));
-    } else if (!mam_search_submit(s, iq->asker)) {
+    } else if (!mam_search_submit(s, iq->requester)) {
         mam_search_free(&s->job.done);
         xmpp_iq_fail_with(iq, stanza_error_node(iq->arena, STANZA_ERROR_RESOURCE_CONSTRAINT,
                                                 "too many searches are waiting"));

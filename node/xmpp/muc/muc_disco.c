@@ -87,7 +87,7 @@ static bool disco_room(struct span room, const Store__RoomRow *row, void *arg)
 {
     const struct xmpp_iq *iq = ((const struct disco_rooms *)arg)->iq;
 
-    if (!read_room_is_listed_for(xmpp_iq_view(iq), room, row, iq->asker))
+    if (!read_room_is_listed_for(xmpp_iq_view(iq), room, row, iq->requester))
         return true;
     disco_add_remote(arg, room);
     return disco_add_room(arg, room, row->config->name);
@@ -163,7 +163,7 @@ static void disco_nick(struct xmpp_iq *iq)
 {
     Store__RoomMemberRow *member = NULL;
 
-    (void)read_room_member(xmpp_iq_view(iq), address_bare(&iq->to), iq->asker, &member);
+    (void)read_room_member(xmpp_iq_view(iq), address_bare(&iq->to), iq->requester, &member);
     xmpp_iq_result(iq,
                    muc_info_nick(iq->arena, member && member->nick[0] ? span_text(member->nick)
                                                                       : SPAN_NONE));
@@ -192,7 +192,7 @@ static void disco_room_items(struct xmpp_iq *iq)
 {
     struct disco_occupants o = {iq, disco_items(iq->arena, SPAN_NONE), {0}};
 
-    if (muc_iq_asker(iq).role != STORE__ROOM_ROLE__ROLE_NONE)
+    if (muc_iq_requester(iq).role != STORE__ROOM_ROLE__ROLE_NONE)
         (void)read_room_occupants(xmpp_iq_view(iq), address_bare(&iq->to), disco_occupant, &o);
     hashmap_done(&o.nicks);
     xmpp_iq_result(iq, o.query);

@@ -74,18 +74,18 @@ static struct muc_iq_seat muc_iq_seat_of(const struct xmpp_iq *iq)
     return seat;
 }
 
-struct muc_iq_asker muc_iq_asker(const struct xmpp_iq *iq)
+struct muc_iq_requester muc_iq_requester(const struct xmpp_iq *iq)
 {
     const struct span room = address_bare(&iq->to);
 
-    return (struct muc_iq_asker){.affiliation =
-                                     read_room_affiliation(xmpp_iq_view(iq), room, iq->asker),
-                                 .role = muc_iq_seat_of(iq).role};
+    return (struct muc_iq_requester){
+        .affiliation = read_room_affiliation(xmpp_iq_view(iq), room, iq->requester),
+        .role = muc_iq_seat_of(iq).role};
 }
 
 bool muc_iq_may_read(const struct xmpp_iq *iq)
 {
-    const struct muc_iq_asker asker = muc_iq_asker(iq);
+    const struct muc_iq_requester requester = muc_iq_requester(iq);
     Store__RoomRow *row = NULL;
 
     if (read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row) != 1)
@@ -93,9 +93,9 @@ bool muc_iq_may_read(const struct xmpp_iq *iq)
     const bool is_free =
         !row->config || (!row->config->is_members_only && !row->config->password[0]);
     store__room_row__free_unpacked(row, NULL);
-    return asker.role != STORE__ROOM_ROLE__ROLE_NONE ||
-           asker.affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER ||
-           (is_free && asker.affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_OUTCAST);
+    return requester.role != STORE__ROOM_ROLE__ROLE_NONE ||
+           requester.affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER ||
+           (is_free && requester.affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_OUTCAST);
 }
 
 /* ---- Changes ---------------------------------------------------------------------------- */
@@ -206,7 +206,7 @@ void muc_iq_grant_voice(struct xmpp_iq *in, struct span nick)
 
 static bool muc_iq_may_register(const struct xmpp_iq *iq)
 {
-    const Store__RoomAffiliation affiliation = muc_iq_asker(iq).affiliation;
+    const Store__RoomAffiliation affiliation = muc_iq_requester(iq).affiliation;
     Store__RoomRow *row = NULL;
 
     if (affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_NONE)
@@ -236,7 +236,7 @@ static void muc_iq_register(struct xmpp_iq *iq, const struct xml_node *payload)
     }
     switch (r.kind) {
     case MUC_REGISTER_FORM:
-        (void)read_room_member(xmpp_iq_view(iq), address_bare(&iq->to), iq->asker, &member);
+        (void)read_room_member(xmpp_iq_view(iq), address_bare(&iq->to), iq->requester, &member);
         xmpp_iq_result(iq, muc_register_form(iq->arena, member && member->nick[0]
                                                             ? span_text(member->nick)
                                                             : SPAN_NONE));
@@ -279,7 +279,7 @@ static struct muc_moderate_by muc_iq_moderator(const struct xmpp_iq *iq)
         by.address = muc_render_address(iq->arena, room, nick);
     if (row && !span_is_none(nick))
         by.occupant_id = muc_presence_occupant_id(
-            iq->arena, span_of(row->secret.data, row->secret.len), iq->asker);
+            iq->arena, span_of(row->secret.data, row->secret.len), iq->requester);
     if (own)
         store__room_row__free_unpacked(own, NULL);
     return by;
@@ -298,7 +298,7 @@ static void muc_iq_moderate(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
         return;
     }
-    if (muc_iq_asker(iq).role != STORE__ROOM_ROLE__ROLE_MODERATOR) {
+    if (muc_iq_requester(iq).role != STORE__ROOM_ROLE__ROLE_MODERATOR) {
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
         return;
     }
@@ -334,7 +334,7 @@ static bool muc_iq_vcard(struct xmpp_iq *iq, const struct xml_node *payload, str
     if (im_peer_of(iq->xmpp->im, owner))
         return false; /* the occupant's own cluster or server answers */
     struct xml_node *vcard = muc_vcard_of_occupant(xmpp_iq_view(iq), address_bare(&iq->to),
-                                                   owner, iq->asker, nick, iq->arena);
+                                                   owner, iq->requester, nick, iq->arena);
     if (vcard)
         xmpp_iq_result(iq, vcard);
     else

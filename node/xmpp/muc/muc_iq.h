@@ -13,11 +13,11 @@
 void muc_iq_handle(struct xmpp_iq *iq);
 
 /* The requester's affiliation and role in the addressed room. */
-struct muc_iq_asker {
+struct muc_iq_requester {
     Store__RoomAffiliation affiliation;
     Store__RoomRole role; /* ROLE_NONE: not an occupant */
 };
-struct muc_iq_asker muc_iq_asker(const struct xmpp_iq *iq);
+struct muc_iq_requester muc_iq_requester(const struct xmpp_iq *iq);
 
 /* Whether the requester may read the room's messages and subject. */
 bool muc_iq_may_read(const struct xmpp_iq *iq);

@@ -156,7 +156,7 @@ static bool lists_fill_step(const struct xmpp_iq *iq, const struct muc_admin_ite
 
 /* The error for a change of affiliation, or LISTS_NO_ERROR. */
 static enum stanza_error_condition lists_affiliation_error(const struct xmpp_iq *iq,
-                                                           struct muc_iq_asker by,
+                                                           struct muc_iq_requester by,
                                                            const Store__RoomStep *step)
 {
     const bool is_ban = step->affiliation == ROOM_PRIVILEGE_OUTCAST;
@@ -164,7 +164,7 @@ static enum stanza_error_condition lists_affiliation_error(const struct xmpp_iq 
 
     if (by.affiliation < ROOM_PRIVILEGE_ADMIN) /* XEP-0045, 9 */
         return STANZA_ERROR_FORBIDDEN;
-    if (is_ban && span_is(iq->asker, step->address)) /* XEP-0045, 9.1 */
+    if (is_ban && span_is(iq->requester, step->address)) /* XEP-0045, 9.1 */
         return STANZA_ERROR_CONFLICT;
     (void)read_room_member(xmpp_iq_view(iq), address_bare(&iq->to), span_text(step->address),
                            &member);
@@ -178,8 +178,9 @@ static enum stanza_error_condition lists_affiliation_error(const struct xmpp_iq 
 }
 
 /* The same for a change of role. */
-static enum stanza_error_condition
-lists_role_error(const struct xmpp_iq *iq, struct muc_iq_asker by, const Store__RoomStep *step)
+static enum stanza_error_condition lists_role_error(const struct xmpp_iq *iq,
+                                                    struct muc_iq_requester by,
+                                                    const Store__RoomStep *step)
 {
     Store__RoomOccupantRow *row = NULL;
 
@@ -204,7 +205,7 @@ lists_role_error(const struct xmpp_iq *iq, struct muc_iq_asker by, const Store__
 
 /* The applier checks the privileges again, but has only one reason for all these errors. */
 static void lists_change(struct xmpp_iq *iq, const struct muc_admin *request,
-                         struct muc_iq_asker asker)
+                         struct muc_iq_requester requester)
 {
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
 
@@ -217,8 +218,8 @@ static void lists_change(struct xmpp_iq *iq, const struct muc_admin *request,
             return;
         }
         const enum stanza_error_condition error =
-            request->items[i].has_role ? lists_role_error(iq, asker, step)
-                                       : lists_affiliation_error(iq, asker, step);
+            request->items[i].has_role ? lists_role_error(iq, requester, step)
+                                       : lists_affiliation_error(iq, requester, step);
         if (error != LISTS_NO_ERROR) {
             xmpp_iq_fail(iq, error);
             return;
@@ -233,16 +234,17 @@ static void lists_change(struct xmpp_iq *iq, const struct muc_admin *request,
 /* Whether the requester may read the list (XEP-0045, 8.5, 9.2, 9.5, 9.8, 10.5 and 10.8). In a
  * non-anonymous room, members may also read the lists of members, admins and owners. */
 static bool lists_may_see(const struct xmpp_iq *iq, const struct muc_admin_item *wanted,
-                          struct muc_iq_asker asker)
+                          struct muc_iq_requester requester)
 {
     Store__RoomRow *row = NULL;
     const bool is_public = wanted->has_affiliation && wanted->affiliation >= MUC_MEMBER &&
-                           asker.affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER;
+                           requester.affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER;
     const bool is_for_owners = wanted->has_affiliation && wanted->affiliation >= MUC_ADMIN;
 
-    if (asker.affiliation >= (is_for_owners ? ROOM_PRIVILEGE_OWNER : ROOM_PRIVILEGE_ADMIN) ||
+    if (requester.affiliation >=
+            (is_for_owners ? ROOM_PRIVILEGE_OWNER : ROOM_PRIVILEGE_ADMIN) ||
         (wanted->has_role && wanted->role != MUC_MODERATOR &&
-         asker.role == ROOM_PRIVILEGE_MODERATOR))
+         requester.role == ROOM_PRIVILEGE_MODERATOR))
         return true;
     if (!is_public || read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row) != 1)
         return false;
@@ -254,7 +256,7 @@ static bool lists_may_see(const struct xmpp_iq *iq, const struct muc_admin_item 
 void muc_iq_admin_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 {
     const bool is_set = iq->stanza->type == STANZA_SET;
-    const struct muc_iq_asker asker = muc_iq_asker(iq);
+    const struct muc_iq_requester requester = muc_iq_requester(iq);
     enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
     struct muc_admin request;
 
@@ -263,13 +265,13 @@ void muc_iq_admin_handle(struct xmpp_iq *iq, const struct xml_node *payload)
         return;
     }
     const bool may_ask =
-        is_set ? asker.affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_ADMIN ||
-                     asker.role == STORE__ROOM_ROLE__ROLE_MODERATOR
-               : lists_may_see(iq, &request.items[0], asker);
+        is_set ? requester.affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_ADMIN ||
+                     requester.role == STORE__ROOM_ROLE__ROLE_MODERATOR
+               : lists_may_see(iq, &request.items[0], requester);
     if (!may_ask)
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
     else if (is_set)
-        lists_change(iq, &request, asker);
+        lists_change(iq, &request, requester);
     else
         lists_show(iq, &request.items[0]);
 }

@@ -48,49 +48,50 @@ static void options_take_privacy(enum muc_config_privacy privacy, Store__RoomCon
                                                            : STORE__ROOM_ROLE__ROLE_NONE;
 }
 
-static void options_take_texts(struct arena *arena, const struct muc_config *said,
+static void options_take_texts(struct arena *arena, const struct muc_config *given,
                                Store__RoomConfig *c)
 {
-    if (said->fields & MUC_CONFIG_HAS_NAME)
-        c->name = muc_iq_text(arena, said->name);
-    if (said->fields & MUC_CONFIG_HAS_DESCRIPTION)
-        c->description = muc_iq_text(arena, said->description);
-    if (said->fields & MUC_CONFIG_HAS_LANG)
-        c->lang = muc_iq_text(arena, said->lang);
-    if (said->fields & MUC_CONFIG_HAS_PASSWORD)
-        c->password = muc_iq_text(arena, said->password);
-    if ((said->fields & MUC_CONFIG_HAS_IS_PROTECTED) && !said->is_protected)
+    if (given->fields & MUC_CONFIG_HAS_NAME)
+        c->name = muc_iq_text(arena, given->name);
+    if (given->fields & MUC_CONFIG_HAS_DESCRIPTION)
+        c->description = muc_iq_text(arena, given->description);
+    if (given->fields & MUC_CONFIG_HAS_LANG)
+        c->lang = muc_iq_text(arena, given->lang);
+    if (given->fields & MUC_CONFIG_HAS_PASSWORD)
+        c->password = muc_iq_text(arena, given->password);
+    if ((given->fields & MUC_CONFIG_HAS_IS_PROTECTED) && !given->is_protected)
         c->password = muc_iq_text(arena, SPAN_NONE);
 }
 
-void muc_iq_owner_take(struct arena *arena, const struct muc_config *said, Store__RoomConfig *c)
+void muc_iq_owner_take(struct arena *arena, const struct muc_config *given,
+                       Store__RoomConfig *c)
 {
     const struct {
         unsigned field;
         bool value;
         protobuf_c_boolean *option;
     } switches[] = {
-        {MUC_CONFIG_HAS_IS_PUBLIC, !said->is_public, &c->is_hidden},
-        {MUC_CONFIG_HAS_IS_PERSISTENT, said->is_persistent, &c->is_persistent},
-        {MUC_CONFIG_HAS_IS_MODERATED, said->is_moderated, &c->is_moderated},
-        {MUC_CONFIG_HAS_IS_MEMBERS_ONLY, said->is_members_only, &c->is_members_only},
-        {MUC_CONFIG_HAS_SHOWS_ADDRESSES, said->shows_addresses, &c->is_open},
-        {MUC_CONFIG_HAS_CAN_CHANGE_SUBJECT, said->can_change_subject, &c->is_subject_free},
-        {MUC_CONFIG_HAS_CAN_INVITE, said->can_invite, &c->is_invite_free},
+        {MUC_CONFIG_HAS_IS_PUBLIC, !given->is_public, &c->is_hidden},
+        {MUC_CONFIG_HAS_IS_PERSISTENT, given->is_persistent, &c->is_persistent},
+        {MUC_CONFIG_HAS_IS_MODERATED, given->is_moderated, &c->is_moderated},
+        {MUC_CONFIG_HAS_IS_MEMBERS_ONLY, given->is_members_only, &c->is_members_only},
+        {MUC_CONFIG_HAS_SHOWS_ADDRESSES, given->shows_addresses, &c->is_open},
+        {MUC_CONFIG_HAS_CAN_CHANGE_SUBJECT, given->can_change_subject, &c->is_subject_free},
+        {MUC_CONFIG_HAS_CAN_INVITE, given->can_invite, &c->is_invite_free},
     };
 
     for (size_t i = 0; i < COUNT_OF(switches); i++)
-        if (said->fields & switches[i].field)
+        if (given->fields & switches[i].field)
             *switches[i].option = switches[i].value;
     /* Two fields set this option and clients submit both, so the one that differs wins. */
-    if (((said->fields & MUC_CONFIG_HAS_IS_ARCHIVED) && said->is_archived == c->is_passing) ||
-        ((said->fields & MUC_CONFIG_HAS_IS_LOGGED) && said->is_logged == c->is_passing))
+    if (((given->fields & MUC_CONFIG_HAS_IS_ARCHIVED) && given->is_archived == c->is_passing) ||
+        ((given->fields & MUC_CONFIG_HAS_IS_LOGGED) && given->is_logged == c->is_passing))
         c->is_passing = !c->is_passing;
-    options_take_texts(arena, said, c);
-    if (said->fields & MUC_CONFIG_HAS_PRIVACY)
-        options_take_privacy(said->privacy, c);
-    if (said->fields & MUC_CONFIG_HAS_OCCUPANTS_MAX)
-        c->occupants_max = said->occupants_max;
+    options_take_texts(arena, given, c);
+    if (given->fields & MUC_CONFIG_HAS_PRIVACY)
+        options_take_privacy(given->privacy, c);
+    if (given->fields & MUC_CONFIG_HAS_OCCUPANTS_MAX)
+        c->occupants_max = given->occupants_max;
 }
 
 /* ---- Owners and admins ------------------------------------------------------------------ */
@@ -99,7 +100,7 @@ void muc_iq_owner_take(struct arena *arena, const struct muc_config *said, Store
 struct options_users {
     struct arena *arena;
     struct muc_config *config; /* the current configuration */
-    const struct muc_config *said;
+    const struct muc_config *given;
     Store__RoomChange *change;
 };
 
@@ -148,33 +149,33 @@ static void options_affiliate(const struct options_users *users, struct span add
 /* The form's lists replace the current ones. A JID in both lists becomes an owner. */
 static void options_take_users(const struct options_users *users)
 {
-    const struct muc_config *now = users->config, *said = users->said;
+    const struct muc_config *now = users->config, *given = users->given;
     const struct {
-        const struct muc_config_users *now, *said;
+        const struct muc_config_users *now, *given;
         Store__RoomAffiliation affiliation;
-        bool is_said;
+        bool is_given;
     } lists[] = {
-        {&now->owners, &said->owners, STORE__ROOM_AFFILIATION__AFFILIATION_OWNER,
-         said->fields & MUC_CONFIG_HAS_OWNERS},
-        {&now->admins, &said->admins, STORE__ROOM_AFFILIATION__AFFILIATION_ADMIN,
-         said->fields & MUC_CONFIG_HAS_ADMINS},
+        {&now->owners, &given->owners, STORE__ROOM_AFFILIATION__AFFILIATION_OWNER,
+         given->fields & MUC_CONFIG_HAS_OWNERS},
+        {&now->admins, &given->admins, STORE__ROOM_AFFILIATION__AFFILIATION_ADMIN,
+         given->fields & MUC_CONFIG_HAS_ADMINS},
     };
 
     users->change->steps =
         arena_zeroed(users->arena, sizeof(void *) * 4 * MUC_CONFIG_USERS_MAX);
     for (size_t i = 0; i < 2; i++) {
-        const bool other_is_said = lists[1 - i].is_said;
-        for (size_t j = 0; lists[i].is_said && j < lists[i].said->count; j++) {
-            const struct muc_config_users before = {lists[i].said->addresses, j};
-            const struct span address = lists[i].said->addresses[j];
+        const bool other_is_given = lists[1 - i].is_given;
+        for (size_t j = 0; lists[i].is_given && j < lists[i].given->count; j++) {
+            const struct muc_config_users before = {lists[i].given->addresses, j};
+            const struct span address = lists[i].given->addresses[j];
             if (!options_has(lists[i].now, address) && !options_has(&before, address) &&
-                !(i == 1 && other_is_said && options_has(lists[0].said, address)))
+                !(i == 1 && other_is_given && options_has(lists[0].given, address)))
                 options_affiliate(users, address, lists[i].affiliation);
         }
-        for (size_t j = 0; lists[i].is_said && j < lists[i].now->count; j++) {
+        for (size_t j = 0; lists[i].is_given && j < lists[i].now->count; j++) {
             const struct span address = lists[i].now->addresses[j];
-            if (!options_has(lists[i].said, address) &&
-                !(other_is_said && options_has(lists[1 - i].said, address)))
+            if (!options_has(lists[i].given, address) &&
+                !(other_is_given && options_has(lists[1 - i].given, address)))
                 options_affiliate(users, address, STORE__ROOM_AFFILIATION__AFFILIATION_NONE);
         }
     }
@@ -183,14 +184,14 @@ static void options_take_users(const struct options_users *users)
 /* ---- Requests --------------------------------------------------------------------------- */
 
 static void options_configure(struct xmpp_iq *iq, const Store__RoomRow *row,
-                              const struct muc_config *said, struct muc_config *now)
+                              const struct muc_config *given, struct muc_config *now)
 {
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
     Store__RoomConfig config = *row->config;
-    const struct options_users users = {iq->arena, now, said, &change};
+    const struct options_users users = {iq->arena, now, given, &change};
 
-    muc_iq_owner_take(iq->arena, said, &config);
-    if (said->is_protected && !config.password[0]) { /* XEP-0045, 10.1.3 */
+    muc_iq_owner_take(iq->arena, given, &config);
+    if (given->is_protected && !config.password[0]) { /* XEP-0045, 10.1.3 */
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ACCEPTABLE);
         return;
     }
@@ -247,7 +248,7 @@ void muc_iq_owner_handle(struct xmpp_iq *iq, const struct xml_node *payload)
     if (muc_owner_parse(payload, iq->stanza->type == STANZA_SET, iq->arena, &request,
                         &condition) < 0)
         xmpp_iq_fail(iq, condition);
-    else if (muc_iq_asker(iq).affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_OWNER)
+    else if (muc_iq_requester(iq).affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_OWNER)
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
     else if (read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row) != 1 || !row->config)
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);

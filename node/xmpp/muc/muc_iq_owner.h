@@ -13,5 +13,5 @@ void muc_iq_owner_handle(struct xmpp_iq *iq, const struct xml_node *payload);
  * strings. */
 void muc_iq_owner_show(const Store__RoomConfig *stored, struct muc_config *ret_config);
 /* Overwrites the stored options with the fields that a form contains, except the user lists. */
-void muc_iq_owner_take(struct arena *arena, const struct muc_config *said,
+void muc_iq_owner_take(struct arena *arena, const struct muc_config *given,
                        Store__RoomConfig *c);

@@ -61,7 +61,7 @@ static bool muc_search_local(struct span room, const Store__RoomRow *row, void *
     const Store__RoomConfig *c = row->config;
     const struct xmpp_iq *iq = ((const struct muc_search *)arg)->iq;
 
-    if (read_room_is_listed_for(xmpp_iq_view(iq), room, row, iq->asker))
+    if (read_room_is_listed_for(xmpp_iq_view(iq), room, row, iq->requester))
         muc_search_offer(
             arg, (struct channel_search_item){.address = room,
                                               .name = span_text(c->name),

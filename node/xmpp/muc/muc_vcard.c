@@ -71,7 +71,7 @@ void muc_vcard_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 {
     if (iq->stanza->type == STANZA_GET)
         muc_vcard_get(iq);
-    else if (muc_iq_asker(iq).affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_OWNER)
+    else if (muc_iq_requester(iq).affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_OWNER)
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
     else if (xmpp_iq_require_level(iq, 1))
         muc_vcard_set(iq, payload);

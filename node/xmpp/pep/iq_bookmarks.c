@@ -72,7 +72,7 @@ static void bookmarks_set_options(const struct xmpp_iq *iq, Store__ItemStep *ste
 {
     Store__ItemNodeRow *node = NULL;
 
-    if (read_item_node(xmpp_iq_view(iq), iq->asker, SPAN(BOOKMARKS_NODE), &node) == 1) {
+    if (read_item_node(xmpp_iq_view(iq), iq->requester, SPAN(BOOKMARKS_NODE), &node) == 1) {
         store__item_node_row__free_unpacked(node, NULL);
         return;
     }
@@ -105,7 +105,7 @@ static void bookmarks_take_one(const struct xmpp_iq *iq, const struct xml_node *
 void iq_bookmarks_take(const struct xmpp_iq *iq, struct xml_node *storage,
                        struct pep_batch *steps)
 {
-    struct bookmarks_rows *all = bookmarks_read(xmpp_iq_view(iq), iq->asker, iq->arena);
+    struct bookmarks_rows *all = bookmarks_read(xmpp_iq_view(iq), iq->requester, iq->arena);
     const struct xml_node *c = xml_node_child(storage, "conference", BOOKMARKS_STORAGE);
 
     for (; c; c = xml_node_next(c, "conference", BOOKMARKS_STORAGE))

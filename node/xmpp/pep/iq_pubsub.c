@@ -55,7 +55,7 @@ Store__ItemOptions *iq_pubsub_options_row(struct arena *arena,
     row->last = (Store__ItemLast)o->last;
     row->is_retract_quiet = o->is_retract_quiet;
     row->is_delete_quiet = o->is_delete_quiet;
-    row->is_configure_told = o->is_configure_told;
+    row->is_configure_told = o->is_configure_notified;
     row->title =
         packet_borrowed(span_is_none(o->title) ? SPAN("") : arena_copy(arena, o->title));
     row->type = packet_borrowed(span_is_none(o->type) ? SPAN("") : arena_copy(arena, o->type));
@@ -75,7 +75,7 @@ struct pubsub_stanza_options iq_pubsub_options_of(struct arena *arena,
                                       .is_volatile = row->is_volatile,
                                       .is_retract_quiet = row->is_retract_quiet,
                                       .is_delete_quiet = row->is_delete_quiet,
-                                      .is_configure_told = row->is_configure_told};
+                                      .is_configure_notified = row->is_configure_told};
 
     o.omits_payloads = row->fields & APPLY_ITEM_OMITS_PAYLOADS;
     o.title = arena_copy(arena, span_text(row->title));
@@ -116,7 +116,7 @@ static void pubsub_show_form(struct xmpp_iq *iq, struct span node,
 
     for (size_t i = 0; i < options->group_count; i++)
         (void)hashmap_set(&groups.offered, options->groups[i], &groups);
-    (void)read_roster(xmpp_iq_view(iq), iq->asker, pubsub_offer_groups, &groups);
+    (void)read_roster(xmpp_iq_view(iq), iq->requester, pubsub_offer_groups, &groups);
     hashmap_done(&groups.offered);
     xmpp_iq_result(iq, pubsub);
 }
@@ -126,7 +126,7 @@ static void pubsub_show_options(struct xmpp_iq *iq, struct span node)
     Store__ItemNodeRow *row = NULL;
 
     if (pep_batch_is_hidden(node) ||
-        read_item_node(xmpp_iq_view(iq), iq->asker, node, &row) != 1) {
+        read_item_node(xmpp_iq_view(iq), iq->requester, node, &row) != 1) {
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
         return;
     }
@@ -142,14 +142,14 @@ static bool pubsub_may_read(const struct xmpp_iq *iq, struct span node,
                             const Store__ItemOptions *options)
 {
     return !pep_batch_is_hidden(node) &&
-           pep_notify_may_see(xmpp_iq_view(iq), address_full(&iq->to), options, iq->asker);
+           pep_notify_may_see(xmpp_iq_view(iq), address_full(&iq->to), options, iq->requester);
 }
 
 /* The vCard4 that the directory supplies for this node, or NULL. */
 static const struct xml_node *pubsub_vcard4(const struct xmpp_iq *iq, struct span node)
 {
     return span_is(node, VCARD4_NODE)
-               ? user_vcard_as_vcard4(xmpp_iq_view(iq), address_full(&iq->to), iq->asker,
+               ? user_vcard_as_vcard4(xmpp_iq_view(iq), address_full(&iq->to), iq->requester,
                                       iq->arena)
                : NULL;
 }
@@ -159,7 +159,7 @@ static bool pubsub_is_supplied(const struct xmpp_iq *iq, struct span node)
 {
     return pubsub_vcard4(iq, node) ||
            directory_profile_photo_node(xmpp_iq_view(iq), address_full(&iq->to), node,
-                                        iq->asker)
+                                        iq->requester)
                    .size > 0;
 }
 
@@ -257,7 +257,7 @@ static void pubsub_subscribe_remote(const struct xmpp_iq *iq, struct span node,
 
     remote->worker = iq->worker;
     strbuf_add(&remote->ticket, ticket);
-    subscribe.user = arena_text(iq->arena, iq->asker);
+    subscribe.user = arena_text(iq->arena, iq->requester);
     subscribe.owner = arena_text(iq->arena, address_full(&iq->to));
     subscribe.node = arena_text(iq->arena, node);
     subscribe.is_cancelled = is_cancelled;
@@ -274,7 +274,7 @@ static void pubsub_subscribe(struct xmpp_iq *iq, const struct pubsub_stanza *req
                                                          "invalid-jid", NULL};
     CLEANUP(strbuf_done) struct strbuf ticket = {0};
     const bool is_cancelled = request->kind == PUBSUB_STANZA_UNSUBSCRIBE;
-    const struct span user = iq->asker, owner = address_full(&iq->to);
+    const struct span user = iq->requester, owner = address_full(&iq->to);
     struct address subscriber;
 
     if (address_parse_in(request->subscriber, iq->arena, &subscriber) < 0 ||
@@ -385,7 +385,7 @@ static void pubsub_handle_own(struct xmpp_iq *iq, const struct pubsub_stanza *re
 
 void iq_pubsub_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 {
-    const struct span user = iq->asker;
+    const struct span user = iq->requester;
     const struct span owner = address_full(&iq->to);
     struct pubsub_stanza request = {0};
     struct pubsub_stanza_refusal refusal = {0};

@@ -37,10 +37,10 @@ static struct span storage_bytes(const struct xmpp_iq *iq, const struct xml_node
 static void storage_vcard_set(struct xmpp_iq *iq, struct xml_node *vcard)
 {
     const struct xml_node *supplied =
-        user_vcard_supplied(xmpp_iq_view(iq), iq->asker, iq->asker, iq->arena);
+        user_vcard_supplied(xmpp_iq_view(iq), iq->requester, iq->requester, iq->arena);
     struct pep_batch steps = {.arena = iq->arena};
 
-    user_avatar_take(xmpp_iq_view(iq), iq->asker, vcard, &steps);
+    user_avatar_take(xmpp_iq_view(iq), iq->requester, vcard, &steps);
     if (supplied)
         vcard_remove_supplied(vcard, supplied);
     pep_batch_hide(&steps, SPAN(PEP_BATCH_VCARD), SPAN(PEP_BATCH_VCARD_ID),
@@ -57,13 +57,13 @@ void iq_storage_vcard(struct xmpp_iq *iq, const struct xml_node *payload)
     const struct span owner = address_full(&iq->to);
     const bool is_set = iq->stanza->type == STANZA_SET;
     struct xml_node *vcard =
-        is_set ? NULL : user_vcard_read(view, owner, iq->asker, false, iq->arena);
+        is_set ? NULL : user_vcard_read(view, owner, iq->requester, false, iq->arena);
 
     if (vcard)
         xmpp_iq_result(iq, vcard);
-    else if (is_set && span_equal(owner, iq->asker))
+    else if (is_set && span_equal(owner, iq->requester))
         storage_vcard_set(iq, xml_node_copy(iq->arena, payload));
-    else if (is_set && pep_notify_is_trusted(view, owner, iq->asker))
+    else if (is_set && pep_notify_is_trusted(view, owner, iq->requester))
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
     else
         xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE); /* as for an unknown account */
@@ -104,7 +104,8 @@ static void storage_private_get(struct xmpp_iq *iq, const struct xml_node *eleme
 {
     struct xml_node *query = xml_node_new(iq->arena, "query", XMPP_NS_PRIVATE);
 
-    xml_node_add(query, storage_private_find(xmpp_iq_view(iq), iq->asker, element, iq->arena));
+    xml_node_add(query,
+                 storage_private_find(xmpp_iq_view(iq), iq->requester, element, iq->arena));
     xmpp_iq_result(iq, query);
 }
 

@@ -148,7 +148,7 @@ void pubsub_change_request(struct xmpp_iq *iq, const struct pubsub_stanza *reque
                 request->options.fields ? options : NULL;
         else
             pep_batch_add(&steps, STORE__ITEM_STEP__KIND__RETRACT, request->node, id)->is_told =
-                request->is_told;
+                request->is_notified;
     }
     if (request->item_count == 0)
         pep_batch_add(&steps, node_steps[request->kind], request->node, SPAN_NONE)->options =

@@ -140,7 +140,7 @@ void pubsub_page_answer(struct xmpp_iq *iq, const struct pubsub_stanza *request)
 {
     struct pubsub_page listing = {.arena = iq->arena, .max = SIZE_MAX};
     const struct span photo = directory_profile_photo_node(
-        xmpp_iq_view(iq), address_full(&iq->to), request->node, iq->asker);
+        xmpp_iq_view(iq), address_full(&iq->to), request->node, iq->requester);
     const struct span node = photo.size ? photo : request->node;
 
     if (request->item_count) {

@@ -76,7 +76,7 @@ static bool pubsub_disco_add_node(struct span name, const Store__ItemNodeRow *no
     struct arena *arena = p->iq->arena;
 
     if ((p->rsm.after.size && span_compare(name, p->rsm.after) <= 0) ||
-        !pubsub_disco_is_visible(node, p->iq->asker))
+        !pubsub_disco_is_visible(node, p->iq->requester))
         return true;
     p->is_cut = p->left == 0;
     if (p->is_cut)
@@ -128,7 +128,7 @@ static void pubsub_disco_items(struct xmpp_iq *iq, struct span name,
                                const Store__ItemNodeRow *node)
 {
     struct pubsub_disco_page p = {.iq = iq, .query = disco_items(iq->arena, name)};
-    const char *refusal = pubsub_privilege_read_refusal(node, iq->asker);
+    const char *refusal = pubsub_privilege_read_refusal(node, iq->requester);
 
     if (refusal)
         xmpp_iq_fail_with(iq, pubsub_change_error(iq->arena, refusal));
@@ -176,7 +176,7 @@ void pubsub_disco_handle(struct xmpp_iq *iq, const struct xml_node *payload)
     else if (name.size == 0)
         pubsub_disco_nodes(iq, payload);
     else if (read_item_node(xmpp_iq_view(iq), iq->to.domain, name, &node) != 1 ||
-             !pubsub_disco_is_visible(node, iq->asker))
+             !pubsub_disco_is_visible(node, iq->requester))
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
     else if (is_info)
         pubsub_disco_metadata(iq, name, node);

@@ -122,7 +122,7 @@ void pubsub_members_subscribe(struct xmpp_iq *iq, const struct pubsub_stanza *re
 
     /* Unsubscribing another user is forbidden (6.2.3.3), which the applier reports. */
     if (address_parse_in(request->subscriber, iq->arena, &jid) < 0 ||
-        (entry.is_subscribed && !span_equal(address_bare(&jid), iq->asker))) {
+        (entry.is_subscribed && !span_equal(address_bare(&jid), iq->requester))) {
         xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &invalid));
         return;
     }
@@ -159,7 +159,7 @@ static bool pubsub_members_add(struct span name, const Store__ItemNodeRow *node,
             .address = span_text(r->is_affiliations ? node->members[i]->address
                                                     : node->options->subscribers[i]),
             .is_subscribed = !r->is_affiliations};
-        if (!r->is_of_owner && !span_equal(im_bare(entry.address), l->iq->asker))
+        if (!r->is_of_owner && !span_equal(im_bare(entry.address), l->iq->requester))
             continue;
         if (r->is_affiliations) {
             entry.affiliation = (enum pubsub_admin_affiliation)node->members[i]->affiliation;
@@ -178,7 +178,7 @@ static void pubsub_members_of_node(struct xmpp_iq *iq, struct pubsub_members_lis
     if (read_item_node(xmpp_iq_view(iq), iq->to.domain, r->node, &node) != 1) {
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
     } else if (r->is_of_owner &&
-               pubsub_privilege_of(node, iq->asker) != PUBSUB_PRIVILEGE(OWNER)) {
+               pubsub_privilege_of(node, iq->requester) != PUBSUB_PRIVILEGE(OWNER)) {
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
     } else if (iq->stanza->type == STANZA_SET) { /* a set without changes */
         xmpp_iq_result(iq, NULL);

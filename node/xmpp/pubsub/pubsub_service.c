@@ -53,13 +53,13 @@ static void pubsub_service_read(struct xmpp_iq *iq, const struct pubsub_stanza *
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
         return;
     }
-    const char *refusal = pubsub_privilege_read_refusal(node, iq->asker);
+    const char *refusal = pubsub_privilege_read_refusal(node, iq->requester);
     const struct pubsub_stanza_options options = iq_pubsub_options_of(iq->arena, node->options);
     if (request->kind == PUBSUB_STANZA_ITEMS && refusal)
         xmpp_iq_fail_with(iq, pubsub_change_error(iq->arena, refusal));
     else if (request->kind == PUBSUB_STANZA_ITEMS)
         pubsub_page_answer(iq, request);
-    else if (pubsub_privilege_of(node, iq->asker) != PUBSUB_PRIVILEGE(OWNER))
+    else if (pubsub_privilege_of(node, iq->requester) != PUBSUB_PRIVILEGE(OWNER))
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
     else
         xmpp_iq_result(

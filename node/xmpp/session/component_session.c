@@ -212,7 +212,7 @@ static void component_ask_account(struct component_stanza *in)
     in->stanza.from = address_full(&in->from);
     in->stanza.to = address_full(&in->to);
     struct xmpp_iq iq = {.worker = im_worker_of(in->component->im, in->from.domain),
-                         .asker = address_bare(&in->from),
+                         .requester = address_bare(&in->from),
                          .arena = in->arena,
                          .stanza = &in->stanza,
                          .to = in->to};

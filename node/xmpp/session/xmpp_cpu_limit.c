@@ -132,7 +132,7 @@ void xmpp_cpu_limit_window(struct xmpp_session *f, bool is_open)
 }
 
 /* Whether the element is an IQ get, which is pointless once the client has disconnected. */
-static bool share_is_question(const struct xml_node *node)
+static bool share_is_iq_get(const struct xml_node *node)
 {
     return span_is(node->name, "iq") && span_is(xml_node_attr(node, "type"), "get");
 }
@@ -141,7 +141,7 @@ bool xmpp_cpu_limit_flush(struct xmpp_session *f, bool is_orderly)
 {
     while (f->share.first) {
         struct xmpp_cpu_limit_item *item = f->share.first;
-        const bool is_taken = (is_orderly || !f->flow.is_on) && !share_is_question(item->node);
+        const bool is_taken = (is_orderly || !f->flow.is_on) && !share_is_iq_get(item->node);
         if (is_taken && xmpp_order_holds(f, item->node))
             return false;
         (void)share_next(&f->share);

@@ -200,7 +200,7 @@ static struct xmpp_iq intake_request(struct intake *in)
 {
     return (struct xmpp_iq){.worker = in->xmpp->worker,
                             .xmpp = in->xmpp,
-                            .asker = span_text(in->xmpp->user),
+                            .requester = span_text(in->xmpp->user),
                             .arena = in->arena,
                             .stanza = &in->stanza,
                             .n = in->n,

@@ -62,10 +62,10 @@ struct bosh {
     struct strbuf input;  /* from c2s: the start of an incomplete element */
     struct strbuf output; /* complete elements for the client */
     struct wheel_timer timer;
-    bool is_told;     /* the session creation response was sent */
-    bool is_known;    /* the client has authenticated */
-    bool is_ended;    /* c2s has ended the stream */
-    bool is_in_error; /* it ended with a stream error */
+    bool is_creation_answered; /* the session creation response was sent */
+    bool is_known;             /* the client has authenticated */
+    bool is_ended;             /* c2s has ended the stream */
+    bool is_in_error;          /* it ended with a stream error */
 };
 
 /* ---- Calls between workers --------------------------------------------------------------- */
@@ -229,8 +229,9 @@ static void bosh_answer(struct bosh *b, struct bosh_slot *slot)
                                      : "remote-connection-failed",
                       strbuf_span(&b->output));
     else
-        bosh_body_answer(&slot->answer, b->is_told ? NULL : &terms, strbuf_span(&b->output));
-    b->is_told = true;
+        bosh_body_answer(&slot->answer, b->is_creation_answered ? NULL : &terms,
+                         strbuf_span(&b->output));
+    b->is_creation_answered = true;
     strbuf_done(&b->output);
     bosh_return(b, slot);
 }

@@ -122,7 +122,7 @@ static struct sockaddr_storage web_client_address(const struct c2s *c,
 static void web_upgrade(struct c2s *c, struct http_exchange *x)
 {
     CLEANUP(strbuf_done) struct strbuf accept = {0};
-    int status = websocket_greet(&x->request, "xmpp", &accept);
+    int status = websocket_handshake(&x->request, "xmpp", &accept);
 
     if (status == 0 && c->service->is_closing)
         status = 503;
@@ -167,7 +167,7 @@ static void web_answer_bosh(struct http_exchange *x, int status, struct span bod
 static void web_wait(struct c2s *c)
 {
     const struct c2s_config *config = &c->service->config;
-    loop_timer_after(config->loop, &c->patience, config->limits.sign_in_ms);
+    loop_timer_after(config->loop, &c->deadline, config->limits.sign_in_ms);
 }
 
 static void web_bosh_answered(struct bosh_call *call, void *arg)

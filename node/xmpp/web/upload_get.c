@@ -54,7 +54,7 @@ struct upload_get {
     int fd;
     uint64_t from, left; /* offset and size of the bytes still to send */
     struct strbuf piece;
-    struct wheel_timer patience;
+    struct wheel_timer deadline;
     bool is_working, is_fetched, is_fetched_from_peers, is_read;
     bool is_unsure; /* the fetch from other nodes failed, so the file may exist */
     int rc;
@@ -63,7 +63,7 @@ struct upload_get {
 static void get_free(struct upload_get *g)
 {
     struct c2s_service *service = g->service;
-    wheel_cancel(loop_wheel(g->loop), &g->patience);
+    wheel_cancel(loop_wheel(g->loop), &g->deadline);
     if (g->fd >= 0)
         (void)close(g->fd);
     strbuf_done(&g->piece);
@@ -111,7 +111,7 @@ static void get_sent(uv_work_t *work, int status)
     g->left -= g->piece.size;
     http_msg_body(g->x, strbuf_span(&g->piece));
     strbuf_clear(&g->piece);
-    loop_timer_after(g->loop, &g->patience, UPLOAD_GET_PIECE_MS);
+    loop_timer_after(g->loop, &g->deadline, UPLOAD_GET_PIECE_MS);
     c2s_web_flush(g->c);
 }
 
@@ -341,7 +341,7 @@ struct upload_get *upload_get_begin(struct c2s *c, struct http_exchange *x)
     g->loop = c->service->config.loop;
     g->place = c->service->config.uploads;
     g->fd = -1;
-    g->patience = (struct wheel_timer){.expired = get_timed_out, .arg = g};
+    g->deadline = (struct wheel_timer){.expired = get_timed_out, .arg = g};
     memcpy(g->id, id.ptr, sizeof(g->id));
     g->is_working = true;
     (void)uv_queue_work(loop_uv(g->loop), &g->work, get_open, get_opened);
@@ -351,7 +351,7 @@ struct upload_get *upload_get_begin(struct c2s *c, struct http_exchange *x)
 void upload_get_cancel(struct upload_get *g)
 {
     g->c = NULL;
-    wheel_cancel(loop_wheel(g->loop), &g->patience);
+    wheel_cancel(loop_wheel(g->loop), &g->deadline);
     if (!g->is_working)
         get_free(g);
 }

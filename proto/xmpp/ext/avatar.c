@@ -113,9 +113,9 @@ bool avatar_mark(struct arena *arena, struct xml_node *presence, struct span has
 {
     const struct xml_node *x = xml_node_child(presence, "x", AVATAR_UPDATE);
     const struct xml_node *photo = x ? xml_node_child(x, "photo", AVATAR_UPDATE) : NULL;
-    const struct span said = photo ? xml_node_text(photo, arena) : SPAN_NONE;
+    const struct span hash_text = photo ? xml_node_text(photo, arena) : SPAN_NONE;
 
-    if (photo && (said.size == 0 || span_equal(said, hash)))
+    if (photo && (hash_text.size == 0 || span_equal(hash_text, hash)))
         return false;
     (void)xml_node_remove_all(presence, "x", AVATAR_UPDATE);
     struct xml_node *mark = xml_node_add_new(arena, presence, "x", AVATAR_UPDATE);

@@ -54,13 +54,13 @@ bool caps_answer(const struct stanza *iq, struct caps *ret_caps,
     if ((iq->type != STANZA_RESULT && iq->type != STANZA_ERROR) || span_is_none(iq->id) ||
         !span_has_prefix(iq->id, SPAN(CAPS_ID_PREFIX)))
         return false;
-    const bool is_said =
+    const bool is_present =
         iq->type == STANZA_RESULT && query && xml_node_is(query, "query", XMPP_NS_DISCO_INFO);
     const struct span asked = span_from(iq->id, strlen(CAPS_ID_PREFIX));
     const struct span hash = span_first(asked, span_index(asked, '/'));
     *ret_caps = (struct caps){.hash = hash.size ? hash : SPAN_NONE,
                               .ver = span_from(asked, hash.size + 1)};
-    *ret_query = is_said ? query : NULL;
+    *ret_query = is_present ? query : NULL;
     return true;
 }
 

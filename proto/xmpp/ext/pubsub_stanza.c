@@ -146,7 +146,7 @@ static bool pubsub_options_read(const struct xml_node *form, struct arena *arena
     if (pubsub_field(&f, "pubsub#notify_delete", PUBSUB_STANZA_HAS_DELETE, &value))
         o->is_delete_quiet = !pubsub_bool(&f, value);
     if (pubsub_field(&f, "pubsub#notify_config", PUBSUB_STANZA_HAS_CONFIGURE, &value))
-        o->is_configure_told = pubsub_bool(&f, value);
+        o->is_configure_notified = pubsub_bool(&f, value);
     if (pubsub_field(&f, "pubsub#title", PUBSUB_STANZA_HAS_TITLE, &value))
         o->title = utf8_cut(value, PUBSUB_STANZA_NAME_MAX);
     if (pubsub_field(&f, "pubsub#type", PUBSUB_STANZA_HAS_TYPE, &value))
@@ -206,7 +206,7 @@ struct xml_node *pubsub_stanza_configuration(struct arena *arena, struct span no
     dataform_add_bool(arena, form, "pubsub#deliver_payloads", !o->omits_payloads);
     dataform_add_bool(arena, form, "pubsub#notify_retract", !o->is_retract_quiet);
     dataform_add_bool(arena, form, "pubsub#notify_delete", !o->is_delete_quiet);
-    dataform_add_bool(arena, form, "pubsub#notify_config", o->is_configure_told);
+    dataform_add_bool(arena, form, "pubsub#notify_config", o->is_configure_notified);
     return pubsub;
 }
 
@@ -276,7 +276,7 @@ static int pubsub_retract_parse(struct pubsub_reading *r)
         return rc;
     if (r->request->item_count == 0)
         return pubsub_refuse(r->refusal, STANZA_ERROR_BAD_REQUEST, "item-required");
-    r->request->is_told = span_is(notify, "1") || span_is(notify, "true");
+    r->request->is_notified = span_is(notify, "1") || span_is(notify, "true");
     return 0;
 }
 

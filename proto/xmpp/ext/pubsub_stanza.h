@@ -63,7 +63,7 @@ struct pubsub_stanza_options {
     enum pubsub_stanza_last last;
     uint32_t items_max; /* 0: one; UINT32_MAX: as many as are allowed */
     bool is_volatile;   /* persist_items is false */
-    bool is_retract_quiet, is_delete_quiet, is_configure_told;
+    bool is_retract_quiet, is_delete_quiet, is_configure_notified;
     bool omits_payloads;       /* deliver_payloads is false */
     bool is_unsupported;       /* the form asks for a behavior that no node has */
     bool has_other_publishers; /* the same for PEP: a publish_model other than "publishers" */
@@ -82,8 +82,8 @@ struct pubsub_stanza {
     struct span node;
     struct pubsub_stanza_item *items;
     size_t item_count;
-    bool is_told; /* for RETRACT: notify='true' */
-    bool has_max; /* for ITEMS: only the latest `max` */
+    bool is_notified; /* for RETRACT: notify='true' */
+    bool has_max;     /* for ITEMS: only the latest `max` */
     uint32_t max;
     struct span subscriber; /* for SUBSCRIBE and UNSUBSCRIBE: a JID, not normalized */
     struct rsm rsm;

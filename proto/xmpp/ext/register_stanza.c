@@ -49,7 +49,7 @@ enum register_stanza_kind register_stanza_read(const struct xml_node *iq,
     if (!query || xml_node_attr(iq, "id").size == 0)
         return REGISTER_STANZA_OTHER;
     if (span_is(type, "get"))
-        return REGISTER_STANZA_QUESTION;
+        return REGISTER_STANZA_GET_FIELDS;
     if (!span_is(type, "set"))
         return REGISTER_STANZA_OTHER;
     *ret_username = register_field(query, "username");

@@ -29,8 +29,8 @@ struct xml_node *register_stanza_form(struct arena *arena, struct span username)
 /* ---- Before authentication ------------------------------------------------------------- */
 
 enum register_stanza_kind {
-    REGISTER_STANZA_OTHER,    /* not a registration request */
-    REGISTER_STANZA_QUESTION, /* requests the registration fields */
+    REGISTER_STANZA_OTHER,      /* not a registration request */
+    REGISTER_STANZA_GET_FIELDS, /* requests the registration fields */
     REGISTER_STANZA_INCOMPLETE,
     REGISTER_STANZA_ACCOUNT, /* has username and password, borrowed from the element */
 };

@@ -272,7 +272,7 @@ static enum xmpp_stream_action register_element(struct xmpp_stream *s, const str
     strbuf_clear(&s->iq_id);
     strbuf_add(&s->iq_id, xml_node_attr(n, "id"));
     switch (kind) {
-    case REGISTER_STANZA_QUESTION:
+    case REGISTER_STANZA_GET_FIELDS:
         register_stanza_offer(out, strbuf_span(&s->iq_id));
         return XMPP_STREAM_CONTINUE;
     case REGISTER_STANZA_ACCOUNT:

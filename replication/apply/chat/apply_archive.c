@@ -41,7 +41,7 @@ void apply_archive_prefs(struct apply *a, const Store__ArchivePrefsSet *c)
 {
     const struct span user = span_text(c->user);
 
-    if (!apply_is_asker(a, user))
+    if (!apply_is_requester(a, user))
         return;
     if (!c->prefs || c->prefs->default_mode < STORE__ARCHIVE_PREFS__DEFAULT__ALWAYS ||
         c->prefs->default_mode > STORE__ARCHIVE_PREFS__DEFAULT__ROSTER ||

@@ -39,17 +39,17 @@ static const char *groupchat_post(struct apply *a, const struct groupchat *g)
     const Store__MessagePut *c = g->command;
     const Store__RoomConfig *config = g->room.row->config;
     const bool is_for_all = c->only_role == ROOM_PRIVILEGE_OUTSIDE;
-    Store__RoomMessage said = STORE__ROOM_MESSAGE__INIT;
+    Store__RoomMessage groupchat = STORE__ROOM_MESSAGE__INIT;
 
     if (c->is_subject && !room_privilege_may_set_subject(g->right, config))
         return "not-allowed";
     /* XEP-0045, 7.13: a visitor may still send a voice request to the moderators. */
     if (is_for_all && g->right.role < ROOM_PRIVILEGE_PARTICIPANT)
         return "no-voice";
-    said.nick = g->sender->nick;
-    said.only_role = c->only_role;
-    said.is_subject = c->is_subject;
-    apply_message_put_in_room(a, c, g->room.name, &said,
+    groupchat.nick = g->sender->nick;
+    groupchat.only_role = c->only_role;
+    groupchat.is_subject = c->is_subject;
+    apply_message_put_in_room(a, c, g->room.name, &groupchat,
                               is_for_all && c->class_ == STORE__MESSAGE_CLASS__KEEP &&
                                   read_room_archives(g->room.row, c->is_unarchived));
     if (c->is_subject)
@@ -82,7 +82,7 @@ static const char *groupchat_send_private(struct apply *a, const struct groupcha
     const struct span to = span_text(g->command->to);
     const char *nick = to.ptr + g->room.name.size + 1;
     const struct apply_room_row_list others = apply_room_row_by_nick(a, g->room.name, nick);
-    Store__RoomMessage said = STORE__ROOM_MESSAGE__INIT;
+    Store__RoomMessage groupchat = STORE__ROOM_MESSAGE__INIT;
 
     if (others.count == 0)
         return "no-such-occupant";
@@ -92,9 +92,9 @@ static const char *groupchat_send_private(struct apply *a, const struct groupcha
     if (!room_privilege_may_send_private(g->right, room_privilege_of(others.rows[0]),
                                          g->room.row->config))
         return "not-allowed";
-    said.nick = g->sender->nick;
-    said.only_user = apply_text(a, apply_bare(span_text(others.rows[0]->address)));
-    apply_message_put_in_room(a, g->command, g->room.name, &said, false);
+    groupchat.nick = g->sender->nick;
+    groupchat.only_user = apply_text(a, apply_bare(span_text(others.rows[0]->address)));
+    apply_message_put_in_room(a, g->command, g->room.name, &groupchat, false);
     return NULL;
 }
 
@@ -179,7 +179,7 @@ static void groupchat_put_past(struct apply *a, const Store__MessagePut *c)
 {
     const struct span name = span_text(c->room), to = span_text(c->to);
     Store__RoomOccupantRow sender = STORE__ROOM_OCCUPANT_ROW__INIT;
-    Store__RoomMessage said = STORE__ROOM_MESSAGE__INIT;
+    Store__RoomMessage groupchat = STORE__ROOM_MESSAGE__INIT;
     struct groupchat g = {.command = c, .sender = &sender};
     Store__MessagePut put = *c;
 
@@ -191,12 +191,12 @@ static void groupchat_put_past(struct apply *a, const Store__MessagePut *c)
         apply_refuse(a, "no-such-room");
         return;
     }
-    sender.nick = said.nick = apply_text(a, span_from(to, name.size + 1));
+    sender.nick = groupchat.nick = apply_text(a, span_from(to, name.size + 1));
     put.to = c->room;
     if (c->is_subject) /* in the archive it would precede the older messages that follow */
         groupchat_set_subject(a, &g);
     else
-        apply_message_put_past_in_room(a, &put, &said);
+        apply_message_put_past_in_room(a, &put, &groupchat);
 }
 
 void apply_groupchat_put(struct apply *a, const Store__MessagePut *c)

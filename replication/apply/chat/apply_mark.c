@@ -32,7 +32,7 @@ static size_t mark_count(const Store__MarkRow *row)
 /* ---- Adding ----------------------------------------------------------------------------- */
 
 /* Reallocates the row's arrays with space for a full row. */
-static void mark_make_room(struct apply *a, Store__MarkRow *row)
+static void mark_make_space(struct apply *a, Store__MarkRow *row)
 {
     uint32_t *seqs = arena_zeroed(a->arena, KEYSPACE_MARKS_CHUNK * sizeof(*seqs));
     uint64_t *messages = arena_zeroed(a->arena, KEYSPACE_MARKS_CHUNK * sizeof(*messages));
@@ -62,7 +62,7 @@ static void mark_load(struct apply *a, struct apply_mark_row *current, struct sp
     current->id = id;
     current->first = first;
     current->is_new = !row;
-    mark_make_room(a, &current->row);
+    mark_make_space(a, &current->row);
 }
 
 void apply_mark_add(struct apply *a, struct apply_mark_row *current, struct span id,
@@ -79,12 +79,12 @@ void apply_mark_add(struct apply *a, struct apply_mark_row *current, struct span
     size_t at = row->n_seqs; /* marks arrive in order, except for repeats */
     while (at > 0 && row->seqs[at - 1] >= number)
         at--;
-    const bool is_there = at < row->n_seqs && row->seqs[at] == number;
-    if (!is_there && row->n_seqs == KEYSPACE_MARKS_CHUNK)
+    const bool exists = at < row->n_seqs && row->seqs[at] == number;
+    if (!exists && row->n_seqs == KEYSPACE_MARKS_CHUNK)
         return; /* invalid stored row: it has a number twice */
-    if (is_there && mark.is_reserved && (mark.message || !(row->reserved & mark_bit(number))))
+    if (exists && mark.is_reserved && (mark.message || !(row->reserved & mark_bit(number))))
         return;
-    if (!is_there) {
+    if (!exists) {
         for (size_t i = row->n_seqs; i > at; i--) {
             row->seqs[i] = row->seqs[i - 1];
             row->messages[i] = row->messages[i - 1];

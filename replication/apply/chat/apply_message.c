@@ -253,7 +253,7 @@ const char *apply_message_refusal(struct apply *a, const Store__MessagePut *c)
     if (realm == ROUTING_COMPONENT && apply_is_local(a, from))
         return NULL; /* the component checks whether the recipient exists */
     if (realm == ROUTING_PEER && (c->room[0] || apply_is_local(a, from)))
-        return apply_outbox_has_room(a, apply_peer_of(a, to), c) ? NULL : "queue-full";
+        return apply_outbox_has_space(a, apply_peer_of(a, to), c) ? NULL : "queue-full";
     if (realm != ROUTING_OURS)
         return "remote-server-not-found";
     if (!apply_has_user(a, recipient))
@@ -262,7 +262,7 @@ const char *apply_message_refusal(struct apply *a, const Store__MessagePut *c)
         return "blocked";
     if (message_is_inbox_full(a, recipient, c->inbox_max))
         return "over-quota";
-    if (c->is_online_only && !apply_session_is_there(a, recipient))
+    if (c->is_online_only && !apply_session_exists(a, recipient))
         return "offline";
     return NULL;
 }
@@ -408,24 +408,24 @@ static void message_put_past(struct apply *a, const Store__MessagePut *c)
 }
 
 void apply_message_put_past_in_room(struct apply *a, const Store__MessagePut *c,
-                                    Store__RoomMessage *said)
+                                    Store__RoomMessage *groupchat)
 {
     const uint64_t now_us = a->stamp_us;
 
     if (c->original_us && c->original_us < now_us)
         a->stamp_us = c->original_us;
-    message_row_put(a, c, false, &(struct message_early){.count = 0}, said);
+    message_row_put(a, c, false, &(struct message_early){.count = 0}, groupchat);
     apply_archive_add_room(a, span_text(c->room));
     a->stamp_us = now_us;
 }
 
 void apply_message_put_in_room(struct apply *a, const Store__MessagePut *c, struct span room,
-                               Store__RoomMessage *said, bool is_archived)
+                               Store__RoomMessage *groupchat, bool is_archived)
 {
-    message_row_put(a, c, false, &(struct message_early){.count = 0}, said);
-    apply_compliance_room_message(a, c, room, said);
-    apply_retraction_message(a, c, room, said);
-    apply_room_host_message(a, room, c, said);
+    message_row_put(a, c, false, &(struct message_early){.count = 0}, groupchat);
+    apply_compliance_room_message(a, c, room, groupchat);
+    apply_retraction_message(a, c, room, groupchat);
+    apply_room_host_message(a, room, c, groupchat);
     apply_dedupe_remember(a, c);
     if (is_archived) {
         apply_archive_add_room(a, room);
@@ -448,7 +448,7 @@ static bool message_is_good(const Store__MessagePut *c)
 
 bool apply_message_is_new(struct apply *a, const Store__MessagePut *c)
 {
-    if (!apply_is_asker(a, apply_bare(span_text(c->from))))
+    if (!apply_is_requester(a, apply_bare(span_text(c->from))))
         return false;
     if (!message_is_good(c)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);

@@ -36,11 +36,11 @@ void apply_message_return(struct apply *a, const Store__MessagePut *c, const cha
 
 /* Stores a room message: in the room's archive, or until the feed is trimmed. */
 void apply_message_put_in_room(struct apply *a, const Store__MessagePut *c, struct span room,
-                               Store__RoomMessage *said, bool is_archived);
+                               Store__RoomMessage *groupchat, bool is_archived);
 
 /* Adds an imported message to a room's archive, and notifies nobody. */
 void apply_message_put_past_in_room(struct apply *a, const Store__MessagePut *c,
-                                    Store__RoomMessage *said);
+                                    Store__RoomMessage *groupchat);
 
 /* A session of the user received the message: removes its inbox row, if any. */
 void apply_message_delivered(struct apply *a, struct span user, uint64_t index);

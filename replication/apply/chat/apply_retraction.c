@@ -13,7 +13,7 @@
 struct retraction {
     struct apply *a;
     const Store__MessagePut *command;
-    const Store__RoomMessage *said;
+    const Store__RoomMessage *groupchat;
     struct span owner;               /* of the archive that is searched */
     struct read_archive_query query; /* of the conversation */
     struct span id;                  /* that is searched for */
@@ -78,7 +78,7 @@ static bool retraction_is_allowed(const struct retraction *r, const Store__Messa
         retraction_has(retraction_body(m), "urn:xmpp:message-retract:"))
         return false;
     if (m->room && span_equal(apply_bare(from), r->owner))
-        return m->room->nick[0] && strcmp(m->room->nick, r->said->nick) == 0;
+        return m->room->nick[0] && strcmp(m->room->nick, r->groupchat->nick) == 0;
     if (!m->room && retraction_has(retraction_body(m), "http://jabber.org/protocol/muc#user"))
         return span_equal(from, sender);
     return span_equal(apply_address_now(r->a, apply_bare(from), index), apply_bare(sender));
@@ -162,7 +162,7 @@ static bool retraction_finish(struct retraction *r)
 
 static bool retraction_try(struct retraction *r, struct span owner, struct span with)
 {
-    const Store__RoomRow *room = r->said ? retraction_room(r->a, owner) : NULL;
+    const Store__RoomRow *room = r->groupchat ? retraction_room(r->a, owner) : NULL;
 
     r->owner = owner;
     r->query = (struct read_archive_query){
@@ -179,20 +179,21 @@ static bool retraction_try(struct retraction *r, struct span owner, struct span 
 
 /* What message_content.h reads and writes here is part of command level 2. */
 void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struct span room,
-                              const Store__RoomMessage *said)
+                              const Store__RoomMessage *groupchat)
 {
     const struct span payload = span_of(c->body.data, c->body.len);
     struct message_content content;
 
     if (!retraction_has(payload, "urn:xmpp:message-retract:") || !apply_has_level(a, 2) ||
-        (said && said->only_user[0]))
+        (groupchat && groupchat->only_user[0]))
         return;
     message_content_read(payload, a->arena, &content);
     if (content.retracts.size == 0)
         return;
     const struct span from = apply_bare(span_text(c->from)), to = apply_bare(span_text(c->to));
-    struct retraction r = {.a = a, .command = c, .said = said, .id = content.retracts};
-    if (said)
+    struct retraction r = {
+        .a = a, .command = c, .groupchat = groupchat, .id = content.retracts};
+    if (groupchat)
         (void)retraction_try(&r, room, SPAN_NONE);
     else if (!retraction_try(&r, from, to) && r.byte_count < APPLY_RETRACTION_BYTES_MAX)
         (void)retraction_try(&r, to, from);

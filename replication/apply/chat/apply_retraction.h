@@ -13,9 +13,9 @@ struct apply;
 enum { APPLY_RETRACTION_LOOKS_MAX = 200, APPLY_RETRACTION_BYTES_MAX = 512 * 1024 };
 
 /* Call it when a message is stored. It does nothing unless that retracts one of the same
- * sender. room, said: SPAN_NONE and NULL for a message between users. */
+ * sender. room, groupchat: SPAN_NONE and NULL for a message between users. */
 void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struct span room,
-                              const Store__RoomMessage *said);
+                              const Store__RoomMessage *groupchat);
 
 /* Stores the message of that index with the tombstone as its body. */
 void apply_retraction_replace(struct apply *a, Store__MessageRow *m, uint64_t index,

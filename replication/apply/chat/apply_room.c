@@ -311,7 +311,7 @@ static void room_retract(struct apply *a, struct room_change *ch, const Store__R
 {
     Store__MessageRow *m = room_message(a, ch, s->message);
     Store__MessagePut notice = STORE__MESSAGE_PUT__INIT;
-    Store__RoomMessage said = STORE__ROOM_MESSAGE__INIT;
+    Store__RoomMessage groupchat = STORE__ROOM_MESSAGE__INIT;
 
     if (!m)
         return;
@@ -320,7 +320,7 @@ static void room_retract(struct apply *a, struct room_change *ch, const Store__R
     notice.class_ = STORE__MESSAGE_CLASS__KEEP;
     notice.kind = s->notice_kind;
     notice.body = s->notice;
-    apply_message_put_in_room(a, &notice, ch->room.name, &said,
+    apply_message_put_in_room(a, &notice, ch->room.name, &groupchat,
                               !ch->room.row->config->is_passing);
 }
 
@@ -404,7 +404,7 @@ static void room_configure(struct apply *a, struct room_change *ch, Store__RoomC
         room_configure_occupants(a, ch);
 }
 
-/* A hold changes the configuration, so that the occupants are told (XEP-0045, 10.2.1). */
+/* A hold changes the configuration, so that the occupants are notified (XEP-0045, 10.2.1). */
 static void room_set_archive(struct apply *a, struct room_change *ch)
 {
     apply_room_row_set_archive(a, &ch->room, ch->command->archive);
@@ -480,7 +480,7 @@ static void room_destroy(struct apply *a, struct room_change *ch)
 /* ---- RoomChange -------------------------------------------------------------------------- */
 
 /* Looks up the requester's identity and privileges. */
-static void room_find_asker(struct apply *a, struct room_change *ch)
+static void room_find_requester(struct apply *a, struct room_change *ch)
 {
     ch->actor = apply_text(a, SPAN(""));
     if (!a->session) {
@@ -502,21 +502,20 @@ static void room_find_asker(struct apply *a, struct room_change *ch)
 static bool room_find(struct apply *a, struct room_change *ch)
 {
     const Store__RoomChange *c = ch->command;
-    const bool is_there = apply_room_row_find(a, span_text(c->room), &ch->room);
+    const bool exists = apply_room_row_find(a, span_text(c->room), &ch->room);
     static const Store__RoomRow empty = STORE__ROOM_ROW__INIT;
-    const char *refusal = apply_room_team_refusal(a, is_there ? ch->room.row : &empty, c);
+    const char *refusal = apply_room_team_refusal(a, exists ? ch->room.row : &empty, c);
 
-    if (c->is_created && is_there)
+    if (c->is_created && exists)
         apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
-    else if (!c->is_created && !is_there)
+    else if (!c->is_created && !exists)
         apply_refuse(a, "no-such-room");
     else if (refusal)
         apply_refuse(a, refusal);
-    else if (is_there && c->config_index && c->config_index != ch->room.row->config_index)
+    else if (exists && c->config_index && c->config_index != ch->room.row->config_index)
         apply_outcome(a, STORE__RESULT__OUTCOME__STALE);
     else
-        return is_there ||
-               apply_room_row_create(a, span_text(c->room), c->secret, 0, &ch->room);
+        return exists || apply_room_row_create(a, span_text(c->room), c->secret, 0, &ch->room);
     return false;
 }
 
@@ -536,7 +535,7 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
         return;
     if (c->requester[0])
         apply_room_host_act_for(a, ch.room.name, c->requester);
-    room_find_asker(a, &ch);
+    room_find_requester(a, &ch);
     ch.owner_count = ch.room.row->owner_count;
     ch.member_count = ch.room.row->member_count;
     const char *refusal = room_check(a, &ch);

@@ -250,7 +250,7 @@ size_t apply_session_sent(struct apply *a, struct span user)
     return most;
 }
 
-bool apply_session_is_there(struct apply *a, struct span user)
+bool apply_session_exists(struct apply *a, struct span user)
 {
     Store__SessionRow **rows = NULL;
     return sessionrow_list(a, user, &rows) > 0;
@@ -342,8 +342,8 @@ static bool sessionrow_goes_first(const Store__SessionClaim *c, const Store__Ses
 
 /* Makes room for a new session. Ends the one with the same resource, then the oldest ones until
  * the limit is met, detached sessions first. */
-static void sessionrow_make_room(struct apply *a, const Store__SessionClaim *c,
-                                 Store__SessionRow **rows, size_t count)
+static void sessionrow_make_space(struct apply *a, const Store__SessionClaim *c,
+                                  Store__SessionRow **rows, size_t count)
 {
     size_t left = 0;
 
@@ -385,7 +385,7 @@ static void sessionrow_bind(struct apply *a, const Store__SessionClaim *c)
         apply_refuse(a, "newer-session");
         return;
     }
-    sessionrow_make_room(a, c, rows, count);
+    sessionrow_make_space(a, c, rows, count);
 
     Store__SessionRow *row = arena_zeroed(a->arena, sizeof(*row));
     store__session_row__init(row);

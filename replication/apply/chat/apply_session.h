@@ -38,7 +38,7 @@ void apply_session_end_all(struct apply *a, struct span user, struct span keep_i
  * plus those awaiting the next Progress. */
 size_t apply_session_sent(struct apply *a, struct span user);
 /* Whether the user has an active session. */
-bool apply_session_is_there(struct apply *a, struct span user);
+bool apply_session_exists(struct apply *a, struct span user);
 /* The active session with this full JID, or NULL. */
 Store__SessionRow *apply_session_of_address(struct apply *a, struct span address);
 

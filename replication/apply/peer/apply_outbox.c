@@ -159,7 +159,7 @@ void apply_outbox_add_unlimited(struct apply *a, uint64_t peer, const void *body
     (void)outbox_append(a, peer, &item, 0, false);
 }
 
-bool apply_outbox_has_room(struct apply *a, uint64_t peer, const Store__MessagePut *c)
+bool apply_outbox_has_space(struct apply *a, uint64_t peer, const Store__MessagePut *c)
 {
     const Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
     return queue && outbox_is_below(queue, 1) &&

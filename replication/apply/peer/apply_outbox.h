@@ -29,7 +29,7 @@ bool apply_outbox_add(struct apply *a, uint64_t peer, const void *body);
 void apply_outbox_add_unlimited(struct apply *a, uint64_t peer, const void *body);
 
 /* Whether the queue would accept a message; and queues the entry's message. */
-bool apply_outbox_has_room(struct apply *a, uint64_t peer, const Store__MessagePut *c);
+bool apply_outbox_has_space(struct apply *a, uint64_t peer, const Store__MessagePut *c);
 void apply_outbox_message(struct apply *a, uint64_t peer, const Store__MessagePut *c,
                           bool is_archived);
 

@@ -135,7 +135,7 @@ void apply_block_set(struct apply *a, const Store__BlockSet *c)
 {
     const struct span user = span_text(c->user);
 
-    if (!apply_is_asker(a, user))
+    if (!apply_is_requester(a, user))
         return;
     if (!block_is_good(c)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);

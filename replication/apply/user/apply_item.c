@@ -44,7 +44,7 @@ const Store__ItemRow *apply_item_find(struct apply *a, struct span user, const c
 }
 
 /* The maximum number of items in a node. */
-static uint32_t item_room(const Store__ItemsChange *c, const Store__ItemOptions *o)
+static uint32_t item_capacity(const Store__ItemsChange *c, const Store__ItemOptions *o)
 {
     const uint32_t wanted = o->is_volatile || o->items_max == 0 ? 1 : o->items_max;
     return c->items_max && wanted > c->items_max ? c->items_max : wanted;
@@ -80,7 +80,7 @@ static void item_set_options(struct apply *a, Store__ItemOptions *o,
         o->is_retract_quiet = from->is_retract_quiet;
     if (from->fields & APPLY_ITEM_DELETE_QUIET)
         o->is_delete_quiet = from->is_delete_quiet;
-    if (from->fields & APPLY_ITEM_CONFIGURE_TOLD)
+    if (from->fields & APPLY_ITEM_CONFIGURE_NOTIFIED)
         o->is_configure_told = from->is_configure_told;
     if (from->fields & APPLY_ITEM_GROUPS) {
         o->groups = from->groups;
@@ -152,7 +152,7 @@ static uint64_t item_freed(struct apply *a, const Store__ItemsChange *c,
 {
     const struct span user = span_text(c->user);
 
-    if (item_room(c, node->options) == 1)
+    if (item_capacity(c, node->options) == 1)
         return node->size;
     const Store__ItemRow *row = apply_item_find(a, user, step->node, step->item);
     return row ? row->payload.len : 0;
@@ -172,7 +172,7 @@ static bool item_check_publish(struct apply *a, const Store__ItemsChange *c,
         apply_refuse(a, "precondition");
         return false;
     }
-    if (is_another || item_room(c, node->options) > 1)
+    if (is_another || item_capacity(c, node->options) > 1)
         sum->freed += item_freed(a, c, step, node);
     return true;
 }
@@ -181,7 +181,7 @@ static bool item_check_step(struct apply *a, const Store__ItemsChange *c,
                             const Store__ItemStep *step, struct item_sum *sum)
 {
     const struct span user = span_text(c->user);
-    bool is_there = false;
+    bool exists = false;
 
     switch (step->kind) {
     case STORE__ITEM_STEP__KIND__PUBLISH:
@@ -194,18 +194,18 @@ static bool item_check_step(struct apply *a, const Store__ItemsChange *c,
         }
         return true;
     case STORE__ITEM_STEP__KIND__RETRACT:
-        is_there = item_number(a, user, step->node, step->item) != 0;
+        exists = item_number(a, user, step->node, step->item) != 0;
         break;
     case STORE__ITEM_STEP__KIND__PURGE:
     case STORE__ITEM_STEP__KIND__CONFIGURE:
     case STORE__ITEM_STEP__KIND__DELETE:
     case _STORE__ITEM_STEP__KIND_IS_INT_SIZE:
-        is_there = apply_item_node(a, user, step->node) != NULL;
+        exists = apply_item_node(a, user, step->node) != NULL;
         break;
     }
-    if (!is_there)
+    if (!exists)
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
-    return is_there;
+    return exists;
 }
 
 static bool item_check(struct apply *a, const Store__ItemsChange *c, struct span payer)
@@ -300,16 +300,16 @@ static void item_drop_id(struct apply *a, const struct item_change *change)
 }
 
 /* Removes the oldest items until the node is within its limit. */
-static void item_make_room(struct apply *a, const struct item_change *change)
+static void item_make_space(struct apply *a, const struct item_change *change)
 {
-    const uint32_t room = item_room(change->command, change->node->options);
+    const uint32_t capacity = item_capacity(change->command, change->node->options);
 
-    if (change->node->count <= room)
+    if (change->node->count <= capacity)
         return;
     keyspace_item_node(&a->key, a->group, change->user, KEYSPACE_ITEM_NUMBER,
                        span_text(change->step->node));
     const struct apply_list oldest =
-        apply_list_prefix(a, KEYSPACE_ITEMS, change->node->count - room);
+        apply_list_prefix(a, KEYSPACE_ITEMS, change->node->count - capacity);
     for (size_t i = 0; i < oldest.count; i++) {
         const Store__ItemRow *row =
             apply_unpack(a, &store__item_row__descriptor, oldest.rows[i].value);
@@ -349,7 +349,7 @@ static void item_publish(struct apply *a, const struct item_change *change)
     change->node->count++;
     change->node->size += row.payload.len;
     item_count(a, change, 0, (int64_t)row.payload.len);
-    item_make_room(a, change);
+    item_make_space(a, change);
     item_notify(a, change);
 }
 
@@ -404,7 +404,7 @@ static void item_step(struct apply *a, struct item_change *change)
     case STORE__ITEM_STEP__KIND__CONFIGURE:
         if (s->options)
             item_set_options(a, change->node->options, s->options);
-        item_make_room(a, change);
+        item_make_space(a, change);
         if (change->node->options->is_configure_told)
             item_notify(a, change);
         break;
@@ -441,7 +441,7 @@ void apply_item_change(struct apply *a, const Store__ItemsChange *c)
 {
     const struct span user = span_text(c->user);
 
-    if (!apply_is_asker(a, user))
+    if (!apply_is_requester(a, user))
         return;
     if (c->pubsub) {
         apply_pubsub_change(a, c);
@@ -481,7 +481,7 @@ static void item_add_subscriber(struct apply *a, Store__ItemOptions *o, char *us
 }
 
 /* Other servers can invent users, so they must not take all subscriptions of a node. */
-static bool item_has_room_for(struct apply *a, const Store__ItemOptions *o, struct span user)
+static bool item_has_space_for(struct apply *a, const Store__ItemOptions *o, struct span user)
 {
     size_t federated = 0, of_domain = 0;
 
@@ -503,7 +503,7 @@ void apply_item_subscribe(struct apply *a, const Store__ItemSubscribe *c)
 {
     const struct span user = span_text(c->user), owner = span_text(c->owner);
 
-    if (!apply_is_asker(a, user))
+    if (!apply_is_requester(a, user))
         return;
     if (!apply_is_bare(owner) || !item_is_name(c->node)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
@@ -517,7 +517,7 @@ void apply_item_subscribe(struct apply *a, const Store__ItemSubscribe *c)
         return;
     }
     item_unsubscribe(node->options, c->user);
-    if (!c->is_cancelled && !item_has_room_for(a, node->options, user)) {
+    if (!c->is_cancelled && !item_has_space_for(a, node->options, user)) {
         apply_refuse(a, "over-quota");
         return;
     }

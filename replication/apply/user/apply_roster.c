@@ -53,7 +53,7 @@ void apply_roster_set(struct apply *a, const Store__RosterSet *c)
 {
     const struct span user = span_text(c->user);
 
-    if (!apply_is_asker(a, user))
+    if (!apply_is_requester(a, user))
         return;
     if (c->contact_group) {
         apply_contact_group_add(a, user, c->contact_group, c->items_max);
@@ -75,7 +75,7 @@ void apply_roster_set(struct apply *a, const Store__RosterSet *c)
     s.is_touched = true; /* RFC 6121, 2.1.6: every set is pushed */
     if (s.supplied.is_listed)
         roster_edit_member(a, &s);
-    if (!roster_side_has_room(a, &s, c->items_max)) {
+    if (!roster_side_has_space(a, &s, c->items_max)) {
         apply_refuse(a, "over-quota");
         return;
     }
@@ -105,7 +105,7 @@ void apply_roster_put(struct apply *a, const Store__RosterPut *c)
         s.row = s.before;
         s.row.name = name;
     }
-    if (!roster_side_has_room(a, &s, c->items_max)) {
+    if (!roster_side_has_space(a, &s, c->items_max)) {
         apply_refuse(a, "over-quota");
         return;
     }
@@ -196,14 +196,15 @@ static bool roster_receive(struct roster_side *s, Store__SubscribeKind kind, boo
 }
 
 /* Answers the requester on behalf of the contact. */
-static void roster_answer(struct apply *a, struct roster_side *asker, Store__SubscribeKind kind)
+static void roster_answer(struct apply *a, struct roster_side *requester,
+                          Store__SubscribeKind kind)
 {
     bool is_granted = false;
 
-    if (!roster_receive(asker, kind, &is_granted))
+    if (!roster_receive(requester, kind, &is_granted))
         return;
-    asker->is_touched = true; /* push the item even if its state is unchanged */
-    roster_show(a, asker->user, asker->contact, kind, (ProtobufCBinaryData){0});
+    requester->is_touched = true; /* push the item even if its state is unchanged */
+    roster_show(a, requester->user, requester->contact, kind, (ProtobufCBinaryData){0});
 }
 
 /* Applies a routed stanza to the contact's side. Returns false if it is refused; nothing may be
@@ -233,7 +234,7 @@ static void roster_approve(struct apply *a, struct roster_side *theirs, uint32_t
     struct roster_side approved = *theirs;
 
     approved.row.is_approved = approved.row.is_listed = true;
-    if (!theirs->row.is_from && roster_side_has_room(a, &approved, items_max))
+    if (!theirs->row.is_from && roster_side_has_space(a, &approved, items_max))
         *theirs = approved;
 }
 
@@ -267,7 +268,7 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
     const struct span from = span_text(c->from), to = span_text(c->to);
     const bool is_ask = c->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK;
 
-    if (!apply_is_asker(a, from))
+    if (!apply_is_requester(a, from))
         return;
     if (!roster_is_good_subscribe(c)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
@@ -283,22 +284,22 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
                : c->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT && mine.supplied.is_from)
         return; /* a directory group supplies the subscription, which must end with it */
     const bool is_routed = roster_send(&mine, c->kind);
-    if (!roster_side_has_room(a, &mine, c->items_max)) {
+    if (!roster_side_has_space(a, &mine, c->items_max)) {
         apply_refuse(a, "over-quota");
         return;
     }
     struct roster_side theirs = roster_side_load(a, to, from);
-    const bool is_there = roster_contact_may_exist(a, to);
+    const bool exists = roster_contact_may_exist(a, to);
     const bool is_unreachable =
         is_routed && is_ask &&
-        (!is_there || (!theirs.row.is_from && apply_is_blocked(a, to, from)));
+        (!exists || (!theirs.row.is_from && apply_is_blocked(a, to, from)));
     if (is_unreachable && !c->is_denial_omitted) {
         /* Also cancel a request from before the block. Approving it later would subscribe only
          * one side. */
         bool is_granted = false;
         (void)roster_receive(&theirs, STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL, &is_granted);
         roster_answer(a, &mine, STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY);
-    } else if (!is_unreachable && is_routed && is_there) {
+    } else if (!is_unreachable && is_routed && exists) {
         if (is_ask && (c->is_approved || theirs.supplied.is_approved))
             roster_approve(a, &theirs, c->items_max);
         if (!roster_deliver(a, &mine, &theirs, c->kind, c->body)) {
@@ -308,7 +309,7 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
     }
     roster_side_save(a, &mine);
     roster_side_save(a, &theirs);
-    if (is_ask && !is_there && mine.row.is_pending_out && c->is_approved && !a->session &&
+    if (is_ask && !exists && mine.row.is_pending_out && c->is_approved && !a->session &&
         apply_has_level(a, 2))
         apply_waiting_set(a, from, to, c->items_max ? c->items_max : ROSTER_ITEMS_MAX);
 }
@@ -321,16 +322,16 @@ void apply_roster_user_created(struct apply *a, struct span user)
     for (size_t i = 0; i < count; i++) {
         const struct span other = list[i].user;
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
-        struct roster_side asker = roster_side_load(a, other, user);
+        struct roster_side requester = roster_side_load(a, other, user);
         struct roster_side created = roster_side_load(a, user, other);
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's block list */
-        if (!asker.row.is_pending_out || apply_is_blocked(a, other, user))
+        if (!requester.row.is_pending_out || apply_is_blocked(a, other, user))
             continue;
         roster_approve(a, &created, list[i].items_max);
-        if (!roster_deliver(a, &asker, &created, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK,
+        if (!roster_deliver(a, &requester, &created, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK,
                             (ProtobufCBinaryData){0}))
             continue;
-        roster_side_save(a, &asker);
+        roster_side_save(a, &requester);
         roster_side_save(a, &created);
     }
 }
@@ -342,13 +343,14 @@ static void roster_part(struct apply *a, const struct roster_side *mine,
                         struct roster_side *theirs)
 {
     const ProtobufCBinaryData nothing = {0};
-    struct roster_side asker = *mine; /* a scratch copy: neither stanza is answered */
+    struct roster_side requester = *mine; /* a scratch copy: neither stanza is answered */
 
     if (mine->before.is_to || mine->before.is_pending_out)
-        (void)roster_deliver(a, &asker, theirs, STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL,
+        (void)roster_deliver(a, &requester, theirs, STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL,
                              nothing);
     if (mine->before.is_from || mine->before.is_pending_in)
-        (void)roster_deliver(a, &asker, theirs, STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY, nothing);
+        (void)roster_deliver(a, &requester, theirs, STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY,
+                             nothing);
 }
 
 static void roster_clear(struct roster_side *s)
@@ -360,7 +362,7 @@ void apply_roster_remove(struct apply *a, const Store__RosterRemove *c)
 {
     const struct span user = span_text(c->user), contact = span_text(c->contact);
 
-    if (!apply_is_asker(a, user))
+    if (!apply_is_requester(a, user))
         return;
     if (c->contact_group) {
         apply_contact_group_remove(a, user, c->contact_group);
@@ -375,7 +377,7 @@ void apply_roster_remove(struct apply *a, const Store__RosterRemove *c)
         apply_refuse(a, "not-allowed");
         return;
     }
-    if (!mine.is_there || !mine.row.is_listed) {
+    if (!mine.exists || !mine.row.is_listed) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
@@ -400,8 +402,9 @@ static struct apply_list roster_list(struct apply *a, struct span user)
                : list;
 }
 
-/* is_told: also cancel the subscriptions of contacts at components and peer clusters. */
-static void roster_delete_rows(struct apply *a, struct span user, bool is_told)
+/* is_remote_notified: also cancel the subscriptions of contacts at components and peer
+ * clusters. */
+static void roster_delete_rows(struct apply *a, struct span user, bool is_remote_notified)
 {
     const struct apply_list list = roster_list(a, user);
 
@@ -409,7 +412,7 @@ static void roster_delete_rows(struct apply *a, struct span user, bool is_told)
         const struct span contact = keyspace_text_at(list.rows[i].key, 1);
         const enum routing realm = apply_realm(a, contact);
         struct roster_side mine = roster_side_load(a, user, contact);
-        if (is_told && (realm == ROUTING_COMPONENT || realm == ROUTING_PEER)) {
+        if (is_remote_notified && (realm == ROUTING_COMPONENT || realm == ROUTING_PEER)) {
             /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
             struct roster_side theirs = roster_side_load(a, contact, user);
             roster_part(a, &mine, &theirs);

@@ -42,7 +42,7 @@ static uint64_t tokenrow_index(const Store__TokenRow *row)
 /* ---- TokenPut ---------------------------------------------------------------------------- */
 
 /* Makes room for a new client: removes expired rows, then those with the oldest tokens. */
-static void token_make_room(struct apply *a, struct span user, size_t max)
+static void token_make_space(struct apply *a, struct span user, size_t max)
 {
     keyspace_text(&a->key, a->group, user);
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_TOKENS, SIZE_MAX);
@@ -100,8 +100,8 @@ static void tokenrow_put(struct apply *a, const Store__TokenPut *c)
     Store__TokenRow none = STORE__TOKEN_ROW__INIT;
     Store__TokenRow *row = tokenrow_find(a, c->user, c->agent);
     if (!row) {
-        token_make_room(a, span_text(c->user),
-                        c->tokens_max ? c->tokens_max : APPLY_TOKEN_CLIENTS_MAX);
+        token_make_space(a, span_text(c->user),
+                         c->tokens_max ? c->tokens_max : APPLY_TOKEN_CLIENTS_MAX);
         token_begin_trimming(a);
         row = &none;
     }

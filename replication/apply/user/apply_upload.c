@@ -12,7 +12,7 @@ void apply_upload_grant(struct apply *a, const Store__UploadGrant *c)
     const uint64_t day = a->stamp_us / UPLOAD_DAY_US;
     const uint64_t size = MAX(c->size, APPLY_UPLOAD_SIZE_MIN);
 
-    if (!apply_is_asker(a, user))
+    if (!apply_is_requester(a, user))
         return;
     if (!apply_has_user(a, user)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);

@@ -17,7 +17,7 @@ struct roster_side roster_side_load(struct apply *a, struct span user, struct sp
     if (row)
         s.row = *row;
     s.before = s.row;
-    s.is_there = row != NULL;
+    s.exists = row != NULL;
     store__roster_row__init(&s.supplied);
     if (!s.is_outside)
         (void)apply_checked(
@@ -84,7 +84,7 @@ void roster_side_save(struct apply *a, struct roster_side *s)
                             (s->before.is_listed || s->row.is_listed || s->supplied.is_listed);
     const bool is_shown = is_changed && !s->is_silent;
 
-    if (s->is_outside || (!is_changed && is_kept == s->is_there &&
+    if (s->is_outside || (!is_changed && is_kept == s->exists &&
                           s->before.is_pending_in == s->row.is_pending_in))
         return;
     if (is_shown)
@@ -97,7 +97,7 @@ void roster_side_save(struct apply *a, struct roster_side *s)
         apply_put(a, KEYSPACE_ROSTER, &s->row.base);
     else
         apply_delete(a, KEYSPACE_ROSTER);
-    if (is_kept != s->is_there)
+    if (is_kept != s->exists)
         roster_side_mention(a, s, is_kept);
     roster_side_count(a, s);
     if (!is_shown)
@@ -124,7 +124,7 @@ bool roster_side_is_full(struct apply *a, struct span user, uint32_t items_max)
     return apply_checked(a, rc) != 0;
 }
 
-bool roster_side_has_room(struct apply *a, const struct roster_side *s, uint32_t items_max)
+bool roster_side_has_space(struct apply *a, const struct roster_side *s, uint32_t items_max)
 {
     return s->before.is_listed || !s->row.is_listed || s->supplied.is_to ||
            !roster_side_is_full(a, s->user, items_max);

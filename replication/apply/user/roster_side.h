@@ -17,7 +17,7 @@ struct roster_side {
     Store__RosterRow before, row;
     Store__RosterRow supplied; /* by directory groups (read_roster.h) */
     bool is_outside;           /* not a local user: no row, and every stanza is forwarded */
-    bool is_there;             /* the row exists in the store */
+    bool exists;               /* the row exists in the store */
     bool is_touched;           /* counts as changed even when nothing differs */
     bool is_silent;            /* groups hide the change, so nobody is notified */
 };
@@ -37,7 +37,7 @@ bool roster_side_is_only_pending(const Store__RosterRow *row);
 /* items_max: 0 for the default. */
 bool roster_side_is_full(struct apply *a, struct span user, uint32_t items_max);
 /* Whether the change stays within the limit of listed items. */
-bool roster_side_has_room(struct apply *a, const struct roster_side *s, uint32_t items_max);
+bool roster_side_has_space(struct apply *a, const struct roster_side *s, uint32_t items_max);
 
 /* Takes the name and the groups that are supplied out of the row. Returns whether it had such a
  * group. */

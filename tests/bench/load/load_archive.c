@@ -10,7 +10,7 @@
 #include "base/util/mem.h"
 #include "tests/bench/load/load_scenarios.h"
 
-enum { FILL_WINDOW = 500, LAST_PAGE_EACH = 16, PATIENCE_US = 60000000 };
+enum { FILL_WINDOW = 500, LAST_PAGE_EACH = 16, TIMEOUT_US = 60000000 };
 
 struct archive {
     char **marks; /* the last id of each page of the walk */
@@ -101,7 +101,7 @@ static int archive_fill(struct load_world *w, struct archive *s)
             return rc;
         if (w->tally.received > received)
             progress_us = w->crowd.hub.now_us;
-        else if (w->crowd.hub.now_us > progress_us + PATIENCE_US)
+        else if (w->crowd.hub.now_us > progress_us + TIMEOUT_US)
             return ERR_TIMEOUT;
         received = w->tally.received;
     }

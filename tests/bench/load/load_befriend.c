@@ -8,7 +8,7 @@
 #include "base/util/mem.h"
 #include "tests/bench/load/load_scenarios.h"
 
-enum { UNDER_WAY_MAX = 256, PATIENCE_US = 5000000, TRIES_MAX = 10 };
+enum { UNDER_WAY_MAX = 256, TIMEOUT_US = 5000000, TRIES_MAX = 10 };
 
 struct befriend {
     uint8_t *has; /* [client][place in the group]: the subscription is both */
@@ -104,7 +104,7 @@ static int befriend_round(struct load_world *w, struct befriend *s)
     uint64_t next = 0;
     s->under_way = 0;
     s->progress_us = w->crowd.hub.now_us;
-    while (s->missing > 0 && w->crowd.hub.now_us < s->progress_us + PATIENCE_US) {
+    while (s->missing > 0 && w->crowd.hub.now_us < s->progress_us + TIMEOUT_US) {
         for (; next < pairs && s->under_way < UNDER_WAY_MAX; next++) {
             const uint32_t client = (uint32_t)(next / s->group);
             const uint32_t mate = befriend_mate(s, client, (uint32_t)(next % s->group));
@@ -115,7 +115,7 @@ static int befriend_round(struct load_world *w, struct befriend *s)
             befriend_ask(w, mate, client);
             s->under_way += 2;
         }
-        const int rc = load_world_turn(w, s->progress_us + PATIENCE_US);
+        const int rc = load_world_turn(w, s->progress_us + TIMEOUT_US);
         if (rc < 0)
             return rc;
     }

@@ -216,7 +216,7 @@ void load_client_send(struct load_client *client, const char *format, ...)
     load_client_sent(client);
 }
 
-void load_client_greet(struct load_client *client)
+void load_client_open_stream(struct load_client *client)
 {
     load_client_send(client,
                      "<iq type='get' id='roster'><query xmlns='jabber:iq:roster'/></iq>");

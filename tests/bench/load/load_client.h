@@ -22,12 +22,12 @@
 enum load_client_stage {
     LOAD_CLIENT_GONE,
     LOAD_CLIENT_CONNECTING,
-    LOAD_CLIENT_HELLO,      /* awaits features that offer STARTTLS */
-    LOAD_CLIENT_PROCEEDING, /* awaits <proceed/> */
-    LOAD_CLIENT_SHAKING,    /* TLS */
-    LOAD_CLIENT_GREETED,    /* awaits features that offer SASL */
-    LOAD_CLIENT_PROVING,    /* awaits challenge, success */
-    LOAD_CLIENT_PROVEN,     /* awaits features that offer bind */
+    LOAD_CLIENT_HELLO,         /* awaits features that offer STARTTLS */
+    LOAD_CLIENT_PROCEEDING,    /* awaits <proceed/> */
+    LOAD_CLIENT_SHAKING,       /* TLS */
+    LOAD_CLIENT_STREAM_OPENED, /* awaits features that offer SASL */
+    LOAD_CLIENT_PROVING,       /* awaits challenge, success */
+    LOAD_CLIENT_PROVEN,        /* awaits features that offer bind */
     LOAD_CLIENT_BINDING,
     LOAD_CLIENT_ENABLING,
     LOAD_CLIENT_RESUMING,
@@ -98,7 +98,7 @@ void load_client_send(struct load_client *client, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Requests the roster and sends initial presence, as a client does after its login. */
-void load_client_greet(struct load_client *client);
+void load_client_open_stream(struct load_client *client);
 
 /* Sends <r/> when stanzas have waited for one a second; called now and then. */
 void load_client_ask(struct load_client *client);

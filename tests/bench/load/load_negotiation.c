@@ -54,7 +54,7 @@ void load_negotiation_connected(struct load_client *client)
 
 void load_negotiation_secured(struct load_client *client)
 {
-    negotiation_open(client, LOAD_CLIENT_GREETED);
+    negotiation_open(client, LOAD_CLIENT_STREAM_OPENED);
 }
 
 static void negotiation_hello(struct load_client *c, struct span name, struct span element)
@@ -286,7 +286,7 @@ typedef void (*negotiation_fn)(struct load_client *c, struct span name, struct s
 static const negotiation_fn steps[LOAD_CLIENT_STAGES] = {
     [LOAD_CLIENT_HELLO] = negotiation_hello,
     [LOAD_CLIENT_PROCEEDING] = negotiation_proceed,
-    [LOAD_CLIENT_GREETED] = negotiation_prove,
+    [LOAD_CLIENT_STREAM_OPENED] = negotiation_prove,
     [LOAD_CLIENT_PROVING] = negotiation_proving,
     [LOAD_CLIENT_PROVEN] = negotiation_proven,
     [LOAD_CLIENT_BINDING] = negotiation_binding,

@@ -11,7 +11,7 @@
 #include "base/util/mem.h"
 #include "tests/bench/load/load_scenarios.h"
 
-enum { OFFICE_CONTACTS = 20, OFFICE_PATIENCE_US = 60000000, OFFICE_LOOK_US = 100000 };
+enum { OFFICE_CONTACTS = 20, OFFICE_TIMEOUT_US = 60000000, OFFICE_LOOK_US = 100000 };
 enum { OFFICE_ID_SIZE = sizeof("01234567-0123-4123-8123-0123456789ab") };
 
 struct office {
@@ -130,7 +130,7 @@ static int office_measure(struct load_world *w, struct office *s)
             count = s->sent;
         if (s->received + s->replies > arrived)
             arrived_us = w->crowd.hub.now_us;
-        else if (w->crowd.hub.now_us > arrived_us + OFFICE_PATIENCE_US)
+        else if (w->crowd.hub.now_us > arrived_us + OFFICE_TIMEOUT_US)
             w->failed += s->sent + s->replies_due - arrived; /* lost */
         arrived = s->received + s->replies;
     }

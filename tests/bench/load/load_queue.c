@@ -6,7 +6,7 @@
 #include "base/util/mem.h"
 #include "tests/bench/load/load_scenarios.h"
 
-enum { SENDERS = 10, BATCH = 20, PATIENCE_US = 60000000, REST_US = 500000 };
+enum { SENDERS = 10, BATCH = 20, TIMEOUT_US = 60000000, REST_US = 500000 };
 
 static void queue_online(struct load_world *w, struct load_client *c)
 {
@@ -83,7 +83,7 @@ int load_queue_run(struct load_world *w, const struct load_options *o)
     rc = load_world_sign_in(w, 0, o->users);
     if (rc < 0)
         return rc;
-    rc = load_world_drain(w, PATIENCE_US);
+    rc = load_world_drain(w, TIMEOUT_US);
     if (rc < 0)
         return rc;
     load_world_end(w);

@@ -36,7 +36,7 @@ static void refuge_online(struct load_world *w, struct load_client *c)
 {
     struct failover_target *s = w->scenario;
     if (!c->is_resumed)
-        load_client_greet(c);
+        load_client_open_stream(c);
     if (s->broken_us[c->index] == 0)
         return;
     load_world_operation(w, s->broken_us[c->index]);

@@ -29,7 +29,7 @@ static void signin_online(struct load_world *w, struct load_client *c)
     s->finished++;
     load_world_operation(w, c->begun_us);
     if (w->options->has_roster)
-        load_client_greet(c);
+        load_client_open_stream(c);
     if (s->is_round)
         signin_depart(w, c);
 }

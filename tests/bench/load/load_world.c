@@ -8,7 +8,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
-enum { SWEEP_US = 250000, TURN_MAX_US = 100000, TOLD_MAX = 10 };
+enum { SWEEP_US = 250000, TURN_MAX_US = 100000, PRINTED_MAX = 10 };
 
 static void world_online(struct load_client *c)
 {
@@ -28,7 +28,7 @@ static void world_gone(struct load_client *c, int rc)
     else
         w->online--;
     c->is_signing = false;
-    if (rc != 0 && w->failed++ < TOLD_MAX)
+    if (rc != 0 && w->failed++ < PRINTED_MAX)
         (void)fprintf(stderr, "xmpp_load: u%" PRIu32 " is gone: %s\n", c->account,
                       err_name(rc));
     if (w->events->gone)
@@ -283,7 +283,7 @@ int load_world_received(struct load_world *w, struct span name, struct span stan
     if (!span_is(name, "message"))
         return 1;
     if (span_is(load_scan_attribute(stanza, "type"), "error")) {
-        if (w->refused++ < TOLD_MAX)
+        if (w->refused++ < PRINTED_MAX)
             (void)fprintf(stderr, "refused: %.*s\n", SPAN_ARG(span_first(stanza, 500)));
         w->failed++;
         return 1;

@@ -116,7 +116,7 @@ static int crash_run(const struct sim_config *config, struct sim_trace *ret_trac
     if (!mkdtemp(dir))
         (void)snprintf(dir, sizeof(dir), "%s", config->dir);
     const int rc = crash_live(config, dir, &report, why);
-    if (rc < 0 && config->is_told)
+    if (rc < 0 && config->is_traced)
         (void)printf("the rebuilt disk is in %s\n", dir);
     else
         (void)dir_tree_remove(dir);

@@ -46,7 +46,7 @@ struct service_node {
     uint64_t served_us; /* when its IM core started */
     uint64_t paused_until_us;
     uint64_t hung_until_us; /* end of the cluster thread's last hang */
-    bool is_running, has_told;
+    bool is_running, has_reported;
     unsigned closed_count;
     bool is_closed;
 };
@@ -88,7 +88,7 @@ enum service_state {
 struct service_stanza {
     enum service_stanza_kind kind;
     size_t number; /* of the message or presence; for a block see service_block.c */
-    uint64_t said_us;
+    uint64_t last_sent_us;
 };
 
 /* One device's view of another device's presence. */
@@ -103,20 +103,20 @@ struct service_device {
     char resource[8], address[SERVICE_ADDRESS_SIZE];
     enum service_state state;
     struct service_stream *stream;
-    struct sim_clock_event act, answer, patience;
+    struct sim_clock_event act, answer, deadline;
 
     /* Its session, as the client knows it. */
     char id[SESSION_ID_SIZE];
     bool has_id;
-    uint64_t session;         /* counts logins */
-    uint64_t moves;           /* counts connections, successful or not */
-    uint64_t moved_us;        /* time of the last bind or resume */
-    uint64_t told, sent, has; /* XEP-0198 counts: acked, sent, received */
+    uint64_t session;          /* counts logins */
+    uint64_t moves;            /* counts connections, successful or not */
+    uint64_t moved_us;         /* time of the last bind or resume */
+    uint64_t acked, sent, has; /* XEP-0198 counts: acked, sent, received */
     uint64_t answered;
     struct service_stanza *open; /* the sent - told stanzas that are not acknowledged */
     size_t open_count, open_capacity;
-    uint64_t told_stored;     /* count at the last acknowledged persistent message */
-    uint64_t told_us;         /* when it sent its last acknowledged stanza */
+    uint64_t acked_stored;    /* count at the last acknowledged persistent message */
+    uint64_t acked_us;        /* when it sent its last acknowledged stanza */
     uint64_t shown_n;         /* count at the last acknowledged presence */
     uint64_t shown_us;        /* when that presence was sent */
     bool is_shown_alone;      /* sent in a partition, so maybe only one node has it */
@@ -173,7 +173,7 @@ struct service {
 
 #define SERVICE_TRACE(s, ...)                                                                  \
     do {                                                                                       \
-        if ((s)->config->is_told) {                                                            \
+        if ((s)->config->is_traced) {                                                          \
             (void)printf("%9.3f ms  ", (double)(s)->clock.now_us / SIM_CLOCK_MS);              \
             (void)printf(__VA_ARGS__);                                                         \
             (void)printf("\n");                                                                \
@@ -225,7 +225,7 @@ enum service_event {
     SERVICE_UP_CLOSE,
     SERVICE_UP_LOST,      /* the node detects the disconnect */
     SERVICE_DOWN_STANZA,  /* number: its count; text: its content */
-    SERVICE_DOWN_TOLD,    /* number: h */
+    SERVICE_DOWN_ACK,     /* number: h */
     SERVICE_DOWN_BOUND,   /* number: -rc, text: session id */
     SERVICE_DOWN_RESUMED, /* number: h; other: count of the last known presence */
     SERVICE_DOWN_REFUSED, /* number: enum session_resumed; other: h */

@@ -13,8 +13,8 @@ enum {
     ACT_US = 300 * SIM_CLOCK_MS,
     ANSWER_US = 250 * SIM_CLOCK_MS, /* longest delay of an acknowledgement */
     AWAY_US = 600 * SIM_CLOCK_MS,
-    PATIENCE_US = 6000 * SIM_CLOCK_MS, /* timeout for a bind or resume */
-    HURRY_US = 30 * SIM_CLOCK_MS,      /* the same, for an impatient client */
+    TIMEOUT_US = 6000 * SIM_CLOCK_MS, /* timeout for a bind or resume */
+    HURRY_US = 30 * SIM_CLOCK_MS,     /* the same, for an impatient client */
     AGAIN_US = 200 * SIM_CLOCK_MS,
     BURST_MAX = 8,
 };
@@ -31,7 +31,7 @@ static void device_leave(struct service_device *d)
         service_stream_leave(d->stream);
     d->stream = NULL;
     sim_clock_cancel(&d->service->clock, &d->answer);
-    sim_clock_cancel(&d->service->clock, &d->patience);
+    sim_clock_cancel(&d->service->clock, &d->deadline);
     d->state = SERVICE_AWAY;
 }
 
@@ -101,33 +101,33 @@ static void device_send_message(struct service_device *d)
 /* ---- Acknowledgements ------------------------------------------------------------------- */
 
 /* The node acknowledges the stanzas up to h. */
-static void device_told(struct service_device *d, uint64_t h)
+static void device_acked(struct service_device *d, uint64_t h)
 {
     struct service *s = d->service;
-    if (h < d->told || h > d->sent) {
+    if (h < d->acked || h > d->sent) {
         sim_history_broken(&s->history,
                            "%s got h=%" PRIu64 " after %" PRIu64 ", and has sent %" PRIu64,
-                           d->address, h, d->told, d->sent);
+                           d->address, h, d->acked, d->sent);
         return;
     }
-    const size_t count = h - d->told;
+    const size_t count = h - d->acked;
     if (count > 0)
         SERVICE_TRACE(s, "%s is acknowledged up to %" PRIu64 " of %" PRIu64, d->address, h,
                       d->sent);
     for (size_t i = 0; i < count; i++) {
         service_judge_acknowledged(d, &d->open[i]);
         if (d->open[i].kind == SERVICE_MESSAGE)
-            d->told_stored = d->told + i + 1;
-        d->told_us = d->open[i].said_us;
+            d->acked_stored = d->acked + i + 1;
+        d->acked_us = d->open[i].last_sent_us;
         if (d->open[i].kind == SERVICE_PRESENCE || d->open[i].kind == SERVICE_GONE) {
-            d->shown_n = d->told + i + 1;
-            d->shown_us = d->open[i].said_us;
+            d->shown_n = d->acked + i + 1;
+            d->shown_us = d->open[i].last_sent_us;
             d->is_shown_alone = service_doubt_was_partitioned(s, d->shown_us);
         }
     }
     memmove(d->open, d->open + count, (d->open_count - count) * sizeof(*d->open));
     d->open_count -= count;
-    d->told = h;
+    d->acked = h;
     if (d->available_n && h >= d->available_n) {
         d->available_n = 0;
         d->available_since = s->clock.now_us;
@@ -159,7 +159,7 @@ static void device_received(struct service_device *d, uint64_t place, struct spa
 
 /* ---- Connecting -------------------------------------------------------------------------- */
 
-static void patience_ends(struct sim_clock_event *event, void *arg)
+static void deadline_expired(struct sim_clock_event *event, void *arg)
 {
     struct service_device *d = arg;
     (void)event;
@@ -182,8 +182,8 @@ static void device_connect(struct service_device *d)
     d->moves++;
     service_stream_send_up(d->stream, d->has_id ? SERVICE_UP_RESUME : SERVICE_UP_BIND, d->has);
     const bool is_hurried = !s->is_healing && service_below(s, 8) == 0;
-    sim_clock_set(&s->clock, &d->patience,
-                  s->clock.now_us + (is_hurried ? service_below(s, HURRY_US) : PATIENCE_US));
+    sim_clock_set(&s->clock, &d->deadline,
+                  s->clock.now_us + (is_hurried ? service_below(s, HURRY_US) : TIMEOUT_US));
 }
 
 /* The session has ended. Messages that were neither acknowledged nor refused are resent in the
@@ -217,7 +217,7 @@ static void device_bound(struct service_device *d, uint64_t rc, struct span id)
     d->state = SERVICE_ONLINE;
     d->has_id = true;
     memcpy(d->id, id.ptr, SESSION_ID_SIZE);
-    d->told = d->told_stored = d->sent = d->has = d->answered = 0;
+    d->acked = d->acked_stored = d->sent = d->has = d->answered = 0;
     memset(d->views, 0, sizeof(d->views));
     SERVICE_TRACE(s, "%s is signed in", d->address);
     const size_t count = d->open_count;
@@ -239,7 +239,7 @@ static void device_resumed(struct service_device *d, uint64_t h, uint64_t presen
     s->report->resumes++;
     d->moved_us = s->clock.now_us;
     d->state = SERVICE_ONLINE;
-    device_told(d, h);
+    device_acked(d, h);
     service_judge_resumed(d, presence_n);
     for (size_t i = 0; i < d->open_count; i++)
         device_transmit(d, &d->open[i]);
@@ -253,7 +253,7 @@ static void device_refused(struct service_device *d, enum session_resumed outcom
     switch (outcome) {
     case SESSION_RESUME_FAILED:
         s->report->failed_resumes++;
-        device_told(d, service_doubt_allows_h(d, h) ? d->told : h);
+        device_acked(d, service_doubt_allows_h(d, h) ? d->acked : h);
         device_forget_session(d);
         break;
     case SESSION_RESUME_UNKNOWN:
@@ -277,14 +277,14 @@ void service_device_receive(struct service_device *d, enum service_event event, 
                             uint64_t other, struct span text)
 {
     struct service *s = d->service;
-    if (event != SERVICE_DOWN_STANZA && event != SERVICE_DOWN_TOLD)
-        sim_clock_cancel(&s->clock, &d->patience);
+    if (event != SERVICE_DOWN_STANZA && event != SERVICE_DOWN_ACK)
+        sim_clock_cancel(&s->clock, &d->deadline);
     switch (event) {
     case SERVICE_DOWN_STANZA:
         device_received(d, number, text);
         break;
-    case SERVICE_DOWN_TOLD:
-        device_told(d, number);
+    case SERVICE_DOWN_ACK:
+        device_acked(d, number);
         break;
     case SERVICE_DOWN_BOUND:
         device_bound(d, number, text);
@@ -387,7 +387,7 @@ void service_device_begin(struct service *s)
         (void)snprintf(d->address, sizeof(d->address), "%.20s/d%zu", user, i);
         d->act = (struct sim_clock_event){.happens = act_happens, .arg = d};
         d->answer = (struct sim_clock_event){.happens = answer_happens, .arg = d};
-        d->patience = (struct sim_clock_event){.happens = patience_ends, .arg = d};
+        d->deadline = (struct sim_clock_event){.happens = deadline_expired, .arg = d};
         device_wait(d, ACT_US);
     }
 }
@@ -399,6 +399,6 @@ void service_device_done(struct service_device *d)
         return;
     sim_clock_cancel(&s->clock, &d->act);
     sim_clock_cancel(&s->clock, &d->answer);
-    sim_clock_cancel(&s->clock, &d->patience);
+    sim_clock_cancel(&s->clock, &d->deadline);
     free(d->open);
 }

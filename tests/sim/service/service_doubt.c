@@ -66,8 +66,8 @@ bool service_doubt_allows_h(const struct service_device *d, uint64_t h)
     const struct service *s = d->service;
     size_t lost_count = 0;
     for (size_t i = 0; i < s->node_count; i++)
-        lost_count += !s->nodes[i].im || s->nodes[i].served_us > d->told_us;
-    return h < d->told && h >= d->told_stored && lost_count >= 2;
+        lost_count += !s->nodes[i].im || s->nodes[i].served_us > d->acked_us;
+    return h < d->acked && h >= d->acked_stored && lost_count >= 2;
 }
 
 void service_doubt(struct service_device *d, uint64_t presence_n)

@@ -31,7 +31,7 @@ struct service_link {
     size_t from, to;
     bool is_up;
     uint64_t silent_us; /* since when it is silent; 0: healthy */
-    uint64_t patience_us;
+    uint64_t timeout_us;
     struct frame *first, **last;
     struct sim_clock_event arrival; /* of the first frame */
 };
@@ -195,11 +195,11 @@ static void wire_change(struct service_link *l, bool is_up, bool is_refused)
 static void wire_look(struct service_link *l)
 {
     const uint64_t now_us = l->all->net->clock->now_us;
-    const bool is_there = process_of(l->all, l->from) && process_of(l->all, l->to);
+    const bool exists = process_of(l->all, l->from) && process_of(l->all, l->to);
     if (!l->is_up) {
-        if (is_there && wire_is_intact(l) && prng_below(&l->all->prng, 4) == 0)
+        if (exists && wire_is_intact(l) && prng_below(&l->all->prng, 4) == 0)
             wire_change(l, true, false);
-    } else if (!is_there) {
+    } else if (!exists) {
         if (wire_is_intact(l)) /* the machine refuses the connection */
             wire_change(l, false, true);
     } else if (wire_is_intact(l)) {
@@ -210,8 +210,8 @@ static void wire_look(struct service_link *l)
         return;
     if (l->silent_us == 0) {
         l->silent_us = now_us;
-        l->patience_us = 300ULL * SIM_CLOCK_MS + prng_below(&l->all->prng, SILENCE_MAX_US);
-    } else if (now_us - l->silent_us > l->patience_us) {
+        l->timeout_us = 300ULL * SIM_CLOCK_MS + prng_below(&l->all->prng, SILENCE_MAX_US);
+    } else if (now_us - l->silent_us > l->timeout_us) {
         wire_change(l, false, false);
     }
 }

@@ -341,7 +341,7 @@ struct wakeup {
     struct loop *loop;
     void (*woken)(uint64_t value, void *arg);
     void *arg;
-    uint64_t value, told;
+    uint64_t value, last_value;
     unsigned ref_count;
     bool is_rung, is_closed;
 };
@@ -356,10 +356,10 @@ static void wakeup_discard(struct message *m)
 static void wakeup_deliver(struct message *m, void *owner)
 {
     struct wakeup *w = CONTAINER_OF(m, struct wakeup, message);
-    const bool is_news = !w->is_closed && w->value > w->told;
+    const bool is_news = !w->is_closed && w->value > w->last_value;
     (void)owner;
     w->is_rung = false;
-    w->told = w->value;
+    w->last_value = w->value;
     if (is_news)
         w->woken(w->value, w->arg);
     wakeup_unref(w);

@@ -131,7 +131,7 @@ static void peer_lost(uint64_t node, bool is_refused, void *arg)
     im_peer_lost(((struct service_node *)arg)->im, node);
 }
 
-static void peer_said(uint64_t from, struct span message, void *arg)
+static void peer_message_received(uint64_t from, struct span message, void *arg)
 {
     if (!service_mutant_silences(from, message))
         im_peer_received(((struct service_node *)arg)->im, from, message);
@@ -164,7 +164,7 @@ static void node_connect_mesh(void *arg)
     const struct cluster_live live = {.opened = peer_opened,
                                       .began = peer_began,
                                       .lost = peer_lost,
-                                      .received = peer_said,
+                                      .received = peer_message_received,
                                       .arg = n};
     service_cluster_set_live(&n->cluster, &live);
 }

@@ -31,7 +31,7 @@ enum {
  * first. */
 struct loop_call {
     struct proposal proposal;
-    struct proposal *asker;
+    struct proposal *requester;
     struct replica *replica;
     TAILQ_ENTRY(loop_call) entry; /* pending calls, oldest first */
     uint64_t asked_us;
@@ -41,7 +41,7 @@ struct loop_call {
 /* The same for a read. */
 struct inquiry {
     struct read_index_read read;
-    struct read_index_read *asker;
+    struct read_index_read *requester;
     struct replica *replica;
     struct inquiry *next;
 };
@@ -73,13 +73,13 @@ static void pending_call_free(struct loop_call *e)
 
 static void pending_call_answer(struct loop_call *e, int rc)
 {
-    struct proposal *asker = e->asker;
-    if (!asker)
+    struct proposal *requester = e->requester;
+    if (!requester)
         return; /* see refusal_happens() */
-    e->asker = NULL;
+    e->requester = NULL;
     if (rc == 0)
-        proposal_set_result(asker, e->proposal.result);
-    proposal_queue_answer(asker, rc);
+        proposal_set_result(requester, e->proposal.result);
+    proposal_queue_answer(requester, rc);
 }
 
 void service_replica_answered(struct proposal *p)
@@ -144,7 +144,7 @@ int replica_propose(struct replica *r, struct proposal *p)
         return ERR_FULL;
     struct loop_call *e = mem_zeroed(1, sizeof(*e));
     e->replica = r;
-    e->asker = p;
+    e->requester = p;
     e->asked_us = r->clock->now_us;
     e->proposal.home = p->home;
     e->proposal.may_wait = p->may_wait;
@@ -187,16 +187,16 @@ static void read_has_no_home(struct message *m)
 
 static void inquiry_answer(struct inquiry *q, int rc)
 {
-    struct read_index_read *asker = q->asker;
+    struct read_index_read *requester = q->requester;
     struct inquiry **at = &q->replica->inquiries;
     while (*at != q)
         at = &(*at)->next;
     *at = q->next;
     free(q);
-    asker->rc = rc;
-    asker->message =
+    requester->rc = rc;
+    requester->message =
         (struct message){.deliver = service_replica_read_end, .discard = read_has_no_home};
-    loop_reply(asker->home, &asker->message);
+    loop_reply(requester->home, &requester->message);
 }
 
 void service_replica_read_ready(struct read_index_read *read)
@@ -209,7 +209,7 @@ int replica_read(struct replica *r, struct read_index_read *read)
     if (r->is_closed)
         return ERR_CLOSED;
     struct inquiry *q = mem_zeroed(1, sizeof(*q));
-    q->asker = read;
+    q->requester = read;
     q->replica = r;
     q->next = r->inquiries;
     r->inquiries = q;

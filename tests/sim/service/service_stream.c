@@ -55,7 +55,7 @@ static struct span user_of(const struct service_device *d)
     return span_first(address, span_index(address, '/'));
 }
 
-static bool node_is_there(const struct service_stream *s)
+static bool node_is_reachable(const struct service_stream *s)
 {
     return s->node->is_running && s->node->life == s->life;
 }
@@ -76,7 +76,7 @@ static void event_arrives(struct sim_clock_event *event, void *arg)
     (void)event;
     LIST_REMOVE(w, entry);
     if (w->kind <= SERVICE_UP_LOST) {
-        if (node_is_there(s) && s->node->im) {
+        if (node_is_reachable(s) && s->node->im) {
             w->message = (struct message){.deliver = node_received, .discard = event_discard};
             loop_reply(im_loop_of(s->node->im, user_of(s->device)), &w->message);
             return;
@@ -108,7 +108,7 @@ static void send_down(struct service_stream *s, enum service_event kind, uint64_
                       uint64_t other, struct span text)
 {
     struct stream_event w = {.kind = kind, .number = number, .other = other, .size = text.size};
-    if (!node_is_there(s))
+    if (!node_is_reachable(s))
         return; /* a crashed process is shutting down */
     if (text.size > sizeof(w.text))
         abort(); /* everything rendered here is short */
@@ -171,7 +171,7 @@ static void service_stream_write(void *arg, uint64_t seq, struct span wire)
 
 static void service_stream_safe_moved(void *arg, uint64_t safe)
 {
-    send_down(arg, SERVICE_DOWN_TOLD, safe, 0, SPAN(""));
+    send_down(arg, SERVICE_DOWN_ACK, safe, 0, SPAN(""));
 }
 
 static void service_stream_window(void *arg, bool is_open)
@@ -252,7 +252,7 @@ static void service_stream_send(struct service_stream *s, size_t number)
     session_send(s->session, n, p);
     packet_unref(p);
     if (service_mutant_is(SERVICE_MUTANT_HASTY_ANSWER))
-        send_down(s, SERVICE_DOWN_TOLD, n & UINT32_MAX, 0, SPAN(""));
+        send_down(s, SERVICE_DOWN_ACK, n & UINT32_MAX, 0, SPAN(""));
 }
 
 static void node_show(struct service_stream *s, bool is_available, uint64_t number,
@@ -315,7 +315,7 @@ static void node_received(struct message *m, void *owner)
     struct service_stream *s = w->stream;
     struct im_worker *worker = im_worker_of(s->node->im, user_of(s->device));
     (void)owner;
-    if (!node_is_there(s) || s->is_over)
+    if (!node_is_reachable(s) || s->is_over)
         (void)0;
     else if (w->kind == SERVICE_UP_LOST)
         node_lost(s);
@@ -364,9 +364,9 @@ void service_stream_leave(struct service_stream *s)
     const struct stream_event w = {.kind = SERVICE_UP_LOST};
     /* A client that abandons a bind or resume closes the connection at once. Otherwise a paused
      * node could not tell that stale request from a new one. */
-    const bool is_said = s->device->state == SERVICE_ASKING;
+    const bool is_requested = s->device->state == SERVICE_ASKING;
     s->is_left = true;
-    stream_event_send(s, &w, is_said ? 0 : service_below(s->device->service, NOTICE_US));
+    stream_event_send(s, &w, is_requested ? 0 : service_below(s->device->service, NOTICE_US));
 }
 
 size_t service_stream_node(const struct service_stream *s)

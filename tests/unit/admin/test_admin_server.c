@@ -35,8 +35,8 @@ static void bench_get(const struct adminbench *b, const char *path, struct strbu
     strbuf_clear(out);
     ssize_t got;
     do {
-        char *room = strbuf_reserve(out, 4096);
-        got = recv(fd, room, 4096, 0);
+        char *buffer = strbuf_reserve(out, 4096);
+        got = recv(fd, buffer, 4096, 0);
         out->size += got > 0 ? (size_t)got : 0;
     } while (got > 0);
     strbuf_add(out, SPAN(""));
@@ -44,7 +44,7 @@ static void bench_get(const struct adminbench *b, const char *path, struct strbu
     (void)close(fd);
 }
 
-static void health_is_told(void **state)
+static void health_is_reported(void **state)
 {
     const struct adminbench *b = *state;
     struct strbuf out = {0};
@@ -120,7 +120,7 @@ static void every_method_has_types_role_and_handler(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(health_is_told, adminbench_open, adminbench_close),
+        cmocka_unit_test_setup_teardown(health_is_reported, adminbench_open, adminbench_close),
         cmocka_unit_test_setup_teardown(the_socket_is_for_owner_and_group, adminbench_open,
                                         adminbench_close),
         cmocka_unit_test_setup_teardown(an_open_connection_does_not_hold_the_end_up,

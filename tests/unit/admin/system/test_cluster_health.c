@@ -156,7 +156,7 @@ static const struct trouble_case troubles[] = {
      "chrony"},
 };
 
-static void trouble_is_told(void **state)
+static void problems_are_reported(void **state)
 {
     const struct trouble_case *t = *state;
     struct cluster_node nodes[3];
@@ -245,7 +245,7 @@ int main(void)
     struct CMUnitTest tests[COUNT_OF(troubles) + 6];
     for (size_t i = 0; i < COUNT_OF(troubles); i++)
         tests[i] = (struct CMUnitTest){.name = troubles[i].name,
-                                       .test_func = trouble_is_told,
+                                       .test_func = problems_are_reported,
                                        .initial_state = UNCONST(&troubles[i])};
     const struct CMUnitTest more[] = {
         cmocka_unit_test(all_is_well),

@@ -15,7 +15,7 @@ struct phone {
     struct loop *loop;
     struct listener *listener;
     int result, calls, accepted;
-    struct wheel_timer patience;
+    struct wheel_timer deadline;
 };
 
 static void phone_accepted(int fd, const struct sockaddr_storage *peer, void *arg)
@@ -28,7 +28,7 @@ static void phone_accepted(int fd, const struct sockaddr_storage *peer, void *ar
 
 static void phone_hang_up(struct phone *p)
 {
-    wheel_cancel(loop_wheel(p->loop), &p->patience);
+    wheel_cancel(loop_wheel(p->loop), &p->deadline);
     listener_close(p->listener);
     loop_stop(p->loop);
 }
@@ -49,7 +49,7 @@ static void phone_waited(struct wheel_timer *t, void *arg)
 
 static void phone_open(struct phone *p)
 {
-    *p = (struct phone){.patience = {.expired = phone_waited, .arg = p}};
+    *p = (struct phone){.deadline = {.expired = phone_waited, .arg = p}};
     assert_int_equal(loop_new("dial", 4, &p->loop), 0);
     loop_set_owner(p->loop, p);
     assert_int_equal(
@@ -143,7 +143,7 @@ static void cancelled_dials_never_call(void **state)
                      0);
     (void)uv_run(loop_uv(p.loop), UV_RUN_NOWAIT);
     dial_cancel(waiting);
-    loop_timer_after(p.loop, &p.patience, 80);
+    loop_timer_after(p.loop, &p.deadline, 80);
     loop_run(p.loop);
     assert_int_equal(p.calls, 0);
     assert_int_equal(dial_start(p.loop, addresses, 0, port, 50, phone_dialed, &p, &begun),

@@ -26,14 +26,14 @@ struct doorman {
     int fds[GUESTS_MAX];
     int fd_count, wanted;
     sa_family_t family;
-    struct wheel_timer patience;
+    struct wheel_timer deadline;
     struct rlimit files; /* to restore when the patience ends */
     bool has_low_files;
 };
 
 static void doorman_leaves(struct doorman *d)
 {
-    wheel_cancel(loop_wheel(d->loop), &d->patience);
+    wheel_cancel(loop_wheel(d->loop), &d->deadline);
     listener_close(d->listener);
     listener_close(d->listener);
     loop_stop(d->loop);
@@ -50,7 +50,7 @@ static void doorman_accepted(int fd, const struct sockaddr_storage *peer, void *
         doorman_leaves(d);
 }
 
-static void patience_ended(struct wheel_timer *t, void *arg)
+static void deadline_expired(struct wheel_timer *t, void *arg)
 {
     struct doorman *d = arg;
     (void)t;
@@ -62,12 +62,13 @@ static void patience_ended(struct wheel_timer *t, void *arg)
     doorman_leaves(d);
 }
 
-static void doorman_new(struct doorman *d, int wanted, uint64_t patience_ms)
+static void doorman_new(struct doorman *d, int wanted, uint64_t timeout_ms)
 {
-    *d = (struct doorman){.wanted = wanted, .patience = {.expired = patience_ended, .arg = d}};
+    *d =
+        (struct doorman){.wanted = wanted, .deadline = {.expired = deadline_expired, .arg = d}};
     assert_int_equal(loop_new("doorman", 1, &d->loop), 0);
-    if (patience_ms)
-        loop_timer_after(d->loop, &d->patience, patience_ms);
+    if (timeout_ms)
+        loop_timer_after(d->loop, &d->deadline, timeout_ms);
 }
 
 static void doorman_done(struct doorman *d, bool has_limit)
@@ -166,7 +167,7 @@ static void above_the_limit_is_reset(void **state)
     doorman_done(&d, true);
 }
 
-static void room_made_is_used(void **state)
+static void freed_capacity_is_used(void **state)
 {
     (void)state;
     struct doorman d;
@@ -304,7 +305,7 @@ int main(void)
     const struct CMUnitTest others[] = {
         cmocka_unit_test(workers_share_a_port_and_the_probe_sees_it),
         cmocka_unit_test(above_the_limit_is_reset),
-        cmocka_unit_test(room_made_is_used),
+        cmocka_unit_test(freed_capacity_is_used),
         cmocka_unit_test(accepts_are_paced),
         cmocka_unit_test(out_of_descriptors_rests_and_goes_on),
         cmocka_unit_test(unix_socket_replaces_a_leftover_only),

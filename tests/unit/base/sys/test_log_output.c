@@ -12,7 +12,7 @@ enum { LINE_SIZE = 1024, LINE_COUNT = 3 * LOG_OUTPUT_QUEUE_MAX / LINE_SIZE };
 
 static void every_line_is_written_or_counted(void **state)
 {
-    static char line[LINE_SIZE], room[LINE_SIZE];
+    static char line[LINE_SIZE], buffer[LINE_SIZE];
     int ends[2];
     (void)state;
     assert_int_equal(pipe2(ends, O_CLOEXEC), 0);
@@ -23,7 +23,7 @@ static void every_line_is_written_or_counted(void **state)
         log_output_write(span_of(line, sizeof(line)));
     const size_t lost = (size_t)metric_sum("presenced_log_lines_lost_total");
     for (size_t left = (LINE_COUNT - lost) * LINE_SIZE; left > 0;)
-        left -= (size_t)read(ends[0], room, sizeof(room));
+        left -= (size_t)read(ends[0], buffer, sizeof(buffer));
     uint64_t reported = 0;
     while (lost > 0 && reported == 0)
         reported = log_output_take_lost();

@@ -9,7 +9,7 @@
 #include "base/sys/monoclock.h"
 #include "base/sys/run_queue.h"
 
-enum { WANTED_US = 5000, PATIENCE_MS = 60000 };
+enum { WANTED_US = 5000, TIMEOUT_MS = 60000 };
 
 static void *spin(void *is_over)
 {
@@ -34,7 +34,7 @@ static void a_thread_that_shares_its_core_waits(void **state)
     assert_int_equal(pthread_create(&other, NULL, spin, &is_over), 0);
     const uint64_t begun_ms = monoclock_ms();
     assert_int_equal(run_queue_waited_us(&q), 0);
-    while (waited_us < WANTED_US && monoclock_ms() - begun_ms < PATIENCE_MS)
+    while (waited_us < WANTED_US && monoclock_ms() - begun_ms < TIMEOUT_MS)
         waited_us += run_queue_waited_us(&q);
     const uint64_t passed_ms = monoclock_ms() - begun_ms;
     atomic_store(&is_over, true);

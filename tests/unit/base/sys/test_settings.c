@@ -10,7 +10,7 @@ struct sample {
     bool is_on;
     uint64_t window_ms;
     uint64_t body_size;
-    char greeting[8];
+    char banner[8];
     uint32_t mode;
 };
 
@@ -23,7 +23,7 @@ static const struct settings_key keys[] = {
                       "How long a lost stream can be resumed."),
     SETTINGS_SIZE(struct sample, body_size, "xmpp.stanza_size", "256KiB", "10000", "1MiB",
                   "Largest stanza."),
-    SETTINGS_TEXT(struct sample, greeting, "im.greeting", "hi", "What is said first."),
+    SETTINGS_TEXT(struct sample, banner, "im.greeting", "hi", "What is said first."),
     SETTINGS_CHOICE(struct sample, mode, "ha.mode", "balanced", modes, "Who serves whom."),
     SETTINGS_U32(struct sample, rate, "xmpp.rate_wide", "0", NULL, NULL, "No bounds."),
 };
@@ -122,7 +122,7 @@ static void defaults_are_in_force(void **state)
     assert_true(values.is_on);
     assert_int_equal(values.window_ms, 300000);
     assert_int_equal(values.body_size, 262144);
-    assert_string_equal(values.greeting, "hi");
+    assert_string_equal(values.banner, "hi");
     assert_int_equal(values.mode, 0);
     assert_int_equal(settings_unset(&table, &values, SPAN("none.such")), ERR_NOT_FOUND);
     assert_null(settings_find(&table, SPAN("xmpp")));

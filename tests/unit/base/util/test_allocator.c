@@ -8,7 +8,7 @@
 
 /* With jemalloc it is tuned, with any other allocator nothing happens; memory is to be had
  * afterwards either way. */
-static void tunes_what_is_there(void **state)
+static void tunes_the_linked_allocator(void **state)
 {
     (void)state;
     assert_int_equal(allocator_tune(), dlsym(RTLD_DEFAULT, "mallctl") != NULL);
@@ -23,6 +23,6 @@ static void tunes_what_is_there(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(tunes_what_is_there)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(tunes_the_linked_allocator)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

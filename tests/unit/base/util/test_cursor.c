@@ -17,7 +17,7 @@ static void reads_until_short_and_then_nothing(void **state)
     assert_int_equal(cursor_left(&c), 1);
 }
 
-static void takes_exactly_what_is_there(void **state)
+static void takes_exactly_the_available_bytes(void **state)
 {
     (void)state;
     for (size_t size = 0; size <= 5; size++) {
@@ -46,7 +46,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(reads_until_short_and_then_nothing),
-        cmocka_unit_test(takes_exactly_what_is_there),
+        cmocka_unit_test(takes_exactly_the_available_bytes),
         cmocka_unit_test(reads_numbers_of_protobuf),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,7 +14,7 @@ static void a_report_round_trips(void **state)
     (void)state;
     struct strbuf bytes = {0};
     uint64_t now_us = 0;
-    const struct cluster_report told = {.applied_index = 7,
+    const struct cluster_report sent = {.applied_index = 7,
                                         .epoch = 3,
                                         .is_ready = true,
                                         .disk_free = 1ULL << 40,
@@ -27,7 +27,7 @@ static void a_report_round_trips(void **state)
                                         .version = "1.2",
                                         .trouble = "the disk is full"};
     struct cluster_report parsed;
-    health_report_pack(&told, 99, &bytes);
+    health_report_pack(&sent, 99, &bytes);
     assert_int_equal(health_report_unpack(strbuf_span(&bytes), &parsed, &now_us), 0);
     assert_true(parsed.applied_index == 7 && parsed.epoch == 3 && parsed.is_ready);
     assert_true(parsed.disk_free == 1ULL << 40 && parsed.check_hash == UINT64_MAX);

@@ -167,8 +167,9 @@ static void scenario_run(const struct scenario *s, uint64_t *ret_down_ms, uint64
         for (size_t i = 0; i < count; i++) {
             assert_int_equal(verdicts[i].id, 3);
             assert_int_equal(verdicts[i].epoch, 1);
-            uint64_t *told_ms = verdicts[i].action == LIVENESS_DOWN ? ret_down_ms : ret_up_ms;
-            *told_ms = *told_ms ? *told_ms : at_ms;
+            uint64_t *verdict_ms =
+                verdicts[i].action == LIVENESS_DOWN ? ret_down_ms : ret_up_ms;
+            *verdict_ms = *verdict_ms ? *verdict_ms : at_ms;
         }
     }
 }
@@ -199,10 +200,10 @@ static void two_are_killed_at_once(void **state)
                                     {.id = 5, .epoch = 1, .is_linked = true},
                                     {.id = 6, .epoch = 0}, /* never up */
                                     {.id = 7, .epoch = 1, .is_removed = true}};
-    struct liveness_node_report told = {.epoch = 1};
+    struct liveness_node_report report = {.epoch = 1};
     assert_int_equal(liveness_judge(&l, nodes, 7, SELF, 1, START_MS, verdicts), 0);
     for (uint64_t id = 1; id <= 5; id++)
-        (void)liveness_report(&l, id, &told, 0, START_MS);
+        (void)liveness_report(&l, id, &report, 0, START_MS);
     nodes[1].is_linked = nodes[2].is_linked = false;
     assert_true(liveness_link(&l, 2, true));
     assert_true(liveness_link(&l, 3, true));
@@ -210,12 +211,12 @@ static void two_are_killed_at_once(void **state)
     uint64_t found[LIVENESS_GONE_MAX];
     assert_int_equal(liveness_gone(&l, nodes, 7, found), 2);
     assert_true(found[0] == 2 && found[1] == 3);
-    told.gone = gone;
-    told.gone_count = 2;
-    assert_true(liveness_report(&l, 4, &told, 0, START_MS + 200));
-    assert_false(liveness_report(&l, 4, &told, 0, START_MS + 210));
+    report.gone = gone;
+    report.gone_count = 2;
+    assert_true(liveness_report(&l, 4, &report, 0, START_MS + 200));
+    assert_false(liveness_report(&l, 4, &report, 0, START_MS + 210));
     assert_int_equal(liveness_judge(&l, nodes, 7, SELF, 1, START_MS + 220, verdicts), 0);
-    (void)liveness_report(&l, 5, &told, 0, START_MS + 230);
+    (void)liveness_report(&l, 5, &report, 0, START_MS + 230);
     assert_int_equal(liveness_judge(&l, nodes, 7, SELF, 1, START_MS + 240, verdicts), 2);
     /* The verdicts are repeated only if they have had no effect after a while. */
     assert_int_equal(liveness_judge(&l, nodes, 7, SELF, 1, START_MS + 300, verdicts), 0);
@@ -230,8 +231,8 @@ static void leases_restart_after_a_suspend(void **state)
     struct liveness_verdict verdicts[LIVENESS_NODES_MAX];
     const struct liveness_node nodes[] = {{.id = SELF, .epoch = 1},
                                           {.id = 2, .epoch = 1, .is_linked = true}};
-    const struct liveness_node_report told = {.epoch = 1};
-    (void)liveness_report(&l, 2, &told, 0, START_MS);
+    const struct liveness_node_report report = {.epoch = 1};
+    (void)liveness_report(&l, 2, &report, 0, START_MS);
     assert_int_equal(liveness_judge(&l, nodes, 2, SELF, 1, START_MS, verdicts), 0);
     const uint64_t awake_ms = START_MS + 3600000;
     assert_int_equal(liveness_judge(&l, nodes, 2, SELF, 1, awake_ms, verdicts), 0);
@@ -263,15 +264,15 @@ static void removed_nodes_are_forgotten(void **state)
     (void)state;
     struct liveness l = {.count = 0};
     struct liveness_verdict verdicts[LIVENESS_NODES_MAX];
-    const struct liveness_node_report told = {.epoch = 1};
+    const struct liveness_node_report report = {.epoch = 1};
     for (uint64_t id = 2; id < 3ULL * LIVENESS_NODES_MAX; id++) {
         const struct liveness_node nodes[] = {{.id = SELF, .epoch = 1}, {.id = id, .epoch = 1}};
-        (void)liveness_report(&l, id, &told, 0, START_MS);
+        (void)liveness_report(&l, id, &report, 0, START_MS);
         assert_int_equal(liveness_judge(&l, nodes, 2, SELF, 1, START_MS, verdicts), 0);
         assert_int_equal(l.count, 2);
     }
     for (uint64_t id = 2; id < 3ULL * LIVENESS_NODES_MAX; id++)
-        (void)liveness_report(&l, id, &told, 0, START_MS);
+        (void)liveness_report(&l, id, &report, 0, START_MS);
     assert_int_equal(l.count, LIVENESS_NODES_MAX);
 }
 
@@ -279,17 +280,17 @@ static void apply_lag_is_measured(void **state)
 {
     (void)state;
     struct liveness l = {.count = 0};
-    struct liveness_node_report told = {.epoch = 1, .applied_index = 10};
+    struct liveness_node_report report = {.epoch = 1, .applied_index = 10};
     assert_int_equal(liveness_late_ms(&l, SELF, START_MS), 0);
-    (void)liveness_report(&l, SELF, &told, 20, START_MS);
+    (void)liveness_report(&l, SELF, &report, 20, START_MS);
     assert_int_equal(liveness_late_ms(&l, SELF, START_MS + STEP_MS), 0);
     assert_true(liveness_is_healthy(&l, SELF, START_MS + STEP_MS));
     for (uint64_t at_ms = 0; at_ms <= 10000; at_ms += STEP_MS)
-        (void)liveness_report(&l, SELF, &told, 20, START_MS + at_ms);
+        (void)liveness_report(&l, SELF, &report, 20, START_MS + at_ms);
     assert_int_equal(liveness_late_ms(&l, SELF, START_MS + 10000), 10000);
     assert_false(liveness_is_healthy(&l, SELF, START_MS + 10000));
-    told.applied_index = 20;
-    (void)liveness_report(&l, SELF, &told, 20, START_MS + 10500);
+    report.applied_index = 20;
+    (void)liveness_report(&l, SELF, &report, 20, START_MS + 10500);
     assert_int_equal(liveness_late_ms(&l, SELF, START_MS + 10500), 0);
     assert_true(liveness_is_healthy(&l, SELF, START_MS + 10500));
 }
@@ -300,14 +301,14 @@ static void an_old_commit_index_does_not_end_the_lag(void **state)
 {
     (void)state;
     struct liveness l = {.count = 0};
-    struct liveness_node_report told = {.epoch = 1};
+    struct liveness_node_report report = {.epoch = 1};
     for (uint64_t at_ms = 0; at_ms <= 10000; at_ms += STEP_MS)
-        (void)liveness_report(&l, SELF, &told, 20 + at_ms, START_MS + at_ms);
-    told.applied_index = 1000;
-    (void)liveness_report(&l, SELF, &told, 10520, START_MS + 10500);
+        (void)liveness_report(&l, SELF, &report, 20 + at_ms, START_MS + at_ms);
+    report.applied_index = 1000;
+    (void)liveness_report(&l, SELF, &report, 10520, START_MS + 10500);
     assert_int_equal(liveness_late_ms(&l, SELF, START_MS + 10500), 10500);
-    told.applied_index = 10520;
-    (void)liveness_report(&l, SELF, &told, 11020, START_MS + 11000);
+    report.applied_index = 10520;
+    (void)liveness_report(&l, SELF, &report, 11020, START_MS + 11000);
     assert_int_equal(liveness_late_ms(&l, SELF, START_MS + 11000), 0);
 }
 

@@ -25,11 +25,11 @@ static struct redirect three(enum failover_state one, enum failover_state two,
 
 /* Finds a user with this home node and backup node. */
 static struct span user_of(const struct redirect *s, uint64_t home, uint64_t backup,
-                           char room[32])
+                           char buffer[32])
 {
     for (int i = 0; i < 1000; i++) {
         const struct span user =
-            span_of(room, (size_t)snprintf(room, 32, "user%d@demo.example", i));
+            span_of(buffer, (size_t)snprintf(buffer, 32, "user%d@demo.example", i));
         const struct placement_home found = placement_find(&s->placement, user);
         if (found.home == home && found.backup == backup)
             return user;
@@ -59,9 +59,9 @@ static void the_failover_target_is_another_serving_node(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
-        char room[32];
+        char buffer[32];
         const struct redirect s = three(N, rows[i].two, rows[i].three);
-        const struct span user = user_of(&s, rows[i].home, rows[i].backup, room);
+        const struct span user = user_of(&s, rows[i].home, rows[i].backup, buffer);
         if (id_of(redirect_failover_target(&s, user, rows[i].is_direct)) != rows[i].want)
             fail_msg("row %zu", i);
     }
@@ -110,7 +110,7 @@ static void a_drained_node_redirects_clients(void **state)
         {FAILOVER_IDLE, FAILOVER_DOWN, FAILOVER_DOWN, false},          /* nobody else serves */
         {FAILOVER_TAKING_BACK, FAILOVER_FALLING_BACK, N, false},
     };
-    char room[32];
+    char buffer[32];
     (void)state;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         const struct redirect s = three(rows[i].one, rows[i].two, rows[i].three);
@@ -118,24 +118,24 @@ static void a_drained_node_redirects_clients(void **state)
             fail_msg("row %zu", i);
     }
     const struct redirect s = three(FAILOVER_IDLE, N, N);
-    assert_int_equal(id_of(redirect_choose(&s, user_of(&s, 3, 1, room), false)), 3);
-    assert_int_equal(id_of(redirect_choose(&s, user_of(&s, 1, 2, room), false)), 2);
-    assert_int_equal(id_of(redirect_choose(&s, user_of(&s, 3, 1, room), true)), 2);
+    assert_int_equal(id_of(redirect_choose(&s, user_of(&s, 3, 1, buffer), false)), 3);
+    assert_int_equal(id_of(redirect_choose(&s, user_of(&s, 1, 2, buffer), false)), 2);
+    assert_int_equal(id_of(redirect_choose(&s, user_of(&s, 3, 1, buffer), true)), 2);
 }
 
 static void the_home_comes_first_while_it_serves(void **state)
 {
     const struct redirect_node *homes[2];
-    char room[32];
+    char buffer[32];
     (void)state;
     struct redirect s = three(N, N, N);
-    assert_int_equal(redirect_homes(&s, user_of(&s, 2, 1, room), homes), 2);
+    assert_int_equal(redirect_homes(&s, user_of(&s, 2, 1, buffer), homes), 2);
     assert_true(homes[0]->id == 2 && homes[1]->id == 1);
     s = three(N, FAILOVER_DOWN, N);
-    assert_int_equal(redirect_homes(&s, user_of(&s, 2, 1, room), homes), 2);
+    assert_int_equal(redirect_homes(&s, user_of(&s, 2, 1, buffer), homes), 2);
     assert_true(homes[0]->id == 1 && homes[1]->id == 2);
     s.count = 1;
-    assert_int_equal(redirect_homes(&s, user_of(&s, 2, 1, room), homes), 0);
+    assert_int_equal(redirect_homes(&s, user_of(&s, 2, 1, buffer), homes), 0);
 }
 
 static void addresses_are_written_for_clients(void **state)

@@ -18,25 +18,24 @@ static void protobuf_reads_what_we_write(void **state)
     (void)state;
     char *bytes = mem_zeroed(1, 70000);
     for (size_t i = 0; i < COUNT_OF(sizes); i++) {
-        struct strbuf parcel = {0}, again = {0};
-        link_batch_add(&parcel, LINK_BATCH_STORE, span_of(bytes, sizes[i]));
-        link_batch_add(&parcel, LINK_BATCH_LIVE, SPAN("live"));
-        Link__Parcel *read =
-            link__parcel__unpack(NULL, parcel.size, (const uint8_t *)parcel.data);
+        struct strbuf batch = {0}, again = {0};
+        link_batch_add(&batch, LINK_BATCH_STORE, span_of(bytes, sizes[i]));
+        link_batch_add(&batch, LINK_BATCH_LIVE, SPAN("live"));
+        Link__Batch *read = link__batch__unpack(NULL, batch.size, (const uint8_t *)batch.data);
         assert_non_null(read);
         assert_int_equal(read->n_store, 1);
         assert_int_equal(read->store[0].len, sizes[i]);
         assert_int_equal(read->n_live, 1);
         rpc_message_pack(&read->base, &again);
-        assert_true(span_equal(strbuf_span(&parcel), strbuf_span(&again)));
-        link__parcel__free_unpacked(read, NULL);
-        strbuf_done(&parcel);
+        assert_true(span_equal(strbuf_span(&batch), strbuf_span(&again)));
+        link__batch__free_unpacked(read, NULL);
+        strbuf_done(&batch);
         strbuf_done(&again);
     }
     free(bytes);
 }
 
-struct parcel_case {
+struct batch_case {
     const char *name;
     const char *bytes;
     size_t size;
@@ -44,7 +43,7 @@ struct parcel_case {
 };
 
 #define BYTES(s) (s), sizeof(s) - 1
-static const struct parcel_case cases[] = {
+static const struct batch_case cases[] = {
     {"nothing", BYTES(""), 0},
     {"two on one channel", BYTES("\x0a\1a\x0a\0"), 2},
     {"one on each channel", BYTES("\x0a\1a\x12\2bc"), 2},
@@ -60,7 +59,7 @@ static const struct parcel_case cases[] = {
 
 static void reading(void **state)
 {
-    const struct parcel_case *c = *state;
+    const struct batch_case *c = *state;
     struct cursor in = cursor_of(c->bytes, c->size);
     enum link_batch_channel channel;
     struct span message;

@@ -96,7 +96,7 @@ static struct rpc_client *rogue_call(struct rogue *r, const char *path)
     return call;
 }
 
-static void rogue_greet(struct rogue *r, uint64_t epoch)
+static void rogue_send_hello(struct rogue *r, uint64_t epoch)
 {
     struct link_hello_self self = {
         .name = {.node_id = 1, .name = "n1"}, .epoch = epoch, .product = "rogue"};
@@ -128,7 +128,7 @@ static void the_hello_comes_first(void **state)
         assert_int_equal(r.status, RPC_STATUS_PERMISSION_DENIED);
     }
     assert_int_equal(w.nodes[1].got_count, 0);
-    rogue_greet(&r, 1);
+    rogue_send_hello(&r, 1);
     assert_int_equal(r.status, RPC_STATUS_OK);
     struct rpc_client *call = rogue_call(&r, SERVICE "Carry");
     rpc_client_send_frames(call, SPAN("\0\0\0\0\3\x0a\1x"));
@@ -144,7 +144,7 @@ static void a_second_carry_stream_is_refused(void **state)
     struct rogue r;
     linkworld_open(&w);
     rogue_open(&r, &w);
-    rogue_greet(&r, 1);
+    rogue_send_hello(&r, 1);
     struct rpc_client *first = rogue_call(&r, SERVICE "Carry");
     rpc_client_send_frames(first, SPAN("\0\0\0\0\3\x0a\1x"));
     LINKWORLD_UNTIL(&w, w.nodes[1].got_count == 1);
@@ -200,7 +200,7 @@ static void wrong_frames_end_the_call_only(void **state)
     struct rogue r;
     linkworld_open(&w);
     rogue_open(&r, &w);
-    rogue_greet(&r, 1);
+    rogue_send_hello(&r, 1);
     rpc_client_send_frames(rogue_call(&r, SERVICE "Carry"), c->frames);
     LINKWORLD_UNTIL(&w, r.ended == 2);
     assert_int_equal(r.status, c->want);
@@ -216,14 +216,14 @@ static void a_node_has_one_connection(void **state)
     struct rogue first, second, third;
     linkworld_open(&w);
     rogue_open(&first, &w);
-    rogue_greet(&first, 5);
+    rogue_send_hello(&first, 5);
     rogue_open(&second, &w);
-    rogue_greet(&second, 4);
+    rogue_send_hello(&second, 4);
     assert_int_equal(second.status, RPC_STATUS_PERMISSION_DENIED);
     assert_string_equal(second.text, "n1 is already connected with a newer epoch");
     assert_int_equal(first.closed, 0);
     rogue_open(&third, &w);
-    rogue_greet(&third, 5);
+    rogue_send_hello(&third, 5);
     assert_int_equal(third.status, RPC_STATUS_OK);
     LINKWORLD_UNTIL(&w, first.closed);
     rogue_close(&first);
@@ -255,7 +255,7 @@ static void joining_connections_are_limited(void **state)
     }
     LINKWORLD_UNTIL(&w, count_closed(joiners, JOINERS) == JOINERS - LINK_SERVER_JOINERS_MAX);
     rogue_open(&node, &w);
-    rogue_greet(&node, 1);
+    rogue_send_hello(&node, 1);
     assert_int_equal(node.status, RPC_STATUS_OK);
     rogue_close(&node);
     for (int i = 0; i < JOINERS; i++)
@@ -282,11 +282,11 @@ static void a_rebooted_node_is_admitted_soon(void **state)
     linkworld_open(&w);
     slow_down(&w, PING_MS);
     rogue_open(&former, &w);
-    rogue_greet(&former, 5);
+    rogue_send_hello(&former, 5);
     rogue_open(&again, &w);
     const uint64_t begun_ms = monoclock_ms();
     do
-        rogue_greet(&again, 0);
+        rogue_send_hello(&again, 0);
     while (again.status == RPC_STATUS_PERMISSION_DENIED);
     assert_int_equal(again.status, RPC_STATUS_OK);
     assert_true((monoclock_ms() - begun_ms) / PING_MS < LINK_SERVER_SILENT_PINGS - 1);
@@ -311,7 +311,7 @@ static void unauthenticated_connections_do_not_keep_nodes_out(void **state)
         assert_int_equal(connect(sockets[i], (const struct sockaddr *)&at, sizeof(at)), 0);
     }
     rogue_open(&node, &w);
-    rogue_greet(&node, 1);
+    rogue_send_hello(&node, 1);
     assert_int_equal(node.status, RPC_STATUS_OK);
     for (size_t i = 0; i < COUNT_OF(sockets); i++)
         (void)close(sockets[i]);

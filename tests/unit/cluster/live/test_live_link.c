@@ -29,7 +29,7 @@ struct talker {
     struct live_link live;
     struct linkworld_node *node;
     struct talkers *all;
-    uint64_t said;
+    uint64_t sent_count;
     uint64_t heard[NODES]; /* last number from each node; 0: none in this run */
     size_t out_count, taken_count, lost_count, opened_count, run_count;
 };
@@ -51,7 +51,7 @@ static void post_returned(struct cluster_post *p, bool is_taken, void *owner)
     (void)owner;
     post->from->out_count--;
     post->from->taken_count += is_taken;
-    strbuf_done(&p->parcel);
+    strbuf_done(&p->batch);
     free(post);
 }
 
@@ -61,44 +61,44 @@ static void send_numbers(struct talker *t, uint64_t to, size_t count)
     struct talk talk = {.is_first = to != 0};
     post->post = (struct cluster_post){.home = t->node->loop,
                                        .to = to,
-                                       .wants_taken = t->said % 2 == 0,
+                                       .wants_taken = t->sent_count % 2 == 0,
                                        .returned = post_returned};
     post->from = t;
     for (size_t i = 0; i < count; i++) {
-        talk.number = to ? t->said : ++t->said;
-        link_batch_add(&post->post.parcel, LINK_BATCH_LIVE, span_of(&talk, sizeof(talk)));
+        talk.number = to ? t->sent_count : ++t->sent_count;
+        link_batch_add(&post->post.batch, LINK_BATCH_LIVE, span_of(&talk, sizeof(talk)));
     }
     t->out_count++;
     live_mesh_post(live_link_mesh(&t->live), &post->post, loop_now_ms(t->node->loop));
 }
 
 /* Defers a stream's first message, because a callback must not call back into the mesh. */
-struct greeting {
+struct handshake {
     struct message message;
     struct talker *from;
     uint64_t to;
 };
 
-static void greeting_due(struct message *self, void *owner)
+static void handshake_due(struct message *self, void *owner)
 {
-    struct greeting *g = CONTAINER_OF(self, struct greeting, message);
+    struct handshake *g = CONTAINER_OF(self, struct handshake, message);
     (void)owner;
     send_numbers(g->from, g->to, 1);
     free(g);
 }
 
-static void greeting_discarded(struct message *self)
+static void handshake_discarded(struct message *self)
 {
-    free(CONTAINER_OF(self, struct greeting, message));
+    free(CONTAINER_OF(self, struct handshake, message));
 }
 
 static void talker_opened(uint64_t to, uint64_t epoch, void *arg)
 {
     struct talker *t = arg;
-    struct greeting *g = mem_zeroed(1, sizeof(*g));
+    struct handshake *g = mem_zeroed(1, sizeof(*g));
     assert_int_equal(epoch, to * 10);
     t->opened_count++;
-    g->message = (struct message){.deliver = greeting_due, .discard = greeting_discarded};
+    g->message = (struct message){.deliver = handshake_due, .discard = handshake_discarded};
     g->from = t;
     g->to = to;
     loop_later(t->node->loop, &g->message);
@@ -217,7 +217,7 @@ static void talkers_open(struct talkers *all)
                                           .arg = t};
         t->node = &all->links.nodes[i];
         t->all = all;
-        t->said = 1000 * (i + 1);
+        t->sent_count = 1000 * (i + 1);
         t->node->received = link_received;
         t->node->changed = link_changes;
         live_link_open(&t->live, t->node->loop, &t->node->links, i + 1);
@@ -247,7 +247,7 @@ static bool all_received_all(const struct talkers *all)
 {
     for (size_t i = 0; i < NODES; i++)
         for (size_t j = 0; j < NODES; j++)
-            if (i != j && all->nodes[i].heard[j] != all->nodes[j].said)
+            if (i != j && all->nodes[i].heard[j] != all->nodes[j].sent_count)
                 return false;
     return true;
 }
@@ -258,15 +258,15 @@ static void links_are_cut_under_traffic(void **state)
     struct talkers *all = mem_zeroed(1, sizeof(*all));
     talkers_open(all);
     LINKWORLD_UNTIL(&all->links, all_received_all(all));
-    for (size_t said = 0, changes = 0; said < MESSAGES;) {
+    for (size_t sent_count = 0, changes = 0; sent_count < MESSAGES;) {
         for (size_t i = 0; i < NODES; i++)
             if (all->nodes[i].out_count < OUT_MAX) {
                 send_numbers(&all->nodes[i], 0, BATCH);
-                said += BATCH;
+                sent_count += BATCH;
             }
         linkworld_turn(&all->links);
         const size_t a = changes / 2 % NODES, b = (a + 1) % NODES;
-        if (said < (changes + 1) * (MESSAGES / 2 / CUTS))
+        if (sent_count < (changes + 1) * (MESSAGES / 2 / CUTS))
             continue;
         if (changes++ % 2 == 0)
             cut(all, a, b);
@@ -348,7 +348,7 @@ static void live_returned(struct cluster_post *p, bool is_taken, void *owner)
     (void)owner;
     answers.returned++;
     answers.taken += is_taken;
-    strbuf_done(&p->parcel);
+    strbuf_done(&p->batch);
 }
 
 static struct cluster_post live_post(const struct clusterworld *w, uint64_t to,
@@ -356,8 +356,8 @@ static struct cluster_post live_post(const struct clusterworld *w, uint64_t to,
 {
     struct cluster_post p = {
         .home = w->home, .to = to, .wants_taken = wants_taken, .returned = live_returned};
-    link_batch_add(&p.parcel, LINK_BATCH_LIVE, SPAN("\1"));
-    link_batch_add(&p.parcel, LINK_BATCH_LIVE, SPAN("\2"));
+    link_batch_add(&p.batch, LINK_BATCH_LIVE, SPAN("\1"));
+    link_batch_add(&p.batch, LINK_BATCH_LIVE, SPAN("\2"));
     return p;
 }
 

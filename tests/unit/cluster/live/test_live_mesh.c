@@ -21,7 +21,7 @@ static void world_free(struct liveworld *w)
 static void clear_events(struct liveworld *w)
 {
     for (size_t i = 0; i < w->count; i++)
-        w->nodes[i].told[0] = '\0';
+        w->nodes[i].events[0] = '\0';
 }
 
 static void streams_open_and_carry_in_order(void **state)
@@ -85,7 +85,7 @@ static void a_relay_that_goes_silent(void **state)
     w->links[0][2].is_stuck = w->links[2][0].is_stuck = true;
     clear_events(w);
     liveworld_post(&w->nodes[0], 2, true, SPAN("a"));
-    liveworld_wait(w, (LIVE_MESH_GREET_BEATS + 1ULL) * LIVE_MESH_BEAT_MS);
+    liveworld_wait(w, (LIVE_MESH_HANDSHAKE_BEATS + 1ULL) * LIVE_MESH_BEAT_MS);
     assert_int_equal(w->nodes[0].returned_count, 1); /* returned to its sender, to be resent */
     liveworld_post(&w->nodes[0], 2, true, SPAN("b"));
     liveworld_settle(w);
@@ -173,7 +173,7 @@ static void a_relay_that_delivers_nothing_is_replaced(void **state)
     w->links[2][1].is_stuck = true;
     liveworld_cut(w, 0, 1);
     liveworld_settle(w);
-    liveworld_wait(w, (LIVE_MESH_GREET_BEATS + 1ULL) * LIVE_MESH_BEAT_MS);
+    liveworld_wait(w, (LIVE_MESH_HANDSHAKE_BEATS + 1ULL) * LIVE_MESH_BEAT_MS);
     liveworld_post(&w->nodes[0], 2, true, SPAN("a"));
     liveworld_settle(w);
     assert_int_equal(w->nodes[0].taken_count, 1);
@@ -296,13 +296,13 @@ static void a_node_that_does_not_keep_up(void **state)
     for (size_t i = 0; i < fits; i++) {
         liveworld_post(&w->nodes[0], 0, false, span_of(large, SIZE));
         live_mesh_flush(&w->nodes[0].mesh);
-        w->nodes[2].told[0] = '\0';
+        w->nodes[2].events[0] = '\0';
         while (liveworld_deliver(w, 0, 2) || liveworld_deliver(w, 2, 0))
             continue;
     }
     assert_int_equal(w->nodes[0].returned_count, fits); /* the other one keeps up */
     struct live_mesh_peer *slow = &w->nodes[0].mesh.peers[0];
-    assert_true(slow->is_open && slow->out.said <= LIVE_STREAM_WINDOW + SIZE + 64);
+    assert_true(slow->is_open && slow->out.sent <= LIVE_STREAM_WINDOW + SIZE + 64);
     for (size_t i = 0; i < 3; i++)
         liveworld_post(&w->nodes[0], 0, false, span_of(large, SIZE));
     assert_false(slow->is_open);
@@ -331,7 +331,7 @@ static void a_large_initial_transfer_is_paced(void **state)
     clear_events(w);
     post->to = 2;
     for (size_t i = 0; i < ENTRIES; i++)
-        link_batch_add(&post->parcel, LINK_BATCH_LIVE, span_of(entry, SIZE));
+        link_batch_add(&post->batch, LINK_BATCH_LIVE, span_of(entry, SIZE));
     live_mesh_post(&w->nodes[0].mesh, post, w->now_ms);
     w->nodes[1].received = count_received;
     received_count = 0;
@@ -449,7 +449,7 @@ static void witnesses_and_old_versions_have_no_stream(void **state)
 enum { ROUNDS = 8, STEPS = 20000 };
 
 struct traffic {
-    uint64_t said[LIVEWORLD_NODES];
+    uint64_t sent[LIVEWORLD_NODES];
     uint64_t heard[LIVEWORLD_NODES][LIVEWORLD_NODES]; /* [receiver][sender]; 0: nothing yet */
     uint64_t count;
 };
@@ -459,7 +459,7 @@ static void traffic_send(struct liveworld_node *n, uint64_t to, bool is_first)
 {
     char text[32];
     (void)snprintf(text, sizeof(text), "%c%llu", is_first ? '=' : '+',
-                   (unsigned long long)traffic.said[n->id - 1]);
+                   (unsigned long long)traffic.sent[n->id - 1]);
     liveworld_post(n, to, false, span_text(text));
 }
 
@@ -471,7 +471,7 @@ static void traffic_opened(struct liveworld_node *n, uint64_t to)
 static void traffic_began(struct liveworld_node *n, uint64_t from)
 {
     traffic.heard[n->id - 1][from - 1] = 0;
-    n->told[0] = '\0';
+    n->events[0] = '\0';
 }
 
 static void traffic_received(struct liveworld_node *n, uint64_t from, struct span message)
@@ -514,7 +514,7 @@ static void traffic_step(struct liveworld *w, struct prng *prng)
         break;
     default:
         if (!n->is_dead) {
-            traffic.said[a]++;
+            traffic.sent[a]++;
             traffic_send(n, 0, false);
             live_mesh_flush(&n->mesh);
         }
@@ -525,7 +525,7 @@ static void traffic_step(struct liveworld *w, struct prng *prng)
 static void traffic_open(struct liveworld *w)
 {
     *w = (struct liveworld){.now_ms = 0};
-    traffic = (struct traffic){.said = {100, 200, 300, 400}};
+    traffic = (struct traffic){.sent = {100, 200, 300, 400}};
     for (size_t i = 0; i < LIVEWORLD_NODES; i++) {
         w->nodes[i].opened = traffic_opened;
         w->nodes[i].began = traffic_began;
@@ -562,9 +562,9 @@ static void random_faults_lose_and_duplicate_nothing(void **state)
         traffic_heal(w);
         for (size_t i = 0; i < (size_t)LIVEWORLD_NODES * LIVEWORLD_NODES; i++) {
             const size_t by = i / LIVEWORLD_NODES, of = i % LIVEWORLD_NODES;
-            if (by != of && traffic.heard[by][of] != traffic.said[of])
+            if (by != of && traffic.heard[by][of] != traffic.sent[of])
                 fail_msg("seed %d: node %zu has %d from node %zu, which sent %d", (int)seed,
-                         by + 1, (int)traffic.heard[by][of], of + 1, (int)traffic.said[of]);
+                         by + 1, (int)traffic.heard[by][of], of + 1, (int)traffic.sent[of]);
         }
         assert_true(traffic.count > 1000);
         liveworld_close(w);

@@ -56,7 +56,7 @@ static void post_case_holds(void **state)
     struct live_post_tray tray = {0};
     size_t steps = 0;
     bool is_taken = false;
-    strbuf_add_text(&post.parcel, "messages");
+    strbuf_add_text(&post.batch, "messages");
     struct live_post *p = live_post_new(&post, &tray);
     live_post_hold(p);
     live_post_hold(p);
@@ -68,8 +68,8 @@ static void post_case_holds(void **state)
         if (!home)
             continue;
         assert_int_equal(is_taken, c->is_taken);
-        assert_true(span_is(strbuf_span(&post.parcel), "messages"));
-        strbuf_done(&post.parcel); /* a slow stream keeps its own copy */
+        assert_true(span_is(strbuf_span(&post.batch), "messages"));
+        strbuf_done(&post.batch); /* a slow stream keeps its own copy */
     }
 }
 

@@ -13,7 +13,7 @@ static void post_fill(struct cluster_post *p, size_t count, size_t size, bool wa
     char *bytes = mem_zeroed(1, size);
     *p = (struct cluster_post){.wants_taken = wants_taken};
     for (size_t i = 0; i < count; i++)
-        link_batch_add(&p->parcel, LINK_BATCH_LIVE, span_of(bytes, size));
+        link_batch_add(&p->batch, LINK_BATCH_LIVE, span_of(bytes, size));
     free(bytes);
 }
 
@@ -31,10 +31,10 @@ static int stream_post(struct live_stream *s, struct cluster_post *p,
 static size_t stream_send_frame(struct live_stream *s)
 {
     struct strbuf out = {0};
-    const bool is_there = live_stream_next(s, &out);
+    const bool exists = live_stream_next(s, &out);
     const size_t size = out.size;
-    assert_int_equal(is_there, size > 0);
-    if (is_there)
+    assert_int_equal(exists, size > 0);
+    if (exists)
         live_stream_went(s, size);
     strbuf_done(&out);
     return size;
@@ -65,19 +65,19 @@ static void a_large_post_is_sent_in_several_frames(void **state)
     assert_int_equal(stream_post(&s, &large, &tray), 0);
     assert_int_equal(stream_post(&s, &small, &tray), 0);
     const size_t whole = LIVE_STREAM_FRAME_SIZE / field * field; /* messages are not split */
-    size_t said = 0;
-    for (size_t size; (size = stream_send_frame(&s)) > 0; said += size)
+    size_t sent = 0;
+    for (size_t size; (size = stream_send_frame(&s)) > 0; sent += size)
         assert_true(size == whole || !s.first);
-    assert_int_equal(said, all + 3);
+    assert_int_equal(sent, all + 3);
     assert_int_equal(returned(&tray, false), 1); /* the small one has been sent */
     live_stream_was_taken(&s, all - 1);
     assert_int_equal(returned(&tray, true), 0);
-    live_stream_was_taken(&s, said + 1); /* more than was sent: ignored */
+    live_stream_was_taken(&s, sent + 1); /* more than was sent: ignored */
     assert_int_equal(returned(&tray, true), 0);
     live_stream_was_taken(&s, all);
     assert_int_equal(returned(&tray, true), 1);
-    strbuf_done(&large.parcel);
-    strbuf_done(&small.parcel);
+    strbuf_done(&large.batch);
+    strbuf_done(&small.batch);
     live_stream_end(&s);
 }
 
@@ -95,15 +95,15 @@ static void data_in_flight_is_limited_to_the_window(void **state)
     while (stream_send_frame(&s) > 0)
         frames++;
     assert_int_equal(frames, 11); /* the last one begins within the window */
-    live_stream_was_taken(&s, s.said - LIVE_STREAM_WINDOW);
+    live_stream_was_taken(&s, s.sent - LIVE_STREAM_WINDOW);
     assert_int_equal(stream_send_frame(&s), 0);
-    live_stream_was_taken(&s, s.said - LIVE_STREAM_WINDOW + 1);
+    live_stream_was_taken(&s, s.sent - LIVE_STREAM_WINDOW + 1);
     assert_int_not_equal(stream_send_frame(&s), 0);
     assert_int_equal(stream_send_frame(&s), 0);
     live_stream_end(&s);
     assert_int_equal(returned(&tray, false), 1);
     assert_int_equal(s.queued, 0);
-    strbuf_done(&p.parcel);
+    strbuf_done(&p.batch);
 }
 
 static void the_queue_has_a_limit(void **state)
@@ -126,9 +126,9 @@ static void the_queue_has_a_limit(void **state)
     assert_int_equal(stream_post(&s, &more, &tray), 0);
     live_stream_end(&s);
     assert_int_equal(returned(&tray, false), COUNT + 1);
-    strbuf_done(&more.parcel);
+    strbuf_done(&more.batch);
     for (size_t i = 0; i < COUNT; i++)
-        strbuf_done(&p[i].parcel);
+        strbuf_done(&p[i].batch);
 }
 
 /* ---- The receiver ------------------------------------------------------------------------ */

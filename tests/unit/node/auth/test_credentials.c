@@ -137,7 +137,7 @@ static int store_closed(void **state)
 }
 
 /* ---- One credential check ---------------------------------------------------------------- */
-struct asker {
+struct requester {
     struct message message;
     struct loop *loop;
     struct credentials_context *context;
@@ -149,11 +149,11 @@ struct asker {
     bool is_cancelled;
     const char *more[3]; /* alice's passwords to try next on the same context, in order */
     enum sasl_exchange_action answers[4];
-    struct wheel_timer patience;
+    struct wheel_timer deadline;
 };
 
 /* Starts a new PLAIN exchange as alice. */
-static void asker_again(struct asker *a, const char *password)
+static void requester_again(struct requester *a, const char *password)
 {
     struct strbuf message = {0}, text = {0};
     const struct sasl_exchange_offer offer = a->exchange.offer;
@@ -170,51 +170,51 @@ static void asker_again(struct asker *a, const char *password)
     strbuf_done(&text);
 }
 
-static void asker_answered(enum sasl_exchange_action next, void *arg)
+static void requester_answered(enum sasl_exchange_action next, void *arg)
 {
-    struct asker *a = arg;
+    struct requester *a = arg;
     a->next = next;
     a->answers[a->answer_count] = next;
     a->answered_ms = loop_now_ms(a->loop);
     const char *password = a->more[a->answer_count++];
     if (password) {
-        asker_again(a, password);
+        requester_again(a, password);
         a->check = credentials_serve(a->context, &a->exchange, a->exchange.asked, 0,
-                                     asker_answered, a);
+                                     requester_answered, a);
     } else if (!a->is_cancelled) {
         loop_stop(a->loop);
     }
 }
 
-static void asker_patience_ended(struct wheel_timer *timer, void *arg)
+static void requester_deadline_expired(struct wheel_timer *timer, void *arg)
 {
-    struct asker *a = arg;
+    struct requester *a = arg;
     (void)timer;
     loop_stop(a->loop);
 }
 
-static void asker_asks(struct message *self, void *owner)
+static void requester_sends(struct message *self, void *owner)
 {
-    struct asker *a = CONTAINER_OF(self, struct asker, message);
+    struct requester *a = CONTAINER_OF(self, struct requester, message);
     (void)owner;
     a->asked_ms = loop_now_ms(a->loop);
     a->check = credentials_serve(a->context, &a->exchange, a->exchange.asked, a->delay_ms,
-                                 asker_answered, a);
+                                 requester_answered, a);
     assert_int_equal(a->answer_count, 0); /* the callback is never synchronous */
     if (a->is_cancelled) {
         credentials_cancel(a->check);
-        a->patience = (struct wheel_timer){.expired = asker_patience_ended, .arg = a};
-        wheel_set(loop_wheel(a->loop), &a->patience, a->asked_ms + 100);
+        a->deadline = (struct wheel_timer){.expired = requester_deadline_expired, .arg = a};
+        wheel_set(loop_wheel(a->loop), &a->deadline, a->asked_ms + 100);
     }
 }
 
-static void asker_init(struct asker *a)
+static void requester_init(struct requester *a)
 {
     static const struct certificate_identity names = {
         {{"alice@demo.example", 18}, {"bob@demo.example", 16}, {"nobody@demo.example", 19}}, 3};
     struct sasl_exchange_offer offer = {
         .domain = SPAN("demo.example"), .is_tls = true, .certificate = &names};
-    *a = (struct asker){.message.deliver = asker_asks};
+    *a = (struct requester){.message.deliver = requester_sends};
     assert_int_equal(loop_new("asker", 16, &a->loop), 0);
     a->context = credentials_context_new(credentials, a->loop);
     credentials_offer(a->context, &offer);
@@ -250,7 +250,7 @@ static void wait_for_the_pool(void)
     uv_sem_wait(&fence->reached);
 }
 
-static void asker_done(struct asker *a)
+static void requester_done(struct requester *a)
 {
     wait_for_the_pool();
     sasl_exchange_done(&a->exchange);
@@ -258,7 +258,7 @@ static void asker_done(struct asker *a)
     credentials_context_free(a->context);
 }
 
-static void asker_begin(struct asker *a, const char *mechanism, struct span initial)
+static void requester_begin(struct requester *a, const char *mechanism, struct span initial)
 {
     struct strbuf text = {0};
     base64_encode(&text, initial);
@@ -271,7 +271,7 @@ static void asker_begin(struct asker *a, const char *mechanism, struct span init
     loop_run(a->loop);
 }
 
-struct question_case {
+struct request_case {
     const char *name;
     const char *mechanism;
     struct span initial;
@@ -289,7 +289,7 @@ struct question_case {
 #define NOBODY     SASL_EXCHANGE_FAILURE, SASL_CONDITION_NOT_AUTHORIZED, false
 #define DISABLED   SASL_EXCHANGE_FAILURE, SASL_CONDITION_ACCOUNT_DISABLED, false
 #define CHALLENGED SASL_EXCHANGE_CHALLENGE, SASL_CONDITION_NONE, false
-static const struct question_case question_cases[] = {
+static const struct request_case request_cases[] = {
     {"PLAIN", "PLAIN", TEXT("\0alice\0secret"), DONE},
     {"PLAIN, wrong password", "PLAIN", TEXT("\0alice\0secreT"), WRONG},
     {"PLAIN, no such user", "PLAIN", TEXT("\0nobody\0secret"), WRONG},
@@ -306,28 +306,28 @@ static const struct question_case question_cases[] = {
     {"EXTERNAL, disabled", "EXTERNAL", TEXT("bob@demo.example"), DISABLED},
 };
 
-static void question_case_holds(void **state)
+static void request_case_holds(void **state)
 {
-    const struct question_case *t = *state;
-    struct asker a;
-    asker_init(&a);
-    asker_begin(&a, t->mechanism, t->initial);
+    const struct request_case *t = *state;
+    struct requester a;
+    requester_init(&a);
+    requester_begin(&a, t->mechanism, t->initial);
     assert_int_equal(a.answer_count, 1);
     assert_int_equal(a.next, t->want);
     assert_int_equal(a.exchange.condition, t->condition);
     assert_int_equal(a.exchange.is_guess, t->is_guess);
-    asker_done(&a);
+    requester_done(&a);
 }
 
 /* ---- Complete SCRAM exchanges, and salts ------------------------------------------------- */
 static enum sasl_exchange_action scram_with(const char *user, const char *password,
                                             struct strbuf *ret_salt, uint64_t *ret_iterations)
 {
-    struct asker a;
+    struct requester a;
     struct strbuf first = {0}, challenge = {0}, final = {0}, text = {0};
-    asker_init(&a);
+    requester_init(&a);
     strbuf_printf(&first, "n,,n=%s,r=x", user);
-    asker_begin(&a, "SCRAM-SHA-256", strbuf_span(&first));
+    requester_begin(&a, "SCRAM-SHA-256", strbuf_span(&first));
     assert_int_equal(base64_decode(&challenge, strbuf_span(&a.exchange.output)), 0);
     strbuf_clear(ret_salt);
     strbuf_add(ret_salt, scram_client_attribute(strbuf_span(&challenge), 's'));
@@ -340,7 +340,7 @@ static enum sasl_exchange_action scram_with(const char *user, const char *passwo
     base64_encode(&text, strbuf_span(&final));
     const enum sasl_exchange_action action =
         sasl_exchange_respond(&a.exchange, strbuf_span(&text));
-    asker_done(&a);
+    requester_done(&a);
     strbuf_done(&first);
     strbuf_done(&challenge);
     strbuf_done(&final);
@@ -378,28 +378,28 @@ static void scram_outcomes_and_stable_fake_salts(void **state)
 static void a_setting_disables_plain(void **state)
 {
     (void)state;
-    struct asker a;
+    struct requester a;
     put_setting("auth.plain", "false");
-    asker_init(&a);
+    requester_init(&a);
     assert_false(a.exchange.offer.has_plain);
     assert_int_equal(a.exchange.offer.kinds, SCRAM_VERIFIER_ALL);
-    asker_done(&a);
+    requester_done(&a);
     put_setting("auth.plain", "true");
-    asker_init(&a);
+    requester_init(&a);
     assert_true(a.exchange.offer.has_plain);
-    asker_done(&a);
+    requester_done(&a);
 }
 
 static void the_requested_delay_is_applied(void **state)
 {
     (void)state;
-    struct asker a;
-    asker_init(&a);
+    struct requester a;
+    requester_init(&a);
     a.delay_ms = 50;
-    asker_begin(&a, "PLAIN", SPAN("\0alice\0secret"));
+    requester_begin(&a, "PLAIN", SPAN("\0alice\0secret"));
     assert_int_equal(a.next, SASL_EXCHANGE_SUCCESS);
     assert_true(a.answered_ms >= a.asked_ms + 50);
-    asker_done(&a);
+    requester_done(&a);
 }
 
 static void cancelled_checks_do_not_call_back(void **state)
@@ -408,14 +408,14 @@ static void cancelled_checks_do_not_call_back(void **state)
     static const char *const mechanisms[] = {"PLAIN", "EXTERNAL"};
     for (size_t i = 0; i < COUNT_OF(mechanisms); i++)
         for (uint64_t delay_ms = 0; delay_ms <= 20; delay_ms += 20) {
-            struct asker a;
-            asker_init(&a);
+            struct requester a;
+            requester_init(&a);
             a.is_cancelled = true;
             a.delay_ms = delay_ms;
-            asker_begin(&a, mechanisms[i],
-                        i ? SPAN("alice@demo.example") : SPAN("\0alice\0secret"));
+            requester_begin(&a, mechanisms[i],
+                            i ? SPAN("alice@demo.example") : SPAN("\0alice\0secret"));
             assert_int_equal(a.answer_count, 0);
-            asker_done(&a);
+            requester_done(&a);
         }
     credentials_cancel(NULL);
 }
@@ -423,29 +423,29 @@ static void cancelled_checks_do_not_call_back(void **state)
 static void a_correct_password_is_cached(void **state)
 {
     (void)state;
-    struct asker a;
-    asker_init(&a);
+    struct requester a;
+    requester_init(&a);
     a.more[0] = "secret";
     a.more[1] = "wrong";
-    asker_begin(&a, "PLAIN", SPAN("\0alice\0secret"));
+    requester_begin(&a, "PLAIN", SPAN("\0alice\0secret"));
     assert_int_equal(a.answer_count, 3);
     assert_int_equal(a.answers[0], SASL_EXCHANGE_SUCCESS);
     assert_int_equal(a.answers[1], SASL_EXCHANGE_SUCCESS);
     assert_int_equal(a.answers[2], SASL_EXCHANGE_FAILURE);
-    asker_done(&a);
+    requester_done(&a);
 }
 
 static void a_new_password_takes_effect_at_once(void **state)
 {
     (void)state;
     for (int round = 0; round < 2; round++) {
-        struct asker a;
+        struct requester a;
         put_user("carol@demo.example", round ? "second" : "first", SCRAM_VERIFIER_ALL, false,
                  round ? STORE__USER_PUT__MODE__REPLACE : STORE__USER_PUT__MODE__CREATE);
-        asker_init(&a);
-        asker_begin(&a, "PLAIN", SPAN("\0carol\0first"));
+        requester_init(&a);
+        requester_begin(&a, "PLAIN", SPAN("\0carol\0first"));
         assert_int_equal(a.next, round ? SASL_EXCHANGE_FAILURE : SASL_EXCHANGE_SUCCESS);
-        asker_done(&a);
+        requester_done(&a);
     }
 }
 
@@ -459,13 +459,13 @@ int main(void)
         cmocka_unit_test(a_correct_password_is_cached),
         cmocka_unit_test(a_new_password_takes_effect_at_once),
     };
-    struct CMUnitTest tests[COUNT_OF(fixed) + COUNT_OF(question_cases)];
+    struct CMUnitTest tests[COUNT_OF(fixed) + COUNT_OF(request_cases)];
 
     memcpy(tests, fixed, sizeof(fixed));
-    for (size_t i = 0; i < COUNT_OF(question_cases); i++)
+    for (size_t i = 0; i < COUNT_OF(request_cases); i++)
         tests[COUNT_OF(fixed) + i] =
-            (struct CMUnitTest){.name = question_cases[i].name,
-                                .test_func = question_case_holds,
-                                .initial_state = (void *)&question_cases[i]};
+            (struct CMUnitTest){.name = request_cases[i].name,
+                                .test_func = request_case_holds,
+                                .initial_state = (void *)&request_cases[i]};
     return cmocka_run_group_tests(tests, store_opened, store_closed);
 }

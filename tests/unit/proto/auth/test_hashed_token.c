@@ -102,11 +102,11 @@ static const uint8_t token_key[HASHED_TOKEN_KEY_SIZE] = {7, 8, 9};
 static enum sasl_exchange_action begin_token(struct sasl_exchange *x, const char *mechanism,
                                              const char *name, const char *binding)
 {
-    struct strbuf message = {0}, text = {0}, said = {0};
+    struct strbuf message = {0}, text = {0}, output = {0};
     uint8_t proof[HASHED_TOKEN_KEY_SIZE];
-    strbuf_printf(&said, "Initiator%s", binding);
-    HMAC(EVP_sha256(), token_key, sizeof(token_key), (const unsigned char *)said.data,
-         said.size, proof, NULL);
+    strbuf_printf(&output, "Initiator%s", binding);
+    HMAC(EVP_sha256(), token_key, sizeof(token_key), (const unsigned char *)output.data,
+         output.size, proof, NULL);
     strbuf_add_text(&message, name);
     strbuf_add_byte(&message, '\0');
     strbuf_add(&message, span_of(proof, sizeof(proof)));
@@ -115,7 +115,7 @@ static enum sasl_exchange_action begin_token(struct sasl_exchange *x, const char
         sasl_exchange_begin_token(x, span_text(mechanism), strbuf_span(&text));
     strbuf_done(&message);
     strbuf_done(&text);
-    strbuf_done(&said);
+    strbuf_done(&output);
     return action;
 }
 
@@ -139,12 +139,12 @@ static void a_token_is_bound_as_its_mechanism_says(void **state)
                          SASL_EXCHANGE_NEED_TOKEN);
         assert_true(span_is(x.user, "alice"));
         assert_int_equal(sasl_exchange_proves(&x, token_key), ways[i].is_proved);
-        assert_int_equal(sasl_exchange_verdict(&x, x.question, SASL_EXCHANGE_RIGHT),
+        assert_int_equal(sasl_exchange_verdict(&x, x.request_id, SASL_EXCHANGE_RIGHT),
                          SASL_EXCHANGE_WAIT);
         assert_int_equal(
-            sasl_exchange_token(&x, x.question - 1, SASL_EXCHANGE_RIGHT, token_key),
+            sasl_exchange_token(&x, x.request_id - 1, SASL_EXCHANGE_RIGHT, token_key),
             SASL_EXCHANGE_WAIT);
-        assert_int_equal(sasl_exchange_token(&x, x.question, SASL_EXCHANGE_RIGHT, token_key),
+        assert_int_equal(sasl_exchange_token(&x, x.request_id, SASL_EXCHANGE_RIGHT, token_key),
                          SASL_EXCHANGE_SUCCESS);
         assert_int_equal(base64_decode(&answer, strbuf_span(&x.output)), 0);
         assert_int_equal(answer.size, HASHED_TOKEN_KEY_SIZE);
@@ -169,7 +169,7 @@ static void what_a_token_does_not_do(void **state)
     assert_int_equal(x.token_count, 2);
     for (size_t i = 0; i < COUNT_OF(verdicts); i++) {
         (void)begin_token(&x, "HT-SHA-256-NONE", "alice", "");
-        assert_int_equal(sasl_exchange_token(&x, x.question, verdicts[i].verdict, NULL),
+        assert_int_equal(sasl_exchange_token(&x, x.request_id, verdicts[i].verdict, NULL),
                          SASL_EXCHANGE_FAILURE);
         assert_int_equal(x.condition, verdicts[i].want);
         assert_false(x.is_guess);

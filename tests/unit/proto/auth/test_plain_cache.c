@@ -40,7 +40,7 @@ static void an_hour_is_an_hour(void **state)
     plain_cache_free(c);
 }
 
-static void the_oldest_makes_room(void **state)
+static void the_oldest_is_evicted(void **state)
 {
     (void)state;
     struct plain_cache *c = plain_cache_new(cache_key, 3);
@@ -64,6 +64,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(only_the_same_is_known),
                                        cmocka_unit_test(an_hour_is_an_hour),
-                                       cmocka_unit_test(the_oldest_makes_room)};
+                                       cmocka_unit_test(the_oldest_is_evicted)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -90,10 +90,10 @@ static void token_decides_who_signs_in(void **state)
             sasl_exchange_begin(&x, span_text(rows[i].mechanism), strbuf_span(&text)),
             SASL_EXCHANGE_NEED_BEARER);
         assert_string_equal(x.password.data, "t");
-        assert_int_equal(sasl_exchange_verdict(&x, x.question, SASL_EXCHANGE_RIGHT),
+        assert_int_equal(sasl_exchange_verdict(&x, x.request_id, SASL_EXCHANGE_RIGHT),
                          SASL_EXCHANGE_WAIT);
         enum sasl_exchange_action action = sasl_exchange_bearer(
-            &x, x.question, rows[i].user ? SASL_EXCHANGE_RIGHT : SASL_EXCHANGE_EXPIRED,
+            &x, x.request_id, rows[i].user ? SASL_EXCHANGE_RIGHT : SASL_EXCHANGE_EXPIRED,
             span_text(rows[i].user), NULL);
         assert_int_equal(action == SASL_EXCHANGE_CHALLENGE, !rows[i].user && !x.is_vtg);
         if (action == SASL_EXCHANGE_CHALLENGE)

@@ -223,7 +223,7 @@ static void one_name_needs_no_authzid(void **state)
     sasl_exchange_init(&x, &offer);
     assert_int_equal(begin(&x, "EXTERNAL", SPAN("")), SASL_EXCHANGE_NEED_EXTERNAL);
     assert_true(span_is(x.user, "alice"));
-    assert_int_equal(sasl_exchange_verdict(&x, x.question, SASL_EXCHANGE_RIGHT),
+    assert_int_equal(sasl_exchange_verdict(&x, x.request_id, SASL_EXCHANGE_RIGHT),
                      SASL_EXCHANGE_SUCCESS);
     sasl_exchange_done(&x);
 }
@@ -264,14 +264,14 @@ static void verdict_case_holds(void **state)
     offer.certificate = &two_names;
     sasl_exchange_init(&x, &offer);
     (void)begin(&x, t->mechanism, t->initial);
-    const uint64_t question = x.question;
-    assert_int_equal(sasl_exchange_verdict(&x, question - 1, SASL_EXCHANGE_RIGHT),
+    const uint64_t request_id = x.request_id;
+    assert_int_equal(sasl_exchange_verdict(&x, request_id - 1, SASL_EXCHANGE_RIGHT),
                      SASL_EXCHANGE_WAIT);
-    assert_int_equal(sasl_exchange_verdict(&x, question, t->verdict), t->want);
+    assert_int_equal(sasl_exchange_verdict(&x, request_id, t->verdict), t->want);
     assert_int_equal(x.condition, t->condition);
     assert_int_equal(x.is_guess, t->is_guess);
     assert_int_equal(x.password.size, 0);
-    assert_int_equal(sasl_exchange_verdict(&x, question, SASL_EXCHANGE_RIGHT),
+    assert_int_equal(sasl_exchange_verdict(&x, request_id, SASL_EXCHANGE_RIGHT),
                      SASL_EXCHANGE_WAIT);
     sasl_exchange_done(&x);
 }
@@ -288,9 +288,9 @@ static enum sasl_exchange_action whole_scram(struct sasl_exchange *x, const char
     assert_int_equal(begin(x, mechanism, strbuf_span(&first)), SASL_EXCHANGE_NEED_CREDENTIALS);
     assert_int_equal(scram_verifier_derive(x->kind, SPAN("secret"), SPAN("somesalt"), 4096, &v),
                      0);
-    assert_int_equal(sasl_exchange_credentials(x, x->question - 1, verdict, &v, nonce),
+    assert_int_equal(sasl_exchange_credentials(x, x->request_id - 1, verdict, &v, nonce),
                      SASL_EXCHANGE_WAIT);
-    assert_int_equal(sasl_exchange_credentials(x, x->question, verdict, &v, nonce),
+    assert_int_equal(sasl_exchange_credentials(x, x->request_id, verdict, &v, nonce),
                      SASL_EXCHANGE_CHALLENGE);
     assert_int_equal(base64_decode(&challenge, strbuf_span(&x->output)), 0);
     struct strbuf hash = {0};
@@ -341,7 +341,7 @@ static void scram_goes_through(void **state)
     }
 }
 
-static void disabled_is_said_to_the_owner_only(void **state)
+static void disabled_is_revealed_to_the_owner_only(void **state)
 {
     (void)state;
     const struct sasl_exchange_offer offer = full_offer();
@@ -371,7 +371,7 @@ static void store_may_be_unavailable(void **state)
     sasl_exchange_init(&x, &offer);
     (void)begin(&x, "SCRAM-SHA-1", SPAN("n,,n=alice,r=x"));
     assert_int_equal(
-        sasl_exchange_credentials(&x, x.question, SASL_EXCHANGE_UNAVAILABLE, NULL, nonce),
+        sasl_exchange_credentials(&x, x.request_id, SASL_EXCHANGE_UNAVAILABLE, NULL, nonce),
         SASL_EXCHANGE_FAILURE);
     assert_int_equal(x.condition, SASL_CONDITION_TEMPORARY_AUTH_FAILURE);
     assert_true(span_is(x.user, "alice"));
@@ -428,11 +428,11 @@ static void bring_to(struct sasl_exchange *x, enum stage stage, const struct scr
     if (stage == ANSWER_SCRAM || stage == FINAL)
         (void)begin(x, "SCRAM-SHA-1", SPAN("n,,n=alice,r=x"));
     if (stage == FINAL)
-        (void)sasl_exchange_credentials(x, x->question, SASL_EXCHANGE_RIGHT, v, nonce);
+        (void)sasl_exchange_credentials(x, x->request_id, SASL_EXCHANGE_RIGHT, v, nonce);
     if (stage == ANSWER_PLAIN || stage == DONE)
         (void)begin(x, "PLAIN", SPAN("\0alice\0pw"));
     if (stage == DONE)
-        (void)sasl_exchange_verdict(x, x->question, SASL_EXCHANGE_RIGHT);
+        (void)sasl_exchange_verdict(x, x->request_id, SASL_EXCHANGE_RIGHT);
 }
 
 static enum sasl_exchange_action happen(struct sasl_exchange *x, enum event event,
@@ -446,9 +446,9 @@ static enum sasl_exchange_action happen(struct sasl_exchange *x, enum event even
     case ABORT:
         return sasl_exchange_abort(x);
     case CREDENTIALS:
-        return sasl_exchange_credentials(x, x->question, SASL_EXCHANGE_RIGHT, v, nonce);
+        return sasl_exchange_credentials(x, x->request_id, SASL_EXCHANGE_RIGHT, v, nonce);
     case VERDICT:
-        return sasl_exchange_verdict(x, x->question, SASL_EXCHANGE_RIGHT);
+        return sasl_exchange_verdict(x, x->request_id, SASL_EXCHANGE_RIGHT);
     case EVENTS:
         break;
     }
@@ -547,7 +547,7 @@ int main(void)
         cmocka_unit_test(downgrade_hash_is_that_of_the_xep),
         cmocka_unit_test(one_name_needs_no_authzid),
         cmocka_unit_test(scram_goes_through),
-        cmocka_unit_test(disabled_is_said_to_the_owner_only),
+        cmocka_unit_test(disabled_is_revealed_to_the_owner_only),
         cmocka_unit_test(store_may_be_unavailable),
         cmocka_unit_test(every_cell_holds),
         cmocka_unit_test(tries_are_many_but_not_endless),

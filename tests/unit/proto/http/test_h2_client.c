@@ -242,7 +242,7 @@ static void handlers_choose(void **state)
     wire_close(&w);
 }
 
-static void ends_are_told_once(void **state)
+static void each_end_is_reported_once(void **state)
 {
     (void)state;
     struct wire w;
@@ -306,7 +306,7 @@ int main(void)
         cmocka_unit_test(the_window_opens_with_what_was_consumed),
         cmocka_unit_test(an_early_answer_stops_the_body),
         cmocka_unit_test(handlers_choose),
-        cmocka_unit_test(ends_are_told_once),
+        cmocka_unit_test(each_end_is_reported_once),
         cmocka_unit_test(goodbyes_are_heard),
         cmocka_unit_test(what_is_no_http2_is_refused),
     };

@@ -183,11 +183,11 @@ static void what_is_written(void **state)
 /* The key and its answer are those of RFC 6455, 1.3. */
 #define KEY "sec-websocket-key", "dGhlIHNhbXBsZSBub25jZQ=="
 
-static const struct greeting_case {
+static const struct handshake_case {
     const char *name, *method;
     const char *fields[12]; /* name, value, ... */
     int wanted;
-} greetings[] = {
+} handshakes[] = {
     {"a browser's",
      "GET",
      {"upgrade", "websocket", "connection", "keep-alive, Upgrade", "sec-websocket-version",
@@ -229,17 +229,17 @@ static const struct greeting_case {
      400},
 };
 
-static void the_greeting(void **state)
+static void opening_handshake(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < COUNT_OF(greetings); i++) {
-        const struct greeting_case *c = &greetings[i];
+    for (size_t i = 0; i < COUNT_OF(handshakes); i++) {
+        const struct handshake_case *c = &handshakes[i];
         CLEANUP(http_msg_done) struct http_msg m = {.method = span_text(c->method)};
         CLEANUP(strbuf_done) struct strbuf accept = {0};
         for (size_t k = 0; k + 1 < COUNT_OF(c->fields) && c->fields[k]; k += 2)
             assert_int_equal(
                 http_msg_add(&m, span_text(c->fields[k]), span_text(c->fields[k + 1])), 0);
-        const int status = websocket_greet(&m, "xmpp", &accept);
+        const int status = websocket_handshake(&m, "xmpp", &accept);
         if (status != c->wanted ||
             (status == 0 && !span_is(strbuf_span(&accept), "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=")))
             fail_msg("%s: %d %s", c->name, status, accept.data ? accept.data : "");
@@ -249,9 +249,11 @@ static void the_greeting(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(frames),        cmocka_unit_test(the_longest_message),
-        cmocka_unit_test(one_at_a_time), cmocka_unit_test(what_is_written),
-        cmocka_unit_test(the_greeting),
+        cmocka_unit_test(frames),
+        cmocka_unit_test(the_longest_message),
+        cmocka_unit_test(one_at_a_time),
+        cmocka_unit_test(what_is_written),
+        cmocka_unit_test(opening_handshake),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -217,7 +217,7 @@ static void world_ask(struct world *w, const char *service)
 
 static const size_t pieces[] = {1, 7, 100000};
 
-static void one_question_one_answer(void **state)
+static void one_request_one_response(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(pieces); i++) {
@@ -343,7 +343,7 @@ int main(void)
         rows[i] = (struct CMUnitTest){.name = streams[i].name,
                                       .test_func = stream_ends,
                                       .initial_state = (void *)&streams[i]};
-    rows[COUNT_OF(streams)] = (struct CMUnitTest)cmocka_unit_test(one_question_one_answer);
+    rows[COUNT_OF(streams)] = (struct CMUnitTest)cmocka_unit_test(one_request_one_response);
     rows[COUNT_OF(streams) + 1] = (struct CMUnitTest)cmocka_unit_test(many_messages_one_answer);
     rows[COUNT_OF(streams) + 2] = (struct CMUnitTest)cmocka_unit_test(leaving_is_noticed);
     return cmocka_run_group_tests(rows, NULL, NULL);

@@ -208,10 +208,10 @@ static bool add_event(const Store__NodeEventRow *row, void *arg)
 
 static void expect_events(struct store *s, const char *events)
 {
-    struct strbuf told = {0};
-    assert_int_equal(read_group_events(store_view(s), add_event, &told), 0);
-    assert_string_equal(told.data, events);
-    strbuf_done(&told);
+    struct strbuf output = {0};
+    assert_int_equal(read_group_events(store_view(s), add_event, &output), 0);
+    assert_string_equal(output.data, events);
+    strbuf_done(&output);
 }
 
 static void an_order_is_credited_for_both_nodes_of_a_pair(void **state)

@@ -50,9 +50,9 @@ static const struct change_case {
     int kind;
     const char *key, *value, *expected;
     uint32_t amount;
-    const char *reason, *told; /* expected for a refusal */
-    unsigned number;           /* expected in the result */
-    const char *is;            /* the probe afterwards */
+    const char *reason, *detail; /* expected for a refusal */
+    unsigned number;             /* expected in the result */
+    const char *is;              /* the probe afterwards */
 } changes[] = {
     {SWAP, "a", "1", "0", 0, "other-value", "", 0, "||0"},
     {SWAP, "a", "1", "", 0, "", "", 0, "1||0"},
@@ -81,7 +81,7 @@ static void each_change_has_its_effect(void **state)
         const Store__Result r = change(&s, c->kind, c->key, c->value, c->expected, c->amount);
         describe(&s, c->key, &is);
         if (strcmp(r.reason, c->reason) != 0 || r.number != c->number ||
-            !span_is(span_of(r.value.data, r.value.len), c->told) ||
+            !span_is(span_of(r.value.data, r.value.len), c->detail) ||
             strcmp(is.data, c->is) != 0)
             fail_msg("row %zu: %s, number %u, %s", i, r.reason, (unsigned)r.number, is.data);
     }

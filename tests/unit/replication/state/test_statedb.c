@@ -230,7 +230,7 @@ static void a_row_deleted_before_the_flush_is_never_written(void **state)
 enum { KEYS = 300, STEPS = 6000 };
 
 /* Checks scans in both directions against an array of the keys that exist. */
-static void assert_like_model(struct fixture *f, const bool *is_there)
+static void assert_like_model(struct fixture *f, const bool *exists)
 {
     for (int is_reverse = 0; is_reverse < 2; is_reverse++) {
         struct statedb_scan *scan = NULL;
@@ -241,7 +241,7 @@ static void assert_like_model(struct fixture *f, const bool *is_there)
                          0);
         for (int n = 10; n < 290; n++) {
             const int i = is_reverse ? 299 - n : n;
-            if (!is_there[i])
+            if (!exists[i])
                 continue;
             (void)snprintf(key, sizeof(key), "k%03d", i);
             assert_true(statedb_scan_next(scan, &found, NULL));
@@ -256,7 +256,7 @@ static void scans_merge_memory_and_disk(void **state)
 {
     struct fixture *f = *state;
     struct prng prng;
-    bool is_there[KEYS] = {0};
+    bool exists[KEYS] = {0};
     struct statedb_flush *flush = NULL;
     prng_seed(&prng, 5);
     for (uint64_t step = 1; step <= STEPS; step++) {
@@ -266,14 +266,14 @@ static void scans_merge_memory_and_disk(void **state)
         struct statedb_batch *b = statedb_batch_begin(f->db);
         assert_int_equal(
             statedb_get(statedb_batch_view(b), KEYSPACE_USERS, span_text(key), &f->value),
-            is_there[i]);
-        if (!is_there[i] && prng_below(&prng, 2))
+            exists[i]);
+        if (!exists[i] && prng_below(&prng, 2))
             statedb_put_new(b, KEYSPACE_USERS, span_text(key), SPAN("new"));
         else if (prng_below(&prng, 2))
             put(b, key, "set");
         else
             statedb_delete(b, KEYSPACE_USERS, span_text(key));
-        is_there[i] =
+        exists[i] =
             statedb_get(statedb_batch_view(b), KEYSPACE_USERS, span_text(key), &f->value) == 1;
         assert_int_equal(statedb_batch_commit(b, step, 1), 0);
         if (flush && prng_below(&prng, 40) == 0) {
@@ -284,7 +284,7 @@ static void scans_merge_memory_and_disk(void **state)
             flush = statedb_flush_begin(f->db);
         }
         if (step % 97 == 0)
-            assert_like_model(f, is_there);
+            assert_like_model(f, exists);
     }
     if (flush) {
         statedb_flush_write(flush);
@@ -293,10 +293,10 @@ static void scans_merge_memory_and_disk(void **state)
     }
     assert_int_equal(statedb_flush_all(f->db), 0);
     assert_int_equal(statedb_flush_size(f->db), 0);
-    assert_like_model(f, is_there);
+    assert_like_model(f, exists);
     statedb_close(f->db);
     open_state(f);
-    assert_like_model(f, is_there);
+    assert_like_model(f, exists);
 }
 
 /* The writer only overwrites keys, so a reader must always see all of them. */

@@ -7,7 +7,7 @@
 
 #define BOB "bob@" IMWORLD_DOMAIN
 
-struct question {
+struct query {
     struct admin_hooks_ask ask;
     bool is_answered;
 };
@@ -15,10 +15,10 @@ struct question {
 static void answered(struct admin_hooks_ask *ask, void *owner)
 {
     (void)owner;
-    CONTAINER_OF(ask, struct question, ask)->is_answered = true;
+    CONTAINER_OF(ask, struct query, ask)->is_answered = true;
 }
 
-static void put_question(struct imworld *w, struct question *q, enum admin_hooks_verb verb,
+static void send_request(struct imworld *w, struct query *q, enum admin_hooks_verb verb,
                          const char *user, const char *resource)
 {
     memset(q, 0, sizeof(*q));
@@ -38,16 +38,16 @@ static void sessions_are_listed_and_ended(void **state)
     (void)state;
     static struct imworld w;
     static struct imclient a, b, c;
-    struct question q;
+    struct query q;
     imworld_make(&w);
     imclient_bind(&a, &w, "alice", "x");
     imclient_bind(&b, &w, "bob", "y");
     imclient_bind(&c, &w, "bob", "z");
     imclient_show(&c, PRESENCE_AVAILABLE, 4, NULL);
-    put_question(&w, &q, ADMIN_HOOKS_LIST, NULL, NULL);
+    send_request(&w, &q, ADMIN_HOOKS_LIST, NULL, NULL);
     assert_int_equal(q.ask.row_count, 3);
     admin_hooks_ask_done(&q.ask);
-    put_question(&w, &q, ADMIN_HOOKS_LIST, BOB, "z");
+    send_request(&w, &q, ADMIN_HOOKS_LIST, BOB, "z");
     assert_int_equal(q.ask.row_count, 1);
     assert_string_equal(q.ask.rows[0].user, BOB);
     assert_string_equal(q.ask.rows[0].resource, "z");
@@ -56,12 +56,12 @@ static void sessions_are_listed_and_ended(void **state)
     assert_true(q.ask.rows[0].is_online);
     assert_memory_equal(q.ask.rows[0].id, c.id, sizeof(c.id));
     admin_hooks_ask_done(&q.ask);
-    put_question(&w, &q, ADMIN_HOOKS_END, BOB, "y");
+    send_request(&w, &q, ADMIN_HOOKS_END, BOB, "y");
     assert_int_equal(q.ask.ended_count, 1);
     assert_int_equal(b.end, SESSION_END_CLOSED);
     assert_false(c.is_ended);
     admin_hooks_ask_done(&q.ask);
-    put_question(&w, &q, ADMIN_HOOKS_REVOKE, BOB, NULL);
+    send_request(&w, &q, ADMIN_HOOKS_REVOKE, BOB, NULL);
     assert_int_equal(q.ask.ended_count, 1);
     assert_true(b.is_ended && c.is_ended);
     assert_int_equal(c.end, SESSION_END_REVOKED);

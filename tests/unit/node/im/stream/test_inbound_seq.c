@@ -279,7 +279,7 @@ struct life {
     struct flight flights[FLIGHTS_MAX];
     size_t flown, answered;
     bool is_refused[ALL + 1], is_durable[ALL + 1];
-    uint64_t told;
+    uint64_t reported;
 };
 
 static void life_count(struct life *l)
@@ -329,8 +329,8 @@ static void life_answer(struct life *l)
 
 static void life_check(struct life *l)
 {
-    assert_true(l->in.safe >= l->told); /* an acknowledged count never decreases */
-    l->told = l->in.safe;
+    assert_true(l->in.safe >= l->reported); /* an acknowledged count never decreases */
+    l->reported = l->in.safe;
     /* The stored safe count, which is reported after a crash, covers only stanzas that took
      * effect. */
     for (uint64_t n = 1; n <= l->log.safe; n++)

@@ -156,7 +156,7 @@ static void turn_alone(struct imworld *w)
         (void)uv_run(loop_uv(w->loops[i % IMWORLD_WORKERS]), UV_RUN_NOWAIT);
 }
 
-static bool has_question(const struct session *s)
+static bool has_iq_request(const struct session *s)
 {
     TAILQ_EACH (op, &s->ops, entry)
         if (op->barrier.out)
@@ -198,7 +198,7 @@ static void only_the_first_message_waits(void **state)
     turn_alone(t->a.w);
     imcluster_carry_one(&t->c);
     imclient_await(&t->b, "M " ALICE "/x 1");
-    assert_false(has_question(t->a.session));
+    assert_false(has_iq_request(t->a.session));
     imclient_await(&t->b, "M " ALICE "/x 2");
     assert_int_equal(imclient_times(&t->b, "M " CAROL "/y live"), 0);
     imcluster_hurry(&t->c);
@@ -215,7 +215,7 @@ static void iqs_need_no_barrier_for_other_clients(void **state)
     imclient_request(&t->a, CAROL "/y", "live");
     imclient_say(&t->a, CAROL, "kept");
     turn_alone(t->a.w);
-    assert_false(has_question(t->a.session));
+    assert_false(has_iq_request(t->a.session));
     imclient_await(&t->carol, "M " ALICE "/x kept");
     imcluster_hurry(&t->c);
 }
@@ -226,7 +226,7 @@ static void iqs_need_no_barrier_for_other_clients(void **state)
 static void a_session_update_does_not_reorder_a_held_stanza(void **state)
 {
     struct test *t = *state;
-    CLEANUP(strbuf_done) struct strbuf said = {0}, news = {0};
+    CLEANUP(strbuf_done) struct strbuf output = {0}, news = {0};
     struct imworld *w = &t->c.nodes[N2];
     gather(t);
     turn_alone(t->a.w);
@@ -236,9 +236,9 @@ static void a_session_update_does_not_reorder_a_held_stanza(void **state)
                                                    .from = SPAN(ALICE "/x"),
                                                    .to = SPAN(BOB "/y"),
                                                    .body = SPAN("live")});
-    live_session_pack_packet(&t->b.session->live, p, PACKET_WRAP_NONE, next, &said);
+    live_session_pack_packet(&t->b.session->live, p, PACKET_WRAP_NONE, next, &output);
     packet_unref(p);
-    im_peer_received(w->im, 1, strbuf_span(&said));
+    im_peer_received(w->im, 1, strbuf_span(&output));
     turn_alone(w);
     assert_int_equal(imclient_times(&t->b, "M " ALICE "/x live"), 0);
     while (replica_applied(w->replica) < next) {

@@ -466,7 +466,7 @@ static void queued_room_messages_are_limited(void **state)
     struct packet *p = packet_new(&fields);
     struct outbound_queue o = {.is_frozen = true};
     struct outbound_queue_item *item = NULL;
-    for (uint64_t i = 1; i <= OUTBOUND_QUEUE_SAID_FACTOR * limits.count_max + 1; i++) {
+    for (uint64_t i = 1; i <= OUTBOUND_QUEUE_GROUPCHAT_FACTOR * limits.count_max + 1; i++) {
         assert_false(outbound_queue_is_over(&o, &limits));
         item = outbound_queue_item_new();
         item->packet = packet_ref(p);

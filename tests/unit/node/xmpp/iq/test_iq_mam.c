@@ -12,25 +12,25 @@
 #define FORM(fields)                                                                           \
     "<x xmlns='jabber:x:data' type='submit'>" FIELD("FORM_TYPE", MAM) fields "</x>"
 
-enum { SAID_MAX = 130 };
+enum { MESSAGES_MAX = 130 };
 
 static struct imworld world;
 static struct xmppclient alice, bob;
-static uint64_t ids[SAID_MAX];
+static uint64_t ids[MESSAGES_MAX];
 static size_t id_count;
 
 static bool note_id(const struct read_archive_row *row, void *arg)
 {
     (void)arg;
     ids[id_count++] = row->index;
-    return id_count < SAID_MAX;
+    return id_count < MESSAGES_MAX;
 }
 
 /* Alice sends m0 to m<count - 1> to Bob; `ids` receives their IDs in her archive. */
 static void say(int count)
 {
     bool is_complete = false;
-    const struct read_archive_query all = {.with = SPAN_NONE, .max = SAID_MAX};
+    const struct read_archive_query all = {.with = SPAN_NONE, .max = MESSAGES_MAX};
     for (int i = 0; i < count; i++) {
         char text[160];
         (void)snprintf(text, sizeof(text),

@@ -9,7 +9,7 @@
 #define SM  "xmlns='urn:xmpp:sm:3'"
 
 /* WORK_MS is the limit per second; the requests need more */
-enum { QUESTIONS = 400, WORK_MS = 1 };
+enum { REQUESTS = 400, WORK_MS = 1 };
 
 static struct imworld world;
 static struct xmppclient alice, bob;
@@ -37,7 +37,7 @@ static int share_teardown(void **state)
 static void ask_much(void)
 {
     char text[128];
-    for (int i = 0; i < QUESTIONS; i++) {
+    for (int i = 0; i < REQUESTS; i++) {
         (void)snprintf(text, sizeof(text),
                        "<iq type='get' id='q%d.'><ping xmlns='urn:xmpp:ping'/></iq>", i);
         xmppclient_send(&alice, text);
@@ -53,7 +53,7 @@ static void a_client_over_its_cpu_limit_is_paused(void **state)
     IMWORLD_UNTIL(&world, alice.is_paused);
     xmppclient_lacks(&bob, "after all");
     turnedclock_add(60000);
-    for (int i = 0; i < QUESTIONS; i++) {
+    for (int i = 0; i < REQUESTS; i++) {
         (void)snprintf(id, sizeof(id), "'q%d.'", i);
         while (!strstr(alice.wire.data + alice.read, id)) {
             turnedclock_add(100);
@@ -89,7 +89,7 @@ static void queued_stanzas_of_a_resumable_stream_are_dropped(void **state)
     stream_channel_resume(alice.channel, span_text(id), 0);
     IMWORLD_UNTIL(&world, alice.answer_count == 1);
     assert_int_equal(alice.answer, STREAM_CHANNEL_RESUMED);
-    assert_true(alice.h <= QUESTIONS); /* 0 if <enable/> used up the limit */
+    assert_true(alice.h <= REQUESTS); /* 0 if <enable/> used up the limit */
     xmppclient_send(&alice, "<message to='" BOB "'><body>again</body></message>");
     xmppclient_wants(&bob, "again");
     assert_null(strstr(bob.wire.data, "after all"));

@@ -45,7 +45,7 @@ static void photo_is_found(void **state)
 
 static const struct named_case {
     const char *name, *metadata;
-    bool is_there;
+    bool exists;
 } named_cases[] = {
     {"one", META "><info id='" ABC "' type='image/png' bytes='3'/></metadata>", true},
     {"none any more", META "/>", false},
@@ -60,7 +60,7 @@ static void metadata_names_it(void **state)
     const struct named_case *t = *state;
     struct arena a = {0};
     struct avatar avatar = {0};
-    assert_int_equal(avatar_named(xml_text_parse(&a, t->metadata), &avatar), t->is_there);
+    assert_int_equal(avatar_named(xml_text_parse(&a, t->metadata), &avatar), t->exists);
     arena_done(&a);
 }
 

@@ -81,7 +81,7 @@ static const struct find_case {
 };
 
 /* What was found is asked, and the answer says of what. */
-static void question_comes_back(void **state)
+static void request_round_trip(void **state)
 {
     const struct find_case *t = *state;
     struct arena a = {0};
@@ -128,7 +128,7 @@ int main(void)
     struct CMUnitTest tests[COUNT_OF(hashes) + COUNT_OF(finds) + 1];
     size_t n = 0;
     XML_TEXT_ROWS(tests, n, hashes, hash_is_checked);
-    XML_TEXT_ROWS(tests, n, finds, question_comes_back);
+    XML_TEXT_ROWS(tests, n, finds, request_round_trip);
     tests[n++] = (struct CMUnitTest)cmocka_unit_test(wishes_are_named);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

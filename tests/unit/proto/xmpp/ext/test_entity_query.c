@@ -29,7 +29,7 @@ static void query_case_holds(void **state)
     arena_done(&a);
 }
 
-static void answers_questions(void **state)
+static void answers_queries(void **state)
 {
     (void)state;
     struct arena a = {0};
@@ -51,6 +51,6 @@ int main(void)
     struct CMUnitTest tests[COUNT_OF(cases) + 1];
     size_t n = 0;
     XML_TEXT_ROWS(tests, n, cases, query_case_holds);
-    tests[n++] = (struct CMUnitTest)cmocka_unit_test(answers_questions);
+    tests[n++] = (struct CMUnitTest)cmocka_unit_test(answers_queries);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -106,7 +106,7 @@ static void request_is_read(void **state)
 
 static const struct option_case {
     const char *name, *fields;
-    unsigned said; /* 0: refused */
+    unsigned given; /* 0: refused */
     struct pubsub_stanza_options want;
 } options[] = {
     {"as bookmarks want it",
@@ -129,7 +129,7 @@ static const struct option_case {
      {.is_volatile = true,
       .is_retract_quiet = true,
       .is_delete_quiet = true,
-      .is_configure_told = true}},
+      .is_configure_notified = true}},
     {"what nobody knows is passed over",
      FIELD("colour", "red") FIELD("title", "T"),
      PUBSUB_STANZA_HAS_TITLE,
@@ -149,15 +149,15 @@ static void options_are_read(void **state)
     struct pubsub_stanza_refusal refusal = {0};
     strbuf_printf(&text, OW("<configure node='n'>" FORM("%s") "</configure>"), t->fields);
     const int rc = pubsub_stanza_parse(xml_text_parse(&a, text.data), true, &a, &r, &refusal);
-    assert_int_equal(rc, t->said ? 0 : ERR_PROTOCOL);
-    assert_int_equal(r.options.fields, t->said);
+    assert_int_equal(rc, t->given ? 0 : ERR_PROTOCOL);
+    assert_int_equal(r.options.fields, t->given);
     assert_int_equal(r.options.access, t->want.access);
     assert_int_equal(r.options.last, t->want.last);
     assert_int_equal(r.options.items_max, t->want.items_max);
     assert_int_equal(r.options.is_volatile, t->want.is_volatile);
     assert_int_equal(r.options.is_retract_quiet, t->want.is_retract_quiet);
     assert_int_equal(r.options.is_delete_quiet, t->want.is_delete_quiet);
-    assert_int_equal(r.options.is_configure_told, t->want.is_configure_told);
+    assert_int_equal(r.options.is_configure_notified, t->want.is_configure_notified);
     if (rc == 0) { /* the form that we show says the same when it comes back */
         assert_int_equal(
             pubsub_stanza_parse(pubsub_stanza_configuration(&a, SPAN("n"), &r.options), true,
@@ -212,7 +212,7 @@ static void payload_stands_for_itself(void **state)
     }
 }
 
-static void what_is_said(void **state)
+static void submitted_options(void **state)
 {
     (void)state;
     struct arena a = {0};
@@ -246,6 +246,6 @@ int main(void)
     XML_TEXT_ROWS(tests, n, options, options_are_read);
     tests[n++] = (struct CMUnitTest)cmocka_unit_test(groups_are_read);
     tests[n++] = (struct CMUnitTest)cmocka_unit_test(payload_stands_for_itself);
-    tests[n++] = (struct CMUnitTest)cmocka_unit_test(what_is_said);
+    tests[n++] = (struct CMUnitTest)cmocka_unit_test(submitted_options);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -92,8 +92,8 @@ static const char *archive_of_tea(struct store *s)
     return roomcase_take_text(s, &out);
 }
 
-static bool add_said(uint64_t index, const Store__FeedRow *row,
-                     const Store__MessageRow *message, void *arg)
+static bool add_message(uint64_t index, const Store__FeedRow *row,
+                        const Store__MessageRow *message, void *arg)
 {
     (void)index;
     assert_string_equal(row->user, TEA);
@@ -105,14 +105,14 @@ static void messages_reach_the_right_recipients(void **state)
 {
     (void)state;
     struct store s;
-    struct strbuf said = {0};
+    struct strbuf messages = {0};
     Store__RoomRow *row = NULL;
     roomcase_begin(&s, talk, COUNT_OF(talk));
     assert_string_equal(archive_of_tea(&s), "Bo:<gone/> Al:<body>hello</body> :<retract/> ");
     /* The change feed has all of them, for sessions that resume. */
-    assert_int_equal(read_feed_of(store_view(&s), SPAN(TEA), 0, add_said, &said), 0);
-    assert_string_equal(said.data, "Bo Bo Bo* Al Bo  Al Al ");
-    strbuf_done(&said);
+    assert_int_equal(read_feed_of(store_view(&s), SPAN(TEA), 0, add_message, &messages), 0);
+    assert_string_equal(messages.data, "Bo Bo Bo* Al Bo  Al Al ");
+    strbuf_done(&messages);
     assert_int_equal(read_room(store_view(&s), SPAN(TEA), &row), 1);
     assert_string_equal(row->subject->nick, "Al");
     store__room_row__free_unpacked(row, NULL);
@@ -191,7 +191,7 @@ static void a_trim_deletes_old_messages(void **state)
 static void unarchived_messages_are_trimmed_with_the_feed(void **state)
 {
     (void)state;
-    static const struct roomcase said[] = {
+    static const struct roomcase messages[] = {
         ROOMCASE_MADE,
         {"a message that is not archived", 'a', ROOMCASE_SAY, "", "queue", "", "said:Al",
          "a=Al:oM"},
@@ -199,7 +199,7 @@ static void unarchived_messages_are_trimmed_with_the_feed(void **state)
     };
     struct store s;
     Store__MessageRow *row = NULL;
-    roomcase_begin(&s, said, COUNT_OF(said));
+    roomcase_begin(&s, messages, COUNT_OF(messages));
     const uint64_t last = s.index;
     assert_int_equal(read_message(store_view(&s), last - 1, &row), 1);
     store__message_row__free_unpacked(row, NULL);

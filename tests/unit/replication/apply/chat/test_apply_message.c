@@ -301,7 +301,7 @@ static uint64_t message_outside(struct store *s, bool is_archived)
         .index;
 }
 
-static bool message_is_there(struct store *s, uint64_t index)
+static bool message_exists(struct store *s, uint64_t index)
 {
     Store__MessageRow *row = NULL;
     const int rc = read_message(store_view(s), index, &row);
@@ -321,7 +321,7 @@ static void a_component_has_an_inbox_until_it_acknowledges(void **state)
     const uint64_t second = message_outside(&s, false), third = message_outside(&s, false);
     assert_int_equal(archive_size(&s, STORE_ALICE), 1);
     (void)store_taken(&s, "gate.example", second);
-    assert_true(message_is_there(&s, first) && !message_is_there(&s, second));
+    assert_true(message_exists(&s, first) && !message_exists(&s, second));
     char rest[24];
     (void)snprintf(rest, sizeof(rest), "%llu", (unsigned long long)third);
     assert_string_equal(store_inbox(&s, "gate.example"), rest);
@@ -330,7 +330,7 @@ static void a_component_has_an_inbox_until_it_acknowledges(void **state)
     Store__SettingSet gone = STORE__SETTING_SET__INIT;
     gone.name = store_text(&s, ROUTING_SETTING "gate.example");
     (void)store_apply(&s, STORE_COMMAND(SETTING_SET, setting_set, &gone));
-    assert_false(message_is_there(&s, third));
+    assert_false(message_exists(&s, third));
     store_close(&s);
 }
 

@@ -9,7 +9,7 @@
 #include "replication/read/read_archive.h"
 #include "tests/support/store_peer.h"
 
-enum { SAID = 3000 }; /* needs several deletion steps */
+enum { MESSAGE_COUNT = 3000 }; /* needs several deletion steps */
 
 static const struct roomcase come[] = {
     ROOMCASE_MADE,
@@ -26,7 +26,7 @@ static void fill_and_leave(struct store *s)
     const struct roomcase words = {
         .session = 'a', .verb = ROOMCASE_SAY, .what = "", .value = ""};
     roomcase_run(s, come, COUNT_OF(come));
-    for (int i = 0; i < SAID; i++)
+    for (int i = 0; i < MESSAGE_COUNT; i++)
         assert_int_equal(roomcase_do(s, &words).outcome, STORE__RESULT__OUTCOME__DONE);
     roomcase_run(s, go, COUNT_OF(go));
     assert_true(store_count_keys(s, "tea@") > 0); /* later trims delete the rest */
@@ -34,7 +34,7 @@ static void fill_and_leave(struct store *s)
 
 static void let_trims_run(struct store *s)
 {
-    for (int i = 0; i < (SAID / 1024 + 1) * APPLY_TRIM_EVERY; i++)
+    for (int i = 0; i < (MESSAGE_COUNT / 1024 + 1) * APPLY_TRIM_EVERY; i++)
         (void)store_progress(s, 'a', 1, 0, 0, 0);
 }
 

@@ -28,7 +28,7 @@ struct person {
     bool is_held, is_erased;
 };
 
-struct said {
+struct sent {
     uint64_t index;
     int people[2]; /* sender, recipient */
     bool is_kept[2];
@@ -39,7 +39,7 @@ static struct model {
     struct prng prng;
     int holders[ADDRESSES];
     struct person people[STEPS + ADDRESSES];
-    struct said messages[STEPS];
+    struct sent messages[STEPS];
     int person_count, message_count;
     bool is_erasing; /* other archives still have messages of an erased user */
 } m;
@@ -99,13 +99,13 @@ static void hold(int address, bool is_held)
 
 static void drop_messages(int person, bool is_erased)
 {
-    for (struct said *said = m.messages; said < m.messages + m.message_count; said++)
+    for (struct sent *sent = m.messages; sent < m.messages + m.message_count; sent++)
         for (int side = 0; side < 2; side++) {
-            if (said->people[side] != person)
+            if (sent->people[side] != person)
                 continue;
-            said->is_kept[side] = false;
-            if (is_erased && !m.people[said->people[1 - side]].is_held)
-                said->is_kept[1 - side] = false;
+            sent->is_kept[side] = false;
+            if (is_erased && !m.people[sent->people[1 - side]].is_held)
+                sent->is_kept[1 - side] = false;
         }
 }
 
@@ -140,7 +140,7 @@ static void say(int from, int to)
         &m.store, (struct store_message){.from = addresses[from], .to = addresses[to]});
     assert_int_equal(result.outcome, DONE);
     m.messages[m.message_count++] =
-        (struct said){result.index, {m.holders[from], m.holders[to]}, {true, from != to}};
+        (struct sent){result.index, {m.holders[from], m.holders[to]}, {true, from != to}};
 }
 
 /* Trims all messages of a user, as retention would. */
@@ -181,13 +181,13 @@ static void step(void)
 
 /* Returns the model's message, or NULL if a party is erased. Such a message survives only
  * through a hold, and its address is unspecified. */
-static const struct said *said_at(uint64_t index)
+static const struct sent *message_at(uint64_t index)
 {
-    for (const struct said *said = m.messages; said < m.messages + m.message_count; said++)
-        if (said->index == index)
-            return m.people[said->people[0]].is_erased || m.people[said->people[1]].is_erased
+    for (const struct sent *sent = m.messages; sent < m.messages + m.message_count; sent++)
+        if (sent->index == index)
+            return m.people[sent->people[0]].is_erased || m.people[sent->people[1]].is_erased
                        ? NULL
-                       : said;
+                       : sent;
     fail();
     return NULL;
 }
@@ -200,7 +200,7 @@ struct listing {
 static void listing_add(struct listing *listing, uint64_t index, const char *from,
                         const char *to)
 {
-    if (said_at(index))
+    if (message_at(index))
         strbuf_printf(&listing->text, "%d:%s>%s ", (int)index, from, to);
     else if (listing->is_whole && !m.is_erasing)
         strbuf_printf(&listing->text, "%d ", (int)index);
@@ -224,12 +224,12 @@ static void compare(int address, int with)
     assert_int_equal(read_archive(store_view(&m.store), span_text(addresses[address]), &query,
                                   listing_found, &is, &is_complete),
                      0);
-    for (const struct said *said = m.messages; said < m.messages + m.message_count; said++)
+    for (const struct sent *sent = m.messages; sent < m.messages + m.message_count; sent++)
         for (int side = 0; side < 2; side++)
-            if (said->people[side] == m.holders[address] && said->is_kept[side] &&
-                (with == NOBODY || m.people[said->people[1 - side]].address == with))
-                listing_add(&should, said->index, addresses[m.people[said->people[0]].address],
-                            addresses[m.people[said->people[1]].address]);
+            if (sent->people[side] == m.holders[address] && sent->is_kept[side] &&
+                (with == NOBODY || m.people[sent->people[1 - side]].address == with))
+                listing_add(&should, sent->index, addresses[m.people[sent->people[0]].address],
+                            addresses[m.people[sent->people[1]].address]);
     assert_string_equal(is.text.data, should.text.data);
     strbuf_done(&is.text);
     strbuf_done(&should.text);
