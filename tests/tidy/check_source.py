@@ -20,6 +20,26 @@ SIZE_SOFT, SIZE_HARD = 600, 1000
 BANNED = r"strcpy|strcat|v?sprintf|ato[il]|strtok|s?rand|u?sleep|gets|alloca"
 SHARED = (r"_Atomic|stdatomic\.h|atomic_(?!cell)\w+|__atomic_\w+|__sync_\w+|pthread_\w+"
           r"|uv_(mutex|rwlock|cond|sem|barrier|once|thread|async|key)_\w+|thread_local|_Thread_local")
+OPERAND = r"(?:\w|\.|->|\[\w+\])+"
+# Forms that have a replacement: pattern, what to use, and the files that may keep the form.
+OLD_FORMS = [
+    (r"sizeof\(([^;\n]+)\)[\s\\]*/[\s\\]*sizeof\((?:\(?\1\)?\[0\]|\*\1)\)", "use COUNT_OF()",
+     ("base/util/macros.h",)),
+    (r"\((?!const )[\w ]+\*[\w *]*\)\(uintptr_t\)", "use UNCONST()", ("base/util/macros.h",)),
+    # `rc < 0 ? rc : 0` passes an error on; it does not compare sizes.
+    (rf"(?:[=(,]|return)\s*(?![\w.>-]*\brc < 0)({OPERAND})\s[<>]=?\s+({OPERAND})\s+\?\s"
+     r"(?:\1\s+:\s\2|\2\s+:\s\1)[;,)]", "use MIN() or MAX()", ("base/util/macros.h",)),
+    (r"wheel_set\(loop_wheel\([^;]*?,\s+(?:loop|im_worker)_now_ms\(", "use loop_timer_after()",
+     ("base/event/loop.h",)),
+    (r"body_case =\s+STORE__COMMAND__BODY_", "use STORE_COMMAND()", ("replication/raft/command.h",)),
+    (r"STORE_COMMAND\(\s*([A-Z_]+),\s+(?!\s|(?i:\1),)", "name the field of that case", ()),
+    (r"\bchar room\[|(?<!const )\bchar \*room\b|\b(?:size|u?int\d+)_t room\b",
+     "a room is a chat room: use buffer or capacity", ()),
+    # is_told and is_configure_told are fields that the released peering protocol uses.
+    (r"(?i)(?<![a-z])(?<![>.]is_)(?<![>.]is_configure_)"
+     r"(?:(?:un)?said|(?:un)?told|askers?|questions?|parcels?|patience|is_there|dice|greet[a-z]*)"
+     r"(?![a-z])", "use the technical term, such as sent, request, batch, timeout or exists", ()),
+]
 ROOT = Path(".")
 
 
@@ -88,6 +108,15 @@ def check_calls():
         if not name(path).startswith(("base/", "tests/")):
             for line, _ in hits(path, r"(?<![\w.>])(time|clock_gettime|gettimeofday)\s*\("):
                 yield f"{name(path)}:{line}: the clock is read in base/ only"
+
+
+def check_forms():
+    """No C code has a form or a name that OLD_FORMS replaces."""
+    for path in files(".c", ".h"):
+        for pattern, advice, exempt in OLD_FORMS:
+            if name(path) not in exempt:
+                for line, found in hits(path, pattern):
+                    yield f"{name(path)}:{line}: {' '.join(found.group(0).split())}: {advice}"
 
 
 def check_threads():
