@@ -33,6 +33,17 @@ OLD_FORMS = [
      ("base/event/loop.h",)),
     (r"body_case =\s+STORE__COMMAND__BODY_", "use STORE_COMMAND()", ("replication/raft/command.h",)),
     (r"STORE_COMMAND\(\s*([A-Z_]+),\s+(?!\s|(?i:\1),)", "name the field of that case", ()),
+    (r"-\s+offsetof\(", "use CONTAINER_OF()", ("base/util/container_of.h",)),
+    # The wheel moves whole lists, and finds a timer's slot from its back pointer. The head of
+    # pws_store's list is a hash map's value. outbound_queue copies heads that are not empty.
+    (r"->\w*(?:next|newer|older)\w*->\w*(?:where|prev|former|link|newer|older)\w*(?:\s=\s|\s:)",
+     "use the lists of list.h",
+     ("base/event/wheel.c", "node/soap/pws/pws_store.c", "node/im/stream/outbound_queue.c")),
+    (r"\bTAILQ_(?:INSERT_TAIL|LAST|PREV|FOREACH_REVERSE)\b",
+     "use TAILQ_APPEND(), TAILQ_TAIL() or TAILQ_BEFORE()", ("base/util/list.h",)),
+    (r"(?:\b2 \* [\w>.-]*(?:pause|retry|delay|back_?off)\w*_ms\b(?!\()"
+     r"|_ms(?: \* 2\b| \*= 2\b| <<)|_MS\)? <<)", "use backoff.h", ()),
+    (r"\bgmtime(?:_r)?\(", "use utc_time.h", ("base/util/utc_time.c",)),
     (r"\bchar room\[|(?<!const )\bchar \*room\b|\b(?:size|u?int\d+)_t room\b",
      "a room is a chat room: use buffer or capacity", ()),
     # is_told and is_configure_told are fields that the released peering protocol uses.
@@ -117,6 +128,23 @@ def check_forms():
             if name(path) not in exempt:
                 for line, found in hits(path, pattern):
                     yield f"{name(path)}:{line}: {' '.join(found.group(0).split())}: {advice}"
+
+
+def check_casts():
+    """No cast turns a variable that points to one struct into a pointer to another, and no
+    comment asks a member to stay first: CONTAINER_OF() checks the type and needs no position."""
+    cast = (r"(?:\((?:const )?struct (\w+) \*\)(?:\((?:const )?void \*\))?"
+            r"|struct (\w+) \*\w+ =\s+\((?:const )?void \*\))(\w+)\b(?!->|[.(\[])")
+    for path in files(".c", ".h"):
+        text = code(path)
+        for line, found in hits(path, cast):
+            target = found.group(1) or found.group(2)
+            function = text[max(text.rfind("\n}", 0, found.start()), 0):found.start()]
+            sources = re.findall(rf"struct (\w+) \*{found.group(3)}\b", function)
+            if sources and sources[-1] != target and not target.startswith("sockaddr"):
+                yield f"{name(path)}:{line}: a cast from {sources[-1]} to {target}: use CONTAINER_OF()"
+        for line, _ in hits(path, r"; +/\* (?:.*; )?must (?:stay|be) first\b", path.read_text()):
+            yield f"{name(path)}:{line}: a member that must be first: use CONTAINER_OF()"
 
 
 def check_threads():
