@@ -64,10 +64,10 @@ static bool component_add(struct span name, const Store__SettingRow *row, void *
     return true;
 }
 
-void admin_component_list(struct rpc_call *call, Admin__ListSettingsResponse *list)
+int admin_component_list(struct rpc_call *call, Admin__ListSettingsResponse *list)
 {
     struct component_list l = {call, list, ADMIN_COMPONENT_MAX};
-    (void)read_settings(replica_view(services_context_of(call)->replica), component_add, &l);
+    return read_settings(replica_view(services_context_of(call)->replica), component_add, &l);
 }
 
 /* Whether the domain is the cluster's own or that of one of its services. */

@@ -16,5 +16,6 @@ bool admin_component_is(const char *name);
 void admin_component_get(struct rpc_call *call, const char *name);
 void admin_component_set(struct rpc_call *call, const Admin__SetSettingRequest *request);
 
-/* Appends all component settings. The list must have room for ADMIN_COMPONENT_MAX more. */
-void admin_component_list(struct rpc_call *call, Admin__ListSettingsResponse *list);
+/* Appends all component settings. The list must have room for ADMIN_COMPONENT_MAX more.
+ * Returns 0, ERR_STORAGE or ERR_CORRUPT. */
+int admin_component_list(struct rpc_call *call, Admin__ListSettingsResponse *list);

@@ -77,19 +77,18 @@ void admin_setting_list(struct rpc_call *call, const ProtobufCMessage *request)
     (void)request;
     const struct settings_table *table = &cluster_settings_table;
     struct cluster_settings values;
-    const int rc =
-        cluster_settings_load(&values, replica_view(services_context_of(call)->replica));
-    if (rc < 0) {
-        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
-        return;
-    }
+    int rc = cluster_settings_load(&values, replica_view(services_context_of(call)->replica));
     Admin__ListSettingsResponse answer = ADMIN__LIST_SETTINGS_RESPONSE__INIT;
     answer.settings =
         arena_zeroed(&call->arena, (table->key_count + ADMIN_COMPONENT_MAX) * sizeof(void *));
-    for (size_t i = 0; i < table->key_count; i++)
+    for (size_t i = 0; rc >= 0 && i < table->key_count; i++)
         answer.settings[answer.n_settings++] = setting_make(call, &table->keys[i], &values);
-    admin_component_list(call, &answer);
-    rpc_call_finish(call, &answer.base);
+    if (rc >= 0)
+        rc = admin_component_list(call, &answer);
+    if (rc < 0)
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+    else
+        rpc_call_finish(call, &answer.base);
 }
 
 /* Looks up a setting by name, or fails the call and returns NULL. */
