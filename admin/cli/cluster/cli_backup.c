@@ -6,15 +6,15 @@
 
 #include "admin/cli/cli_verbs.h"
 #include "admin/cli/cluster/cli_target.h"
-#include "admin/cli/core/cli_backupfile.h"
+#include "admin/cli/core/cli_backup_file.h"
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 
 #define SERVICE "/presenced.admin.v1.BackupService/"
 
-void cli_backup_close(struct cli_backupfile **f)
+void cli_backup_close(struct cli_backup_file **f)
 {
-    cli_backupfile_close(*f);
+    cli_backup_file_close(*f);
 }
 
 /* ---- Progress and summary ---------------------------------------------------------------- */
@@ -63,17 +63,17 @@ static int backup_count_users(struct cli_command *command, uint64_t *ret_count)
     return exit_code;
 }
 
-static int backup_add_about(struct cli_backupfile *file, const Admin__Backup *backup)
+static int backup_add_about(struct cli_backup_file *file, const Admin__Backup *backup)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     const size_t size = admin__backup__get_packed_size(backup);
     admin__backup__pack(backup, (uint8_t *)strbuf_reserve(&bytes, size));
     bytes.size = size;
-    return cli_backupfile_add(file, strbuf_span(&bytes), false);
+    return cli_backup_file_add(file, strbuf_span(&bytes), false);
 }
 
 /* Copies one file of the node's checkpoint into the backup. */
-static int backup_add_file(struct cli_command *command, struct cli_backupfile *file,
+static int backup_add_file(struct cli_command *command, struct cli_backup_file *file,
                            const Admin__Backup *backup, uint32_t place,
                            struct cli_backup_progress *progress)
 {
@@ -89,14 +89,15 @@ static int backup_add_file(struct cli_command *command, struct cli_backupfile *f
                              &admin__backup_piece__descriptor, &exit_code);
         if (!piece)
             break;
-        exit_code = cli_backupfile_add(file, span_of(piece->data.data, piece->data.len), false);
+        exit_code =
+            cli_backup_file_add(file, span_of(piece->data.data, piece->data.len), false);
         offset += piece->data.len;
         cli_backup_advance(progress, progress->done + piece->data.len);
     }
     return exit_code;
 }
 
-static int backup_write(struct cli_command *command, struct cli_backupfile *file,
+static int backup_write(struct cli_command *command, struct cli_backup_file *file,
                         const Admin__Backup *backup)
 {
     struct cli_backup_progress progress = {.what = "backup", .size = backup->size};
@@ -104,23 +105,23 @@ static int backup_write(struct cli_command *command, struct cli_backupfile *file
     for (uint32_t i = 0; i < backup->n_file_sizes && exit_code == CLI_EXIT_OK; i++)
         exit_code = backup_add_file(command, file, backup, i, &progress);
     if (exit_code == CLI_EXIT_OK)
-        exit_code = cli_backupfile_add(file, SPAN(""), true);
-    return exit_code == CLI_EXIT_OK ? cli_backupfile_finish(file) : exit_code;
+        exit_code = cli_backup_file_add(file, SPAN(""), true);
+    return exit_code == CLI_EXIT_OK ? cli_backup_file_finish(file) : exit_code;
 }
 
 int cli_backup_make(struct cli_command *command)
 {
     CLEANUP(strbuf_wipe) struct strbuf passphrase = {0};
-    CLEANUP(cli_backup_close) struct cli_backupfile *file = NULL;
+    CLEANUP(cli_backup_close) struct cli_backup_file *file = NULL;
     uint64_t users = 0;
     if (strcmp(command->args[0], "-") == 0) {
         cli_output_error("name a file; ./- is a file with that name",
                          "a backup cannot be written to standard output");
         return CLI_EXIT_USAGE;
     }
-    int exit_code = cli_backupfile_passphrase(command, &passphrase);
+    int exit_code = cli_backup_file_passphrase(command, &passphrase);
     if (exit_code == CLI_EXIT_OK)
-        exit_code = cli_backupfile_create(command->args[0], strbuf_span(&passphrase), &file);
+        exit_code = cli_backup_file_create(command->args[0], strbuf_span(&passphrase), &file);
     if (exit_code == CLI_EXIT_OK)
         exit_code = backup_count_users(command, &users);
     if (exit_code != CLI_EXIT_OK)
@@ -140,23 +141,23 @@ int cli_backup_make(struct cli_command *command)
 
 /* ---- Verify ----------------------------------------------------------------------------- */
 
-int cli_backup_open(const struct cli_command *command, struct cli_backupfile **ret_file)
+int cli_backup_open(const struct cli_command *command, struct cli_backup_file **ret_file)
 {
     CLEANUP(strbuf_wipe) struct strbuf passphrase = {0};
-    const int exit_code = cli_backupfile_passphrase(command, &passphrase);
+    const int exit_code = cli_backup_file_passphrase(command, &passphrase);
     return exit_code == CLI_EXIT_OK
-               ? cli_backupfile_open(command->args[0], strbuf_span(&passphrase), ret_file)
+               ? cli_backup_file_open(command->args[0], strbuf_span(&passphrase), ret_file)
                : exit_code;
 }
 
-int cli_backup_check(struct cli_backupfile *file)
+int cli_backup_check(struct cli_backup_file *file)
 {
     struct cli_backup_progress progress = {.what = "verify",
-                                           .size = cli_backupfile_about(file)->size};
+                                           .size = cli_backup_file_about(file)->size};
     struct span bytes;
     int exit_code = CLI_EXIT_OK;
     do {
-        exit_code = cli_backupfile_next(file, &bytes);
+        exit_code = cli_backup_file_next(file, &bytes);
         if (exit_code == CLI_EXIT_OK)
             cli_backup_advance(&progress, progress.done + bytes.size);
     } while (exit_code == CLI_EXIT_OK && bytes.size > 0);
@@ -183,11 +184,11 @@ int cli_backup_verify(struct cli_command *command)
 {
     if (cli_target_is_target(command))
         return backup_verify_target(command);
-    CLEANUP(cli_backup_close) struct cli_backupfile *file = NULL;
+    CLEANUP(cli_backup_close) struct cli_backup_file *file = NULL;
     int exit_code = cli_backup_open(command, &file);
     if (exit_code == CLI_EXIT_OK)
         exit_code = cli_backup_check(file);
     if (exit_code == CLI_EXIT_OK)
-        cli_backup_print_summary(command, "verified", cli_backupfile_about(file));
+        cli_backup_print_summary(command, "verified", cli_backup_file_about(file));
     return exit_code;
 }

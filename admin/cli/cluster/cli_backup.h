@@ -7,7 +7,7 @@
 
 #include <stdint.h>
 
-#include "admin/cli/core/cli_backupfile.h"
+#include "admin/cli/core/cli_backup_file.h"
 #include "admin/cli/core/cli_command.h"
 
 extern const struct cli_flag cli_backup_verify_flags[];
@@ -22,11 +22,11 @@ struct cli_backup_progress {
 void cli_backup_advance(struct cli_backup_progress *p, uint64_t done);
 
 /* Opens the command's file with its passphrase. */
-int cli_backup_open(const struct cli_command *command, struct cli_backupfile **ret_file);
-void cli_backup_close(struct cli_backupfile **f); /* for CLEANUP() */
+int cli_backup_open(const struct cli_command *command, struct cli_backup_file **ret_file);
+void cli_backup_close(struct cli_backup_file **f); /* for CLEANUP() */
 
 /* Reads the whole backup, which verifies it. */
-int cli_backup_check(struct cli_backupfile *file);
+int cli_backup_check(struct cli_backup_file *file);
 
 /* Prints one line that describes the backup, or the backup as JSON or YAML. */
 void cli_backup_print_summary(const struct cli_command *command, const char *what,

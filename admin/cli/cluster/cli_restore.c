@@ -42,9 +42,9 @@ static int restore_send(struct cli_command *command, struct span bytes, uint64_t
     return exit_code;
 }
 
-static int restore_files(struct cli_command *command, struct cli_backupfile *file)
+static int restore_files(struct cli_command *command, struct cli_backup_file *file)
 {
-    const Admin__Backup *backup = cli_backupfile_about(file);
+    const Admin__Backup *backup = cli_backup_file_about(file);
     struct cli_backup_progress progress = {.what = "restore", .size = backup->size};
     struct span bytes = SPAN("");
     int exit_code = CLI_EXIT_OK;
@@ -53,7 +53,7 @@ static int restore_files(struct cli_command *command, struct cli_backupfile *fil
         restore_call(command, cli_restored_begin_method(command), &backup->base, &exit_code);
     while (exit_code == CLI_EXIT_OK && !state->is_over) {
         const uint64_t from = progress.done;
-        exit_code = cli_backupfile_next(file, &bytes);
+        exit_code = cli_backup_file_next(file, &bytes);
         if (exit_code == CLI_EXIT_OK && bytes.size == 0) {
             cli_output_error("start the restore again",
                              "the node expects more data than the backup contains");
@@ -109,8 +109,8 @@ int cli_restore_run(struct cli_command *command)
 {
     if (cli_target_is_target(command))
         return restore_target(command);
-    CLEANUP(cli_backup_close) struct cli_backupfile *checked = NULL;
-    CLEANUP(cli_backup_close) struct cli_backupfile *file = NULL;
+    CLEANUP(cli_backup_close) struct cli_backup_file *checked = NULL;
+    CLEANUP(cli_backup_close) struct cli_backup_file *file = NULL;
     int exit_code = cli_backup_open(command, &checked);
     if (exit_code == CLI_EXIT_OK)
         exit_code = cli_backup_check(checked);
@@ -119,6 +119,6 @@ int cli_restore_run(struct cli_command *command)
     if (exit_code == CLI_EXIT_OK)
         exit_code = restore_files(command, file);
     if (exit_code == CLI_EXIT_OK)
-        exit_code = cli_restored_report(command, cli_backupfile_about(file));
+        exit_code = cli_restored_report(command, cli_backup_file_about(file));
     return exit_code;
 }

@@ -96,7 +96,7 @@ static int target_connect(struct cli_target *t)
     const struct cli_command *command = t->command;
     struct target_config *config = &t->target.config;
     t->repository.target = &t->target;
-    t->exit_code = cli_backupfile_passphrase(command, &t->passphrase);
+    t->exit_code = cli_backup_file_passphrase(command, &t->passphrase);
     int rc =
         t->exit_code ? ERR_INVALID : target_read_secret(t, "sftp-password-file", &t->password);
     if (rc == 0)

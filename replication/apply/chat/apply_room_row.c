@@ -11,17 +11,17 @@
 #include "replication/read/read_room.h"
 
 /* Messages deleted in the first step, and from level 2 on in each later one. */
-enum { ROOMROW_SWEEP_MAX = 1024, ROOMROW_SWEEP_LATER = 128 };
-enum { ROOMROW_EXPIRY_STEP = 64 }; /* tombstones */
+enum { ROOM_ROW_SWEEP_MAX = 1024, ROOM_ROW_SWEEP_LATER = 128 };
+enum { ROOM_ROW_EXPIRY_STEP = 64 }; /* tombstones */
 
-static struct span roomrow_id(ProtobufCBinaryData session_id)
+static struct span room_row_id(ProtobufCBinaryData session_id)
 {
     return span_of(session_id.data, session_id.len);
 }
 
 /* ---- Rooms ------------------------------------------------------------------------------ */
 
-static Store__RoomRow *roomrow_get(struct apply *a, struct span name)
+static Store__RoomRow *room_row_get(struct apply *a, struct span name)
 {
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM, name);
     return apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
@@ -29,13 +29,13 @@ static Store__RoomRow *roomrow_get(struct apply *a, struct span name)
 
 const Store__RoomTombstone *apply_room_row_tombstone(struct apply *a, struct span name)
 {
-    const Store__RoomRow *row = roomrow_get(a, name);
+    const Store__RoomRow *row = room_row_get(a, name);
     return row ? row->tombstone : NULL;
 }
 
 bool apply_room_row_find(struct apply *a, struct span name, struct apply_room_row *ret_room)
 {
-    Store__RoomRow *row = roomrow_get(a, name);
+    Store__RoomRow *row = room_row_get(a, name);
 
     if (!row || row->tombstone)
         return false;
@@ -49,18 +49,18 @@ void apply_room_row_put(struct apply *a, const struct apply_room_row *room)
     apply_put(a, KEYSPACE_ROOMS, &room->row->base);
 }
 
-static uint64_t roomrow_count(struct apply *a)
+static uint64_t room_row_count(struct apply *a)
 {
     keyspace_cluster(&a->key, a->group, 'r');
     return apply_get_number(a, KEYSPACE_CLUSTER);
 }
 
 /* Deletes one step of a deleted room's messages. apply_room_row_trim() deletes the rest. */
-static void roomrow_sweep(struct apply *a, struct span name, uint64_t gone)
+static void room_row_sweep(struct apply *a, struct span name, uint64_t gone)
 {
     const bool is_later = gone < a->index && apply_has_level(a, 2);
-    const bool is_clean =
-        apply_message_sweep(a, name, gone, is_later ? ROOMROW_SWEEP_LATER : ROOMROW_SWEEP_MAX);
+    const bool is_clean = apply_message_sweep(
+        a, name, gone, is_later ? ROOM_ROW_SWEEP_LATER : ROOM_ROW_SWEEP_MAX);
 
     keyspace_room_gone(&a->key, a->group, name);
     if (is_clean)
@@ -72,7 +72,7 @@ static void roomrow_sweep(struct apply *a, struct span name, uint64_t gone)
 bool apply_room_row_create(struct apply *a, struct span name, ProtobufCBinaryData secret,
                            uint32_t rooms_max, struct apply_room_row *ret_room)
 {
-    const uint64_t count = roomrow_count(a);
+    const uint64_t count = room_row_count(a);
     Store__RoomRow *row = arena_zeroed(a->arena, sizeof(*row));
 
     if (rooms_max && count >= rooms_max)
@@ -98,7 +98,7 @@ void apply_room_row_set_maker(struct apply *a, const struct apply_room_row *room
     apply_counters_put(a, user, counters);
 }
 
-static void roomrow_forget_maker(struct apply *a, const struct apply_room_row *room)
+static void room_row_forget_maker(struct apply *a, const struct apply_room_row *room)
 {
     const struct span maker = span_text(room->row->maker);
     Store__CountersRow *counters = maker.size ? apply_counters(a, maker) : NULL;
@@ -109,7 +109,7 @@ static void roomrow_forget_maker(struct apply *a, const struct apply_room_row *r
     apply_counters_put(a, maker, counters);
 }
 
-static void roomrow_delete_members(struct apply *a, struct span name)
+static void room_row_delete_members(struct apply *a, struct span name)
 {
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM_MEMBER, name);
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_ROOMS, SIZE_MAX);
@@ -139,7 +139,7 @@ void apply_room_row_set_vcard(struct apply *a, const struct apply_room_row *room
         apply_delete(a, KEYSPACE_ROOMS);
 }
 
-static void roomrow_expiry_key(struct strbuf *key, uint32_t group, uint64_t until_us)
+static void room_row_expiry_key(struct strbuf *key, uint32_t group, uint64_t until_us)
 {
     keyspace_room(key, group, KEYSPACE_ROOM_TOMBSTONE, SPAN_NONE);
     strbuf_add_u64be(key, until_us);
@@ -152,7 +152,7 @@ size_t apply_room_row_tombstone_count(struct apply *a)
 }
 
 /* Peers see it as a hidden room, so that their users' joins come here. */
-static void roomrow_put_tombstone(struct apply *a, const struct apply_room_row *room)
+static void room_row_put_tombstone(struct apply *a, const struct apply_room_row *room)
 {
     const struct span name = room->name;
     Store__RoomConfig config = STORE__ROOM_CONFIG__INIT;
@@ -163,20 +163,20 @@ static void roomrow_put_tombstone(struct apply *a, const struct apply_room_row *
     row.tombstone = room->row->tombstone;
     row.secret = room->row->secret; /* a repeated migration recognizes its room by it */
     apply_room_row_put(a, &(struct apply_room_row){name, &row});
-    roomrow_expiry_key(&a->key, a->group, row.tombstone->until_us);
+    room_row_expiry_key(&a->key, a->group, row.tombstone->until_us);
     strbuf_add(&a->key, name);
     apply_put_bytes(a, KEYSPACE_ROOMS, SPAN(""));
     apply_homes_room_changed(a, name, &row);
 }
 
-static void roomrow_expire_tombstones(struct apply *a)
+static void room_row_expire_tombstones(struct apply *a)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
 
-    roomrow_expiry_key(&upper, a->group, a->stamp_us);
-    roomrow_expiry_key(&a->key, a->group, 0);
+    room_row_expiry_key(&upper, a->group, a->stamp_us);
+    room_row_expiry_key(&a->key, a->group, 0);
     const struct apply_list rows =
-        apply_list_range(a, KEYSPACE_ROOMS, strbuf_span(&upper), ROOMROW_EXPIRY_STEP);
+        apply_list_range(a, KEYSPACE_ROOMS, strbuf_span(&upper), ROOM_ROW_EXPIRY_STEP);
     for (size_t i = 0; i < rows.count; i++) {
         const struct span name = span_from(rows.rows[i].key, upper.size);
         const Store__RoomTombstone *tombstone = apply_room_row_tombstone(a, name);
@@ -191,9 +191,9 @@ static void roomrow_expire_tombstones(struct apply *a)
 void apply_room_row_delete(struct apply *a, const struct apply_room_row *room)
 {
     apply_room_row_set_vcard(a, room, NULL);
-    roomrow_forget_maker(a, room);
+    room_row_forget_maker(a, room);
     if (room->row->member_count > 0)
-        roomrow_delete_members(a, room->name);
+        room_row_delete_members(a, room->name);
     while (room->row->n_teams > 0)
         apply_room_row_set_team(a, room, room->row->teams[0], false);
     if (room->row->archive) {
@@ -202,11 +202,11 @@ void apply_room_row_delete(struct apply *a, const struct apply_room_row *room)
     }
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM, room->name);
     apply_delete(a, KEYSPACE_ROOMS);
-    const uint64_t count = roomrow_count(a);
+    const uint64_t count = room_row_count(a);
     apply_put_number(a, KEYSPACE_CLUSTER, count > 0 ? count - 1 : 0);
-    roomrow_sweep(a, room->name, a->index);
+    room_row_sweep(a, room->name, a->index);
     if (room->row->tombstone)
-        roomrow_put_tombstone(a, room);
+        room_row_put_tombstone(a, room);
     else if (!room->row->host_peer)
         apply_homes_room_changed(a, room->name, NULL);
 }
@@ -217,9 +217,9 @@ void apply_room_row_trim(struct apply *a)
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_CLUSTER, 1);
 
     if (rows.count > 0)
-        roomrow_sweep(a, span_from(keyspace_text_at(rows.rows[0].key, 0), 1),
-                      keyspace_tail_u64(rows.rows[0].value, sizeof(uint64_t)));
-    roomrow_expire_tombstones(a);
+        room_row_sweep(a, span_from(keyspace_text_at(rows.rows[0].key, 0), 1),
+                       keyspace_tail_u64(rows.rows[0].value, sizeof(uint64_t)));
+    room_row_expire_tombstones(a);
 }
 
 bool apply_room_row_has_message(struct apply *a, struct span room, uint64_t index)
@@ -306,14 +306,14 @@ Store__RoomAffiliation apply_room_row_affiliation(struct apply *a, struct span r
                : ROOM_PRIVILEGE_NONE;
 }
 
-static bool roomrow_is_owner(const Store__RoomMemberRow *row)
+static bool room_row_is_owner(const Store__RoomMemberRow *row)
 {
     return row && row->affiliation == ROOM_PRIVILEGE_OWNER;
 }
 
 /* Changes an address's reserved nick from `former` to `nick`; empty means none. */
-static void roomrow_reserve(struct apply *a, struct span room, struct span address,
-                            const char *former, const char *nick)
+static void room_row_reserve(struct apply *a, struct span room, struct span address,
+                             const char *former, const char *nick)
 {
     if (strcmp(former, nick) == 0)
         return;
@@ -335,13 +335,13 @@ void apply_room_row_put_member(struct apply *a, struct apply_room_row *room,
 
     room->row->member_count += (uint32_t)exists - (uint32_t)(former != NULL);
     room->row->owner_count +=
-        (uint32_t)roomrow_is_owner(member) - (uint32_t)roomrow_is_owner(former);
+        (uint32_t)room_row_is_owner(member) - (uint32_t)room_row_is_owner(former);
     if (exists)
         apply_put(a, KEYSPACE_ROOMS, &member->base);
     else if (former)
         apply_delete(a, KEYSPACE_ROOMS);
-    roomrow_reserve(a, room->name, address, former ? former->nick : "",
-                    exists ? member->nick : "");
+    room_row_reserve(a, room->name, address, former ? former->nick : "",
+                     exists ? member->nick : "");
     if (exists == (former != NULL))
         return;
     keyspace_mention(&a->key, a->group, address, KEYSPACE_MENTION_ROOM, room->name);
@@ -391,14 +391,14 @@ void apply_room_row_forget(struct apply *a, struct span user)
 Store__RoomOccupantRow *apply_room_row_occupant(struct apply *a, struct span room,
                                                 ProtobufCBinaryData session_id)
 {
-    keyspace_room_occupant(&a->key, a->group, room, roomrow_id(session_id));
+    keyspace_room_occupant(&a->key, a->group, room, room_row_id(session_id));
     return apply_get(a, KEYSPACE_ROOMS, &store__room_occupant_row__descriptor);
 }
 
 /* Also sets a->key to the row's key. */
-static Store__RoomSessionRow *roomrow_session(struct apply *a, ProtobufCBinaryData session_id)
+static Store__RoomSessionRow *room_row_session(struct apply *a, ProtobufCBinaryData session_id)
 {
-    keyspace_room_session(&a->key, a->group, roomrow_id(session_id));
+    keyspace_room_session(&a->key, a->group, room_row_id(session_id));
     Store__RoomSessionRow *row =
         apply_get(a, KEYSPACE_ROOMS, &store__room_session_row__descriptor);
     if (row)
@@ -411,11 +411,11 @@ static Store__RoomSessionRow *roomrow_session(struct apply *a, ProtobufCBinaryDa
 const Store__RoomSessionRow *apply_room_row_entered(struct apply *a,
                                                     ProtobufCBinaryData session_id)
 {
-    return roomrow_session(a, session_id);
+    return room_row_session(a, session_id);
 }
 
 /* Also sets a->key to the row's key. */
-static Store__RoomNickRow *roomrow_nick(struct apply *a, struct span room, const char *nick)
+static Store__RoomNickRow *room_row_nick(struct apply *a, struct span room, const char *nick)
 {
     keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_NICK, room, span_text(nick));
     Store__RoomNickRow *row = apply_get(a, KEYSPACE_ROOMS, &store__room_nick_row__descriptor);
@@ -429,7 +429,7 @@ static Store__RoomNickRow *roomrow_nick(struct apply *a, struct span room, const
 struct apply_room_row_list apply_room_row_by_nick(struct apply *a, struct span room,
                                                   const char *nick)
 {
-    const Store__RoomNickRow *row = roomrow_nick(a, room, nick);
+    const Store__RoomNickRow *row = room_row_nick(a, room, nick);
     struct apply_room_row_list list = {0};
 
     list.rows = arena_zeroed(a->arena, (row->n_session_ids + 1) * sizeof(void *));
@@ -443,8 +443,8 @@ struct apply_room_row_list apply_room_row_by_nick(struct apply *a, struct span r
 }
 
 /* A remote user has no session rows. */
-static struct apply_room_row_list roomrow_by_remote_user(struct apply *a, struct span room,
-                                                         struct span user)
+static struct apply_room_row_list room_row_by_remote_user(struct apply *a, struct span room,
+                                                          struct span user)
 {
     struct apply_room_row_list list = apply_room_row_occupants(a, room);
     const size_t count = list.count;
@@ -460,7 +460,7 @@ struct apply_room_row_list apply_room_row_by_user(struct apply *a, struct span r
                                                   struct span user)
 {
     if (apply_peer_of(a, user))
-        return roomrow_by_remote_user(a, room, user);
+        return room_row_by_remote_user(a, room, user);
     keyspace_text(&a->key, a->group, user);
     const struct apply_list ids = apply_list_prefix(a, KEYSPACE_SESSIONS_OF, SIZE_MAX);
     struct apply_room_row_list list = {0};
@@ -495,14 +495,14 @@ struct apply_room_row_list apply_room_row_occupants(struct apply *a, struct span
 void apply_room_row_put_occupant(struct apply *a, struct span room,
                                  const Store__RoomOccupantRow *row)
 {
-    keyspace_room_occupant(&a->key, a->group, room, roomrow_id(row->session_id));
+    keyspace_room_occupant(&a->key, a->group, room, room_row_id(row->session_id));
     apply_put(a, KEYSPACE_ROOMS, &row->base);
 }
 
-static void roomrow_take_nick(struct apply *a, struct span room,
-                              const Store__RoomOccupantRow *occupant)
+static void room_row_take_nick(struct apply *a, struct span room,
+                               const Store__RoomOccupantRow *occupant)
 {
-    Store__RoomNickRow *row = roomrow_nick(a, room, occupant->nick);
+    Store__RoomNickRow *row = room_row_nick(a, room, occupant->nick);
     ProtobufCBinaryData *ids =
         arena_zeroed(a->arena, (row->n_session_ids + 1) * sizeof(ids[0]));
 
@@ -513,14 +513,14 @@ static void roomrow_take_nick(struct apply *a, struct span room,
     apply_put(a, KEYSPACE_ROOMS, &row->base);
 }
 
-static void roomrow_drop_nick(struct apply *a, struct span room,
-                              const Store__RoomOccupantRow *occupant)
+static void room_row_drop_nick(struct apply *a, struct span room,
+                               const Store__RoomOccupantRow *occupant)
 {
-    Store__RoomNickRow *row = roomrow_nick(a, room, occupant->nick);
+    Store__RoomNickRow *row = room_row_nick(a, room, occupant->nick);
     size_t left = 0;
 
     for (size_t i = 0; i < row->n_session_ids; i++)
-        if (!span_equal(roomrow_id(row->session_ids[i]), roomrow_id(occupant->session_id)))
+        if (!span_equal(room_row_id(row->session_ids[i]), room_row_id(occupant->session_id)))
             row->session_ids[left++] = row->session_ids[i];
     row->n_session_ids = left;
     if (left > 0)
@@ -532,7 +532,7 @@ static void roomrow_drop_nick(struct apply *a, struct span room,
 void apply_room_row_add_occupant(struct apply *a, struct apply_room_row *room,
                                  const Store__RoomOccupantRow *row)
 {
-    Store__RoomSessionRow *session = roomrow_session(a, row->session_id);
+    Store__RoomSessionRow *session = room_row_session(a, row->session_id);
     char **rooms = arena_zeroed(a->arena, (session->n_rooms + 1) * sizeof(rooms[0]));
 
     for (size_t i = 0; i < session->n_rooms; i++)
@@ -541,7 +541,7 @@ void apply_room_row_add_occupant(struct apply *a, struct apply_room_row *room,
     session->rooms = rooms;
     apply_put(a, KEYSPACE_ROOMS, &session->base);
     apply_room_row_put_occupant(a, room->name, row);
-    roomrow_take_nick(a, room->name, row);
+    room_row_take_nick(a, room->name, row);
     room->row->occupant_count++;
     apply_room_host_count(a, room, row, true);
 }
@@ -549,15 +549,15 @@ void apply_room_row_add_occupant(struct apply *a, struct apply_room_row *room,
 void apply_room_row_rename_occupant(struct apply *a, struct span room,
                                     Store__RoomOccupantRow *row, char *nick)
 {
-    roomrow_drop_nick(a, room, row);
+    room_row_drop_nick(a, room, row);
     row->nick = nick;
-    roomrow_take_nick(a, room, row);
+    room_row_take_nick(a, room, row);
 }
 
 void apply_room_row_remove_occupant(struct apply *a, struct apply_room_row *room,
                                     const Store__RoomOccupantRow *row)
 {
-    Store__RoomSessionRow *session = roomrow_session(a, row->session_id);
+    Store__RoomSessionRow *session = room_row_session(a, row->session_id);
     size_t left = 0;
 
     for (size_t i = 0; i < session->n_rooms; i++)
@@ -568,9 +568,9 @@ void apply_room_row_remove_occupant(struct apply *a, struct apply_room_row *room
         apply_put(a, KEYSPACE_ROOMS, &session->base);
     else
         apply_delete(a, KEYSPACE_ROOMS);
-    keyspace_room_occupant(&a->key, a->group, room->name, roomrow_id(row->session_id));
+    keyspace_room_occupant(&a->key, a->group, room->name, room_row_id(row->session_id));
     apply_delete(a, KEYSPACE_ROOMS);
-    roomrow_drop_nick(a, room->name, row);
+    room_row_drop_nick(a, room->name, row);
     room->row->occupant_count--;
     apply_room_host_count(a, room, row, false);
 }

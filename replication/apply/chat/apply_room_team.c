@@ -6,7 +6,7 @@
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/user/apply_team.h"
 
-static struct apply_list roomteam_rooms(struct apply *a, const char *team, size_t max)
+static struct apply_list room_team_rooms(struct apply *a, const char *team, size_t max)
 {
     keyspace_text(&a->key, a->group, span_text(team));
     strbuf_add_byte(&a->key, KEYSPACE_MENTION_TEAM_ROOM);
@@ -14,8 +14,8 @@ static struct apply_list roomteam_rooms(struct apply *a, const char *team, size_
 }
 
 /* Gives an occupant the affiliation that its user has now. Returns whether that changed it. */
-static bool roomteam_refresh(struct apply *a, struct apply_room_row *room,
-                             Store__RoomOccupantRow *occupant)
+static bool room_team_refresh(struct apply *a, struct apply_room_row *room,
+                              Store__RoomOccupantRow *occupant)
 {
     const Store__RoomAffiliation affiliation =
         apply_room_row_affiliation(a, room->name, apply_bare(span_text(occupant->address)));
@@ -35,17 +35,17 @@ static bool roomteam_refresh(struct apply *a, struct apply_room_row *room,
     return true;
 }
 
-static void roomteam_refresh_all(struct apply *a, struct apply_room_row *room)
+static void room_team_refresh_all(struct apply *a, struct apply_room_row *room)
 {
     const struct apply_room_row_list occupants = apply_room_row_occupants(a, room->name);
 
     for (size_t i = 0; i < occupants.count; i++)
-        (void)roomteam_refresh(a, room, occupants.rows[i]);
+        (void)room_team_refresh(a, room, occupants.rows[i]);
 }
 
 /* ---- A room changes its teams ------------------------------------------------------------ */
 
-static bool roomteam_is_among(const char *team, char *const *teams, size_t count)
+static bool room_team_is_among(const char *team, char *const *teams, size_t count)
 {
     for (size_t i = 0; i < count; i++)
         if (strcmp(teams[i], team) == 0)
@@ -62,14 +62,14 @@ const char *apply_room_team_refusal(struct apply *a, const Store__RoomRow *row,
         c->n_removed_teams > APPLY_ROOM_TEAM_TEAMS_MAX)
         return "too-many-teams";
     for (size_t i = 0; i < row->n_teams; i++)
-        count += !roomteam_is_among(row->teams[i], c->removed_teams, c->n_removed_teams);
+        count += !room_team_is_among(row->teams[i], c->removed_teams, c->n_removed_teams);
     for (size_t i = 0; i < c->n_added_teams; i++) {
         const char *team = c->added_teams[i];
         if (!apply_team(a, team))
             return "no-such-team";
-        if (roomteam_is_among(team, row->teams, row->n_teams))
+        if (room_team_is_among(team, row->teams, row->n_teams))
             continue;
-        if (roomteam_rooms(a, team, APPLY_ROOM_TEAM_ROOMS_MAX).count ==
+        if (room_team_rooms(a, team, APPLY_ROOM_TEAM_ROOMS_MAX).count ==
             APPLY_ROOM_TEAM_ROOMS_MAX)
             return "too-many-rooms";
         count++;
@@ -85,12 +85,12 @@ void apply_room_team_set(struct apply *a, struct apply_room_row *room,
     for (size_t i = 0; i < c->n_removed_teams; i++)
         apply_room_row_set_team(a, room, c->removed_teams[i], false);
     if (c->n_added_teams + c->n_removed_teams > 0)
-        roomteam_refresh_all(a, room);
+        room_team_refresh_all(a, room);
 }
 
 /* ---- A team changes ---------------------------------------------------------------------- */
 
-static void roomteam_follow_session(struct apply *a, ProtobufCBinaryData session_id)
+static void room_team_follow_session(struct apply *a, ProtobufCBinaryData session_id)
 {
     const Store__RoomSessionRow *entered = apply_room_row_entered(a, session_id);
 
@@ -99,33 +99,33 @@ static void roomteam_follow_session(struct apply *a, ProtobufCBinaryData session
         if (!apply_room_row_find(a, span_text(entered->rooms[i]), &room) || !room.row->n_teams)
             continue;
         Store__RoomOccupantRow *occupant = apply_room_row_occupant(a, room.name, session_id);
-        if (occupant && roomteam_refresh(a, &room, occupant))
+        if (occupant && room_team_refresh(a, &room, occupant))
             apply_occupant_settle(a, &room);
     }
 }
 
-static void roomteam_follow_users(struct apply *a, char *const *users, size_t count)
+static void room_team_follow_users(struct apply *a, char *const *users, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         keyspace_text(&a->key, a->group, span_text(users[i]));
         const struct apply_list ids = apply_list_prefix(a, KEYSPACE_SESSIONS_OF, SIZE_MAX);
         for (size_t k = 0; k < ids.count; k++) {
             const struct span id = keyspace_tail(ids.rows[k].key, KEYSPACE_SESSION_SIZE);
-            roomteam_follow_session(a, (ProtobufCBinaryData){id.size, UNCONST(id.ptr)});
+            room_team_follow_session(a, (ProtobufCBinaryData){id.size, UNCONST(id.ptr)});
         }
     }
 }
 
-static void roomteam_leave_rooms(struct apply *a, const char *team)
+static void room_team_leave_rooms(struct apply *a, const char *team)
 {
-    const struct apply_list rows = roomteam_rooms(a, team, SIZE_MAX);
+    const struct apply_list rows = room_team_rooms(a, team, SIZE_MAX);
 
     for (size_t i = 0; i < rows.count; i++) {
         struct apply_room_row room;
         if (!apply_room_row_find(a, span_from(keyspace_text_at(rows.rows[i].key, 1), 1), &room))
             continue;
         apply_room_row_set_team(a, &room, team, false);
-        roomteam_refresh_all(a, &room);
+        room_team_refresh_all(a, &room);
         apply_occupant_settle(a, &room);
     }
 }
@@ -134,12 +134,12 @@ void apply_room_team_change_team(struct apply *a, const Store__TeamChange *c)
 {
     apply_team_change(a, c);
     if (a->result->outcome != STORE__RESULT__OUTCOME__DONE ||
-        roomteam_rooms(a, c->team, 1).count == 0)
+        room_team_rooms(a, c->team, 1).count == 0)
         return;
     if (c->is_removed) {
-        roomteam_leave_rooms(a, c->team);
+        room_team_leave_rooms(a, c->team);
         return;
     }
-    roomteam_follow_users(a, c->joining, c->n_joining);
-    roomteam_follow_users(a, c->leaving, c->n_leaving);
+    room_team_follow_users(a, c->joining, c->n_joining);
+    room_team_follow_users(a, c->leaving, c->n_leaving);
 }

@@ -7,7 +7,7 @@
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/read/read_room.h"
 
-static const char *servermessage_to_room(struct apply *a, Store__MessagePut *put)
+static const char *server_message_to_room(struct apply *a, Store__MessagePut *put)
 {
     Store__RoomMessage about = STORE__ROOM_MESSAGE__INIT;
     struct apply_room_row room;
@@ -22,7 +22,7 @@ static const char *servermessage_to_room(struct apply *a, Store__MessagePut *put
     return NULL;
 }
 
-static const char *servermessage_to_user(struct apply *a, Store__MessagePut *put)
+static const char *server_message_to_user(struct apply *a, Store__MessagePut *put)
 {
     put->from = apply_text(a, apply_default_domain(a));
     const char *refusal =
@@ -47,8 +47,8 @@ void apply_server_message_put(struct apply *a, const Store__MessagePut *c)
         return;
     }
     const char *refusal = apply_peer_of(a, span_text(c->to)) ? "homed-at-peer"
-                          : c->room[0]                       ? servermessage_to_room(a, &put)
-                                                             : servermessage_to_user(a, &put);
+                          : c->room[0]                       ? server_message_to_room(a, &put)
+                                                             : server_message_to_user(a, &put);
     if (refusal)
         apply_refuse(a, refusal);
     else

@@ -17,14 +17,14 @@ enum {
     SESSION_CLAIMS_MAX = 8,      /* earlier claims whose h is retained */
 };
 
-static struct span sessionrow_bytes(ProtobufCBinaryData data)
+static struct span session_row_bytes(ProtobufCBinaryData data)
 {
     return span_of(data.data, data.len);
 }
 
-static struct span sessionrow_id(const Store__SessionRow *row)
+static struct span session_row_id(const Store__SessionRow *row)
 {
-    return sessionrow_bytes(row->session_id);
+    return session_row_bytes(row->session_id);
 }
 
 Store__SessionRow *apply_session_find(struct apply *a, struct span id)
@@ -38,7 +38,7 @@ Store__SessionRow *apply_session_find(struct apply *a, struct span id)
 
 void apply_session_put(struct apply *a, const Store__SessionRow *row)
 {
-    keyspace_session(&a->key, a->group, sessionrow_id(row));
+    keyspace_session(&a->key, a->group, session_row_id(row));
     apply_put(a, KEYSPACE_SESSIONS, &row->base);
 }
 
@@ -50,7 +50,8 @@ char *apply_session_address(struct apply *a)
     return apply_text(a, strbuf_span(&address));
 }
 
-static void sessionrow_repeat_refusal(struct apply *a, const Store__SessionRow *row, uint64_t n)
+static void session_row_repeat_refusal(struct apply *a, const Store__SessionRow *row,
+                                       uint64_t n)
 {
     for (size_t i = 0; i < row->n_refused; i++) {
         if (row->refused[i]->n != n)
@@ -67,7 +68,7 @@ void apply_session_note_refusal(struct apply *a)
 
     if (outcome == STORE__RESULT__OUTCOME__DONE || outcome == STORE__RESULT__OUTCOME__DUPLICATE)
         return;
-    Store__SessionRow *row = apply_session_find(a, sessionrow_id(a->session));
+    Store__SessionRow *row = apply_session_find(a, session_row_id(a->session));
     if (!row || !row->is_resumable || !apply_has_level(a, 1))
         return;
 
@@ -91,7 +92,7 @@ bool apply_session_origin(struct apply *a, const Store__Origin *origin)
     if (!origin || origin->session_id.len == 0)
         return true; /* not requested by a client session */
 
-    Store__SessionRow *row = apply_session_find(a, sessionrow_bytes(origin->session_id));
+    Store__SessionRow *row = apply_session_find(a, session_row_bytes(origin->session_id));
     Store__Result__Outcome outcome = STORE__RESULT__OUTCOME__DONE;
     if (!row || row->ended_us || origin->epoch != row->epoch)
         outcome = STORE__RESULT__OUTCOME__STALE;
@@ -103,7 +104,7 @@ bool apply_session_origin(struct apply *a, const Store__Origin *origin)
         outcome = STORE__RESULT__OUTCOME__GAP;
     apply_outcome(a, outcome);
     if (outcome == STORE__RESULT__OUTCOME__DUPLICATE)
-        sessionrow_repeat_refusal(a, row, origin->n);
+        session_row_repeat_refusal(a, row, origin->n);
     if (outcome != STORE__RESULT__OUTCOME__DONE)
         return false;
 
@@ -118,8 +119,8 @@ bool apply_session_origin(struct apply *a, const Store__Origin *origin)
 
 /* ---- Ending sessions --------------------------------------------------------------------- */
 
-static void sessionrow_feed(struct apply *a, const Store__SessionRow *row,
-                            Store__FeedRow__Kind kind)
+static void session_row_feed(struct apply *a, const Store__SessionRow *row,
+                             Store__FeedRow__Kind kind)
 {
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
 
@@ -129,25 +130,25 @@ static void sessionrow_feed(struct apply *a, const Store__SessionRow *row,
     apply_feed(a, &feed);
 }
 
-static void sessionrow_delete_ended(struct apply *a, const Store__SessionRow *row)
+static void session_row_delete_ended(struct apply *a, const Store__SessionRow *row)
 {
     if (row->ended_us == 0)
         return;
-    keyspace_ended(&a->key, a->group, row->ended_us, sessionrow_id(row));
+    keyspace_ended(&a->key, a->group, row->ended_us, session_row_id(row));
     apply_delete(a, KEYSPACE_ENDED);
 }
 
 void apply_session_erase(struct apply *a, const Store__SessionRow *row)
 {
-    sessionrow_delete_ended(a, row);
-    apply_mark_forget(a, sessionrow_id(row));
-    keyspace_session(&a->key, a->group, sessionrow_id(row));
+    session_row_delete_ended(a, row);
+    apply_mark_forget(a, session_row_id(row));
+    keyspace_session(&a->key, a->group, session_row_id(row));
     apply_delete(a, KEYSPACE_SESSIONS);
-    keyspace_session_of(&a->key, a->group, span_text(row->user), sessionrow_id(row));
+    keyspace_session_of(&a->key, a->group, span_text(row->user), session_row_id(row));
     apply_delete(a, KEYSPACE_SESSIONS_OF);
 }
 
-static void sessionrow_set_last_seen(struct apply *a, const Store__SessionRow *row)
+static void session_row_set_last_seen(struct apply *a, const Store__SessionRow *row)
 {
     const struct span user = span_text(row->user);
     Store__CountersRow *counters = apply_counters(a, user);
@@ -159,26 +160,26 @@ static void sessionrow_set_last_seen(struct apply *a, const Store__SessionRow *r
 }
 
 /* Ends a session. With is_kept, its row and marks stay so that a late h can be interpreted. */
-static void sessionrow_close(struct apply *a, Store__SessionRow *row, bool is_kept)
+static void session_row_close(struct apply *a, Store__SessionRow *row, bool is_kept)
 {
-    sessionrow_set_last_seen(a, row);
+    session_row_set_last_seen(a, row);
     apply_occupant_end(a, row);
     if (row->bounce_count > 0)
-        apply_message_drop_of_session(a, span_text(row->user), sessionrow_id(row));
+        apply_message_drop_of_session(a, span_text(row->user), session_row_id(row));
     if (!is_kept) {
         apply_session_erase(a, row);
         return;
     }
-    sessionrow_delete_ended(a, row);
+    session_row_delete_ended(a, row);
     row->ended_us = a->stamp_us ? a->stamp_us : 1;
     row->bounce_count = 0;
     apply_session_put(a, row);
-    keyspace_ended(&a->key, a->group, row->ended_us, sessionrow_id(row));
+    keyspace_ended(&a->key, a->group, row->ended_us, session_row_id(row));
     apply_put_bytes(a, KEYSPACE_ENDED, SPAN(""));
 }
 
 /* Records a failed resumption. From now on, the user's messages may be duplicates. */
-static void sessionrow_fail(struct apply *a, Store__SessionRow *row)
+static void session_row_fail(struct apply *a, Store__SessionRow *row)
 {
     const struct span user = span_text(row->user);
     Store__CountersRow *counters = apply_counters(a, user);
@@ -192,7 +193,7 @@ static void sessionrow_fail(struct apply *a, Store__SessionRow *row)
 
 void apply_session_end(struct apply *a, const Store__SessionEnd *c)
 {
-    Store__SessionRow *row = apply_session_find(a, sessionrow_bytes(c->session_id));
+    Store__SessionRow *row = apply_session_find(a, session_row_bytes(c->session_id));
     if (!row) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
@@ -209,18 +210,18 @@ void apply_session_end(struct apply *a, const Store__SessionEnd *c)
     }
     if (c->has_client_h) {
         apply_mark_take(a, row, c->client_h, false);
-        apply_mark_forget(a, sessionrow_id(row));
+        apply_mark_forget(a, session_row_id(row));
         row->client_h = c->client_h;
     }
     if (c->is_resume_failed)
-        sessionrow_fail(a, row);
+        session_row_fail(a, row);
     if (!has_ended)
-        sessionrow_feed(a, row, STORE__FEED_ROW__KIND__SESSION_ENDED);
-    sessionrow_close(a, row, row->is_resumable && (row->is_resume_failed || !c->has_client_h));
+        session_row_feed(a, row, STORE__FEED_ROW__KIND__SESSION_ENDED);
+    session_row_close(a, row, row->is_resumable && (row->is_resume_failed || !c->has_client_h));
 }
 
 /* The user's active sessions, in the order of their ids. */
-static size_t sessionrow_list(struct apply *a, struct span user, Store__SessionRow ***ret_rows)
+static size_t session_row_list(struct apply *a, struct span user, Store__SessionRow ***ret_rows)
 {
     keyspace_text(&a->key, a->group, user);
     const struct apply_list ids = apply_list_prefix(a, KEYSPACE_SESSIONS_OF, SIZE_MAX);
@@ -240,11 +241,11 @@ static size_t sessionrow_list(struct apply *a, struct span user, Store__SessionR
 size_t apply_session_sent(struct apply *a, struct span user)
 {
     Store__SessionRow **rows = NULL;
-    const size_t count = sessionrow_list(a, user, &rows);
+    const size_t count = session_row_list(a, user, &rows);
     size_t most = 0;
 
     for (size_t i = 0; i < count; i++) {
-        const size_t sent = apply_mark_count(a, sessionrow_id(rows[i]));
+        const size_t sent = apply_mark_count(a, session_row_id(rows[i]));
         most = MAX(sent, most);
     }
     return most;
@@ -253,14 +254,14 @@ size_t apply_session_sent(struct apply *a, struct span user)
 bool apply_session_exists(struct apply *a, struct span user)
 {
     Store__SessionRow **rows = NULL;
-    return sessionrow_list(a, user, &rows) > 0;
+    return session_row_list(a, user, &rows) > 0;
 }
 
 Store__SessionRow *apply_session_of_address(struct apply *a, struct span address)
 {
     const struct span user = apply_bare(address);
     Store__SessionRow **rows = NULL;
-    const size_t count = user.size < address.size ? sessionrow_list(a, user, &rows) : 0;
+    const size_t count = user.size < address.size ? session_row_list(a, user, &rows) : 0;
 
     for (size_t i = 0; i < count; i++)
         if (span_is(span_from(address, user.size + 1), rows[i]->resource))
@@ -271,13 +272,13 @@ Store__SessionRow *apply_session_of_address(struct apply *a, struct span address
 void apply_session_end_all(struct apply *a, struct span user, struct span keep_id)
 {
     Store__SessionRow **rows = NULL;
-    const size_t count = sessionrow_list(a, user, &rows);
+    const size_t count = session_row_list(a, user, &rows);
 
     for (size_t i = 0; i < count; i++) {
-        if (span_equal(sessionrow_id(rows[i]), keep_id))
+        if (span_equal(session_row_id(rows[i]), keep_id))
             continue;
-        sessionrow_feed(a, rows[i], STORE__FEED_ROW__KIND__SESSION_ENDED);
-        sessionrow_close(a, rows[i], rows[i]->is_resumable);
+        session_row_feed(a, rows[i], STORE__FEED_ROW__KIND__SESSION_ENDED);
+        session_row_close(a, rows[i], rows[i]->is_resumable);
     }
 }
 
@@ -300,7 +301,7 @@ void apply_session_forget(struct apply *a, struct span user)
 /* ---- Claims ----------------------------------------------------------------------------- */
 
 /* A bind and a resumption both require an existing, enabled account (M22). */
-static bool sessionrow_may_claim(struct apply *a, const Store__SessionClaim *c)
+static bool session_row_may_claim(struct apply *a, const Store__SessionClaim *c)
 {
     const size_t resource_size = strlen(c->resource);
     const bool is_good =
@@ -318,54 +319,54 @@ static bool sessionrow_may_claim(struct apply *a, const Store__SessionClaim *c)
     return user && !user->is_disabled && !user->is_im_disabled;
 }
 
-static void sessionrow_replace(struct apply *a, Store__SessionRow *row)
+static void session_row_replace(struct apply *a, Store__SessionRow *row)
 {
-    sessionrow_feed(a, row, STORE__FEED_ROW__KIND__SESSION_REPLACED);
-    sessionrow_close(a, row, row->is_resumable);
+    session_row_feed(a, row, STORE__FEED_ROW__KIND__SESSION_REPLACED);
+    session_row_close(a, row, row->is_resumable);
 }
 
-static bool sessionrow_is_detached(const Store__SessionClaim *c, const Store__SessionRow *row)
+static bool session_row_is_detached(const Store__SessionClaim *c, const Store__SessionRow *row)
 {
     for (size_t i = 0; i < c->n_detached; i++)
-        if (span_equal(sessionrow_bytes(c->detached[i]), sessionrow_id(row)))
+        if (span_equal(session_row_bytes(c->detached[i]), session_row_id(row)))
             return true;
     return false;
 }
 
 /* Whether session a is evicted before b when the user has too many. */
-static bool sessionrow_goes_first(const Store__SessionClaim *c, const Store__SessionRow *a,
-                                  const Store__SessionRow *b)
+static bool session_row_goes_first(const Store__SessionClaim *c, const Store__SessionRow *a,
+                                   const Store__SessionRow *b)
 {
-    const bool is_a = sessionrow_is_detached(c, a), is_b = sessionrow_is_detached(c, b);
+    const bool is_a = session_row_is_detached(c, a), is_b = session_row_is_detached(c, b);
     return is_a != is_b ? is_a : a->claim_index < b->claim_index;
 }
 
 /* Makes room for a new session. Ends the one with the same resource, then the oldest ones until
  * the limit is met, detached sessions first. */
-static void sessionrow_make_space(struct apply *a, const Store__SessionClaim *c,
-                                  Store__SessionRow **rows, size_t count)
+static void session_row_make_space(struct apply *a, const Store__SessionClaim *c,
+                                   Store__SessionRow **rows, size_t count)
 {
     size_t left = 0;
 
     for (size_t i = 0; i < count; i++) {
         if (strcmp(rows[i]->resource, c->resource) == 0)
-            sessionrow_replace(a, rows[i]);
+            session_row_replace(a, rows[i]);
         else
             rows[left++] = rows[i];
     }
     while (c->sessions_max > 0 && left >= c->sessions_max) {
         size_t oldest = 0;
         for (size_t i = 1; i < left; i++)
-            if (sessionrow_goes_first(c, rows[i], rows[oldest]))
+            if (session_row_goes_first(c, rows[i], rows[oldest]))
                 oldest = i;
-        sessionrow_replace(a, rows[oldest]);
+        session_row_replace(a, rows[oldest]);
         rows[oldest] = rows[--left];
     }
 }
 
 /* A delayed claim must not replace a newer session that its client has bound since. */
-static bool sessionrow_is_late(const Store__SessionClaim *c, Store__SessionRow *const *rows,
-                               size_t count)
+static bool session_row_is_late(const Store__SessionClaim *c, Store__SessionRow *const *rows,
+                                size_t count)
 {
     for (size_t i = 0; c->seen_index && i < count; i++)
         if (rows[i]->bind_index > c->seen_index && strcmp(rows[i]->resource, c->resource) == 0)
@@ -373,19 +374,19 @@ static bool sessionrow_is_late(const Store__SessionClaim *c, Store__SessionRow *
     return false;
 }
 
-static void sessionrow_bind(struct apply *a, const Store__SessionClaim *c)
+static void session_row_bind(struct apply *a, const Store__SessionClaim *c)
 {
-    if (apply_session_find(a, sessionrow_bytes(c->session_id))) {
+    if (apply_session_find(a, session_row_bytes(c->session_id))) {
         apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
         return;
     }
     Store__SessionRow **rows = NULL;
-    const size_t count = sessionrow_list(a, span_text(c->user), &rows);
-    if (sessionrow_is_late(c, rows, count)) {
+    const size_t count = session_row_list(a, span_text(c->user), &rows);
+    if (session_row_is_late(c, rows, count)) {
         apply_refuse(a, "newer-session");
         return;
     }
-    sessionrow_make_space(a, c, rows, count);
+    session_row_make_space(a, c, rows, count);
 
     Store__SessionRow *row = arena_zeroed(a->arena, sizeof(*row));
     store__session_row__init(row);
@@ -400,14 +401,14 @@ static void sessionrow_bind(struct apply *a, const Store__SessionClaim *c)
     row->claimed_us = a->stamp_us;
     row->has_mark_rows = true;
     apply_session_put(a, row);
-    keyspace_session_of(&a->key, a->group, span_text(c->user), sessionrow_id(row));
+    keyspace_session_of(&a->key, a->group, span_text(c->user), session_row_id(row));
     apply_put_bytes(a, KEYSPACE_SESSIONS_OF, SPAN(""));
     a->result->session = row;
 }
 
 /* Retains the h of earlier claims, because a message may still be committed whose early copy
  * was sent under an earlier epoch. */
-static void sessionrow_remember_h(struct apply *a, Store__SessionRow *row)
+static void session_row_remember_h(struct apply *a, Store__SessionRow *row)
 {
     if (row->epoch == 1) /* never resumed */
         return;
@@ -420,9 +421,9 @@ static void sessionrow_remember_h(struct apply *a, Store__SessionRow *row)
     row->n_former_claim_h = count;
 }
 
-static void sessionrow_resume(struct apply *a, const Store__SessionClaim *c)
+static void session_row_resume(struct apply *a, const Store__SessionClaim *c)
 {
-    Store__SessionRow *row = apply_session_find(a, sessionrow_bytes(c->session_id));
+    Store__SessionRow *row = apply_session_find(a, session_row_bytes(c->session_id));
     if (!row || row->ended_us || strcmp(row->user, c->user) != 0 || !row->is_resumable) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
@@ -432,9 +433,9 @@ static void sessionrow_resume(struct apply *a, const Store__SessionClaim *c)
         return;
     }
     apply_mark_take(a, row, c->client_h, false);
-    apply_mark_forget(a, sessionrow_id(row));
+    apply_mark_forget(a, session_row_id(row));
     row->has_mark_rows = true; /* no old-format mark rows remain */
-    sessionrow_remember_h(a, row);
+    session_row_remember_h(a, row);
     row->epoch++;
     row->node_id = c->node_id;
     row->node_epoch = c->node_epoch;
@@ -449,17 +450,17 @@ static void sessionrow_resume(struct apply *a, const Store__SessionClaim *c)
 
 void apply_session_claim(struct apply *a, const Store__SessionClaim *c)
 {
-    if (!sessionrow_may_claim(a, c))
+    if (!session_row_may_claim(a, c))
         return;
     if (c->expected_epoch == 0)
-        sessionrow_bind(a, c);
+        session_row_bind(a, c);
     else
-        sessionrow_resume(a, c);
+        session_row_resume(a, c);
 }
 
 /* ---- Batches ---------------------------------------------------------------------------- */
 
-static Store__Result__Outcome *sessionrow_rows(struct apply *a, size_t count)
+static Store__Result__Outcome *session_row_rows(struct apply *a, size_t count)
 {
     a->result->rows = arena_zeroed(a->arena, (count + 1) * sizeof(a->result->rows[0]));
     a->result->n_rows = count;
@@ -467,10 +468,10 @@ static Store__Result__Outcome *sessionrow_rows(struct apply *a, size_t count)
 }
 
 /* The active session if it has this epoch, or NULL. Updates from a former owner are ignored. */
-static Store__SessionRow *sessionrow_current(struct apply *a, ProtobufCBinaryData id,
-                                             uint64_t epoch)
+static Store__SessionRow *session_row_current(struct apply *a, ProtobufCBinaryData id,
+                                              uint64_t epoch)
 {
-    Store__SessionRow *row = apply_session_find(a, sessionrow_bytes(id));
+    Store__SessionRow *row = apply_session_find(a, session_row_bytes(id));
     return row && !row->ended_us && row->epoch == epoch ? row : NULL;
 }
 
@@ -480,16 +481,16 @@ void apply_session_marks(struct apply *a, const Store__SendMarks *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    Store__Result__Outcome *outcomes = sessionrow_rows(a, c->n_marks);
+    Store__Result__Outcome *outcomes = session_row_rows(a, c->n_marks);
     struct apply_mark_row current = {0};
     const Store__SendMark *former = NULL;
     const Store__SessionRow *row = NULL;
     for (size_t i = 0; i < c->n_marks; i++) {
         const Store__SendMark *m = c->marks[i];
-        const struct span id = sessionrow_bytes(m->session_id);
+        const struct span id = session_row_bytes(m->session_id);
         if (!former || m->epoch != former->epoch ||
-            !span_equal(id, sessionrow_bytes(former->session_id)))
-            row = sessionrow_current(a, m->session_id, m->epoch);
+            !span_equal(id, session_row_bytes(former->session_id)))
+            row = session_row_current(a, m->session_id, m->epoch);
         former = m;
         if (!row || m->seq <= row->client_h || (m->message == 0) != m->is_reserved ||
             m->message >= a->index)
@@ -504,7 +505,7 @@ void apply_session_marks(struct apply *a, const Store__SendMarks *c)
 
 /* The client's h when it resumed away from the owner of an epoch; 0 if it is no longer
  * known. */
-static uint64_t sessionrow_h_of(const Store__SessionRow *row, uint64_t epoch)
+static uint64_t session_row_h_of(const Store__SessionRow *row, uint64_t epoch)
 {
     const uint64_t claims = row->epoch - epoch; /* claims since that epoch */
     if (epoch >= row->epoch || claims > 1 + row->n_former_claim_h)
@@ -514,22 +515,22 @@ static uint64_t sessionrow_h_of(const Store__SessionRow *row, uint64_t epoch)
 
 bool apply_session_sent_early(struct apply *a, const Store__SendMark *m)
 {
-    const Store__SessionRow *row = apply_session_find(a, sessionrow_bytes(m->session_id));
+    const Store__SessionRow *row = apply_session_find(a, session_row_bytes(m->session_id));
     struct apply_mark_row current = {0};
     if (!row || row->ended_us || m->seq == 0)
         return false;
     if (row->epoch != m->epoch)
-        return !m->is_reserved && m->seq <= sessionrow_h_of(row, m->epoch);
+        return !m->is_reserved && m->seq <= session_row_h_of(row, m->epoch);
     if (m->seq <= row->client_h)
         return !m->is_reserved;
-    apply_mark_add(a, &current, sessionrow_id(row),
+    apply_mark_add(a, &current, session_row_id(row),
                    (struct apply_mark){m->seq, a->index, !m->is_reserved, m->is_reserved});
     apply_mark_flush(a, &current);
     return false;
 }
 
-static void sessionrow_progress(struct apply *a, Store__SessionRow *row,
-                                const Store__SessionProgress *p)
+static void session_row_progress(struct apply *a, Store__SessionRow *row,
+                                 const Store__SessionProgress *p)
 {
     if (p->safe > row->safe)
         row->safe = p->safe;
@@ -548,9 +549,9 @@ static void sessionrow_progress(struct apply *a, Store__SessionRow *row,
 }
 
 /* An ended session's row answers a late resumption, so it still takes a higher safe count. */
-static void sessionrow_final_count(struct apply *a, const Store__SessionProgress *p)
+static void session_row_final_count(struct apply *a, const Store__SessionProgress *p)
 {
-    Store__SessionRow *row = apply_session_find(a, sessionrow_bytes(p->session_id));
+    Store__SessionRow *row = apply_session_find(a, session_row_bytes(p->session_id));
     if (!row || row->epoch != p->epoch || p->safe <= row->safe || !apply_has_level(a, 2))
         return;
     row->safe = p->safe;
@@ -563,14 +564,14 @@ void apply_session_progress(struct apply *a, const Store__Progress *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    Store__Result__Outcome *outcomes = sessionrow_rows(a, c->n_sessions);
+    Store__Result__Outcome *outcomes = session_row_rows(a, c->n_sessions);
     for (size_t i = 0; i < c->n_sessions; i++) {
         const Store__SessionProgress *p = c->sessions[i];
-        Store__SessionRow *row = sessionrow_current(a, p->session_id, p->epoch);
+        Store__SessionRow *row = session_row_current(a, p->session_id, p->epoch);
         if (row) {
-            sessionrow_progress(a, row, p);
+            session_row_progress(a, row, p);
         } else {
-            sessionrow_final_count(a, p);
+            session_row_final_count(a, p);
             outcomes[i] = STORE__RESULT__OUTCOME__STALE;
         }
     }

@@ -9,7 +9,7 @@
 #include "replication/read/read_compliance.h"
 
 /* Also sets a->key to the row's key. */
-static Store__ComplianceFileRow *keptfile_find(struct apply *a, const char *id)
+static Store__ComplianceFileRow *kept_file_find(struct apply *a, const char *id)
 {
     read_compliance_file_key(&a->key, a->group, span_text(id));
     return apply_get(a, KEYSPACE_MENTIONS, &store__compliance_file_row__descriptor);
@@ -17,7 +17,7 @@ static Store__ComplianceFileRow *keptfile_find(struct apply *a, const char *id)
 
 void apply_kept_file_describe(struct apply *a, Store__ComplianceFile *file)
 {
-    const Store__ComplianceFileRow *row = keptfile_find(a, file->id);
+    const Store__ComplianceFileRow *row = kept_file_find(a, file->id);
 
     if (!row || !row->file || !row->file->uploader[0])
         return;
@@ -29,7 +29,7 @@ void apply_kept_file_describe(struct apply *a, Store__ComplianceFile *file)
 void apply_kept_file_keep(struct apply *a, Store__ComplianceFile *file)
 {
     Store__ComplianceFileRow fresh = STORE__COMPLIANCE_FILE_ROW__INIT;
-    Store__ComplianceFileRow *row = keptfile_find(a, file->id);
+    Store__ComplianceFileRow *row = kept_file_find(a, file->id);
 
     fresh.file = file;
     fresh.first_index = a->index;
@@ -66,7 +66,7 @@ void apply_kept_file_keep_named(struct apply *a, Store__ComplianceRow *row)
 
 void apply_kept_file_release(struct apply *a, const char *id)
 {
-    Store__ComplianceFileRow *row = keptfile_find(a, id);
+    Store__ComplianceFileRow *row = kept_file_find(a, id);
 
     if (row && --row->references > 0)
         apply_put(a, KEYSPACE_MENTIONS, &row->base);

@@ -12,12 +12,12 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/read/read_room.h"
 
-enum { ROOMHOST_HISTORY = 50 }; /* messages that a new mirror begins with */
+enum { ROOM_HOST_HISTORY = 50 }; /* messages that a new mirror begins with */
 
 /* ---- Requests --------------------------------------------------------------------------- */
 
-static void roomhost_use_remote_session(struct apply *a, const char *address,
-                                        ProtobufCBinaryData id)
+static void room_host_use_remote_session(struct apply *a, const char *address,
+                                         ProtobufCBinaryData id)
 {
     const struct span full = span_text(address), bare = apply_bare(full);
 
@@ -37,11 +37,11 @@ void apply_room_host_act_for(struct apply *a, struct span room, const char *addr
     for (size_t i = 0; i < occupants.count; i++)
         if (strcmp(occupants.rows[i]->address, address) == 0)
             id = occupants.rows[i]->session_id;
-    roomhost_use_remote_session(a, address, id);
+    room_host_use_remote_session(a, address, id);
 }
 
-static void roomhost_enter(struct apply *a, const Peering__RoomRequest *request,
-                           const Store__PeerLimits *limits)
+static void room_host_enter(struct apply *a, const Peering__RoomRequest *request,
+                            const Store__PeerLimits *limits)
 {
     Store__RoomEnter enter = STORE__ROOM_ENTER__INIT;
 
@@ -60,8 +60,8 @@ static void roomhost_enter(struct apply *a, const Peering__RoomRequest *request,
     apply_occupant_enter(a, &enter);
 }
 
-static void roomhost_send(struct apply *a, const Peering__RoomRequest *request,
-                          const Store__PeerLimits *limits, const char *refusal)
+static void room_host_send(struct apply *a, const Peering__RoomRequest *request,
+                           const Store__PeerLimits *limits, const char *refusal)
 {
     Store__MessagePut put = apply_outbox_put(request->stanza);
     Store__Origin origin = STORE__ORIGIN__INIT;
@@ -81,7 +81,7 @@ static void roomhost_send(struct apply *a, const Peering__RoomRequest *request,
         apply_groupchat_put(a, &put);
 }
 
-static bool roomhost_is_ours(struct apply *a, struct span room)
+static bool room_host_is_ours(struct apply *a, struct span room)
 {
     const struct span service = SPAN(READ_ROOM_SERVICE), domain = routing_domain(room);
     return span_has_prefix(domain, service) &&
@@ -95,7 +95,7 @@ void apply_room_host_request(struct apply *a, const Peering__RoomRequest *reques
     const struct span room = span_text(request->room);
     const struct span id = span_of(request->session_id.data, request->session_id.len);
     const char *refusal =
-        limits->is_rooms_off || !roomhost_is_ours(a, room) ? "no-such-room" : NULL;
+        limits->is_rooms_off || !room_host_is_ours(a, room) ? "no-such-room" : NULL;
     Store__RoomLeave leave = STORE__ROOM_LEAVE__INIT;
 
     if (id.size != KEYSPACE_SESSION_SIZE || !apply_is_bare(room)) {
@@ -107,15 +107,15 @@ void apply_room_host_request(struct apply *a, const Peering__RoomRequest *reques
         apply_refuse(a, APPLY_INBOUND_NOT_HOME);
         return;
     }
-    roomhost_use_remote_session(a, request->from, request->session_id);
+    room_host_use_remote_session(a, request->from, request->session_id);
     leave.room = request->room;
     leave.body = request->body;
     if (request->stanza)
-        roomhost_send(a, request, limits, refusal);
+        room_host_send(a, request, limits, refusal);
     else if (refusal)
         apply_refuse(a, refusal);
     else if (request->kind == PEERING__ROOM_REQUEST__KIND__ENTER)
-        roomhost_enter(a, request, limits);
+        room_host_enter(a, request, limits);
     else
         apply_occupant_leave(a, &leave);
 }
@@ -145,8 +145,8 @@ void apply_room_host_count(struct apply *a, const struct apply_room_row *room,
     row->mirrors[at]->occupant_count += is_entering ? 1 : UINT32_MAX;
 }
 
-static Peering__RoomUpdate roomhost_update(struct apply *a, struct span room,
-                                           Peering__RoomUpdate__Kind kind)
+static Peering__RoomUpdate room_host_update(struct apply *a, struct span room,
+                                            Peering__RoomUpdate__Kind kind)
 {
     Peering__RoomUpdate update = PEERING__ROOM_UPDATE__INIT;
     update.kind = kind;
@@ -154,17 +154,17 @@ static Peering__RoomUpdate roomhost_update(struct apply *a, struct span room,
     return update;
 }
 
-static void roomhost_send_history(struct apply *a, const struct apply_room_row *room,
-                                  uint64_t peer)
+static void room_host_send_history(struct apply *a, const struct apply_room_row *room,
+                                   uint64_t peer)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
     Peering__RoomUpdate update =
-        roomhost_update(a, room->name, PEERING__ROOM_UPDATE__KIND__HISTORY);
+        room_host_update(a, room->name, PEERING__ROOM_UPDATE__KIND__HISTORY);
 
     keyspace_user_number(&upper, a->group, room->name, a->index + 1);
     keyspace_user_number(&a->key, a->group, room->name, room->row->created_index);
     const struct apply_list rows =
-        apply_list_last(a, KEYSPACE_ARCHIVE, strbuf_span(&upper), ROOMHOST_HISTORY);
+        apply_list_last(a, KEYSPACE_ARCHIVE, strbuf_span(&upper), ROOM_HOST_HISTORY);
     for (size_t i = rows.count; i-- > 0;) {
         const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(index));
         keyspace_number(&a->key, a->group, index);
@@ -181,12 +181,12 @@ static void roomhost_send_history(struct apply *a, const struct apply_room_row *
 
 /* Sends the room's configuration, occupants and history to a peer whose first occupant is
  * entering. */
-static void roomhost_open_mirror(struct apply *a, const struct apply_room_row *room,
-                                 uint64_t peer)
+static void room_host_open_mirror(struct apply *a, const struct apply_room_row *room,
+                                  uint64_t peer)
 {
     const struct apply_room_row_list occupants = apply_room_row_occupants(a, room->name);
     Peering__RoomUpdate update =
-        roomhost_update(a, room->name, PEERING__ROOM_UPDATE__KIND__OPEN);
+        room_host_update(a, room->name, PEERING__ROOM_UPDATE__KIND__OPEN);
     Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
 
     apply_room_row_put(a, room);
@@ -195,14 +195,14 @@ static void roomhost_open_mirror(struct apply *a, const struct apply_room_row *r
     update.subject = room->row->subject;
     update.secret = room->row->secret;
     (void)apply_outbox_add(a, peer, &update);
-    update = roomhost_update(a, room->name, PEERING__ROOM_UPDATE__KIND__PRESENT);
+    update = room_host_update(a, room->name, PEERING__ROOM_UPDATE__KIND__PRESENT);
     update.event = &event;
     for (size_t i = 0; i < occupants.count; i++) {
         event.occupant = occupants.rows[i];
         if (event.occupant->peer != peer)
             (void)apply_outbox_add(a, peer, &update);
     }
-    roomhost_send_history(a, room, peer);
+    room_host_send_history(a, room, peer);
 }
 
 void apply_room_host_event(struct apply *a, const struct apply_room_row *room,
@@ -213,7 +213,7 @@ void apply_room_host_event(struct apply *a, const struct apply_room_row *room,
 
     for (size_t i = 0; i < row->n_mirrors; i++) {
         Store__RoomMirror *mirror = row->mirrors[i];
-        Peering__RoomUpdate update = roomhost_update(
+        Peering__RoomUpdate update = room_host_update(
             a, room->name,
             (Peering__RoomUpdate__Kind)(PEERING__ROOM_UPDATE__KIND__OCCUPANT +
                                         (kind - STORE__FEED_ROW__KIND__ROOM_OCCUPANT)));
@@ -227,7 +227,7 @@ void apply_room_host_event(struct apply *a, const struct apply_room_row *room,
             continue;
         }
         if (!mirror->is_open)
-            roomhost_open_mirror(a, room, mirror->peer);
+            room_host_open_mirror(a, room, mirror->peer);
         mirror->is_open = true;
         if (kind == STORE__FEED_ROW__KIND__ROOM_CONFIGURED)
             update.config = row->config;
@@ -236,7 +236,7 @@ void apply_room_host_event(struct apply *a, const struct apply_room_row *room,
             row->mirrors[left++] = mirror;
             continue;
         }
-        update = roomhost_update(a, room->name, PEERING__ROOM_UPDATE__KIND__CLOSE);
+        update = room_host_update(a, room->name, PEERING__ROOM_UPDATE__KIND__CLOSE);
         (void)apply_outbox_add(a, mirror->peer, &update);
     }
     row->n_mirrors = left;
@@ -250,7 +250,7 @@ void apply_room_host_message(struct apply *a, struct span name, const Store__Mes
     if ((apply_peers(a)->n_ids == 0 && !apply_peers(a)->has_federation) ||
         !apply_room_row_find(a, name, &room))
         return;
-    Peering__RoomUpdate update = roomhost_update(a, name, PEERING__ROOM_UPDATE__KIND__MESSAGE);
+    Peering__RoomUpdate update = room_host_update(a, name, PEERING__ROOM_UPDATE__KIND__MESSAGE);
     Peering__Stanza stanza = apply_outbox_stanza(c);
     Store__RoomMessage occupant = *about;
     const uint64_t only =

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "admin/cli/core/cli_backupfile.h"
+#include "admin/cli/core/cli_backup_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,7 +17,7 @@
 
 enum { PASSPHRASE_MAX = 1024, READ_SIZE = 256 << 10, BACKUP_FORMAT = 1 + COMMAND_LEVEL };
 
-struct cli_backupfile {
+struct cli_backup_file {
     char *path;
     struct cli_new_file written;
     FILE *file; /* that is read */
@@ -33,7 +33,7 @@ static int file_failed(const char *path)
     return CLI_EXIT_REFUSED;
 }
 
-int cli_backupfile_passphrase(const struct cli_command *command, struct strbuf *ret_passphrase)
+int cli_backup_file_passphrase(const struct cli_command *command, struct strbuf *ret_passphrase)
 {
     const char *path = command->passphrase_file;
     if (!path) {
@@ -56,7 +56,7 @@ int cli_backupfile_passphrase(const struct cli_command *command, struct strbuf *
     return CLI_EXIT_USAGE;
 }
 
-void cli_backupfile_close(struct cli_backupfile *f)
+void cli_backup_file_close(struct cli_backup_file *f)
 {
     if (!f)
         return;
@@ -72,31 +72,31 @@ void cli_backupfile_close(struct cli_backupfile *f)
     free(f);
 }
 
-static void free_backupfile(struct cli_backupfile **f)
+static void free_backupfile(struct cli_backup_file **f)
 {
-    cli_backupfile_close(*f);
+    cli_backup_file_close(*f);
 }
 
-static struct cli_backupfile *backupfile_new(const char *path)
+static struct cli_backup_file *backupfile_new(const char *path)
 {
-    struct cli_backupfile *f = mem_zeroed(1, sizeof(*f));
+    struct cli_backup_file *f = mem_zeroed(1, sizeof(*f));
     f->path = mem_text(path, strlen(path));
     return f;
 }
 
 /* ---- Writing ---------------------------------------------------------------------------- */
 
-static int file_write_sealed(struct cli_backupfile *f)
+static int file_write_sealed(struct cli_backup_file *f)
 {
     const int exit_code = cli_new_file_write(&f->written, strbuf_span(&f->sealed));
     strbuf_clear(&f->sealed);
     return exit_code;
 }
 
-int cli_backupfile_create(const char *path, struct span passphrase,
-                          struct cli_backupfile **ret_file)
+int cli_backup_file_create(const char *path, struct span passphrase,
+                           struct cli_backup_file **ret_file)
 {
-    CLEANUP(free_backupfile) struct cli_backupfile *f = backupfile_new(path);
+    CLEANUP(free_backupfile) struct cli_backup_file *f = backupfile_new(path);
     const int exit_code = cli_new_file_create(&f->written, f->path);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
@@ -105,26 +105,26 @@ int cli_backupfile_create(const char *path, struct span passphrase,
     return CLI_EXIT_OK;
 }
 
-int cli_backupfile_add(struct cli_backupfile *f, struct span piece, bool is_last)
+int cli_backup_file_add(struct cli_backup_file *f, struct span piece, bool is_last)
 {
     file_cipher_add(f->sealing, piece, is_last, &f->sealed);
     return file_write_sealed(f);
 }
 
-int cli_backupfile_finish(struct cli_backupfile *f)
+int cli_backup_file_finish(struct cli_backup_file *f)
 {
     return cli_new_file_finish(&f->written);
 }
 
 /* ---- Reading ---------------------------------------------------------------------------- */
 
-static int file_is_damaged(const struct cli_backupfile *f)
+static int file_is_damaged(const struct cli_backup_file *f)
 {
     cli_output_error("use another copy of the backup", "%s is damaged or truncated", f->path);
     return CLI_EXIT_REFUSED;
 }
 
-static int file_is_refused(const struct cli_backupfile *f, int rc)
+static int file_is_refused(const struct cli_backup_file *f, int rc)
 {
     if (rc == ERR_DENIED)
         cli_output_error(NULL, "%s: wrong passphrase", f->path);
@@ -138,7 +138,7 @@ static int file_is_refused(const struct cli_backupfile *f, int rc)
 }
 
 /* Reads more ciphertext into `sealed`. False at the end of the file or on a read error. */
-static bool file_read_more(struct cli_backupfile *f)
+static bool file_read_more(struct cli_backup_file *f)
 {
     const size_t got = fread(strbuf_reserve(&f->sealed, READ_SIZE), 1, READ_SIZE, f->file);
     f->sealed.size += got;
@@ -146,7 +146,7 @@ static bool file_read_more(struct cli_backupfile *f)
 }
 
 /* Decrypts the next chunk into `plain`. */
-static int file_next_piece(struct cli_backupfile *f)
+static int file_next_piece(struct cli_backup_file *f)
 {
     int rc = 0;
     do {
@@ -160,12 +160,12 @@ static int file_next_piece(struct cli_backupfile *f)
 }
 
 /* Whether the final chunk has been read and nothing follows it. */
-static bool file_is_over(struct cli_backupfile *f)
+static bool file_is_over(struct cli_backup_file *f)
 {
     return file_cipher_is_over(f->sealing) && f->sealed.size == 0 && !file_read_more(f);
 }
 
-static int file_read_about(struct cli_backupfile *f)
+static int file_read_about(struct cli_backup_file *f)
 {
     const int exit_code = file_next_piece(f);
     if (exit_code != CLI_EXIT_OK)
@@ -177,10 +177,10 @@ static int file_read_about(struct cli_backupfile *f)
     return f->about->format > BACKUP_FORMAT ? file_is_refused(f, ERR_FOREIGN) : CLI_EXIT_OK;
 }
 
-int cli_backupfile_open(const char *path, struct span passphrase,
-                        struct cli_backupfile **ret_file)
+int cli_backup_file_open(const char *path, struct span passphrase,
+                         struct cli_backup_file **ret_file)
 {
-    CLEANUP(free_backupfile) struct cli_backupfile *f = backupfile_new(path);
+    CLEANUP(free_backupfile) struct cli_backup_file *f = backupfile_new(path);
     f->file = fopen(path, "re");
     if (!f->file)
         return file_failed(path); /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees it */
@@ -198,12 +198,12 @@ int cli_backupfile_open(const char *path, struct span passphrase,
     return CLI_EXIT_OK;
 }
 
-const Admin__Backup *cli_backupfile_about(const struct cli_backupfile *f)
+const Admin__Backup *cli_backup_file_about(const struct cli_backup_file *f)
 {
     return f->about;
 }
 
-int cli_backupfile_next(struct cli_backupfile *f, struct span *ret_bytes)
+int cli_backup_file_next(struct cli_backup_file *f, struct span *ret_bytes)
 {
     const int exit_code = file_next_piece(f);
     if (exit_code != CLI_EXIT_OK)
