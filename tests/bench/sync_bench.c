@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the disk and RocksDB alone give: items of 200 bytes, so many in each synced write, one
- * thread. The store's rates are told as shares of it (store.py). Prints JSON: items a second.
+ * thread. The store's rates are given relative to it (store.py). Prints JSON: items a second.
  *
  *     ninja -C build/release sync_bench && build/release/sync_bench NEW-FOLDER */
 #include "tests/support/unit.h"

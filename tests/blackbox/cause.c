@@ -11,7 +11,7 @@ struct cause_line {
     struct span text;
     struct span key_and_verb, numbers;
     bool is_read;
-    bool is_loose; /* nothing is said of when it was, nor whether */
+    bool is_loose; /* it may have happened at any time, or never */
 };
 
 struct cause {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Cause: the few operations that show why a history cannot be.
+/* Finds a minimal set of operations that shows why a history is impossible.
  *
- * Of the others a reader need not know more than that they may have happened at any time, or
- * never: with each of those that are told, too, the history could be. */
+ * All other operations count as having happened at any time, or never. If any reported
+ * operation counted that way too, the history would be possible. */
 #pragma once
 
 #include "base/util/span.h"

@@ -39,7 +39,7 @@ void judge_done(struct judge *j);
 /* A write begins; returns its value, which is a number from 1. It may never end. */
 size_t judge_begin(struct judge *j, size_t former, uint64_t now);
 void judge_written(struct judge *j, size_t value, uint64_t now);
-/* The write ended without effect, its client was told. */
+/* The write had no effect, and its client got an error. */
 void judge_refused(struct judge *j, size_t value);
 /* A read that began then saw the value; false: nobody has written it. */
 bool judge_read(struct judge *j, size_t value, uint64_t began, uint64_t now);

@@ -15,7 +15,7 @@
  *     c1 write 40 41 done 6          one was added; the sum is 6 then
  *     c1 read 42 44 done 6
  *
- * BEGAN and ENDED are moments as in judge.h. OUTCOME is also `refused`: the client was told
+ * BEGAN and ENDED are moments as in judge.h. OUTCOME is also `refused`: the client learned
  * that it did not happen; or `open`: it may have happened, or still happen; ENDED is 0 then.
  * Numbers that only an answer tells are left out of such lines.
  *

@@ -32,7 +32,7 @@ struct prober_caller {
     struct prober *prober;
     struct probeline *line;
     struct rpc_client *call;  /* NULL: it rests */
-    struct wheel_timer timer; /* to the end of the rest, or of the patience */
+    struct wheel_timer timer; /* the end of the pause, or the timeout */
     struct prober_key *key;
     char kind; /* of the operation, and what follows; its key may be another one by now */
     unsigned number;

@@ -130,7 +130,7 @@ struct story {
     uint64_t seed, now, label, count, value; /* value: of the register */
     uint64_t list[STEPS];
     struct caller callers[CLIENTS];
-    uint64_t victim; /* this read is told falsely; 0: none */
+    uint64_t victim; /* this read is recorded wrongly; 0: none */
     uint64_t reads;
     struct ledger ledger;
 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any text as the certificate request of a node that joins: refused with a reason; or signed,
- * and then the certificate names the node that we said and not what the request wanted. */
+ * and then the certificate names the node that the CA chose, not the one in the request. */
 #include <assert.h>
 #include <stdint.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* live_frame_parse() on any bytes: what it accepts means the same when it is said again, and to
- * protobuf. */
+/* live_frame_parse() on any bytes: an accepted frame keeps its meaning when it is encoded
+ * again, and protobuf-c reads it the same way. */
 #include <assert.h>
 #include <presenced/link/v1/link.pb-c.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* raft_rpc_parse() on any bytes: what it accepts is said again in bytes that mean the same,
- * for they are said a third time without a change. */
+/* raft_rpc_parse() on any bytes: an accepted message is encoded again, and parsing and encoding
+ * that result gives the same bytes. */
 #include <assert.h>
 #include <stdint.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any sequence of client messages and late or early answers: nobody signs in without the
- * right answer to the question that stands, the name is prepared, and who is signed in stays
- * who he is. */
+ * right answer to the pending request, the name is normalized, and the identity does not change
+ * after the login. */
 #include <assert.h>
 
 #include "base/util/cursor.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* xmpp_stream driven by any bytes, with an owner who answers by the bytes' own dice. What
+/* xmpp_stream driven by any bytes, with an owner whose answers the bytes also choose. What
  * holds: nothing but STARTTLS leads on without TLS, nothing reaches the session before sign-in
  * and binding, nothing is written after the end, and all that was written since the last
  * header is a stream of XML. */

@@ -34,7 +34,7 @@ static const struct gsasl_case gsasl_cases[] = {
      false},
 };
 
-/* Answers the server's questions as the credentials of "alice" would. */
+/* Answers the server's lookups as the credentials of "alice" would. */
 static enum sasl_exchange_action answered(struct sasl_exchange *x,
                                           enum sasl_exchange_action action)
 {

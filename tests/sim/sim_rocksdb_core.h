@@ -14,8 +14,8 @@ struct sim_rocksdb_database {
     struct sim_store store;
     char *path;       /* where it was last opened; NULL: never was */
     bool is_moved;    /* another database has been opened there since */
-    uint64_t number;  /* in its CURRENT */
-    ino_t inode;      /* of its CURRENT */
+    uint64_t number;  /* stored in its file CURRENT */
+    ino_t inode;      /* of that file */
     rocksdb_t *owner; /* the open handle, or NULL */
 };
 

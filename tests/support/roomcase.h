@@ -280,7 +280,7 @@ static inline bool roomcase_add_row(uint64_t index, const Store__FeedRow *row,
     if (row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT)
         roomcase_add_event(out, row->room);
     else if (row->kind == STORE__FEED_ROW__KIND__ROOM_MESSAGE)
-        strbuf_printf(out, "said:%s%s%s%s", message->room->nick,
+        strbuf_printf(out, "sent:%s%s%s%s", message->room->nick,
                       message->room->only_role ? " to moderators" : "",
                       message->room->only_user[0] ? " to " : "", message->room->only_user);
     else if (row->kind == STORE__FEED_ROW__KIND__ROOM_AFFILIATED)

@@ -2,15 +2,15 @@
 /* Client: one account's session: stream, STARTTLS, SASL, bind, stream management, carbons,
  * client state, resumption; then stanzas for the scenario.
  *
- *   connecting -> [hello -> proceeding] -> shaking -> greeted -> proving -> proven
+ *   connecting -> [hello -> proceeding] -> shaking -> stream opened -> proving -> proven
  *     -> binding -> [enabling] -> online          or, with something to resume,
  *     -> resuming -> online, or binding when the server has forgotten
  *   with --fast: proving -> online
  *   any -> gone: closed by us, by the server, or refused (rc says which)
  *
  * Acknowledges as XEP-0198 asks: every <r/> is answered, and <r/> is sent by count and by
- * time; how long an answer takes is told of one <r/> at a time. Nothing that was sent is kept
- * for resumption: who resumes has nothing in flight.
+ * time; the response time is measured for one <r/> at a time. Sent stanzas are not kept for
+ * resumption, so a client must have none in flight when it resumes.
  *
  * Single-threaded; embedded; stays where it is. */
 #pragma once
@@ -32,7 +32,7 @@ enum load_client_stage {
     LOAD_CLIENT_ENABLING,
     LOAD_CLIENT_RESUMING,
     LOAD_CLIENT_ONLINE,
-    LOAD_CLIENT_LEAVING, /* </stream:stream> is said */
+    LOAD_CLIENT_LEAVING, /* </stream:stream> was sent */
     LOAD_CLIENT_STAGES
 };
 

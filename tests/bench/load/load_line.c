@@ -86,7 +86,7 @@ int load_line_connect(struct load_line *line, const char *address, uint32_t port
         (void)close(fd);
         return rc;
     }
-    strbuf_clear(&line->out); /* what was said to nobody since the close */
+    strbuf_clear(&line->out); /* output queued while it was closed */
     line->fd = fd;
     line->wants_out = true;
     load_hub_watch(line->hub, line, true, true);

@@ -34,7 +34,7 @@ struct load_options {
     unsigned place_count;
 };
 
-/* 0; or 2, and what was wrong has been said on `trouble`. */
+/* Returns 0, or 2 after printing the error to `trouble`. */
 int load_options_parse(int argc, char **argv, struct load_options *ret_options, FILE *trouble);
 
 void load_options_help(FILE *out);

@@ -72,8 +72,8 @@ void load_world_drop(struct load_world *w, struct load_client *c);
  * ERR_DENIED: some failed. */
 int load_world_sign_in(struct load_world *w, uint32_t from, uint32_t count);
 
-/* Each of them asks the server something and all answers have come: what they had said
- * before has been heard. */
+/* Each of these clients sends a request and waits for the response, so the server has
+ * processed everything that they sent before. */
 int load_world_settle(struct load_world *w, uint32_t from, uint32_t count);
 
 /* sign_in, then each is available, and settled. */

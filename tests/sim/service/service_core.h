@@ -113,7 +113,7 @@ struct service_device {
     uint64_t moved_us;         /* time of the last bind or resume */
     uint64_t acked, sent, has; /* XEP-0198 counts: acked, sent, received */
     uint64_t answered;
-    struct service_stanza *open; /* the sent - told stanzas that are not acknowledged */
+    struct service_stanza *open; /* the unacknowledged stanzas: sent - acked of them */
     size_t open_count, open_capacity;
     uint64_t acked_stored;    /* count at the last acknowledged persistent message */
     uint64_t acked_us;        /* when it sent its last acknowledged stanza */
@@ -227,7 +227,7 @@ enum service_event {
     SERVICE_DOWN_STANZA,  /* number: its count; text: its content */
     SERVICE_DOWN_ACK,     /* number: h */
     SERVICE_DOWN_BOUND,   /* number: -rc, text: session id */
-    SERVICE_DOWN_RESUMED, /* number: h; other: count of the last known presence */
+    SERVICE_DOWN_RESUMED, /* number: h; other: the session's presence_n */
     SERVICE_DOWN_REFUSED, /* number: enum session_resumed; other: h */
     SERVICE_DOWN_ENDED,   /* number: enum session_end */
     SERVICE_DOWN_LOST,    /* the device detects the node's crash */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is told of nodes in every kind of trouble: state, reason, next step. */
+/* The state, reason and suggested action that are reported for each kind of node problem. */
 #include "tests/support/unit.h"
 
 #include <stdio.h>

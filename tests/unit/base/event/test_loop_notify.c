@@ -89,7 +89,7 @@ static void the_last_ring_is_heard(void **state)
     door_done(&d);
 }
 
-/* A thread that holds its rings makes each once, when told so or when the bell goes. */
+/* Deferred notifications are sent once each: on request, or when the notifier closes. */
 static void held_rings_are_made_later(void **state)
 {
     (void)state;

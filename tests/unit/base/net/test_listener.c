@@ -27,7 +27,7 @@ struct doorman {
     int fd_count, wanted;
     sa_family_t family;
     struct wheel_timer deadline;
-    struct rlimit files; /* to restore when the patience ends */
+    struct rlimit files; /* to restore at the deadline */
     bool has_low_files;
 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* rsm: what is asked, what is told. */
+/* rsm: parsing requests and writing results. */
 #include "tests/support/xml_text.h"
 
 #include "base/util/err.h"

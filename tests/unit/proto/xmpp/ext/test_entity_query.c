@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* entity_query: questions and their answers. */
+/* entity_query: requests and their responses. */
 #include "tests/support/xml_text.h"
 
 #include "proto/xmpp/ext/entity_query.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* muc_presence: how people come in, and what the others are told. */
+/* muc_presence: requests to enter a room, and the presence that occupants receive. */
 #include "tests/support/xml_text.h"
 
 #include "base/util/err.h"

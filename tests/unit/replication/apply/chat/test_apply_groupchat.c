@@ -12,35 +12,35 @@ static const struct roomcase talk[] = {
     ROOMCASE_MADE,
     {"from a non-occupant", 'b', ROOMCASE_SAY, "", "", "not-occupant", "3", "a=Al:oM"},
     ROOMCASE_BOB_COMES,
-    {"groupchat message", 'b', ROOMCASE_SAY, "", "", "", "said:Bo", "a=Al:oM b=Bo:np"},
-    {"a message that is not archived", 'b', ROOMCASE_SAY, "", "queue", "", "said:Bo",
+    {"groupchat message", 'b', ROOMCASE_SAY, "", "", "", "sent:Bo", "a=Al:oM b=Bo:np"},
+    {"a message that is not archived", 'b', ROOMCASE_SAY, "", "queue", "", "sent:Bo",
      "a=Al:oM b=Bo:np"},
-    {"private message", 'b', ROOMCASE_SAY, "/Al", "", "", "said:Bo to alice@demo.example",
+    {"private message", 'b', ROOMCASE_SAY, "/Al", "", "", "sent:Bo to alice@demo.example",
      "a=Al:oM b=Bo:np"},
     {"private message to an unknown nick", 'b', ROOMCASE_SAY, "/Xy", "", "no-such-occupant",
      "3", "a=Al:oM b=Bo:np"},
     {"a participant cannot set the subject", 'b', ROOMCASE_SAY, "", "subject", "not-allowed",
      "3", "a=Al:oM b=Bo:np"},
-    {"the owner sets the subject", 'a', ROOMCASE_SAY, "", "subject", "", "said:Al",
+    {"the owner sets the subject", 'a', ROOMCASE_SAY, "", "subject", "", "sent:Al",
      "a=Al:oM b=Bo:np"},
     {"voice is revoked", 'a', ROOMCASE_ROLE, "Bo", "v", "", "rights:Bo:nv by Al",
      "a=Al:oM b=Bo:nv"},
     {"a visitor cannot send", 'b', ROOMCASE_SAY, "", "", "no-voice", "3", "a=Al:oM b=Bo:nv"},
-    {"a visitor requests voice", 'b', ROOMCASE_SAY, "", "ask", "", "said:Bo to moderators",
+    {"a visitor requests voice", 'b', ROOMCASE_SAY, "", "ask", "", "sent:Bo to moderators",
      "a=Al:oM b=Bo:nv"},
     {"the owner retracts a message", 'a', ROOMCASE_RETRACT, "", "8", "",
-     "said:", "a=Al:oM b=Bo:nv"},
+     "sent:", "a=Al:oM b=Bo:nv"},
     {"retraction of an unarchived message", 'a', ROOMCASE_RETRACT, "", "8", "no-such-message",
      "", "a=Al:oM b=Bo:nv"},
     {"a visitor cannot retract", 'b', ROOMCASE_RETRACT, "", "10", "not-allowed", "",
      "a=Al:oM b=Bo:nv"},
     {"archiving is disabled", 'a', ROOMCASE_CONFIGURE, "q", "", "", "configured",
      "a=Al:oM b=Bo:nv"},
-    {"a message while archiving is off", 'a', ROOMCASE_SAY, "", "", "", "said:Al",
+    {"a message while archiving is off", 'a', ROOMCASE_SAY, "", "", "", "sent:Al",
      "a=Al:oM b=Bo:nv"},
     {"archiving is enabled again", 'a', ROOMCASE_CONFIGURE, "", "", "", "configured",
      "a=Al:oM b=Bo:nv"},
-    {"a message marked as unarchived", 'a', ROOMCASE_SAY, "", "unarchived", "", "said:Al",
+    {"a message marked as unarchived", 'a', ROOMCASE_SAY, "", "unarchived", "", "sent:Al",
      "a=Al:oM b=Bo:nv"},
 };
 
@@ -138,7 +138,7 @@ static void blocks_do_not_reveal_real_jids(void **state)
         ROOMCASE_BOB_COMES,
     };
     static const struct roomcase whisper[] = {{"the real JID is blocked", 'b', ROOMCASE_SAY,
-                                               "/Al", "", "", "said:Bo to alice@demo.example",
+                                               "/Al", "", "", "sent:Bo to alice@demo.example",
                                                "a=Al:oM b=Bo:np"}};
     static const struct roomcase refused[] = {{"to a blocked nick", 'b', ROOMCASE_SAY, "/Al",
                                                "", "blocked-by-sender", "3", "a=Al:oM b=Bo:np"},
@@ -162,7 +162,7 @@ static void a_message_is_one_row_for_all(void **state)
         ROOMCASE_BOB_COMES,
         {"carol joins", 'c', ROOMCASE_SHOW, "Ca", "", "", "entered:Ca:np",
          "a=Al:oM b=Bo:np c=Ca:np"},
-        {"alice sends a message", 'a', ROOMCASE_SAY, "", "", "", "said:Al",
+        {"alice sends a message", 'a', ROOMCASE_SAY, "", "", "", "sent:Al",
          "a=Al:oM b=Bo:np c=Ca:np"},
     };
     struct store s;
@@ -193,9 +193,9 @@ static void unarchived_messages_are_trimmed_with_the_feed(void **state)
     (void)state;
     static const struct roomcase messages[] = {
         ROOMCASE_MADE,
-        {"a message that is not archived", 'a', ROOMCASE_SAY, "", "queue", "", "said:Al",
+        {"a message that is not archived", 'a', ROOMCASE_SAY, "", "queue", "", "sent:Al",
          "a=Al:oM"},
-        {"an archived message", 'a', ROOMCASE_SAY, "", "", "", "said:Al", "a=Al:oM"},
+        {"an archived message", 'a', ROOMCASE_SAY, "", "", "", "sent:Al", "a=Al:oM"},
     };
     struct store s;
     Store__MessageRow *row = NULL;

@@ -79,7 +79,7 @@ static void a_recreated_room_has_no_history(void **state)
         ROOMCASE_MADE,
         {"an old message cannot be retracted", 'a', ROOMCASE_RETRACT, "", "4",
          "no-such-message", "", "a=Al:oM"},
-        {"first message", 'a', ROOMCASE_SAY, "", "", "", "said:Al", "a=Al:oM"},
+        {"first message", 'a', ROOMCASE_SAY, "", "", "", "sent:Al", "a=Al:oM"},
     };
     struct store s;
     roomcase_populate(&s);
