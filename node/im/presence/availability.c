@@ -346,8 +346,8 @@ void availability_show_again(struct session *s, struct span body)
 struct packet *availability_direct(struct session *s, uint64_t n, struct presence *p)
 {
     const struct span to = p->to;
-    const bool exists = im_realm(s->worker->im, to) != ROUTING_ELSEWHERE;
-    if (!exists || p->kind == PRESENCE_FAULT || user_blocks(s->user, to)) {
+    const bool is_known = im_realm(s->worker->im, to) != ROUTING_ELSEWHERE;
+    if (!is_known || p->kind == PRESENCE_FAULT || user_blocks(s->user, to)) {
         const bool is_quiet = p->kind != PRESENCE_AVAILABLE;
         const struct presence fault = {
             .kind = PRESENCE_FAULT,
@@ -384,15 +384,14 @@ void availability_gone(struct user *u, struct live_session *l)
     availability_show(u, l, 0, NULL, NULL);
 }
 
-void availability_copied(struct user *u, struct live_session *l, struct presence *published)
+void availability_copied(struct user *u, struct live_session *l, struct presence *latest)
 {
-    struct presence *shown =
-        published && published->kind == PRESENCE_AVAILABLE ? published : NULL;
+    struct presence *shown = latest && latest->kind == PRESENCE_AVAILABLE ? latest : NULL;
     const bool is_same = shown && l->shown && shown->stamp_us == l->shown->stamp_us &&
                          shown->priority == l->shown->priority &&
                          span_equal(shown->body, l->shown->body);
     if (!is_same)
-        availability_show(u, l, 0, shown ? presence_ref(shown) : NULL, published);
+        availability_show(u, l, 0, shown ? presence_ref(shown) : NULL, latest);
 }
 
 void availability_copied_directed(struct user *u, struct live_session *l,

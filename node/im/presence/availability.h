@@ -43,7 +43,7 @@ void availability_reveal(struct user *u);
 
 /* Applies the presence that another node reports for one of its sessions: available,
  * unavailable or NULL. Unchanged presence is not sent again. */
-void availability_copied(struct user *u, struct live_session *l, struct presence *published);
+void availability_copied(struct user *u, struct live_session *l, struct presence *latest);
 void availability_copied_directed(struct user *u, struct live_session *l,
                                   const struct presence *p);
 
