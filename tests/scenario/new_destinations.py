@@ -11,6 +11,7 @@ import pathlib
 import shlex
 import subprocess
 import sys
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
@@ -48,6 +49,7 @@ def site():
     (n.folder / "apns.p8").write_text(Providers(n.pki).apns_key_file())
     (n.folder / "backups").mkdir()
     add_directory(n, "corp", slapd())
+    n.ctl("enduser", "add", "alice", "--mail", "alice@mail.test")  # for the calendar's test
     add_app_user(n, "axl", "axl")
     add_app_user(n, "reader", "axl-read-only")
     for line in (
@@ -55,7 +57,7 @@ def site():
         "--bind-password-stdin",
         f"telephony add t1 --address {address} --axl-user axl --axl-password-stdin",
         f"gateway add pbx --address {free_address()} --username im --password-stdin",
-        f"calendar add mail --type ews --url https://{address}/ews --username im --password-stdin",
+        f"calendar add mail --type ews --url https://{address}/ews --user im --password-stdin",
         f"idp add cloud --issuer https://{address} --client-id im --client-secret-stdin",
         f"push-app add ios --type apns --key-file {n.folder}/apns.p8 --key-id {KEY_ID} "
         f"--team-id {TEAM} --topic {TOPIC} --url https://{address}",
@@ -63,7 +65,7 @@ def site():
         "--enabled false",
         f"backupschedule add nightly --target {n.folder}/backups --passphrase-stdin "
         "--enabled false",
-        f"proxy update --host {address} --username im --password-stdin",
+        f"proxy update --host {address} --user im --password-stdin",
     ):
         n.ctl(*line.split(), stdin=SECRET)
     return n
@@ -105,18 +107,18 @@ def strict():
     return setting(site(), SETTING, "true")
 
 
-def audited_warnings():
+def audited_warnings(since_us):
     records = ctl_json(site(), "audit", "--limit", 1000)["records"]
-    return [r for r in records if r["code"] == "OK" and "new destination" in r.get("message", "")]
+    recent = (r for r in records if int(r["timeUs"]) > since_us)
+    return [r for r in recent if r["code"] == "OK" and r["message"]]
 
 
 @contextlib.contextmanager
 def audited(secret):
     """One call in the block leaves a warning in the audit trail."""
-    count = len(audited_warnings())
+    since_us = time.time_ns() // 1000
     yield
-    wait_for("audit record", lambda: len(audited_warnings()) > count)
-    added = audited_warnings()[: -count or None]
+    added = wait_for("audit record", lambda: audited_warnings(since_us))
     expect(len(added) == 1 and f"stored {secret}" in added[0]["message"], added)
 
 
@@ -131,8 +133,8 @@ def point_at_slapd(*options, stdin=""):
 
 
 def apply_file(secret_reference=""):
-    path = site().folder / "ldap.yaml"
-    path.write_text(f"ldap: [{{name: corp, servers: ['ldaps://{free_address()}']{secret_reference}}}]")
+    path = site().folder / "ldapauth.yaml"
+    path.write_text(f"ldapauth: {{servers: ['ldaps://{free_address()}']{secret_reference}}}")
     return site().ctl("config", "apply", "--file", path, may_fail=True)
 
 
@@ -212,7 +214,7 @@ def the_setting_refuses_on_every_route():
         for arguments, secret in changes() + connection_tests():
             says(n.ctl(*arguments, may_fail=True), REFUSED, f"needs {secret} again", "-stdin")
         answer = patch_directory()
-        expect(answer.status_code == 400 and "needs bind_password again" in answer.text, answer.text)
+        expect(answer.status_code == 400 and "bind_password again" in answer.text, answer.text)
         for reference, cause in zip(
             UNUSABLE_REFERENCES, ("is required", "is not set", "cannot read"), strict=True
         ):

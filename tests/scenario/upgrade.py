@@ -110,7 +110,7 @@ def change_in_mixed_cluster(node):
 
 
 def check_new_setting(cluster, new_node, old_node):
-    """Release 0.3.0 ignores the setting, and always refuses a new destination without the secret."""
+    """Release 0.3.0 ignores the setting, and always refuses a destination without its secret."""
     setting = ("setting", "set", "admin.new_destination_needs_secret")
     test = ("ldap", "test", "corp", "--server", f"ldaps://{free_address()}")
     for value in ("true", "false"):
@@ -354,6 +354,9 @@ def from_release_0_2_0():
         n1, n2, n3 = cluster.nodes
         with UpgradeSite(cluster) as site:
             site.populate()
+            # A push registration of this release outlives a new password.
+            n1.ctl("user", "passwd", "pia", "--password-stdin", stdin="another password")
+            site.record_contents()
 
             def after_restart(node):
                 if node is n2:

@@ -31,7 +31,7 @@ SASL2, FAST = "urn:xmpp:sasl:2", "urn:xmpp:fast:0"
 DEVICE = "ab" * 32  # the push token of pia's phone
 # Fields that the servers rewrite as they run, by noun.
 STATUS_FIELDS = {"telephony": {"version", "status", "reason", "synchronizedUs", "remoteVersion"},
-                 "trunk": {"status", "reason"}}
+                 "trunk": {"status", "reason"}, "feed": {"state", "lagSeconds", "problem"}}
 # Listings of what is not a configuration object, by kind of cluster.
 CENTRAL_LISTINGS = (("apitoken", "list"), ("admincert", "list"), ("oauth", "keys"),
                     ("setting", "list"), ("job", "list"), ("user", "roster", "fay"))
@@ -174,7 +174,7 @@ class UpgradeSite(contextlib.ExitStack):
         n1 = self.n1
         self.p1, self.t1, self.t2 = (self.start(kind(name=name, pki=n1.pki)) for kind, name in (
             (Server, "p1"), (Telephony, "t1"), (Telephony, "t2")))
-        n1.add_users("fay", "rex", "pia", "root")
+        n1.add_users("fay", "rex", "pia", "val", "root")
         self.add_directory()
         self.add_telephony()
         self.add_phone_objects()
@@ -216,7 +216,10 @@ class UpgradeSite(contextlib.ExitStack):
             node.ctl("profile", "add", "central", "--im-primary", "n1", "--default")
         for name in ("fay", "rex"):
             ils_site.add_user(t1, name, "--im-enabled=false", "--publish-phone-presence")
-        t1.ctl("line", "add", 1001, "--user", "fay", "--device", "SEP0000000000F1")
+        # Release 0.2.0 stores no partition, and its lines match any.
+        has_partitions = "--partition" in t1.ctl("line", "add", "--help").stdout
+        t1.ctl("line", "add", 1001, "--user", "fay", "--device", "SEP0000000000F1",
+               *(("--partition", "PT-Seoul") if has_partitions else ()))
         add_app_user(t1, "axl", "axl")
         self.telephony_grants = Grants(t1)
         ils_site.join(t1, "hub")
@@ -292,8 +295,8 @@ class UpgradeSite(contextlib.ExitStack):
 
     def add_logins(self):
         n1 = self.n1
-        self.fast = {user: fast_token(n1, user) for user in ("fay", "pia")}
-        n1.ctl("user", "passwd", "pia", "--password-stdin", stdin="another password")
+        self.fast = {user: fast_token(n1, user) for user in ("fay", "val")}
+        n1.ctl("user", "passwd", "val", "--password-stdin", stdin="another password")
         self.grants = Grants(n1)  # by password, which single sign-on then forbids
         add_app_user(n1, "portal", "presence-api")
         app_key = epas.login(n1, *login_of("portal"))
@@ -350,7 +353,7 @@ class UpgradeSite(contextlib.ExitStack):
         expect(can_sign_in(node, *login_of("erin")), node.name, "refuses an LDAP password")
         expect(Axl(node).getUser(userid="erin").findtext("user/userid") == "erin", "AXL")
         expect(fast_works(node, "fay", self.fast["fay"]), node.name, "refuses a FAST token")
-        expect(not fast_works(node, "pia", self.fast["pia"]), "a void FAST token works")
+        expect(not fast_works(node, "val", self.fast["val"]), "a void FAST token works")
         self.grants.check_access(node)
         self.telephony_grants.check_access(node)
         for key, other in itertools.product(self.soap_keys, self.cluster.nodes):
@@ -402,7 +405,7 @@ class UpgradeSite(contextlib.ExitStack):
             home.ctl("enduser", "remove", name, "--yes")
         expect(im_servers(t1, "fay") == [self.n1.address], "the service profile")
         line = Axl(t1).getLine(pattern=1001, routePartitionName="PT-Seoul")
-        expect(line.findtext("line/pattern") == "1001", "a line stored without its partition")
+        expect(line.findtext("line/pattern") == "1001", "the line in its partition")
         self.n1.insist("telephony", "sync", "t1")
         expect(access_works(self.n1, self.telephony_grants.refresh(t1)), "a new token of t1")
         watcher, fay = signed_in(self.n1, "root"), signed_in(self.n1, "fay")
