@@ -25,7 +25,7 @@ struct rpc_notice rpc_notice_of(const ProtobufCMessage *reply)
 
     if (field && field->type == PROTOBUF_C_TYPE_STRING &&
         field->label != PROTOBUF_C_LABEL_REPEATED)
-        memcpy(&value, (const char *)reply + field->offset, sizeof(value));
+        value = *(char *const *)((const char *)reply + field->offset);
     if (!span_has_prefix(span_text(value), SPAN(WARNING_PREFIX)))
         return (struct rpc_notice){.warning = SPAN(""), .remark = span_text(value)};
     value += strlen(WARNING_PREFIX);
