@@ -199,33 +199,33 @@ static void retention_due(struct wheel_timer *timer, void *arg)
 
     replica_status(r->config.replica, &status);
     const int rc = cluster_settings_load(&settings, replica_view(r->config.replica));
-    bool exists = rc == 0 && status.is_leader;
-    const uint64_t record_days = exists ? settings.compliance_days : 0;
+    bool has_next = rc == 0 && status.is_leader;
+    const uint64_t record_days = has_next ? settings.compliance_days : 0;
     if (r->is_in_record) {
         retention_after_archives(r, r->has_more ? record_days : 0);
         return;
     }
-    if (exists && r->is_under_way && !r->has_more)
-        exists = retention_next(r);
+    if (has_next && r->is_under_way && !r->has_more)
+        has_next = retention_next(r);
     const uint64_t clock_us = r->config.now_us();
     if (!r->is_under_way || clock_us < r->began_us) /* a wrong clock may have been corrected */
         r->began_us = clock_us;
     const uint64_t now_us = r->began_us;
     uint64_t days = 0;
     unsigned passed = 0;
-    while (exists && passed < RETENTION_STEP_USERS &&
+    while (has_next && passed < RETENTION_STEP_USERS &&
            !retention_has_work(r, days = retention_days(r, &settings), now_us)) {
-        exists = retention_next(r);
+        has_next = retention_next(r);
         passed++;
     }
-    r->is_under_way = exists;
-    metric_set(r->running, exists);
-    r->has_more = exists && passed == RETENTION_STEP_USERS;
+    r->is_under_way = has_next;
+    metric_set(r->running, has_next);
+    r->has_more = has_next && passed == RETENTION_STEP_USERS;
     if (r->has_more) {
         retention_set_timer(r, RETENTION_STEP_MS);
         return;
     }
-    if (exists) {
+    if (has_next) {
         retention_trim(r, now_us - days * RETENTION_DAY_US);
         return;
     }

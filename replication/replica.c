@@ -485,13 +485,13 @@ int replica_receive(struct replica *r, uint64_t from, struct span message)
     return rc;
 }
 
-static void checkpoint_request_arrived(struct message *self, void *owner)
+static void give_arrived(struct message *self, void *owner)
 {
     checkpoint_source_ask(((struct replica *)owner)->checkpoint_source,
                           CONTAINER_OF(self, struct checkpoint_source_request, job.done));
 }
 
-static void checkpoint_request_rejected(struct message *self)
+static void give_rejected(struct message *self)
 {
     checkpoint_source_answer(CONTAINER_OF(self, struct checkpoint_source_request, job.done),
                              ERR_CLOSED);
@@ -503,8 +503,7 @@ int replica_give(struct replica *r, struct checkpoint_source_request *q)
         return ERR_CLOSED;
     if (r->config.is_witness)
         return ERR_NOT_FOUND;
-    q->job.done = (struct message){.deliver = checkpoint_request_arrived,
-                                   .discard = checkpoint_request_rejected};
+    q->job.done = (struct message){.deliver = give_arrived, .discard = give_rejected};
     return loop_post(r->loop, &q->job.done);
 }
 

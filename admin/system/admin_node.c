@@ -325,12 +325,12 @@ static bool removal_is_over(struct rpc_call *call)
     const struct services_context *services = services_context_of(call);
     const struct node_removal *removal = call->user;
     struct cluster_nodes *known = services->cluster ? cluster_nodes(services->cluster) : NULL;
-    bool exists = false;
+    bool is_member = false;
     for (size_t i = 0; known && i < known->count; i++)
-        exists = exists || known->nodes[i].id == removal->id;
+        is_member = is_member || known->nodes[i].id == removal->id;
     if (known)
         shared_ref_unref(&known->value);
-    if (exists && loop_now_ms(services->loop) < removal->timeout_ms)
+    if (is_member && loop_now_ms(services->loop) < removal->timeout_ms)
         return false;
     const Admin__RemoveNodeResponse answer = ADMIN__REMOVE_NODE_RESPONSE__INIT;
     rpc_call_finish(call, &answer.base);

@@ -47,7 +47,7 @@ static void restore_answer(struct rpc_call *call, struct span cluster_id, uint64
 
 /* ---- Completion -------------------------------------------------------------------------- */
 
-static bool restore_exists(struct rpc_call *call)
+static bool restore_is_ready(struct rpc_call *call)
 {
     const struct restore_end *end = call->user;
     struct replica *replica = services_context_of(call)->replica;
@@ -75,7 +75,7 @@ static void restore_finish(struct rpc_call *call, const uint8_t *cluster_id)
     struct restore_end *end = arena_zeroed(&call->arena, sizeof(*end));
     end->cluster_id = arena_copy(&call->arena, span_of(cluster_id, ADMIN_CLUSTER_ID_SIZE));
     call->user = end;
-    services_wait_start(call, restore_exists, "the new cluster has no leader yet");
+    services_wait_start(call, restore_is_ready, "the new cluster has no leader yet");
 }
 
 /* ---- Chunks ------------------------------------------------------------------------------ */

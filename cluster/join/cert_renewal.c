@@ -47,7 +47,7 @@ static int cert_renewal_use(struct cert_renewal *i, struct links *links, struct 
         rc = cluster_ca_renewal(pem.cert, &i->from_s, &i->renewal_s);
     if (rc == 0)
         rc = links_set_credentials(links, &pem, why);
-    i->exists = rc == 0;
+    i->has_cert = rc == 0;
     return rc;
 }
 
@@ -74,7 +74,7 @@ void cert_renewal_done(struct cert_renewal *i)
 
 bool cert_renewal_is_known(const struct cert_renewal *i)
 {
-    return i->exists;
+    return i->has_cert;
 }
 
 int cert_renewal_take(struct cert_renewal *i, struct node_cert *cert, struct links *links,
@@ -250,7 +250,7 @@ static void cert_renewal_report(struct cert_renewal *i, const Store__NodeRow *ro
  * other nodes refuse it. */
 static bool cert_renewal_is_good(const struct cert_renewal *i, int64_t now_s)
 {
-    return i->exists && now_s >= i->from_s && now_s < i->renewal_s;
+    return i->has_cert && now_s >= i->from_s && now_s < i->renewal_s;
 }
 
 static bool cert_renewal_is_resting(const struct cert_renewal *i, int64_t now_s)

@@ -31,7 +31,7 @@ struct cert_renewal {
     const struct join_client_self *self;
     struct replica *replica;
     struct node_cert cert;
-    bool exists;               /* cert is set */
+    bool has_cert;             /* cert is set */
     int64_t from_s, renewal_s; /* valid from, and due for renewal */
     int64_t failed_s;          /* time of a failed renewal; 0: none was needed */
     struct proposal proposal;  /* AuthorityPut or NodePut */

@@ -68,9 +68,9 @@ enum delivery_end delivery_choose(const struct packet *p, const struct delivery_
     bool is_taken = has_addressee;
     for (size_t i = 0; i < count; i++) {
         const struct delivery_place *at = &places[i];
-        const bool exists = at->is_available && at->priority >= 0;
+        const bool is_eligible = at->is_available && at->priority >= 0;
         const bool takes =
-            has_addressee ? at->is_addressed : exists && delivery_is_for_all(p, is_bare);
+            has_addressee ? at->is_addressed : is_eligible && delivery_is_for_all(p, is_bare);
         ret_shares[i] = takes ? DELIVERY_TAKE : DELIVERY_SKIP;
         is_taken = is_taken || takes;
     }

@@ -76,8 +76,8 @@ static void last_seen_look(struct message *m, void *owner)
     (void)owner;
     struct last_seen *l = CONTAINER_OF(m, struct last_seen, message);
     struct im_worker *w = im_worker_of(l->im, span_text(l->user));
-    const bool exists = w->is_open && last_seen_is_online(user_find(w, span_text(l->user)));
-    l->seconds = exists ? 0 : last_seen_away_s(l);
+    const bool is_online = w->is_open && last_seen_is_online(user_find(w, span_text(l->user)));
+    l->seconds = is_online ? 0 : last_seen_away_s(l);
     l->message.deliver = last_seen_answer;
     loop_reply(l->home->loop, &l->message);
 }

@@ -291,7 +291,7 @@ struct live_receive_change {
     struct message message;
     struct im_worker *worker;
     uint64_t node, epoch;
-    bool exists;
+    bool is_reachable;
 };
 
 static struct live_receive_peer *live_receive_peer(struct live_receive *in, uint64_t node)
@@ -313,20 +313,20 @@ static void live_receive_change_arrived(struct message *m, void *owner)
     struct im_worker *w = change->worker;
     struct live_receive_peer *peer =
         w->is_open ? live_receive_peer(&w->live_receive, change->node) : NULL;
-    const bool was_there = peer && peer->lost_ms == 0;
-    if (peer && change->exists) {
-        w->peer_count += !was_there;
+    const bool was_reachable = peer && peer->lost_ms == 0;
+    if (peer && change->is_reachable) {
+        w->peer_count += !was_reachable;
         if (w->index == 0)
             log_debug("im: live stream to a node is up", LOG_U64("peer", change->node));
         if (peer->epoch != change->epoch)
-            peer->former_lost_ms = was_there ? im_worker_now_ms(w) : peer->lost_ms;
+            peer->former_lost_ms = was_reachable ? im_worker_now_ms(w) : peer->lost_ms;
         peer->epoch = change->epoch;
         peer->lost_ms = 0;
         live_send_all_sessions(w, change->node, 0);
         spool_backlog_resend(w, change->node, change->epoch);
         remote_domain_notify(w, change->node);
         remote_domain_peers_changed(w);
-    } else if (was_there) {
+    } else if (was_reachable) {
         w->peer_count--;
         if (w->index == 0)
             log_info("im: a node is unreachable, its sessions can be resumed here",
@@ -340,9 +340,9 @@ static void live_receive_change_arrived(struct message *m, void *owner)
                                    ? peer->lost_ms - LIVE_RECEIVE_RECENT_MS
                                    : 0);
     }
-    if (peer && (change->exists || was_there))
-        hub_link_set_peer(w,
-                          (struct record_peers_node){peer->node, peer->epoch, change->exists});
+    if (peer && (change->is_reachable || was_reachable))
+        hub_link_set_peer(
+            w, (struct record_peers_node){peer->node, peer->epoch, change->is_reachable});
     free(change);
 }
 
@@ -352,7 +352,7 @@ static void live_receive_change_discard(struct message *m)
 }
 
 static void live_receive_notify_workers(struct im *im, uint64_t node, uint64_t epoch,
-                                        bool exists)
+                                        bool is_reachable)
 {
     for (unsigned i = 0; i < im->config.worker_count; i++) {
         struct live_receive_change *change = mem_zeroed(1, sizeof(*change));
@@ -361,7 +361,7 @@ static void live_receive_notify_workers(struct im *im, uint64_t node, uint64_t e
         change->worker = im->workers[i];
         change->node = node;
         change->epoch = epoch;
-        change->exists = exists;
+        change->is_reachable = is_reachable;
         loop_reply(change->worker->loop, &change->message);
     }
 }

@@ -331,21 +331,21 @@ void apply_room_row_put_member(struct apply *a, struct apply_room_row *room,
                                struct span address, const Store__RoomMemberRow *member)
 {
     const Store__RoomMemberRow *former = apply_room_row_member(a, room->name, address);
-    const bool exists = member->affiliation != ROOM_PRIVILEGE_NONE;
+    const bool is_member = member->affiliation != ROOM_PRIVILEGE_NONE;
 
-    room->row->member_count += (uint32_t)exists - (uint32_t)(former != NULL);
+    room->row->member_count += (uint32_t)is_member - (uint32_t)(former != NULL);
     room->row->owner_count +=
         (uint32_t)room_row_is_owner(member) - (uint32_t)room_row_is_owner(former);
-    if (exists)
+    if (is_member)
         apply_put(a, KEYSPACE_ROOMS, &member->base);
     else if (former)
         apply_delete(a, KEYSPACE_ROOMS);
     room_row_reserve(a, room->name, address, former ? former->nick : "",
-                     exists ? member->nick : "");
-    if (exists == (former != NULL))
+                     is_member ? member->nick : "");
+    if (is_member == (former != NULL))
         return;
     keyspace_mention(&a->key, a->group, address, KEYSPACE_MENTION_ROOM, room->name);
-    if (exists)
+    if (is_member)
         apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
     else
         apply_delete(a, KEYSPACE_MENTIONS);
