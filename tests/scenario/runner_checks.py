@@ -14,8 +14,8 @@ from xml.etree import ElementTree
 SUPPORT = Path(__file__).resolve().parents[1] / "support"
 sys.path.insert(0, str(SUPPORT))
 import cases
+import run_commands
 import run_lists
-import run_parts
 from cases import case, expect
 from run_report import Result, by_name, needs_all
 from server import ROOT
@@ -66,7 +66,7 @@ def run_script(bodies, environment=None):
     with tempfile.TemporaryDirectory() as folder:
         script = Path(folder, f"planted_{os.getpid()}.py")
         script.write_text(text + "sys.exit(cases.main())\n")
-        results = list(run_parts.tap("planted", script, [], 300, [], "", env=environment))
+        results = list(run_commands.tap("planted", script, [], 300, [], "", env=environment))
     results[0].log.unlink()
     return {result.name.rpartition(".")[2]: result for result in results}
 
@@ -129,7 +129,7 @@ def every_group_of_a_unit_test_counts():
 [  FAILED  ] 2 test(s), listed below:
 </system-out></testcase>"""
     )
-    states = [result.state for result in run_parts.ctest_outcome(report, None, "")]
+    states = [result.state for result in run_commands.ctest_outcome(report, None, "")]
     expect([states.count(s) for s in ("passed", "skipped", "failed")] == [7, 1, 2], states)
 
 

@@ -7,27 +7,20 @@ programs. Logs are kept in build/tests/. FIRST_LEVEL is what runs without argume
 --all run PARTS after it (tests/README.md).
 """
 import ast
-import collections
-import json
 import os
 import re
-import signal
 import subprocess
 import sys
-import threading
 import time
-import xml.etree.ElementTree as ElementTree
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import run_lists
 from cases import NEEDS_ALL
+from run_commands import (BUILD_LIMIT_S, CORES, IN_FIRST_LEVEL, LOGS, ROOT, build, cmake_options,
+                          ctest, run, tap)
 from run_report import (NEEDS_CI, NOT_SANITIZED, Result, by_name, explain, needs_all, needs_ci,
                         print_slowest, read_junit, script_ended, summary, write_junit)
 
-ROOT = Path(__file__).resolve().parents[2]
-LOGS = ROOT / "build" / "tests"
-CORES = os.cpu_count() or 2
 FUZZ_WALL_S = 180  # all fuzzers together, with --all
 FUZZ_QUICK_RUNS = 3000  # of each fuzzer by default, from a fixed seed
 BY_NAME = ("desktop", "clean_install", "api_schema", "smack_client")  # scripts that run when they are asked for
@@ -35,8 +28,6 @@ FUZZ_RUNS = 1_000_000  # of each fuzzer that is asked for, however long they tak
 SCRIPT_LIMIT_S = 900
 SCRIPT_LONG_LIMIT_S = 3600
 BENCH_LIMIT_S = 3 * 3600
-CTEST_LIMIT_S = 2400
-BUILD_LIMIT_S = 1800
 SIM_WHOLE = ("lives", "mutants", "services", "crash")  # of the simulator: whole clusters
 OTHERS = ("presenced_tomorrow", "presenced_later", "presenced_libc", "failing_sync", "prober",
           "judge")  # programs that scenarios want beside ours
@@ -45,7 +36,6 @@ SEEDS = (("seeds", ["--seeds", "tests/sim/seeds.txt"], "sim_lives"),
          ("services.seeds", ["--seeds", "tests/sim/service/seeds.txt"], "sim_services"))
 FIRST_PROGRAMS = ("presenced", "presencectl", "unit_tests", "interop_gsasl", "sim_lives",
                   "sim_services")  # all that the first level builds
-IN_FIRST_LEVEL = "ran in the first level"
 GENERATED = ("protos",)  # of the dev build: the headers that the lint needs
 MODEL = ROOT / "tests" / "model" / "model.py"
 # By default, with --all, and when asked for by name.
@@ -55,7 +45,6 @@ SERVICES = (160, 1600, 10000)  # lives with clients
 CRASHES = (1, 2, 100)  # lives over the real RocksDB, with 120 power cuts each
 EVERY_FAULT = 2047  # the mask of tests/sim/sim_life.h
 is_all = False  # --all
-is_strict = False  # --ci or --all: warnings and unexpected skips fail
 is_every_part = False  # --ci or --all without a part: the first level has run
 background = ThreadPoolExecutor(1)
 started = {}  # what runs there: futures by name
@@ -67,110 +56,6 @@ def seed_ranges(name, counts, is_named):
     jobs = min(count, CORES)
     return [(f"{name}{i + 1}", ["--from", 1 + i * (count // jobs), "--count", count // jobs])
             for i in range(jobs)]
-
-
-def run(command, log, limit_s, env=None):
-    """Runs a command with all output to a log; returns its exit code, 124 on the limit."""
-    log.parent.mkdir(parents=True, exist_ok=True)
-    with open(log, "ab") as out:
-        out.write(("$ " + " ".join(map(str, command)) + "\n").encode())
-        out.flush()
-        process = subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=out,
-                                   stderr=subprocess.STDOUT, start_new_session=True,
-                                   env={**os.environ, **(env or {})})
-        try:
-            return process.wait(limit_s)
-        except subprocess.TimeoutExpired:
-            out.write(f"\nno end after {limit_s} s\n".encode())
-            return 124
-        finally:
-            # Ours alone: the session this very process began. Empty when all went well.
-            try:
-                os.killpg(process.pid, signal.SIGKILL)
-            except ProcessLookupError:
-                pass
-            process.wait()
-
-
-built = {}
-build_locks = collections.defaultdict(threading.Lock)  # by preset: some builds run in the background
-
-
-def configure_command(preset):
-    """As deploy/demo configures build/release, so that neither compiles the product again."""
-    command = ["cmake", "--preset", preset, "-DBUILD_TESTING=ON"]
-    if is_strict or os.environ.get("PRESENCED_WERROR"):
-        command.append("-DCMAKE_COMPILE_WARNING_AS_ERROR=ON")
-    if is_all and preset in ("dev", "asan"):
-        command.append("-DPRESENCED_SIM_STORE_TESTS=ON")
-    return command
-
-
-def build(preset, targets=(), prefix=()):
-    """Configures and builds once; returns a failed Result, or None."""
-    key = (preset, tuple(targets))
-    with build_locks[preset]:
-        if key in built:
-            return built[key]
-        log = LOGS / f"build.{preset}.log"
-        command = ["cmake", "--build", "--preset", preset]
-        if targets:
-            command += ["--target", *targets]
-        steps = [command]
-        if not any(other == preset and not failure for (other, _), failure in list(built.items())):
-            log.unlink(missing_ok=True)
-            steps.insert(0, configure_command(preset))
-        failed = next((step for step in steps
-                       if run([*prefix, *step], log, BUILD_LIMIT_S * (2 if prefix else 1))), None)
-        built[key] = failed and Result(f"build.{preset}", "failed", log=log, again=" ".join(failed))
-        return built[key]
-
-
-def ctest_outcome(case, log, again):
-    """A ctest entry may be a cmocka program of many tests: its own counts are taken."""
-    name, text = case.get("name"), case.findtext("system-out") or ""
-    is_failed = case.find("failure") is not None
-    if case.find("skipped") is not None or case.get("status") == "notrun":
-        why = (text.strip().splitlines() or ["not run"])[-1]
-        return [Result(name, "skipped" if "SKIP" in text else "failed", why, log, again)]
-    counts = {state: sum(map(int, re.findall(rf"\[  {state}\s*\] (\d+) test\(s\)", text)))
-              for state in ("PASSED", "SKIPPED", "FAILED")}
-    if not any(counts.values()):
-        return [Result(name, "failed" if is_failed else "passed", "", log, again)]
-    results = []
-    for state, count in counts.items():
-        results += [Result(name, state.lower(), "", log, again) for _ in range(count)]
-    if is_failed and not counts["FAILED"]:  # a crash, or a sanitizer's word at exit
-        results.append(Result(name, "failed", "", log, again))
-    return results
-
-
-def ctest(preset, label, names, targets=()):
-    """Runs the ctest entries of one label in one build."""
-    failure = build(preset, targets)
-    if failure:
-        yield failure
-        return
-    stem = f"{label}.{preset}"
-    log, junit = LOGS / f"{stem}.log", LOGS / f"{stem}.xml"
-    for old in (log, junit):
-        old.unlink(missing_ok=True)
-    pattern = "|".join(re.escape(n) for n in names)
-    select = ["-R", rf"^{label}\.({pattern})$"] if names else []
-    jobs = CORES * (2 if label == "unit" else 1)  # units wait for the disk half of their time
-    run(["ctest", "--preset", preset, "-L", f"^{label}$", "-j", str(jobs), *select,
-         "--output-junit", str(junit), "--test-output-size-passed", "1000000",
-         "--test-output-size-failed", "1000000"], log, CTEST_LIMIT_S,
-        {"TSAN_OPTIONS": "ignore_noninstrumented_modules=1 halt_on_error=1"})
-    if not junit.exists():
-        yield Result(f"{label}.{preset}", "failed", "ctest gave no report", log,
-                     f"ctest --preset {preset} -L {label}")
-        return
-    for case in ElementTree.parse(junit).getroot().iter("testcase"):
-        one = LOGS / f"{case.get('name')}.{preset}.log"
-        one.write_text(case.findtext("system-out") or "")
-        yield from ctest_outcome(case, one, f"ctest --preset {preset} "
-                                 f"--output-on-failure -R '^{case.get('name')}$'")
 
 
 def starts_threads(test):
@@ -327,33 +212,6 @@ def part_tidy(names, is_fast):
         yield build("dev", GENERATED) or lint(is_all or bool(names))
     if not (is_fast or names or is_all):
         yield needs_all("tidy.analyzer", "clang-tidy's path analyzer")
-
-
-def tap(part, script, cases, limit_s, arguments, again, omitted=None, env=None):
-    """Runs one script that speaks TAP; yields one Result a line. omitted: {case: reason}."""
-    log = LOGS / ".".join([part, script.stem, *cases[:1], "log"])
-    log.unlink(missing_ok=True)
-    code = run([sys.executable, "-B", str(script), *arguments, *cases], log, limit_s,
-               {"PRESENCED_OMIT": json.dumps(omitted or {}), **(env or {})})
-    seen, failed = set(), 0
-    for line in log.read_text(errors="replace").splitlines():
-        found = re.match(r"(not )?ok \d+ - (\S+)(?: # SKIP (.*))?", line)
-        if not found:
-            continue
-        seen.add(found.group(2))
-        name = f"{script.stem}.{found.group(2)}"
-        state = "failed" if found.group(1) else "skipped" if found.group(3) else "passed"
-        failed += state == "failed"
-        if found.group(3) != IN_FIRST_LEVEL:
-            yield Result(f"{part}.{name}", state, found.group(3) or "", log, f"{again} {name}")
-    if not seen or (code != 0 and not failed):
-        yield Result(f"{part}.{script.stem}", "failed", f"ended with {code}", log,
-                     f"{again} {script.stem}")
-    else:
-        missing = [c for c in cases if not any(s == c or s.startswith(f"{c}_") for s in seen)]
-        for case in missing + [c for c in omitted or () if c not in seen and not cases]:
-            yield Result(f"{part}.{script.stem}.{case}", "failed",
-                         "no such case; if you did not name it, a list in tests/ does")
 
 
 def scripts(part):
@@ -688,7 +546,7 @@ def parse(arguments):
 
 
 def main():
-    global is_all, is_strict, is_every_part
+    global is_all, is_every_part
     arguments = sys.argv[1:]
     if {"-h", "--help"} & set(arguments):
         text = (ROOT / "tests/run").read_text().split("set -euo")[0].split("Apache-2.0\n")[1]
@@ -699,7 +557,11 @@ def main():
         return 0
     is_fast = "--fast" in arguments
     is_all = "--all" in arguments
-    is_strict = is_all or "--ci" in arguments
+    is_strict = is_all or "--ci" in arguments  # warnings and unexpected skips fail
+    if is_strict or os.environ.get("PRESENCED_WERROR"):
+        cmake_options["release"].append("-DCMAKE_COMPILE_WARNING_AS_ERROR=ON")
+    for preset in ("dev", "asan"):
+        cmake_options[preset].append(f"-DPRESENCED_SIM_STORE_TESTS={'ON' if is_all else 'OFF'}")
     chosen = parse([a for a in arguments if a not in ("--fast", "--ci", "--all", "--continue")])
     if is_fast:
         chosen = [c for c in chosen or [(p, []) for p in PARTS] if c[0] in ("unit", "tidy")]

@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: Apache-2.0
+"""How the runner starts builds, ctest and TAP scripts, and turns their output into results."""
+import collections
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import threading
+from xml.etree import ElementTree
+
+from run_report import ROOT, Result
+
+LOGS = ROOT / "build" / "tests"
+CORES = os.cpu_count() or 2
+CTEST_LIMIT_S = 2400
+BUILD_LIMIT_S = 1800
+IN_FIRST_LEVEL = "ran in the first level"  # a reason to omit a case without counting it again
+cmake_options = collections.defaultdict(list)  # by preset
+build_locks = collections.defaultdict(threading.Lock)  # by preset; some builds are concurrent
+built = {}  # the failed Result or None, by (preset, targets)
+
+
+def run(command, log, limit_s, env=None):
+    """Runs a command with all output to a log; returns its exit code, 124 on the limit."""
+    log.parent.mkdir(parents=True, exist_ok=True)
+    with open(log, "ab") as out:
+        out.write(("$ " + " ".join(map(str, command)) + "\n").encode())
+        out.flush()
+        process = subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=out,
+                                   stderr=subprocess.STDOUT, start_new_session=True,
+                                   env={**os.environ, **(env or {})})
+        try:
+            return process.wait(limit_s)
+        except subprocess.TimeoutExpired:
+            out.write(f"\nno end after {limit_s} s\n".encode())
+            return 124
+        finally:
+            # The process group that this call started; it is empty if the command ended well.
+            try:
+                os.killpg(process.pid, signal.SIGKILL)
+            except ProcessLookupError:
+                pass
+            process.wait()
+
+
+def build(preset, targets=(), prefix=()):
+    """Configures and builds once; returns a failed Result, or None."""
+    key = (preset, tuple(targets))
+    with build_locks[preset]:
+        if key in built:
+            return built[key]
+        log = LOGS / f"build.{preset}.log"
+        command = ["cmake", "--build", "--preset", preset]
+        if targets:
+            command += ["--target", *targets]
+        steps = [command]
+        if not any(other == preset and not failure for (other, _), failure in list(built.items())):
+            log.unlink(missing_ok=True)
+            # As deploy/demo configures build/release, so that neither compiles the product again.
+            configure = ["cmake", "--preset", preset, "-DBUILD_TESTING=ON"]
+            steps.insert(0, configure + cmake_options[preset])
+        failed = next((step for step in steps
+                       if run([*prefix, *step], log, BUILD_LIMIT_S * (2 if prefix else 1))), None)
+        built[key] = failed and Result(f"build.{preset}", "failed", log=log, again=" ".join(failed))
+        return built[key]
+
+
+def ctest_outcome(case, log, again):
+    """A ctest entry may be a cmocka program of many tests: its own counts are taken."""
+    name, text = case.get("name"), case.findtext("system-out") or ""
+    is_failed = case.find("failure") is not None
+    if case.find("skipped") is not None or case.get("status") == "notrun":
+        why = (text.strip().splitlines() or ["not run"])[-1]
+        return [Result(name, "skipped" if "SKIP" in text else "failed", why, log, again)]
+    counts = {state: sum(map(int, re.findall(rf"\[  {state}\s*\] (\d+) test\(s\)", text)))
+              for state in ("PASSED", "SKIPPED", "FAILED")}
+    if not any(counts.values()):
+        return [Result(name, "failed" if is_failed else "passed", "", log, again)]
+    results = []
+    for state, count in counts.items():
+        results += [Result(name, state.lower(), "", log, again) for _ in range(count)]
+    if is_failed and not counts["FAILED"]:  # a crash, or a sanitizer's report at exit
+        results.append(Result(name, "failed", "", log, again))
+    return results
+
+
+def ctest(preset, label, names, targets=()):
+    """Runs the ctest entries of one label in one build."""
+    failure = build(preset, targets)
+    if failure:
+        yield failure
+        return
+    stem = f"{label}.{preset}"
+    log, junit = LOGS / f"{stem}.log", LOGS / f"{stem}.xml"
+    for old in (log, junit):
+        old.unlink(missing_ok=True)
+    pattern = "|".join(re.escape(n) for n in names)
+    select = ["-R", rf"^{label}\.({pattern})$"] if names else []
+    jobs = CORES * (2 if label == "unit" else 1)  # units wait for the disk half of their time
+    run(["ctest", "--preset", preset, "-L", f"^{label}$", "-j", str(jobs), *select,
+         "--output-junit", str(junit), "--test-output-size-passed", "1000000",
+         "--test-output-size-failed", "1000000"], log, CTEST_LIMIT_S,
+        {"TSAN_OPTIONS": "ignore_noninstrumented_modules=1 halt_on_error=1"})
+    if not junit.exists():
+        yield Result(f"{label}.{preset}", "failed", "ctest gave no report", log,
+                     f"ctest --preset {preset} -L {label}")
+        return
+    for case in ElementTree.parse(junit).getroot().iter("testcase"):
+        one = LOGS / f"{case.get('name')}.{preset}.log"
+        one.write_text(case.findtext("system-out") or "")
+        yield from ctest_outcome(case, one, f"ctest --preset {preset} "
+                                 f"--output-on-failure -R '^{case.get('name')}$'")
+
+
+def tap(part, script, cases, limit_s, arguments, again, omitted=None, env=None):
+    """Runs one script that speaks TAP; yields one Result a line. omitted: {case: reason}."""
+    log = LOGS / ".".join([part, script.stem, *cases[:1], "log"])
+    log.unlink(missing_ok=True)
+    code = run([sys.executable, "-B", str(script), *arguments, *cases], log, limit_s,
+               {"PRESENCED_OMIT": json.dumps(omitted or {}), **(env or {})})
+    seen, failed = set(), 0
+    for line in log.read_text(errors="replace").splitlines():
+        found = re.match(r"(not )?ok \d+ - (\S+)(?: # SKIP (.*))?", line)
+        if not found:
+            continue
+        seen.add(found.group(2))
+        name = f"{script.stem}.{found.group(2)}"
+        state = "failed" if found.group(1) else "skipped" if found.group(3) else "passed"
+        failed += state == "failed"
+        if found.group(3) != IN_FIRST_LEVEL:
+            yield Result(f"{part}.{name}", state, found.group(3) or "", log, f"{again} {name}")
+    if not seen or (code != 0 and not failed):
+        yield Result(f"{part}.{script.stem}", "failed", f"ended with {code}", log,
+                     f"{again} {script.stem}")
+    else:
+        missing = [c for c in cases if not any(s == c or s.startswith(f"{c}_") for s in seen)]
+        for case in missing + [c for c in omitted or () if c not in seen and not cases]:
+            yield Result(f"{part}.{script.stem}.{case}", "failed",
+                         "no such case; if you did not name it, a list in tests/ does")
