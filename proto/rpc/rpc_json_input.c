@@ -9,7 +9,7 @@
 #include "base/util/err.h"
 #include "base/util/utf8.h"
 
-enum { WIRE_VARINT = 0, WIRE_BYTES = 2, INPUT_NAME_MAX = 100 };
+enum { WIRE_VARINT = 0, WIRE_FIXED64 = 1, WIRE_BYTES = 2, INPUT_NAME_MAX = 100 };
 
 struct rpc_json_input {
     struct strbuf path; /* "rows[2].user" */
@@ -57,6 +57,13 @@ static void rpc_json_input_add_number(struct strbuf *out, uint32_t id, uint64_t 
     rpc_json_input_varint(out, number);
 }
 
+static void rpc_json_input_add_fixed64(struct strbuf *out, uint32_t id, uint64_t number)
+{
+    rpc_json_input_varint(out, (uint64_t)id << 3 | WIRE_FIXED64);
+    for (unsigned shift = 0; shift < 64; shift += 8)
+        strbuf_add_byte(out, (char)(number >> shift));
+}
+
 static void rpc_json_input_add_bytes(struct strbuf *out, uint32_t id, struct span bytes)
 {
     rpc_json_input_varint(out, (uint64_t)id << 3 | WIRE_BYTES);
@@ -98,6 +105,7 @@ static int rpc_json_input_integer(const struct rpc_json_input *in,
         bool is_signed, is_zigzag;
     } types[] = {{UINT32_MAX, PROTOBUF_C_TYPE_UINT32, false, false},
                  {UINT64_MAX, PROTOBUF_C_TYPE_UINT64, false, false},
+                 {UINT64_MAX, PROTOBUF_C_TYPE_FIXED64, false, false},
                  {INT32_MAX, PROTOBUF_C_TYPE_INT32, true, false},
                  {INT64_MAX, PROTOBUF_C_TYPE_INT64, true, false},
                  {INT32_MAX, PROTOBUF_C_TYPE_SINT32, true, true},
@@ -114,7 +122,9 @@ static int rpc_json_input_integer(const struct rpc_json_input *in,
     is_negative = is_negative && size > 0;
     if (is_negative ? !types[i].is_signed || size - 1 > types[i].max : size > types[i].max)
         return rpc_json_input_refuse(in, "is out of range");
-    if (types[i].is_zigzag)
+    if (field->type == PROTOBUF_C_TYPE_FIXED64)
+        rpc_json_input_add_fixed64(out, field->id, size);
+    else if (types[i].is_zigzag)
         rpc_json_input_add_number(out, field->id, 2 * size - is_negative);
     else
         rpc_json_input_add_number(out, field->id, is_negative ? 0 - size : size);

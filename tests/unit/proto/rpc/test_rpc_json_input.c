@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/backup.pb-c.h"
 #include "proto/rpc/rpc_json.h"
 #include "proto/rpc/rpc_json_input.h"
 #include "proto/rpc/rpc_message.h"
@@ -22,6 +23,9 @@ static const struct {
     {TYPE(session), "{\"priority\":-2147483648}", "\"priority\":-2147483648"},
     {TYPE(session), "{\"sessionId\":\"-_8\"}", "\"sessionId\":\"+/8=\""},
     {TYPE(cluster_status), "{\"nodes\":[{\"isLeader\":true}]}", "\"isLeader\":true"},
+    {TYPE(read_backup_request), "{\"id\":\"18364758544493064720\",\"file\":1}",
+     "\"id\":\"18364758544493064720\",\"file\":1"},
+    {TYPE(read_backup_request), "{\"id\":-1}", "id is out of range"},
     {TYPE(session), "{\"priority\":2147483648}", "priority is out of range"},
     {TYPE(session), "{\"priority\":1.5}", "priority must be an integer"},
     {TYPE(session), "{\"sessionId\":\"a\"}", "sessionId must be a base64 string"},
