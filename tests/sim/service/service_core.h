@@ -235,7 +235,7 @@ enum service_event {
 
 /* Connects a device to a node. Returns NULL if the node is not serving. */
 struct service_stream *service_stream_open(struct service_device *d, size_t node);
-void service_stream_send_up(struct service_stream *stream, enum service_event event,
+void service_stream_send_up(struct service_stream *stream, enum service_event kind,
                             uint64_t number);
 /* The device drops the connection. The node notices after a delay. */
 void service_stream_leave(struct service_stream *stream);
