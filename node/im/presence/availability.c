@@ -25,10 +25,10 @@
  */
 static const struct live_session *availability_resources(const struct user *u)
 {
-    if (!u->update)
+    if (!u->published)
         return u->live_sessions;
-    u->update->next = u->live_sessions;
-    return u->update;
+    u->published->next = u->live_sessions;
+    return u->published;
 }
 
 /* Builds presence from the session. If p is NULL, it is unavailable presence without a
@@ -270,22 +270,22 @@ static void availability_show(struct user *u, struct live_session *l, uint64_t n
         presence_unref(gone);
     }
     presence_unref(former);
-    if (l != u->update)
+    if (l != u->published)
         presentity_changed(u->worker, l->bare);
 }
 
 void availability_publish(struct user *u, struct span body)
 {
-    if (!u->update && !span_is_none(body)) {
-        u->update = mem_zeroed(1, sizeof(*u->update));
-        live_session_set_address(u->update, user_name(u), SPAN(PRESENTITY_RESOURCE));
+    if (!u->published && !span_is_none(body)) {
+        u->published = mem_zeroed(1, sizeof(*u->published));
+        live_session_set_address(u->published, user_name(u), SPAN(PRESENTITY_RESOURCE));
     }
-    struct live_session *l = u->update;
+    struct live_session *l = u->published;
     const struct presence fields = {.kind = PRESENCE_AVAILABLE, .priority = -1, .body = body};
     if (l && span_is_none(body)) {
         availability_show(u, l, 0, NULL, NULL);
         live_session_done(l);
-        free(STEAL(u->update));
+        free(STEAL(u->published));
         user_release(u);
     } else if (l && !(l->shown && span_equal(l->shown->body, body))) {
         availability_show(u, l, 0, availability_made(l, &fields, SPAN_NONE), NULL);
