@@ -110,6 +110,9 @@ def walk(name, seeds, rounds):
                 one.run(rounds)
                 one.finish()
             except Exception:
+                for node in site.nodes():
+                    lines = [x for x in node.tail(200).splitlines() if '"level":"info"' not in x]
+                    print(f"# warnings of {node.name}:" + "\n# ".join(lines))
                 print(
                     f"# failed at {one.position}; repeat it with: WALK_SEEDS={seed} "
                     f"WALK_ROUNDS={rounds} WALK_TRACE=1 tests/scenario/random_walk.py {name}"

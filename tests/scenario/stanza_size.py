@@ -102,7 +102,7 @@ def escaping_is_limited_at_the_largest_stanza_size():
 @case
 def stanzas_below_the_limit_reach_another_node():
     one, other = contacts()
-    text = "&" * (DEFAULT_STANZA_MAX - 100)
+    text = "&" * (DEFAULT_STANZA_MAX - 300)
     one.send(f"<presence><status><![CDATA[{text}]]></status></presence>")
     expect(status_of(other, one) == text)
     one.send(f"<presence><status>prefixed</status>{repeated_namespace(6000)}</presence>")

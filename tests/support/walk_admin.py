@@ -168,7 +168,7 @@ def room_update(site, rng):
 
 def room_affiliate(site, rng):
     affiliation = rng.choice(("owner", "admin", "member", "none", "outcast"))
-    room, user = pick(rng, site.rooms), pick(rng, site.users)
+    room, user = pick(rng, site.rooms), local_user(site, rng)
     site.admin(site.node(rng), "room", "affiliate", room, user.jid, affiliation)
 
 

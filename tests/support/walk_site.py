@@ -69,8 +69,8 @@ class Client(Wire):
         return kind, element
 
     def inspect(self, element):
-        for child in element.iter():
-            expect(not child.tag.endswith("}internal-server-error"), show(element)[:2000])
+        if element.find(".//{*}internal-server-error") is not None:
+            raise AssertionError(show(element)[:2000])
         if element.tag == STREAM + "error":
             self.is_over = True
             raise Ended(element[0].tag.rpartition("}")[2])

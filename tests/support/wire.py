@@ -46,7 +46,7 @@ class Wire:
 
     def new_parser(self):
         self.parser = ElementTree.XMLPullParser(("start", "end"))
-        self.depth, self.queue = 0, []
+        self.depth, self.queue, self.unparsed = 0, [], b""
 
     def wrap(self, alpn="xmpp-client"):
         context = ssl.create_default_context(cafile=str(self.server.pki / "ca.pem"))
@@ -63,8 +63,10 @@ class Wire:
         if not data:
             self.is_over = True
             return
-        self.parser.feed(data)
-        if hasattr(self.parser, "flush"):  # expat may put off a token that came in halves
+        # Expat puts off a tag that came in pieces, so it gets only whole ones.
+        whole, end, self.unparsed = (self.unparsed + data).rpartition(b">")
+        self.parser.feed(whole + end)
+        if hasattr(self.parser, "flush"):
             self.parser.flush()
         for event, element in self.parser.read_events():
             if event == "start":
