@@ -76,9 +76,10 @@ struct cluster {
 
 /* ---- Messages from the replica ----------------------------------------------------------- */
 
+/* A request to the cluster thread. */
 struct cluster_mail {
     struct message message;
-    uint64_t to;
+    uint64_t node, index; /* the node to send to, or to fetch the state at index from */
     size_t size;
     char bytes[];
 };
@@ -93,7 +94,7 @@ static void cluster_mail_arrived(struct message *self, void *owner)
     struct cluster_mail *mail = CONTAINER_OF(self, struct cluster_mail, message);
     const struct cluster *c = owner;
     if (c->links)
-        (void)links_send(c->links, mail->to, LINK_URGENT, LINK_BATCH_STORE,
+        (void)links_send(c->links, mail->node, LINK_URGENT, LINK_BATCH_STORE,
                          span_of(mail->bytes, mail->size));
     free(mail);
 }
@@ -103,39 +104,29 @@ void cluster_send(struct cluster *c, uint64_t to, struct span message)
     struct cluster_mail *mail = mem_resized(NULL, 1, sizeof(*mail) + message.size);
     mail->message.deliver = cluster_mail_arrived;
     mail->message.discard = cluster_mail_discarded;
-    mail->to = to;
+    mail->node = to;
     mail->size = message.size;
     memcpy(mail->bytes, message.ptr, message.size);
     if (loop_post(c->loop, &mail->message) < 0)
         free(mail); /* replication recovers from lost messages */
 }
 
-struct cluster_want {
-    struct message message;
-    uint64_t index, from;
-};
-
 static void cluster_want_arrived(struct message *self, void *owner)
 {
-    struct cluster_want *want = CONTAINER_OF(self, struct cluster_want, message);
+    struct cluster_mail *want = CONTAINER_OF(self, struct cluster_mail, message);
     struct cluster *c = owner;
     if (!c->is_closing)
-        checkpoint_pull_want(&c->pull, want->index, want->from);
+        checkpoint_pull_want(&c->pull, want->index, want->node);
     free(want);
-}
-
-static void cluster_want_discarded(struct message *self)
-{
-    free(CONTAINER_OF(self, struct cluster_want, message));
 }
 
 void cluster_want_state(struct cluster *c, uint64_t index, uint64_t from)
 {
-    struct cluster_want *want = mem_zeroed(1, sizeof(*want));
+    struct cluster_mail *want = mem_zeroed(1, sizeof(*want));
     want->message.deliver = cluster_want_arrived;
-    want->message.discard = cluster_want_discarded;
+    want->message.discard = cluster_mail_discarded;
     want->index = index;
-    want->from = from;
+    want->node = from;
     if (loop_post(c->loop, &want->message) < 0)
         free(want); /* the replica repeats the request */
 }
@@ -538,7 +529,7 @@ static void cluster_leave_overdue(struct wheel_timer *timer, void *arg)
 static void cluster_close_arrived(struct message *self, void *owner)
 {
     struct cluster *c = owner;
-    free(self);
+    cluster_mail_discarded(self);
     c->is_closing = true;
     checkpoint_pull_close(&c->pull);
     live_link_close(&c->live);
@@ -548,17 +539,12 @@ static void cluster_close_arrived(struct message *self, void *owner)
         cluster_look_due(&c->look, c);
 }
 
-static void cluster_close_discarded(struct message *self)
-{
-    free(self);
-}
-
 void cluster_close(struct cluster *c)
 {
-    struct message *m = mem_zeroed(1, sizeof(*m));
-    m->deliver = cluster_close_arrived;
-    m->discard = cluster_close_discarded;
-    loop_reply(c->loop, m);
+    struct cluster_mail *mail = mem_zeroed(1, sizeof(*mail));
+    mail->message.deliver = cluster_close_arrived;
+    mail->message.discard = cluster_mail_discarded;
+    loop_reply(c->loop, &mail->message);
 }
 
 void cluster_halt(struct cluster *c)

@@ -374,7 +374,7 @@ void replica_look(struct replica *r, struct replica_group *group)
     loop_reply(r->loop, &group->message);
 }
 
-struct replica_change_request {
+struct replica_change {
     struct message message;
     enum consensus_event_type type;
     uint64_t member;
@@ -383,13 +383,12 @@ struct replica_change_request {
 
 static void change_request_discarded(struct message *self)
 {
-    free(CONTAINER_OF(self, struct replica_change_request, message));
+    free(CONTAINER_OF(self, struct replica_change, message));
 }
 
 static void change_request_received(struct message *self, void *owner)
 {
-    struct replica_change_request *request =
-        CONTAINER_OF(self, struct replica_change_request, message);
+    struct replica_change *request = CONTAINER_OF(self, struct replica_change, message);
     replicator_change(((struct replica *)owner)->replicator, request->type, request->member,
                       request->role);
     free(request);
@@ -398,7 +397,7 @@ static void change_request_received(struct message *self, void *owner)
 void replica_change(struct replica *r, enum consensus_event_type type, uint64_t member,
                     enum membership_role role)
 {
-    struct replica_change_request *request = mem_zeroed(1, sizeof(*request));
+    struct replica_change *request = mem_zeroed(1, sizeof(*request));
     request->message.deliver = change_request_received;
     request->message.discard = change_request_discarded;
     request->type = type;
@@ -407,35 +406,33 @@ void replica_change(struct replica *r, enum consensus_event_type type, uint64_t 
     loop_reply(r->loop, &request->message);
 }
 
-struct replica_append_request {
+struct replica_append {
     struct message message;
     struct proposal proposal; /* only holds the bytes; it is never answered */
 };
 
 static void append_request_discarded(struct message *self)
 {
-    struct replica_append_request *saying =
-        CONTAINER_OF(self, struct replica_append_request, message);
-    proposal_release(&saying->proposal);
-    free(saying);
+    struct replica_append *request = CONTAINER_OF(self, struct replica_append, message);
+    proposal_release(&request->proposal);
+    free(request);
 }
 
 static void append_request_received(struct message *self, void *owner)
 {
-    const struct replica_append_request *saying =
-        CONTAINER_OF(self, struct replica_append_request, message);
+    const struct replica_append *request = CONTAINER_OF(self, struct replica_append, message);
     replicator_append_unowned(((struct replica *)owner)->replicator,
-                              strbuf_span(&saying->proposal.command));
+                              strbuf_span(&request->proposal.command));
     append_request_discarded(self);
 }
 
 void replica_append(struct replica *r, const Store__Command *command)
 {
-    struct replica_append_request *saying = mem_zeroed(1, sizeof(*saying));
-    saying->message.deliver = append_request_received;
-    saying->message.discard = append_request_discarded;
-    proposal_fill(&saying->proposal, command);
-    loop_reply(r->loop, &saying->message);
+    struct replica_append *request = mem_zeroed(1, sizeof(*request));
+    request->message.deliver = append_request_received;
+    request->message.discard = append_request_discarded;
+    proposal_fill(&request->proposal, command);
+    loop_reply(r->loop, &request->message);
 }
 
 /* ---- Incoming messages ------------------------------------------------------------------- */
