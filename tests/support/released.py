@@ -9,6 +9,7 @@ from pathlib import Path
 
 from cases import Skip, expect
 from server import ROOT
+from source_groups import groups_of
 
 RELEASE_0_1_0 = "a33fadf"
 RELEASE_0_2_0 = "346ed9f4"  # its programs report 0.1.0
@@ -18,14 +19,32 @@ PREVIOUS = RELEASES[-1]  # the baseline of the benchmarks
 # Only 0.2.0 can write the data that three migrations start from: shared names, identity providers
 # without the later options, and shared groups as roster items.
 NEEDED_IN_CI = (PREVIOUS, RELEASE_0_2_0)
+LAYERS = ("base", "proto", "replication", "cluster", "admin", "node")
+UNITY_BUILD = """function(compile_by_folder)
+    get_directory_property(targets BUILDSYSTEM_TARGETS)
+    set_target_properties(${targets} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+endfunction()
+cmake_language(DEFER CALL compile_by_folder)
+"""
+
+
+def quick_options(folder: Path) -> list[str]:
+    """For the quickest build of the sources in the folder: no optimization, debug information,
+    warnings or console, and one translation unit for the files of a folder."""
+    sources = sorted(path for layer in LAYERS for path in (folder / layer).rglob("*.c"))
+    lines = [UNITY_BUILD]
+    for number, group in enumerate(groups_of(sources)):
+        files = " ".join(str(path.relative_to(folder)) for path in group)
+        lines.append(f"set_source_files_properties({files} PROPERTIES UNITY_GROUP g{number})\n")
+    (folder / "unity.cmake").write_text("".join(lines))
+    return ["-DPRESENCED_CONSOLE=OFF", "-DCMAKE_C_FLAGS=-O0 -w -pipe",
+            f"-DCMAKE_PROJECT_INCLUDE={folder}/unity.cmake"]
 
 
 def released_build(commit: str, is_optimized: bool = False) -> Path:
-    """Returns the folder with presenced and presencectl. Optimized means the release preset.
-    Otherwise the build is the quickest: no optimization, debug information or console."""
+    """Returns the folder with presenced and presencectl. Optimized means the release preset."""
     folder = ROOT / "build" / f"released-{commit}"
-    programs, options = (("release", ["--preset", "release"]) if is_optimized
-                         else ("bin", ["-DPRESENCED_CONSOLE=OFF"]))
+    programs = "release" if is_optimized else "bin"
     folder.mkdir(parents=True, exist_ok=True)
     with open(folder / "lock", "wb") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -36,6 +55,7 @@ def released_build(commit: str, is_optimized: bool = False) -> Path:
         if archive.returncode:
             raise Skip(f"needs a clone with commit {commit}: git fetch --unshallow")
         subprocess.run(["tar", "-xC", folder], input=archive.stdout, check=True)
+        options = ["--preset", "release"] if is_optimized else quick_options(folder)
         for command in (["cmake", *options, "-GNinja", "-B", programs, "-DBUILD_TESTING=OFF"],
                         ["cmake", "--build", programs, "--target", "presenced", "presencectl"]):
             done = subprocess.run(command, cwd=folder, text=True, capture_output=True, check=False)
