@@ -15,6 +15,7 @@
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_input.h"
 #include "replication/apply/chat/apply_room.h"
+#include "replication/apply/peer/apply_outbox.h"
 #include "replication/read/read_room.h"
 
 void rooms_service(const struct im *im, struct strbuf *out)
@@ -94,7 +95,9 @@ void rooms_leave(struct session *s, uint64_t n, struct span room, struct span bo
     Store__RoomLeave *leave = mem_zeroed(1, sizeof(*leave));
     store__room_leave__init(leave);
     leave->room = im_command_text(room);
-    leave->body = im_command_bytes(body);
+    /* Leaving cannot be refused, so a payload that does not fit a peer's queue is left out. */
+    if (body.size <= APPLY_OUTBOX_ITEM_MAX)
+        leave->body = im_command_bytes(body);
     command->room_leave = leave;
     if (room.size)
         rooms_reach(s, room, 1);

@@ -21,6 +21,7 @@
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_output.h"
+#include "replication/apply/peer/apply_outbox.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_room.h"
@@ -363,6 +364,26 @@ static void session_input_fill_message(struct pending_op *op, Store__Origin *ori
     proposal_fill(&op->proposal, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
 }
 
+/* Whether the stanza may go to a peer or a federated server. The log would accept a larger one
+ * than their queues do, and it would then be lost without an error. */
+static bool session_input_may_be_queued(const struct pending_op *op)
+{
+    const struct im *im = op->worker->im;
+    const Store__Command *c = op->command;
+    Store__RoomRow *room = NULL;
+
+    if (c && c->body_case == STORE__COMMAND__BODY_SUBSCRIBE)
+        return im_peer_of(im, span_text(c->subscribe->to)) != 0;
+    if (c) /* a remote user who enters later gets the occupant's presence too */
+        return c->body_case == STORE__COMMAND__BODY_ROOM_ENTER;
+    /* For other messages, the state machine checks the size and bounces them. */
+    if (span_is_none(op->packet->room) || read_room(im_view(im), op->packet->room, &room) != 1)
+        return false;
+    const bool has_mirrors = room->n_mirrors > 0;
+    store__room_row__free_unpacked(room, NULL);
+    return has_mirrors;
+}
+
 static int session_input_propose(struct pending_op *op,
                                  const struct inbound_seq_origin *numbers)
 {
@@ -384,6 +405,8 @@ static int session_input_propose(struct pending_op *op,
     }
     if (op->proposal.rc < 0)
         return op->proposal.rc;
+    if (op->proposal.command.size > APPLY_OUTBOX_ITEM_MAX && session_input_may_be_queued(op))
+        return ERR_TOO_BIG;
     op->proposal.home = w->loop;
     op->proposal.answered = session_input_answered;
     return replica_propose(im_replica(w->im), &op->proposal);
