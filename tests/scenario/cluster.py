@@ -193,7 +193,7 @@ def wrong_clock():
     node = Server("release", "n7", first.pki)
     node.drop_jemalloc()
     others.append(node)
-    node.environment = {"LD_PRELOAD": FAKETIME, "FAKETIME": "+5m", "DONT_FAKE_MONOTONIC": "1"}
+    node.environment.update(LD_PRELOAD=FAKETIME, FAKETIME="+5m", DONT_FAKE_MONOTONIC="1")
     node.start_blank()
     joins(node, first, first.ctl("node", "token").stdout, REFUSED, "clock", "ahead")
 

@@ -89,6 +89,12 @@ node.begin_stop = lambda: node.process.send_signal(signal.SIGABRT)"""
 
 
 @case
+def a_script_that_ends_early_fails():
+    results = run_script({"first": "pass", "leaves": "sys.exit(0)", "last": "pass"})
+    expect([result.state for result in results.values()] == ["passed", "failed"], results)
+
+
+@case
 def undefined_behaviour_fails_a_fuzzer():
     presets = json.loads((ROOT / "CMakePresets.json").read_text())["configurePresets"]
     options = next(p for p in presets if p["name"] == "fuzz")["cacheVariables"]

@@ -13,7 +13,7 @@ import cases
 
 SANITIZER_CODES = (23, 66)  # the exit statuses of SANITIZER_OPTIONS
 SANITIZER_OPTIONS = {
-    "ASAN_OPTIONS": "detect_leaks=1:exitcode=23",
+    "ASAN_OPTIONS": "detect_leaks=1:exitcode=23:verify_asan_link_order=0",  # for LD_PRELOAD
     "UBSAN_OPTIONS": "print_stacktrace=1:exitcode=23",
     "TSAN_OPTIONS": "ignore_noninstrumented_modules=1:exitcode=66:history_size=4",
 }

@@ -86,8 +86,8 @@ def ctest_outcome(case, log, again):
     return results
 
 
-def ctest(preset, label, names, targets=()):
-    """Runs the ctest entries of one label in one build."""
+def ctest(preset, label, names, targets=(), without=()):
+    """Runs the named ctest entries of one label in one build, or all but those in `without`."""
     failure = build(preset, targets)
     if failure:
         yield failure
@@ -98,6 +98,8 @@ def ctest(preset, label, names, targets=()):
         old.unlink(missing_ok=True)
     pattern = "|".join(re.escape(n) for n in names)
     select = ["-R", rf"^{label}\.({pattern})$"] if names else []
+    if without:
+        select += ["-E", rf"^{label}\.({'|'.join(without)})$"]
     jobs = CORES * (2 if label == "unit" else 1)  # units wait for the disk half of their time
     run(["ctest", "--preset", preset, "-L", f"^{label}$", "-j", str(jobs), *select,
          "--output-junit", str(junit), "--test-output-size-passed", "1000000",
@@ -107,7 +109,12 @@ def ctest(preset, label, names, targets=()):
         yield Result(f"{label}.{preset}", "failed", "ctest gave no report", log,
                      f"ctest --preset {preset} -L {label}")
         return
-    for case in ElementTree.parse(junit).getroot().iter("testcase"):
+    ran = list(ElementTree.parse(junit).getroot().iter("testcase"))
+    for name in {f"{label}.{n}" for n in names} - {case.get("name") for case in ran}:
+        yield Result(name, "failed", "ctest has no such test", log)
+    if not ran and not names:
+        yield Result(stem, "failed", "ctest has no tests of this label", log)
+    for case in ran:
         one = LOGS / f"{case.get('name')}.{preset}.log"
         one.write_text(case.findtext("system-out") or "")
         yield from ctest_outcome(case, one, f"ctest --preset {preset} "
@@ -120,20 +127,20 @@ def tap(part, script, cases, limit_s, arguments, again, omitted=None, env=None):
     log.unlink(missing_ok=True)
     code = run([sys.executable, "-B", str(script), *arguments, *cases], log, limit_s,
                {"PRESENCED_OMIT": json.dumps(omitted or {}), **(env or {})})
-    seen, failed = set(), 0
-    for line in log.read_text(errors="replace").splitlines():
-        found = re.match(r"(not )?ok \d+ - (\S+)(?: # SKIP (.*))?", line)
-        if not found:
-            continue
+    text = log.read_text(errors="replace")
+    seen, failed, count = set(), 0, 0
+    for found in re.finditer(r"(?m)^(not )?ok \d+ - (\S+)(?: # SKIP ?(.*))?", text):
+        count += 1
         seen.add(found.group(2))
         name = f"{script.stem}.{found.group(2)}"
-        state = "failed" if found.group(1) else "skipped" if found.group(3) else "passed"
+        state = "failed" if found.group(1) else "passed" if found.group(3) is None else "skipped"
         failed += state == "failed"
         if found.group(3) != IN_FIRST_LEVEL:
             yield Result(f"{part}.{name}", state, found.group(3) or "", log, f"{again} {name}")
-    if not seen or (code != 0 and not failed):
-        yield Result(f"{part}.{script.stem}", "failed", f"ended with {code}", log,
-                     f"{again} {script.stem}")
+    plan = re.search(r"(?m)^1\.\.(\d+)$", text)
+    if not seen or (code != 0 and not failed) or (plan and int(plan[1]) != count):
+        yield Result(f"{part}.{script.stem}", "failed", f"ended with {code} after {count} cases",
+                     log, f"{again} {script.stem}")
     else:
         missing = [c for c in cases if not any(s == c or s.startswith(f"{c}_") for s in seen)]
         for case in missing + [c for c in omitted or () if c not in seen and not cases]:

@@ -30,8 +30,20 @@ def omitted(file, script, kind):
     return {case: f"{kind}: {why}" for case, why in cases_by_script(file).get(script, {}).items()}
 
 
-def unknown(file, name):
-    return Result(f"{Path(file).stem}.{name}", "failed", f"tests/{file} names no such test")
+def chosen_cases(names):
+    """{script: cases} of names that are SCRIPT or SCRIPT.CASE."""
+    chosen = {}
+    for name in names:
+        script, _, case = name.partition(".")
+        chosen.setdefault(script, []).extend([case] if case else [])
+    return chosen
+
+
+def unknown_scripts(known):
+    """A failure for each name that is no script. A wrong case fails when its script runs."""
+    for name in ("quick", "long_only", "sanitized", "not_sanitized", "longest"):
+        for script in cases_by_script(f"{name}.txt").keys() - known:
+            yield Result(f"{name}.{script}", "failed", f"tests/{name}.txt names no such script")
 
 
 def longest_first(scripts):

@@ -205,7 +205,8 @@ def part_tidy(names, is_fast):
     """Style as tests; clang-tidy (lint) is the slow one."""
     if names != ["lint"]:
         preset = "dev" if is_fast or names else "release"  # whichever is built anyway
-        yield from ctest(preset, "tidy", TIDY_WITH_TOOLS if is_every_part else names, ["presenced"])
+        chosen = TIDY_WITH_TOOLS if is_every_part else [n for n in names if n != "lint"]
+        yield from ctest(preset, "tidy", chosen, ["presenced"])
     if "lint" in started:
         yield started["lint"].result()
     elif not is_fast and (not names or "lint" in names):
@@ -238,15 +239,6 @@ def node_scripts():
     return [s for part in ("scenario", "interop") for s in scripts(part) if s.stem not in BY_NAME]
 
 
-def chosen_cases(names):
-    """{script: cases} of names that are SCRIPT or SCRIPT.CASE."""
-    chosen = {}
-    for name in names:
-        stem, _, case = name.partition(".")
-        chosen.setdefault(stem, []).extend([case] if case else [])
-    return chosen
-
-
 def run_scripts(chosen, results_of):
     """Runs results_of(script) for each. Each has addresses of its own, and mostly waits."""
     def timed(script):
@@ -273,7 +265,8 @@ def part_scripts(part, names, presets):
             return
     if not names:
         yield from left_out_scripts(part)
-    chosen = chosen_cases(names or [s.stem for s in scripts(part) if s.stem not in BY_NAME])
+    chosen = run_lists.chosen_cases(
+        names or [s.stem for s in scripts(part) if s.stem not in BY_NAME])
     done = run_lists.cases_by_script("quick.txt") if is_every_part else {}
     chosen = {stem: cases for stem, cases in chosen.items() if done.get(stem, True)}
 
@@ -285,14 +278,6 @@ def part_scripts(part, names, presets):
                    ["--long"] if is_long else [], f"./tests/run {part}", None if names else omitted)
 
     yield from run_scripts([s for s in scripts(part) if s.stem in chosen], results_of)
-
-
-def unknown_scripts():
-    """tap() finds the wrong cases of scripts that exist."""
-    stems = {s.stem for s in node_scripts()}
-    for file in ("quick.txt", "long_only.txt", "sanitized.txt", "not_sanitized.txt", "longest.txt"):
-        yield from (run_lists.unknown(file, stem) for stem in run_lists.cases_by_script(file)
-                    if stem not in stems)
 
 
 def part_scenario(names, is_fast):
@@ -325,7 +310,7 @@ def part_sanitized(names, is_fast):
     if is_every_part and not is_all:
         names = run_lists.rows("sanitized.txt")
         yield needs_all("sanitized.others", "every other script")
-    chosen = chosen_cases(names or names_of("sanitized"))
+    chosen = run_lists.chosen_cases(names or names_of("sanitized"))
 
     def results_of(script):
         omitted = {**run_lists.omitted("long_only.txt", script.stem, NOT_SANITIZED),
@@ -333,7 +318,7 @@ def part_sanitized(names, is_fast):
         return tap("sanitized", script, chosen[script.stem], 2 * SCRIPT_LIMIT_S, [],
                    "./tests/run sanitized", omitted, {"PRESENCED_BUILD": str(ROOT / "build/asan")})
 
-    yield from run_scripts([s for s in sanitizable() if s.stem in chosen], results_of)
+    yield from run_scripts([s for s in node_scripts() if s.stem in chosen], results_of)
 
 
 def interop_programs():
@@ -436,10 +421,8 @@ def first_unit():
 
 
 def first_tidy():
-    later = (*TIDY_WITH_TOOLS, "lint")
-    yield from ctest("release", "tidy", [n for n in names_of("tidy") if n not in later],
-                     FIRST_PROGRAMS)
-    yield from (needs_ci(f"tidy.{name}", f"tidy {name}") for name in later)
+    yield from ctest("release", "tidy", [], FIRST_PROGRAMS, without=TIDY_WITH_TOOLS)
+    yield from (needs_ci(f"tidy.{name}", f"tidy {name}") for name in (*TIDY_WITH_TOOLS, "lint"))
 
 
 def first_sim():
@@ -450,9 +433,9 @@ def first_sim():
 
 def first_scripts():
     """What tests/quick.txt names. Every other script, or its rest, counts as one skipped test."""
-    yield from unknown_scripts()
+    yield from run_lists.unknown_scripts({s.stem for s in node_scripts()})
     yield from ctest("release", "interop", [], FIRST_PROGRAMS)
-    chosen = chosen_cases(run_lists.rows("quick.txt"))
+    chosen = run_lists.chosen_cases(run_lists.rows("quick.txt"))
     yield from run_scripts([s for s in node_scripts() if s.stem in chosen], lambda script: tap(
         script.parent.name, script, chosen[script.stem], SCRIPT_LIMIT_S, [],
         f"./tests/run {script.parent.name}", long_only(script)))
