@@ -36,3 +36,31 @@ enum XML_Status xml_expat_resume(XML_Parser parser)
     (void)mem_budget_set(outer);
     return status;
 }
+
+/* Returns the name, and stores the namespace. Both point into `joined`. */
+static struct span expat_split(const char *joined, struct span *ret_ns)
+{
+    const struct span all = span_text(joined);
+    const size_t border = span_index(all, XML_EXPAT_SEPARATOR);
+    *ret_ns = border < all.size ? span_first(all, border) : SPAN("");
+    return border < all.size ? span_from(all, border + 1) : all;
+}
+
+struct xml_node *xml_expat_element(const char *name, const char **attributes,
+                                   const struct xml_node *parent, struct arena *arena)
+{
+    struct span ns;
+    const struct span local = arena_copy(arena, expat_split(name, &ns));
+    const bool is_shared = parent && span_equal(parent->ns, ns);
+    struct xml_node *n =
+        xml_node_new_span(arena, local, is_shared ? parent->ns : arena_copy(arena, ns));
+    struct xml_attr **end = &n->attrs;
+    for (const char **a = attributes; *a; a += 2) {
+        struct xml_attr *attr = *end = arena_zeroed(arena, sizeof(*attr));
+        attr->name = arena_copy(arena, expat_split(a[0], &ns));
+        attr->ns = ns.size > 0 ? arena_copy(arena, ns) : SPAN("");
+        attr->value = arena_copy(arena, span_text(a[1]));
+        end = &attr->next;
+    }
+    return n;
+}

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "base/util/span.h"
+#include "proto/xml/xml_node.h"
 
 /* The error text for XML_ERROR_NO_MEMORY. */
 #define XML_EXPAT_OVER_BUDGET "the names are too long together with their namespaces"
@@ -23,6 +24,14 @@
 XML_Parser xml_expat_new(const char *encoding, char separator);
 enum XML_Status xml_expat_parse(XML_Parser parser, struct span bytes, bool is_final);
 enum XML_Status xml_expat_resume(XML_Parser parser);
+
+/* It cannot occur in XML, so it is a safe separator of namespace and name. */
+enum { XML_EXPAT_SEPARATOR = 0x01 };
+
+/* Copies a start tag, as a parser with that separator reports it. The element shares its
+ * namespace with the parent, which may be NULL, if they are equal. It is not added to it. */
+struct xml_node *xml_expat_element(const char *name, const char **attributes,
+                                   const struct xml_node *parent, struct arena *arena);
 
 #define XML_EXPAT_VERSION (XML_MAJOR_VERSION * 100 + XML_MINOR_VERSION)
 

@@ -162,42 +162,6 @@ static void text_flush(struct xml_reader *r)
         strbuf_done(&r->text);
 }
 
-/* Splits expat's "namespace \1 name". A namespace equal to the parent's is shared. */
-static void name_split(struct xml_reader *r, const char *joined, struct span *ret_name,
-                       struct span *ret_ns)
-{
-    const struct span all = span_text(joined);
-    const size_t border = span_index(all, '\1');
-    struct span ns = SPAN(""), name = all;
-    if (border < all.size) {
-        ns = span_first(all, border);
-        name = span_from(all, border + 1);
-    }
-    const struct xml_node *parent = r->open ? r->open->node : NULL;
-    *ret_name = arena_copy(r->arena, name);
-    *ret_ns = parent && span_equal(parent->ns, ns) ? parent->ns : arena_copy(r->arena, ns);
-}
-
-static struct xml_node *node_build(struct xml_reader *r, const char *joined,
-                                   const char **attributes)
-{
-    struct span name, ns;
-    name_split(r, joined, &name, &ns);
-    struct xml_node *n = xml_node_new_span(r->arena, name, ns);
-    struct xml_attr **end = &n->attrs;
-    for (const char **a = attributes; *a; a += 2) {
-        struct xml_attr *attr = *end = arena_zeroed(r->arena, sizeof(*attr));
-        const struct span all = span_text(a[0]);
-        const size_t border = span_index(all, '\1');
-        const bool has_ns = border < all.size;
-        attr->ns = has_ns ? arena_copy(r->arena, span_first(all, border)) : SPAN("");
-        attr->name = arena_copy(r->arena, has_ns ? span_from(all, border + 1) : all);
-        attr->value = arena_copy(r->arena, span_text(a[1]));
-        end = &attr->next;
-    }
-    return n;
-}
-
 /* Checks a start tag against the limits. Returns the error text, or NULL. */
 static const char *tag_excess(struct xml_reader *r, const char **attributes)
 {
@@ -237,7 +201,8 @@ static void XMLCALL reader_started(void *arg, const char *name, const char **att
         return;
     }
     text_flush(r);
-    struct xml_node *n = node_build(r, name, attributes);
+    struct xml_node *n =
+        xml_expat_element(name, attributes, r->open ? r->open->node : NULL, r->arena);
     if (!r->open)
         r->written_size = 0;
     if (!written_add(r, n))
@@ -350,8 +315,7 @@ static void XMLCALL reader_comment(void *arg, const char *data)
 
 static void parser_make(struct xml_reader *r)
 {
-    /* 0x01 cannot occur in XML, so it is a safe separator of namespace and name. */
-    XML_Parser p = xml_expat_new("UTF-8", '\1');
+    XML_Parser p = xml_expat_new("UTF-8", XML_EXPAT_SEPARATOR);
     r->parser = p;
     /* Deferral would hold back a complete element until more bytes arrive. */
     (void)XML_SetReparseDeferralEnabled(p, XML_FALSE);

@@ -3,7 +3,9 @@
  * same elements; and what was parsed and is written parses to the same tree again. */
 #include <assert.h>
 
+#include "base/util/mem_budget.h"
 #include "base/util/strbuf.h"
+#include "proto/xml/xml_expat.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"
 
@@ -64,6 +66,16 @@ static void run(struct span in, size_t piece, bool parks, bool checks, struct st
     xml_reader_free(r);
 }
 
+/* However a call ends, its memory budget does not outlast it. */
+static void check_budget(struct span in)
+{
+    XML_Parser parser = xml_expat_new("UTF-8", XML_EXPAT_SEPARATOR);
+    (void)xml_expat_parse(parser, in, true);
+    const size_t left = mem_budget_set(SIZE_MAX);
+    assert(left == SIZE_MAX);
+    XML_ParserFree(parser);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     const struct span in = span_of(bytes, size);
@@ -73,6 +85,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 
     if (size == 0 || size > 4096)
         return 0;
+    check_budget(in);
     run(in, size, false, true, &whole);
     run(in, 1, false, false, &cut);
     run(in, 3 + size / 32, true, false, &parked); /* a parser each time: not too many */
