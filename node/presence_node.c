@@ -30,6 +30,7 @@
 #include "node/node_monitor.h"
 #include "node/node_ports.h"
 #include "node/node_report.h"
+#include "node/node_store.h"
 #include "node/presence_node_core.h"
 #include "node/pws_server.h"
 #include "node/sip_server.h"
@@ -51,17 +52,6 @@ enum {
 };
 
 static void node_stop(struct presence_node *node, enum presence_node_exit why);
-static void node_replica_failed(int rc, const char *why, void *arg);
-
-/* After this, a read error leaves cluster_settings_get() with these settings. */
-static int node_load_settings(const struct presence_node *node, struct strbuf *why)
-{
-    struct cluster_settings settings;
-    const int rc = cluster_settings_load(&settings, replica_view(node->replica));
-    if (rc < 0)
-        strbuf_add_text(why, "the cluster settings cannot be read from the store");
-    return rc;
-}
 
 /* ---- Serving ---------------------------------------------------------------------------- */
 
@@ -129,9 +119,10 @@ static void node_try_serving(void *arg)
         return;
     }
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    const int loaded = node_load_settings(node, &why); /* it may have joined since its start */
+    /* The node may have joined since its start. */
+    const int loaded = node_store_load_settings(node->replica, &why);
     if (loaded < 0)
-        node_replica_failed(loaded, why.data, node);
+        node_store_failed(loaded, why.data, node);
     if (node->config->role == NODE_CONFIG_WITNESS) {
         store__cluster_row__free_unpacked(cluster, NULL);
         atomic_cell_set(&node->phase, NODE_VOTING);
@@ -169,16 +160,6 @@ static void node_replica_changed(void *arg)
 {
     struct presence_node *node = arg;
     loop_call_send(node->main, node_try_serving, node);
-}
-
-/* Runs on any thread. Exits at once: nothing may be acknowledged any more, and a
- * graceful shutdown is not worth that risk. */
-static void node_replica_failed(int rc, const char *why, void *arg)
-{
-    (void)arg;
-    log_error("store: failed, stopping the node immediately", LOG_STR("why", why), LOG_RC(rc));
-    _exit(rc == ERR_CORRUPT || rc == ERR_FOREIGN ? PRESENCE_NODE_EXIT_STORE_DAMAGED
-                                                 : PRESENCE_NODE_EXIT_STORE_FAILED);
 }
 
 static void node_cluster_initialised(const char *domain, void *arg)
@@ -415,7 +396,7 @@ static int node_open_replica(struct presence_node *node, struct strbuf *why)
     if (rc < 0)
         return rc;
 
-    const struct replica_events events = {.failed = node_replica_failed,
+    const struct replica_events events = {.failed = node_store_failed,
                                           .changed = node_replica_changed,
                                           .send = node_send,
                                           .wanted = node_want_state,
@@ -432,7 +413,7 @@ static int node_open_replica(struct presence_node *node, struct strbuf *why)
                                           .keep_entries = node->config->limits.log_entries};
     rc = replica_open(&config, &events, &node->replica, why);
     if (rc == 0)
-        rc = node_load_settings(node, why);
+        rc = node_store_load_settings(node->replica, why);
     return rc < 0 || !node->cluster ? rc : cluster_open(node->cluster, node->replica, why);
 }
 
