@@ -89,7 +89,8 @@ def a_repeated_namespace_is_refused():
     client = new_client(cluster().nodes[0], BoshWire)
     client.send(stanza)
     ended_with = stream_error(client, LIMIT_S)
-    expect("policy-violation" in (ended_with, client.condition), ended_with, client.condition)
+    # BOSH refuses the whole request, as for every other limit of the parser.
+    expect(client.condition == "bad-request", ended_with, client.condition)
 
 
 @case
