@@ -45,11 +45,13 @@ def wait_for(what, condition, limit_s=10):
     """Waits for an event, with a deadline; returns the condition's first true value."""
     deadline = time.monotonic() + limit_s
     while True:
+        begun = time.monotonic()
         seen = condition()
         if seen:
             return seen
         expect(time.monotonic() < deadline, f"no {what} within {limit_s} s")
-        time.sleep(0.02)
+        # A condition that starts a program must leave processor time to the nodes.
+        time.sleep(min(max(0.02, time.monotonic() - begun), 0.1))
 
 
 def choose(names):

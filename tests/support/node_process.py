@@ -13,7 +13,8 @@ import cases
 
 SANITIZER_CODES = (23, 66)  # the exit statuses of SANITIZER_OPTIONS
 SANITIZER_OPTIONS = {
-    "ASAN_OPTIONS": "detect_leaks=1:exitcode=23:verify_asan_link_order=0",  # for LD_PRELOAD
+    # Some cases use LD_PRELOAD. The default quarantine would double the size of each node.
+    "ASAN_OPTIONS": "detect_leaks=1:exitcode=23:verify_asan_link_order=0:quarantine_size_mb=64",
     "UBSAN_OPTIONS": "print_stacktrace=1:exitcode=23",
     "TSAN_OPTIONS": "ignore_noninstrumented_modules=1:exitcode=66:history_size=4",
 }

@@ -183,12 +183,17 @@ tls:
         """Starts and waits until presencectl is answered."""
         self.spawn()
         deadline = time.monotonic() + START_LIMIT_S
-        while self.ctl("cluster", "status", may_fail=True).returncode == 3:
+        while not self.has_socket() or self.ctl("cluster", "status", may_fail=True).returncode == 3:
             expect(self.process.poll() is None, "presenced ended with", self.process.poll(),
                    self.tail())
             expect(time.monotonic() < deadline, "presenced does not answer", self.tail())
             time.sleep(0.02)
         return self
+
+    def has_socket(self):
+        """Much cheaper than a run of presencectl."""
+        with socket.socket(socket.AF_UNIX) as probe:
+            return probe.connect_ex(f"{self.folder}/run/admin.sock") == 0
 
     def start(self):
         """Starts and waits until clients are served."""
