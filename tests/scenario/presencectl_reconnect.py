@@ -158,9 +158,10 @@ def slow_prompts_and_files():
 
 
 def apply_until_it_reads_a_secret(name, route):
-    """By then, `config apply` has had the answers to its first requests."""
+    """By then, `config apply` has asked for the first user, and will ask for the second."""
     secret, file = SlowFile(f"{name}.secret"), server().folder / f"{name}.yaml"
-    file.write_text(f"appuser: [{{name: {name}, password: {{file: {secret.path}}}}}]\n")
+    users = (f"{{name: {name}{n}, password: {{file: {secret.path}}}}}" for n in (1, 2))
+    file.write_text(f"appuser: [{', '.join(users)}]\n")
     process = start(*route, "config", "apply", "--file", file)
     secret.wait_for_reader()
     return process, secret
@@ -175,7 +176,7 @@ def the_node_restarts_between_two_requests():
     node.start()
     for name, (process, secret) in waiting.items():
         secret.deliver("a password\n")
-        says(result_of(process), OK, f"+ appuser {name}")
+        says(result_of(process), OK, f"+ appuser {name}1", f"+ appuser {name}2")
 
 
 @case
