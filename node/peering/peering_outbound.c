@@ -15,6 +15,7 @@
 enum {
     OUTBOUND_FRAME_ITEMS = 512,
     OUTBOUND_FRAME_SIZE = 128 << 10, /* bytes; the last item may exceed it */
+    OUTBOUND_ALONE_SIZE = 1 << 20,   /* a larger item might not fit a frame after others */
     OUTBOUND_RECIPIENTS_SIZE = 64 << 10,
 };
 
@@ -259,6 +260,10 @@ static void outbound_take_transient(struct outbound_filling *f, uint64_t positio
     struct peering_outbound *o = f->outbound;
 
     while (o->first && o->first->after < position && outbound_has_space(f)) {
+        if (f->frame->n_items > 0 && o->first->size > OUTBOUND_ALONE_SIZE) {
+            f->size = OUTBOUND_FRAME_SIZE; /* it starts the next frame */
+            return;
+        }
         f->frame->items[f->frame->n_items++] = outbound_make_item(o->first, f->arena);
         f->size += o->first->size;
         outbound_drop_first(o);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/core/xmpp_iq.h"
+#include "cluster/link/cluster_types.h"
 
 #include <string.h>
 
@@ -17,6 +18,12 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/read/read_node.h"
 
+/* Bytes of an answer, which can be larger than any stanza that was received. */
+enum {
+    IQ_ANSWER_MAX = CLUSTER_LIVE_MAX - (128 << 10), /* with its envelope, it fits a note */
+    IQ_PEER_ANSWER_MAX = 2016 << 10, /* with its envelope, it fits a peer's frame of 2 MiB */
+};
+
 /* Routes a reply to a remote JID through its domain's gate, which may be on any node. */
 static void iq_send_remote(struct im_worker *w, const struct xml_node *answer)
 {
@@ -25,7 +32,9 @@ static void iq_send_remote(struct im_worker *w, const struct xml_node *answer)
     struct stanza stanza;
     if (stanza_parse(UNCONST(answer), &stanza, &condition) != 0)
         return;
-    if (xml_writer_size(answer, SPAN(XMPP_NS_CLIENT)) <= XML_WRITER_STANZA_MAX) {
+    const size_t size_max =
+        im_peer_of(im_worker_im(w), stanza.to) ? IQ_PEER_ANSWER_MAX : IQ_ANSWER_MAX;
+    if (xml_writer_size(answer, SPAN(XMPP_NS_CLIENT)) <= size_max) {
         xml_writer_children(&body, answer, SPAN(XMPP_NS_CLIENT));
     } else { /* a long list that was not requested in pages */
         CLEANUP(arena_done) struct arena arena = {0};
