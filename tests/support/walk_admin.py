@@ -14,6 +14,7 @@ from walk_site import LDAP_USERS, LIMIT_S, STANZA_MAX, USER_PASSWORD, Refused, U
 USER_ID_MAX = 128  # bytes
 TEAM_NAME_MAX = 512
 FIELD_MAX = 256
+MESSAGE_MAX = 10000
 USERS_MIN = 6
 CHANGED_SETTINGS_MAX = 3  # more would leave too few operations that succeed
 
@@ -75,7 +76,7 @@ def user_disable(site, rng):
     node = site.node(rng, user.is_at_peer)
     site.admin(node, "user", "disable", user.jid)
     site.drop_clients(user)
-    site.admin(node, "user", "enable", user.jid)
+    site.insist(node, "user", "enable", user.jid)
 
 
 def user_link(site, rng):
@@ -182,20 +183,20 @@ def message_send(site, rng):
     targets = [("--user", local_user(site, rng).jid)]
     targets += [("--team", team) for team in site.teams[:1]]
     targets += [("--room", room) for room in site.rooms[:1]]
-    text = values.text(rng, 16384)
+    text = values.text(rng, MESSAGE_MAX)
     site.admin(site.node(rng), "message", "send", "-", *rng.choice(targets), stdin=text)
 
 
 def announce(site, rng):
     when = rng.choice(((), ("--daily",), ("--welcome",)))
-    site.admin(site.node(rng), "announce", "send", values.text(rng, 4096), *when)
+    site.admin(site.node(rng), "announce", "send", values.text(rng, MESSAGE_MAX), *when)
 
 
 def restore_settings(site, rng, kept=0):
     while len(site.settings) > kept:
         is_at_peer, name = next(iter(site.settings))
         value = STANZA_MAX if name == "xmpp.stanza_max" else "--default"
-        site.node(rng, is_at_peer).insist("setting", "set", name, value)
+        site.insist(site.node(rng, is_at_peer), "setting", "set", name, value)
         del site.settings[is_at_peer, name]
 
 

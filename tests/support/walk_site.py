@@ -13,7 +13,7 @@ import json
 import select
 import ssl
 
-from cases import expect
+from cases import expect, wait_for
 from jobs import add_directory
 from peers import peer
 from people import condition
@@ -125,14 +125,14 @@ class Site(contextlib.ExitStack):
         self.peer.start()
         for node in (first, self.peer):
             for name, value in {**RATE_SETTINGS, "xmpp.stanza_max": STANZA_MAX}.items():
-                node.insist("setting", "set", name, value)
+                self.insist(node, "setting", "set", name, value)
         peer(first, self.peer)
         entries = [person(u, f"{u}@{DOMAIN}") for u in LDAP_USERS]
         entries += [group(f"group{i}", LDAP_USERS[0]) for i in range(2)]
         self.slapd = self.enter_context(contextlib.closing(Slapd(entries, pki=first.pki))).start()
         options = ("--sync-groups", "--enterprise-groups")
         add_directory(first, "corp", self.slapd, *options, base=SUFFIX)
-        first.insist("ldap", "sync", "corp")
+        self.insist(first, "ldap", "sync", "corp")
 
     def nodes(self):
         return [*self.cluster.nodes, self.peer]
@@ -154,6 +154,19 @@ class Site(contextlib.ExitStack):
             code = json.loads(done.stdout)["error"]["code"]
         expect(code not in INTERNAL_CODES, "presencectl", *arguments, done.stdout, done.stderr)
         raise Refused(f"{code} {done.stderr.strip()}")
+
+    def insist(self, node, *arguments):
+        """The same for a command that must succeed; it waits for a leader."""
+
+        def is_done():
+            try:
+                self.admin(node, *arguments)
+            except Refused as refusal:
+                expect(str(refusal).startswith("UNAVAILABLE"), arguments, refusal)
+                return False
+            return True
+
+        wait_for("leader", is_done, LIMIT_S)
 
     def count_delivery(self, client, element):
         """Counts the stanzas that have reached another user."""
