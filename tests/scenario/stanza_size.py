@@ -26,6 +26,12 @@ LIMIT_S = 60
 WRITTEN_MAX = 1536 * 1024
 DEFAULT_STANZA_MAX, LARGEST_STANZA_MAX = 256 * 1024, 1024 * 1024
 DIRECTED_MAX = 500
+PUBSUB = "http://jabber.org/protocol/pubsub"
+KEEP_TWO_ITEMS = (
+    "<publish-options><x xmlns='jabber:x:data' type='submit'><field var='FORM_TYPE'>"
+    f"<value>{PUBSUB}#publish-options</value></field>"
+    "<field var='pubsub#max_items'><value>2</value></field></x></publish-options>"
+)
 FOREIGN = "foreign.test"
 stack = contextlib.ExitStack()
 
@@ -35,6 +41,7 @@ def cluster():
     made = stack.enter_context(contextlib.closing(Cluster(3)))
     for name in ("xmpp.rate", "xmpp.burst"):
         made.nodes[0].insist("setting", "set", name, "1GiB")
+    made.nodes[0].insist("setting", "set", "xmpp.cpu_ms_per_second", 1000)
     return made
 
 
@@ -137,13 +144,43 @@ def the_largest_session_record_is_mirrored():
         expect(answer.tag == SM + "resumed" and int(answer.get("h")) == DIRECTED_MAX + 1)
 
 
-@case
-def a_peer_accepts_a_tag_that_has_grown():
+@functools.cache
+def peer_node():
     first = cluster().nodes[0]
     west = stack.enter_context(contextlib.closing(Server(name="west", pki=first.pki))).start()
     peer(first, west)
-    one, other = new_client(first), new_client(west)
-    wait_drained(west)
+    return west
+
+
+def clients_of_two_clusters():
+    nodes = (cluster().nodes[0], peer_node())
+    clients = [new_client(node) for node in nodes]
+    for node in nodes:
+        wait_drained(node)
+    return clients
+
+
+@case
+def an_answer_to_a_peer_must_fit_its_frame():
+    with largest_stanzas():
+        owner, reader = clients_of_two_clusters()
+        subscribe(owner, reader)
+        for size, wanted in ((1_000_000, "iq result"), (1_045_000, "resource-constraint")):
+            for name in ("a", "b"):
+                item = f"<item id='{name}'><x xmlns='urn:example:a'>{'x' * size}</x></item>"
+                publish = f"<publish node='large'>{item}</publish>{KEEP_TWO_ITEMS}"
+                answer = owner.ask(f"<pubsub xmlns='{PUBSUB}'>{publish}</pubsub>", "set")
+                expect(answer.get("type") == "result", show(answer))
+            request = f"<pubsub xmlns='{PUBSUB}'><items node='large'/></pubsub>"
+            to = owner.jid.partition("/")[0]
+            reader.send(f"<iq type='get' id='items' to='{to}'>{request}</iq>")
+            answer = reader.until(lambda e: e.get("id") == "items", LIMIT_S)
+            expect(condition(answer) == wanted, size, condition(answer))
+
+
+@case
+def a_peer_accepts_a_tag_that_has_grown():
+    one, other = clients_of_two_clusters()
     attributes = "".join(f" p:a{i}=''" for i in range(128))
     for tag in ("<i a='" + '"' * 16000 + "'/>", f"<i{attributes}/>"):
         extra = f"<x xmlns='urn:example:a' xmlns:p='urn:example:b'>{tag}</x>"
