@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/admin_server.h"
 
-#include <assert.h>
-
 #include "admin/access/audit_trail.h"
 #include "admin/admin_conn.h"
 #include "admin/admin_forwarded.h"
@@ -15,7 +13,6 @@
 #include "base/event/pool.h"
 #include "base/net/listener.h"
 #include "base/net/tls_context.h"
-#include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"

@@ -7,7 +7,6 @@
 #include "cluster/transfer/checkpoint_service.h"
 #include "cluster/transfer/file_service.h"
 #include "presenced/link/v1/link.pb-c.h"
-#include "proto/rpc/rpc_call.h"
 
 static const struct rpc_method methods[] = {
     {.path = JOIN_SERVER_PATH,

@@ -16,15 +16,9 @@
 
 enum { IDENTITY_TEXT_SIZE = 17 }; /* 16 hexadecimal digits and a line feed */
 
-static void close_fd(const int *fd)
-{
-    if (*fd >= 0)
-        (void)close(*fd);
-}
-
 static int identity_read(const char *path, uint64_t *ret_node_id, struct strbuf *why)
 {
-    CLEANUP(close_fd) int fd = open(path, O_RDONLY | O_CLOEXEC);
+    CLEANUP(cleanup_close) int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return errno == ENOENT ? 1 : node_dir_failed("cannot read", path, why);
 
@@ -47,9 +41,9 @@ static int identity_write(const char *data_dir, const char *path, uint64_t id,
 {
     CLEANUP(strbuf_done) struct strbuf beside = {0};
     strbuf_printf(&beside, "%s.new", path);
-    CLEANUP(close_fd)
+    CLEANUP(cleanup_close)
     int fd = open(beside.data, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    CLEANUP(close_fd) int dir = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    CLEANUP(cleanup_close) int dir = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     char text[IDENTITY_TEXT_SIZE + 1];
     (void)snprintf(text, sizeof(text), "%016" PRIx64 "\n", id);
     if (fd < 0 || dir < 0 || write(fd, text, IDENTITY_TEXT_SIZE) != IDENTITY_TEXT_SIZE ||

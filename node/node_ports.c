@@ -3,7 +3,6 @@
 
 #include "base/net/listener.h"
 #include "base/net/tls_context.h"
-#include "base/util/err.h"
 #include "cluster/services/config/node_config.h"
 #include "node/xmpp/c2s/c2s.h"
 

@@ -47,11 +47,6 @@ struct retention {
     void *arg;
 };
 
-static void retention_set_timer(struct retention *r, uint64_t in_ms)
-{
-    loop_timer_after(r->config.loop, &r->timer, in_ms);
-}
-
 static void retention_finish(struct retention *r)
 {
     proposal_release(&r->proposal);
@@ -74,7 +69,8 @@ static void retention_answered(struct proposal *proposal, void *owner)
     if (r->is_in_record && proposal->rc == 0)
         r->record_after = proposal->result->number;
     /* A slow disk or a busy cluster lengthens the step, and so the pause. */
-    retention_set_timer(r, 1 + loop_now_ms(r->config.loop) - r->proposed_ms);
+    loop_timer_after(r->config.loop, &r->timer,
+                     1 + loop_now_ms(r->config.loop) - r->proposed_ms);
 }
 
 /* ---- Rounds ----------------------------------------------------------------------------- */
@@ -145,7 +141,7 @@ static void retention_propose(struct retention *r, const Store__Command *command
     r->proposed_ms = loop_now_ms(r->config.loop);
     r->is_proposed = replica_propose(r->config.replica, &r->proposal) == 0;
     if (!r->is_proposed)
-        retention_set_timer(r, RETENTION_ROUND_MS);
+        loop_timer_after(r->config.loop, &r->timer, RETENTION_ROUND_MS);
 }
 
 static void retention_trim(struct retention *r, uint64_t before_us)
@@ -187,7 +183,7 @@ static void retention_after_archives(struct retention *r, uint64_t record_days)
     r->is_in_record = retention_trim_record(r, record_days);
     metric_set(r->running, r->is_in_record);
     if (!r->is_in_record)
-        retention_set_timer(r, RETENTION_ROUND_MS);
+        loop_timer_after(r->config.loop, &r->timer, RETENTION_ROUND_MS);
 }
 
 static void retention_due(struct wheel_timer *timer, void *arg)
@@ -222,7 +218,7 @@ static void retention_due(struct wheel_timer *timer, void *arg)
     metric_set(r->running, has_next);
     r->has_more = has_next && passed == RETENTION_STEP_USERS;
     if (r->has_more) {
-        retention_set_timer(r, RETENTION_STEP_MS);
+        loop_timer_after(r->config.loop, &r->timer, RETENTION_STEP_MS);
         return;
     }
     if (has_next) {
@@ -241,7 +237,7 @@ struct retention *retention_open(const struct retention_config *config)
     r->proposal.home = config->loop;
     r->proposal.answered = retention_answered;
     r->timer = (struct wheel_timer){.expired = retention_due, .arg = r};
-    retention_set_timer(r, config->first_ms);
+    loop_timer_after(r->config.loop, &r->timer, config->first_ms);
     return r;
 }
 

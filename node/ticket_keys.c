@@ -4,7 +4,6 @@
 #include <openssl/core_names.h>
 #include <openssl/crypto.h>
 #include <openssl/kdf.h>
-#include <string.h>
 
 #include "base/event/loop.h"
 #include "base/net/tls_context.h"
@@ -33,11 +32,6 @@ struct ticket_keys {
     void (*closed)(void *arg);
     void *arg;
 };
-
-static void ticket_keys_set_timer(struct ticket_keys *t, uint64_t in_ms)
-{
-    loop_timer_after(t->config.loop, &t->timer, in_ms);
-}
 
 /* HKDF-Expand (RFC 5869, 2.3); the secret is random, so it needs no extraction. */
 static void ticket_keys_derive(ProtobufCBinaryData secret,
@@ -133,7 +127,7 @@ static void ticket_keys_look(struct wheel_timer *timer, void *arg)
         ticket_keys_propose(t, row ? row->index : 0);
     if (row)
         store__ticket_key_row__free_unpacked(row, NULL);
-    ticket_keys_set_timer(t, TICKET_KEYS_LOOK_MS);
+    loop_timer_after(t->config.loop, &t->timer, TICKET_KEYS_LOOK_MS);
 }
 
 /* ---- Lifecycle -------------------------------------------------------------------------- */
@@ -145,7 +139,7 @@ struct ticket_keys *ticket_keys_open(const struct ticket_keys_config *config)
     t->proposal.home = config->loop;
     t->proposal.answered = ticket_keys_answered;
     t->timer = (struct wheel_timer){.expired = ticket_keys_look, .arg = t};
-    ticket_keys_set_timer(t, 0);
+    loop_timer_after(t->config.loop, &t->timer, 0);
     return t;
 }
 

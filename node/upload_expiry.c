@@ -35,11 +35,6 @@ static void upload_expiry_finish(struct upload_expiry *f)
     free(f);
 }
 
-static void upload_expiry_set_timer(struct upload_expiry *f, uint64_t in_ms)
-{
-    loop_timer_after(f->config.loop, &f->timer, in_ms);
-}
-
 static bool upload_expiry_is_kept(struct span id, void *arg)
 {
     const struct upload_expiry *f = arg;
@@ -69,7 +64,7 @@ static void upload_expiry_worked(uv_work_t *work, int status)
     if (f->closed)
         upload_expiry_finish(f);
     else
-        upload_expiry_set_timer(f, UPLOAD_EXPIRY_ROUND_MS);
+        loop_timer_after(f->config.loop, &f->timer, UPLOAD_EXPIRY_ROUND_MS);
 }
 
 static void upload_expiry_due(struct wheel_timer *timer, void *arg)
@@ -79,7 +74,7 @@ static void upload_expiry_due(struct wheel_timer *timer, void *arg)
     const uint64_t now_us = f->config.now_us();
     (void)timer;
     if (cluster_settings_load(&settings, replica_view(f->config.replica)) < 0) {
-        upload_expiry_set_timer(f, UPLOAD_EXPIRY_ROUND_MS);
+        loop_timer_after(f->config.loop, &f->timer, UPLOAD_EXPIRY_ROUND_MS);
         return;
     }
     const uint64_t keep_us = settings.upload_keep_days * UPLOAD_EXPIRY_DAY_US;
@@ -95,7 +90,7 @@ struct upload_expiry *upload_expiry_open(const struct upload_expiry_config *conf
     struct upload_expiry *f = mem_zeroed(1, sizeof(*f));
     f->config = *config;
     f->timer = (struct wheel_timer){.expired = upload_expiry_due, .arg = f};
-    upload_expiry_set_timer(f, config->first_ms);
+    loop_timer_after(f->config.loop, &f->timer, config->first_ms);
     return f;
 }
 

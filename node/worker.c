@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/worker.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <unistd.h>
 

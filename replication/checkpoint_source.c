@@ -3,7 +3,6 @@
 
 #include "base/event/loop.h"
 #include "base/sys/dir_tree.h"
-#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"

@@ -2,7 +2,6 @@
 #include "replication/replica.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
 

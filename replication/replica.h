@@ -198,3 +198,13 @@ struct replica_status {
     uint64_t store_size;                           /* bytes, state database */
 };
 void replica_status(struct replica *r, struct replica_status *ret_status);
+
+/* The member with this id, or NULL. */
+static inline const struct replica_member *
+replica_group_member(const struct replica_group *group, uint64_t id)
+{
+    for (size_t i = 0; i < group->member_count; i++)
+        if (group->members[i].id == id)
+            return &group->members[i];
+    return NULL;
+}

@@ -20,7 +20,6 @@
 #include "presenced/admin/v1/access.pb-c.h"
 #include "proto/rpc/object/kinds_access.h"
 #include "replication/read/read_node.h"
-#include "replication/replica.h"
 
 enum {
     CREDENTIAL_DAY_S = 86400,
@@ -31,11 +30,6 @@ enum {
 };
 
 typedef Admin__AdminCredential admin_credential;
-
-static const struct statedb_view *credential_view(const struct rpc_call *call)
-{
-    return replica_view(services_context_of(call)->replica);
-}
 
 static admin_credential *credential_new(struct rpc_call *call, char *holder, char *role)
 {
@@ -148,7 +142,7 @@ static void credential_create_certificate(struct rpc_call *call,
     admin_credential *c = credential_begin(call, ask->holder, ask->role, ask->valid_seconds);
     if (!c)
         return;
-    if (read_node_authority(credential_view(call), &row) < 1 ||
+    if (read_node_authority(services_context_view(call), &row) < 1 ||
         cluster_ca_open(span_text(row->certificate), span_text(row->key), &ca) < 0) {
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
                       "the cluster has no CA yet");
@@ -233,9 +227,9 @@ static void credential_list(struct rpc_call *call, const ProtobufCMessage *reque
     if (!services_context_has_directory(call))
         return;
     page.list.credentials = arena_zeroed(&call->arena, page.max * sizeof(void *));
-    const int rc =
-        object_store_list(credential_view(call), call->method->data, span_text(ask->prefix),
-                          span_text(ask->page_token), credential_page_add, &page);
+    const int rc = object_store_list(services_context_view(call), call->method->data,
+                                     span_text(ask->prefix), span_text(ask->page_token),
+                                     credential_page_add, &page);
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
                       err_name(rc));

@@ -54,11 +54,6 @@ struct audit_syslog {
     struct metric *sent, *failures, *delay;
 };
 
-static const struct statedb_view *syslog_view(const struct services_context *services)
-{
-    return replica_view(services->replica);
-}
-
 /* NULL if no server is set. */
 static const syslog_config *syslog_read(const struct statedb_view *view, struct arena *arena)
 {
@@ -232,7 +227,7 @@ static void syslog_poll(struct wheel_timer *timer, void *arg)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct audit_syslog *s = arg;
-    const struct statedb_view *view = syslog_view(s->services);
+    const struct statedb_view *view = replica_view(s->services->replica);
     const syslog_config *config = syslog_read(view, &arena);
     struct replica_status status;
 
@@ -284,7 +279,7 @@ static void syslog_complete(struct services_context *services, void *object,
 {
     (void)arena;
     ((syslog_config *)object)->pending =
-        (uint32_t)syslog_backlog(syslog_view(services), SYSLOG_COUNT_MAX).count;
+        (uint32_t)syslog_backlog(replica_view(services->replica), SYSLOG_COUNT_MAX).count;
 }
 
 static void syslog_check(struct check_report *report)
@@ -292,7 +287,7 @@ static void syslog_check(struct check_report *report)
     CLEANUP(arena_wipe) struct arena arena = {0};
     const struct audit_syslog *s =
         services_module_state(report->services, &audit_syslog_module);
-    const struct statedb_view *view = syslog_view(report->services);
+    const struct statedb_view *view = replica_view(report->services->replica);
     const syslog_config *config = syslog_read(view, &arena);
 
     if (!config) {

@@ -4,6 +4,7 @@
 #include "admin/compliance/compliance_copy.h"
 #include "admin/compliance/compliance_message.h"
 #include "base/sys/monoclock.h"
+#include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "proto/auth/address.h"
@@ -21,21 +22,10 @@ struct scan_source {
     struct span value;
 };
 
-static void *scan_allocate(void *arena, size_t size)
-{
-    return arena_zeroed(arena, size);
-}
-
-static void scan_deallocate(void *arena, void *pointer)
-{
-    (void)arena; /* freed with the arena */
-    (void)pointer;
-}
-
 static void *scan_unpack(const ProtobufCMessageDescriptor *type, struct span value,
                          struct arena *arena)
 {
-    ProtobufCAllocator allocator = {scan_allocate, scan_deallocate, arena};
+    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
     return protobuf_c_message_unpack(type, &allocator, value.size, (const uint8_t *)value.ptr);
 }
 

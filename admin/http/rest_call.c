@@ -12,7 +12,6 @@
 #include "proto/rpc/object/object_kind.h"
 #include "proto/rpc/rpc_json.h"
 #include "proto/rpc/rpc_json_input.h"
-#include "proto/rpc/rpc_message.h"
 
 /* rpc_call_begin() reads the request only before the handler runs, so a synchronous response
  * may free this struct. */

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <strings.h>
 
-#include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "proto/http/http_params.h"
 #include "proto/rpc/object/object_kind.h"

@@ -5,7 +5,6 @@
 #include "admin/system/admin_status.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
-#include "base/util/err.h"
 #include "cluster/cluster.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"

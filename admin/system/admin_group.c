@@ -11,12 +11,12 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/rpc/rpc_call.h"
 #include "replication/apply/apply_group.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_group.h"
 #include "replication/read/read_node.h"
-#include "replication/replica.h"
 
 enum { GROUP_FALLBACK_S = 300, GROUP_FALLBACK_MAX_S = 7 * 24 * 3600, GROUPS_MAX = 64 };
 
@@ -30,16 +30,6 @@ static void group_node_free(Store__NodeRow **row)
 {
     if (*row)
         store__node_row__free_unpacked(*row, NULL);
-}
-
-static const struct statedb_view *group_view(const struct rpc_call *call)
-{
-    return replica_view(services_context_of(call)->replica);
-}
-
-static char *group_copy(struct rpc_call *call, const char *text)
-{
-    return arena_text(&call->arena, span_text(text));
 }
 
 /* ---- Reading ----------------------------------------------------------------------------- */
@@ -56,31 +46,31 @@ static Admin__Group *group_describe(struct rpc_call *call, const Store__GroupRow
     struct cluster_nodes *all = cluster_nodes(services_context_of(call)->cluster);
     Admin__Group *group = arena_zeroed(&call->arena, sizeof(*group));
     admin__group__init(group);
-    group->name = group_copy(call, row->name);
+    group->name = rpc_call_text(call, row->name);
     group->is_ha = row->is_ha;
     group->mode = (Admin__GroupMode)(row->assignment + 1);
     group->fallback_seconds = row->fallback_s ? (int64_t)row->fallback_s : -1;
     group->nodes = arena_zeroed(&call->arena, row->n_node_ids * sizeof(void *));
     for (size_t i = 0; i < row->n_node_ids; i++) {
         CLEANUP(group_node_free) Store__NodeRow *node = NULL;
-        if (read_node(group_view(call), row->node_ids[i], &node) != 1)
+        if (read_node(services_context_view(call), row->node_ids[i], &node) != 1)
             continue;
         Admin__GroupNode *item = arena_zeroed(&call->arena, sizeof(*item));
         admin__group_node__init(item);
-        item->name = group_copy(call, node->name);
+        item->name = rpc_call_text(call, node->name);
         const struct cluster_node *observed = observed_state_find(all, node->node_id);
-        item->state = group_copy(
+        item->state = rpc_call_text(
             call, failover_state_text(observed ? observed->state
                                                : (enum failover_state)node->condition));
-        item->state_reason = group_copy(
+        item->state_reason = rpc_call_text(
             call, failover_reason_text(observed ? observed->state_reason
                                                 : (enum failover_reason)node->reason));
         group->nodes[group->n_nodes++] = item;
     }
     size_t node_count = 0;
-    (void)read_node_table(group_view(call), group_count_node, &node_count);
+    (void)read_node_table(services_context_view(call), group_count_node, &node_count);
     if (node_count == 2 && group->n_nodes == 2 && row->is_ha)
-        group->warning = group_copy(call, CLUSTER_HEALTH_PAIR_TEXT);
+        group->warning = rpc_call_text(call, CLUSTER_HEALTH_PAIR_TEXT);
     return group;
 }
 
@@ -102,7 +92,7 @@ void admin_group_list(struct rpc_call *call, const ProtobufCMessage *request)
     (void)request;
     struct group_listing list = {.call = call};
     Admin__ListGroupsResponse answer = ADMIN__LIST_GROUPS_RESPONSE__INIT;
-    const int rc = read_group_table(group_view(call), group_list_add, &list);
+    const int rc = read_group_table(services_context_view(call), group_list_add, &list);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
                       err_name(rc));
@@ -129,7 +119,7 @@ static void group_stored(struct rpc_call *call, const Store__Result *result)
                       is_taken ? "a node is in another group"
                                : "a node is a witness or was removed");
     } else if (result->outcome != STORE__RESULT__OUTCOME__DONE ||
-               read_group(group_view(call), name, &row) != 1) {
+               read_group(services_context_view(call), name, &row) != 1) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl group list",
                       "there is no group %s", name);
     } else {
@@ -152,7 +142,7 @@ static bool group_find_nodes(struct rpc_call *call, const Admin__GroupRequest *a
     for (put->n_node_ids = 0; put->n_node_ids < ask->n_nodes; put->n_node_ids++) {
         const char *name = ask->nodes[put->n_node_ids];
         CLEANUP(group_node_free) Store__NodeRow *node = NULL;
-        if (read_node_named(group_view(call), name, &node) != 1) {
+        if (read_node_named(services_context_view(call), name, &node) != 1) {
             rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl node list",
                           "the cluster has no node %s", name);
             return false;
@@ -220,7 +210,7 @@ void admin_group_change(struct rpc_call *call, const ProtobufCMessage *request)
     const Admin__GroupRequest *ask = (const void *)request;
     CLEANUP(group_row_free) Store__GroupRow *row = NULL;
     Store__GroupPut put = STORE__GROUP_PUT__INIT;
-    if (read_group(group_view(call), ask->name, &row) != 1) {
+    if (read_group(services_context_view(call), ask->name, &row) != 1) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl group list",
                       "there is no group %.128s", ask->name);
         return;

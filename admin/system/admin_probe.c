@@ -10,7 +10,6 @@
 #include "replication/apply/apply_probe.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_probe.h"
-#include "replication/replica.h"
 
 /* Fails the call and returns false if the service is disabled. */
 static bool probe_is_on(struct rpc_call *call)
@@ -89,11 +88,6 @@ void admin_probe_remove(struct rpc_call *call, const ProtobufCMessage *request)
 
 /* ---- Reading ---------------------------------------------------------------------------- */
 
-static const struct statedb_view *probe_view(const struct rpc_call *call)
-{
-    return replica_view(services_context_of(call)->replica);
-}
-
 /* Completes a read call. rc is the result of the read. */
 static void probe_reply(struct rpc_call *call, int rc, const Admin__ProbeState *state)
 {
@@ -111,7 +105,7 @@ void admin_probe_get(struct rpc_call *call, const ProtobufCMessage *request)
     CLEANUP(strbuf_done) struct strbuf value = {0};
     if (!probe_is_on(call))
         return;
-    const int rc = read_probe_register(probe_view(call), ask->key, &value);
+    const int rc = read_probe_register(services_context_view(call), ask->key, &value);
     state.value = (ProtobufCBinaryData){.len = value.size, .data = (uint8_t *)value.data};
     probe_reply(call, rc, &state);
 }
@@ -122,7 +116,7 @@ void admin_probe_count(struct rpc_call *call, const ProtobufCMessage *request)
     Admin__ProbeState state = ADMIN__PROBE_STATE__INIT;
     if (!probe_is_on(call))
         return;
-    const int rc = read_probe_counter(probe_view(call), ask->key, &state.number);
+    const int rc = read_probe_counter(services_context_view(call), ask->key, &state.number);
     probe_reply(call, rc, &state);
 }
 
@@ -149,7 +143,8 @@ void admin_probe_list(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     list.state.values =
         arena_zeroed(&call->arena, APPLY_PROBE_LIST_MAX * sizeof(*list.state.values));
-    const int rc = read_probe_list(probe_view(call), ask->key, probe_list_add, &list);
+    const int rc =
+        read_probe_list(services_context_view(call), ask->key, probe_list_add, &list);
     list.state.number = list.state.n_values;
     probe_reply(call, rc, &list.state);
 }

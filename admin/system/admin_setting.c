@@ -7,7 +7,6 @@
 #include "base/net/cidr.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
-#include "base/util/err.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"

@@ -24,7 +24,6 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
-#include "base/util/err.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "cluster/cluster.h"
@@ -107,12 +106,6 @@ static void check_config(struct check_report *c)
 
 /* ---- ports ---------------------------------------------------------------------------- */
 
-static void close_socket(const int *fd)
-{
-    if (*fd >= 0)
-        (void)close(*fd);
-}
-
 static bool socket_address(const char *address, uint16_t port, struct sockaddr_storage *ret,
                            socklen_t *ret_size)
 {
@@ -138,7 +131,7 @@ static int port_try(const char *address, uint16_t port)
     socklen_t size = 0;
     if (!socket_address(address, port, &where, &size))
         return EINVAL;
-    CLEANUP(close_socket)
+    CLEANUP(cleanup_close)
     const int fd =
         socket(where.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_TCP);
     if (fd < 0)
@@ -226,7 +219,7 @@ static int64_t synced_write_ms(const char *directory)
     char path[NODE_CONFIG_PATH_SIZE + 32];
     (void)snprintf(path, sizeof(path), "%s/.check-%ld", directory, (long)getpid());
     (void)unlink(path); /* a killed process may have had this ID, as in a container */
-    CLEANUP(close_socket)
+    CLEANUP(cleanup_close)
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
         return -errno;

@@ -8,8 +8,6 @@
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/raft/command.h"
-#include "replication/read/read_account.h"
-#include "replication/replica.h"
 
 enum { ARCHIVE_USERS_MAX = 1000, ARCHIVE_STEP_ROWS = 32 };
 

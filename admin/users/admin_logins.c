@@ -10,6 +10,7 @@
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/login/login_event.h"
+#include "proto/rpc/rpc_call.h"
 #include "replication/replica.h"
 
 enum { LOGINS_STANDARD = 100, LOGINS_MAX = 1000 };
@@ -17,11 +18,6 @@ enum { LOGINS_STANDARD = 100, LOGINS_MAX = 1000 };
 typedef Admin__LoginEvent api_event;
 typedef Admin__LoginList api_list;
 typedef Admin__LoginThrottle api_throttle;
-
-static char *logins_text(struct rpc_call *call, const char *text)
-{
-    return arena_text(&call->arena, span_text(text));
-}
 
 static char *logins_address(struct rpc_call *call, const uint8_t address[CIDR_ADDRESS_SIZE])
 {
@@ -38,15 +34,15 @@ static api_event *logins_describe(struct rpc_call *call, const struct login_reco
     event->first_us = entry->first_us;
     event->count = entry->count;
     event->is_success = entry->reason == LOGIN_REASON_NONE;
-    event->name = logins_text(call, entry->name);
-    event->account = logins_text(call, entry->account);
-    event->protocol = logins_text(call, entry->protocol);
-    event->mechanism = logins_text(call, entry->mechanism);
+    event->name = rpc_call_text(call, entry->name);
+    event->account = rpc_call_text(call, entry->account);
+    event->protocol = rpc_call_text(call, entry->protocol);
+    event->mechanism = rpc_call_text(call, entry->mechanism);
     event->address = logins_address(call, entry->address);
-    event->node = logins_text(call, services_context_of(call)->node->name);
-    event->reason = logins_text(call, reason->code);
-    event->text = logins_text(call, reason->text);
-    event->advice = logins_text(call, reason->advice);
+    event->node = rpc_call_text(call, services_context_of(call)->node->name);
+    event->reason = rpc_call_text(call, reason->code);
+    event->text = rpc_call_text(call, reason->text);
+    event->advice = rpc_call_text(call, reason->advice);
     return event;
 }
 
@@ -69,7 +65,7 @@ static size_t logins_throttles(struct rpc_call *call, const char *account, bool 
     *ret_throttles = arena_zeroed(&call->arena, (found.count + 1) * sizeof(void *));
     for (size_t i = 0; i < found.count; i++) {
         api_throttle *t = object_value_new(&admin__login_throttle__descriptor, &call->arena);
-        t->node = logins_text(call, services->node->name);
+        t->node = rpc_call_text(call, services->node->name);
         t->address = logins_address(call, found.rows[i].address);
         t->failures = found.rows[i].failures;
         t->wait_seconds = (uint32_t)((found.rows[i].wait_ms + 999) / 1000);
@@ -220,7 +216,7 @@ static void logins_unblock(struct rpc_call *call, const ProtobufCMessage *reques
                       "%s has a role above yours", user);
         return;
     }
-    call->user = logins_text(call, user);
+    call->user = rpc_call_text(call, user);
     admin_fanout_ask(call, &(struct admin_fanout){.done = logins_unblocked});
 }
 

@@ -17,7 +17,6 @@
 #include "cluster/services/telephony/phone/phone_line.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "replication/read/read.h"
-#include "replication/replica.h"
 
 enum { PERSON_EVENTS_MAX = 50 };
 
@@ -25,11 +24,6 @@ enum { PERSON_EVENTS_MAX = 50 };
 static const uint64_t person_outage_us = UINT64_C(300) * 1000000;
 
 typedef Admin__PersonDetails person_details;
-
-static const struct statedb_view *person_view(const struct rpc_call *call)
-{
-    return replica_view(services_context_of(call)->replica);
-}
 
 /* ---- Whether the user can log in -------------------------------------------------------- */
 
@@ -134,8 +128,8 @@ static void person_add_home(struct rpc_call *call, person_details *p)
     struct placement *placement = arena_zeroed(&call->arena, sizeof(*placement));
     Store__NodeRow *node = NULL;
 
-    if (placement_read(person_view(call), placement) < 0 ||
-        read_node(person_view(call),
+    if (placement_read(services_context_view(call), placement) < 0 ||
+        read_node(services_context_view(call),
                   placement_find(placement, span_text(p->account->user)).home, &node) < 1)
         return;
     p->home_node = arena_text(&call->arena, span_text(node->name));
@@ -144,7 +138,7 @@ static void person_add_home(struct rpc_call *call, person_details *p)
 
 static void person_add_ldap(struct rpc_call *call, person_details *p)
 {
-    const struct statedb_view *view = person_view(call);
+    const struct statedb_view *view = services_context_view(call);
     const Admin__LdapDirectory *directory = NULL;
 
     if (!p->entry->ldap_directory[0])
@@ -159,8 +153,8 @@ static void person_add_ldap(struct rpc_call *call, person_details *p)
 
 static void person_add_lines(struct rpc_call *call, person_details *p)
 {
-    const struct phone_line_list lines =
-        phone_line_by_user(person_view(call), span_text(p->account->user), &call->arena);
+    const struct phone_line_list lines = phone_line_by_user(
+        services_context_view(call), span_text(p->account->user), &call->arena);
 
     p->lines = arena_zeroed(&call->arena, (lines.count + 1) * sizeof(void *));
     for (size_t i = 0; i < lines.count; i++) {
@@ -206,7 +200,7 @@ static void person_get(struct rpc_call *call, const ProtobufCMessage *request)
     person_details *p = object_value_new(&admin__person_details__descriptor, &call->arena);
     p->account = account;
     Admin__EndUser *entry = NULL;
-    if (directory_user_by_address(person_view(call), span_text(address), &call->arena,
+    if (directory_user_by_address(services_context_view(call), span_text(address), &call->arena,
                                   &entry) != 1) {
         rpc_call_fail(call, RPC_STATUS_ABORTED, "try again", "%s was changed meanwhile",
                       address);

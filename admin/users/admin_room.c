@@ -15,13 +15,13 @@
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/rpc/rpc_call.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
-#include "replication/replica.h"
 
 enum {
     ROOM_PAGE_STANDARD = 100,
@@ -33,16 +33,6 @@ enum {
 static const char *const room_affiliations[] = {"none", "outcast", "member", "admin", "owner"};
 static const char *const room_roles[] = {"none", "visitor", "participant", "moderator"};
 enum { ROOM_AFFILIATIONS = COUNT_OF(room_affiliations) };
-
-static const struct statedb_view *room_view(const struct rpc_call *call)
-{
-    return replica_view(services_context_of(call)->replica);
-}
-
-static char *room_text(struct rpc_call *call, const char *text)
-{
-    return arena_text(&call->arena, span_text(text));
-}
 
 char *admin_room_address(struct rpc_call *call, const char *text)
 {
@@ -79,7 +69,7 @@ static void room_row_free(Store__RoomRow **row)
 static Store__RoomRow *room_read(struct rpc_call *call, const char *name)
 {
     Store__RoomRow *row = NULL;
-    const int found = read_room(room_view(call), span_text(name), &row);
+    const int found = read_room(services_context_view(call), span_text(name), &row);
 
     if (found != 1)
         rpc_call_fail(call, found < 0 ? rpc_status_of_err(found) : RPC_STATUS_NOT_FOUND,
@@ -104,8 +94,8 @@ static Admin__Room *room_describe(struct rpc_call *call, struct span name,
 
     admin__room__init(room);
     room->room = arena_text(&call->arena, name);
-    room->name = room_text(call, row->config->name);
-    room->description = room_text(call, row->config->description);
+    room->name = rpc_call_text(call, row->config->name);
+    room->description = rpc_call_text(call, row->config->description);
     room->created_us = row->created_us;
     room->occupants = row->occupant_count;
     room->affiliations = row->member_count;
@@ -116,10 +106,10 @@ static Admin__Room *room_describe(struct rpc_call *call, struct span name,
     room->is_moderated = row->config->is_moderated;
     room->has_password = row->config->password[0] != '\0';
     room->archive = row->archive ? archive_policy_format(&call->arena, row->archive)
-                                 : room_text(call, "standard");
+                                 : rpc_call_text(call, "standard");
     room->teams = arena_zeroed(&call->arena, (row->n_teams + 1) * sizeof(char *));
     for (; room->n_teams < row->n_teams; room->n_teams++)
-        room->teams[room->n_teams] = room_text(call, row->teams[room->n_teams]);
+        room->teams[room->n_teams] = rpc_call_text(call, row->teams[room->n_teams]);
     return room;
 }
 
@@ -137,7 +127,7 @@ static bool room_add_member(struct span address, const Store__RoomMemberRow *row
     admin__room_member__init(item);
     item->user = arena_text(&users->call->arena, address);
     item->affiliation = UNCONST(room_affiliations[row->affiliation]);
-    item->nick = room_text(users->call, row->nick);
+    item->nick = rpc_call_text(users->call, row->nick);
     room->members[room->n_members++] = item;
     return room->n_members < ROOM_USERS_MAX;
 }
@@ -149,8 +139,8 @@ static bool room_add_occupant(const Store__RoomOccupantRow *row, void *arg)
     Admin__RoomOccupant *item = arena_zeroed(&users->call->arena, sizeof(*item));
 
     admin__room_occupant__init(item);
-    item->nick = room_text(users->call, row->nick);
-    item->address = room_text(users->call, row->address);
+    item->nick = rpc_call_text(users->call, row->nick);
+    item->address = rpc_call_text(users->call, row->address);
     item->role = UNCONST(room_roles[row->role]);
     room->inside[room->n_inside++] = item;
     return room->n_inside < ROOM_USERS_MAX;
@@ -167,8 +157,10 @@ static void room_answer(struct rpc_call *call, const char *name)
     users.room->options = room_options_of(row, &call->arena);
     users.room->members = arena_zeroed(&call->arena, ROOM_USERS_MAX * sizeof(void *));
     users.room->inside = arena_zeroed(&call->arena, ROOM_USERS_MAX * sizeof(void *));
-    (void)read_room_members(room_view(call), span_text(name), room_add_member, &users);
-    (void)read_room_occupants(room_view(call), span_text(name), room_add_occupant, &users);
+    (void)read_room_members(services_context_view(call), span_text(name), room_add_member,
+                            &users);
+    (void)read_room_occupants(services_context_view(call), span_text(name), room_add_occupant,
+                              &users);
     rpc_call_finish(call, &users.room->base);
 }
 
@@ -206,7 +198,7 @@ static bool room_page_note_room(struct span room, void *arg)
 static bool room_page_note_session(const Store__SessionRow *session, void *arg)
 {
     struct room_page *page = arg;
-    (void)read_room_entered(room_view(page->call),
+    (void)read_room_entered(services_context_view(page->call),
                             span_of(session->session_id.data, session->session_id.len),
                             room_page_note_room, page);
     return true;
@@ -226,7 +218,7 @@ static Admin__RoomRelation *room_page_relation(const struct room_page *page,
     struct arena *arena = &page->call->arena;
     Admin__RoomRelation *relation = object_value_new(&admin__room_relation__descriptor, arena);
 
-    relation->affiliation = room_text(page->call, room_affiliations[affiliation]);
+    relation->affiliation = rpc_call_text(page->call, room_affiliations[affiliation]);
     relation->is_present = hashmap_find(&page->entered, span_text(room->room)) != NULL;
     relation->teams = arena_zeroed(arena, (room->n_teams + 1) * sizeof(char *));
     for (size_t i = 0; i < room->n_teams; i++)
@@ -260,7 +252,8 @@ static bool room_page_add(struct span name, const Store__RoomRow *row, void *arg
     if (!room_page_matches(page, name, row))
         return true;
     if (page->user) {
-        affiliation = read_room_affiliation(room_view(page->call), name, span_text(page->user));
+        affiliation = read_room_affiliation(services_context_view(page->call), name,
+                                            span_text(page->user));
         if (affiliation == STORE__ROOM_AFFILIATION__AFFILIATION_NONE &&
             !hashmap_find(&page->entered, name))
             return true;
@@ -294,12 +287,14 @@ void admin_room_list(struct rpc_call *call, const ProtobufCMessage *request)
         page.user = directory_account_existing(call, ask->user);
         if (!page.user)
             return;
-        (void)read_sessions_of(room_view(call), span_text(page.user), room_page_note_session,
-                               &page);
-        (void)read_team_of(room_view(call), span_text(page.user), room_page_note_team, &page);
+        (void)read_sessions_of(services_context_view(call), span_text(page.user),
+                               room_page_note_session, &page);
+        (void)read_team_of(services_context_view(call), span_text(page.user),
+                           room_page_note_team, &page);
     }
     page.answer.rooms = arena_zeroed(&call->arena, page.max * sizeof(void *));
-    const int rc = read_room_page(room_view(call), SPAN_NONE, SIZE_MAX, room_page_add, &page);
+    const int rc =
+        read_room_page(services_context_view(call), SPAN_NONE, SIZE_MAX, room_page_add, &page);
     hashmap_done(&page.entered);
     hashmap_done(&page.teams);
     if (rc < 0)
@@ -374,7 +369,7 @@ static bool room_take_options(struct rpc_call *call, Store__RoomChange *change,
     }
     if (change->subject) {
         struct cluster_settings settings;
-        cluster_settings_get(&settings, replica_view(services_context_of(call)->replica));
+        cluster_settings_get(&settings, services_context_view(call));
         change->subject->is_unarchived = !settings.has_archive;
     }
     if (is_empty && !change->config->is_persistent) {
@@ -401,7 +396,7 @@ void admin_room_create(struct rpc_call *call, const ProtobufCMessage *request)
     owner.address = UNCONST(directory_account_existing(call, ask->owner));
     if (!owner.address)
         return;
-    const int rc = read_room_defaults(room_view(call), &call->arena, &config);
+    const int rc = read_room_defaults(services_context_view(call), &call->arena, &config);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
@@ -464,7 +459,7 @@ void admin_room_update(struct rpc_call *call, const ProtobufCMessage *request)
         if (!room_take_options(call, &change, ask->options, ask->fields, ask->n_fields,
                                row->occupant_count == 0 && !read_room_is_held(row)))
             return;
-        if (read_node_has_level(room_view(call), 2))
+        if (read_node_has_level(services_context_view(call), 2))
             change.config_index = row->config_index;
     }
     if (change.subject && strcmp(room_options_of(row, &call->arena)->subject,

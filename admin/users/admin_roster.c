@@ -110,11 +110,6 @@ struct roster_page {
     bool has_more;
 };
 
-static char *roster_text(struct arena *arena, const char *text)
-{
-    return arena_text(arena, span_text(text));
-}
-
 static bool roster_page_add(struct span contact, const Store__RosterRow *row, void *arg)
 {
     static const char *const subscriptions[] = {"none", "to", "from", "both"};
@@ -128,10 +123,10 @@ static bool roster_page_add(struct span contact, const Store__RosterRow *row, vo
     Admin__Contact *item = arena_zeroed(page->arena, sizeof(*item));
     admin__contact__init(item);
     item->contact = arena_text(page->arena, contact);
-    item->name = roster_text(page->arena, row->name);
+    item->name = arena_text(page->arena, span_text(row->name));
     item->groups = arena_zeroed(page->arena, (row->n_groups + 1) * sizeof(char *));
     for (size_t i = 0; i < row->n_groups; i++)
-        item->groups[item->n_groups++] = roster_text(page->arena, row->groups[i]);
+        item->groups[item->n_groups++] = arena_text(page->arena, span_text(row->groups[i]));
     item->subscription = UNCONST(subscriptions[row->is_to + 2 * row->is_from]);
     item->is_asked = row->is_pending_out;
     page->size += protobuf_c_message_get_packed_size(&item->base);

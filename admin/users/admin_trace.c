@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #include "admin/core/admin_hooks.h"
-#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"

@@ -98,11 +98,6 @@ static void stream_deadline_passed(struct wheel_timer *t, void *arg)
     stream_finish(b, stream_end_rc(b, ERR_TIMEOUT));
 }
 
-static void stream_set_deadline(struct bytestream *b, uint64_t after_ms)
-{
-    loop_timer_after(b->loop, &b->deadline, after_ms);
-}
-
 /* Schedules the stream's end-of-iteration processing. */
 static void stream_call_turn_end(struct bytestream *b)
 {
@@ -121,7 +116,7 @@ static void stream_begin_end(struct bytestream *b, int rc)
     b->rc = rc;
     if (b->ssl && !b->is_open)
         strbuf_done(&b->pending); /* cannot be sent without a handshake */
-    stream_set_deadline(b, BYTESTREAM_CLOSE_MS);
+    loop_timer_after(b->loop, &b->deadline, BYTESTREAM_CLOSE_MS);
     stream_call_turn_end(b);
 }
 
@@ -397,7 +392,7 @@ static void stream_end_step(struct bytestream *b)
     if (!b->is_lingering) {
         b->is_lingering = true;
         (void)shutdown(b->fd, SHUT_WR);
-        stream_set_deadline(b, BYTESTREAM_LINGER_MS);
+        loop_timer_after(b->loop, &b->deadline, BYTESTREAM_LINGER_MS);
     }
     if (b->is_eof)
         stream_finish(b, b->rc);
@@ -490,7 +485,7 @@ int bytestream_start_tls(struct bytestream *b, struct tls_context *ctx)
         abort(); /* out of memory */
     BIO *bio = scratch_bio_new(scratch_bio_of(b->loop));
     SSL_set_bio(b->ssl, bio, bio);
-    stream_set_deadline(b, BYTESTREAM_HANDSHAKE_MS);
+    loop_timer_after(b->loop, &b->deadline, BYTESTREAM_HANDSHAKE_MS);
     stream_call_turn_end(b);
     return 0;
 }

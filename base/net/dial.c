@@ -146,11 +146,6 @@ static void dial_deadline_passed(struct wheel_timer *timer, void *arg)
     dial_finish(d, ERR_TIMEOUT);
 }
 
-static void dial_set_deadline(struct dial *d, uint64_t due_ms)
-{
-    wheel_set(loop_wheel(d->loop), &d->timer, due_ms);
-}
-
 static void dial_connect(struct dial *d, const struct sockaddr_storage *to)
 {
     const uint64_t now_ms = loop_now_ms(d->loop);
@@ -184,7 +179,7 @@ static void dial_connect(struct dial *d, const struct sockaddr_storage *to)
     if (rc < 0)
         dial_failed(d, rc);
     else
-        dial_set_deadline(d, now_ms + left_ms / shares);
+        wheel_set(loop_wheel(d->loop), &d->timer, now_ms + left_ms / shares);
 }
 
 static void dial_resolved(uv_getaddrinfo_t *resolve, int status, struct addrinfo *found)
@@ -226,7 +221,7 @@ static void dial_look_at(struct dial *d, const char *address)
         return;
     }
     d->held_count++;
-    dial_set_deadline(d, d->deadline_ms);
+    wheel_set(loop_wheel(d->loop), &d->timer, d->deadline_ms);
 }
 
 static void dial_next(struct dial *d)

@@ -99,14 +99,6 @@ void tls_context_errors(struct strbuf *out)
         strbuf_add_text(out, "no reason given");
 }
 
-/* Appends the file name and OpenSSL's errors to ret_why. Returns ERR_TLS. */
-static int tls_refuse_file(const char *file, struct strbuf *ret_why)
-{
-    strbuf_printf(ret_why, "%s: ", file);
-    tls_context_errors(ret_why);
-    return ERR_TLS;
-}
-
 static int ticket_cipher(const struct tls_context_ticket_key *key, const unsigned char *iv,
                          EVP_CIPHER_CTX *cipher, EVP_MAC_CTX *mac, int is_making)
 {
@@ -282,7 +274,7 @@ static int tls_load_files(const struct tls_context *t, SSL_CTX *ctx, struct strb
     STACK_OF(X509_NAME) *names = SSL_load_client_CA_file(t->files[2]);
     if (!names || SSL_CTX_load_verify_file(ctx, t->files[2]) != 1) {
         sk_X509_NAME_pop_free(names, X509_NAME_free);
-        return tls_refuse_file(t->files[2], ret_why);
+        return tls_context_refuse(t->files[2], ret_why);
     }
     SSL_CTX_set_client_CA_list(ctx, names);
     SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, tls_pem_client_checked);
@@ -483,4 +475,11 @@ SSL *tls_context_ssl(struct tls_context *t)
     else if (ssl)
         SSL_set_accept_state(ssl);
     return ssl;
+}
+
+int tls_context_refuse(const char *what, struct strbuf *ret_why)
+{
+    strbuf_printf(ret_why, "%s: ", what);
+    tls_context_errors(ret_why);
+    return ERR_TLS;
 }

@@ -91,3 +91,6 @@ void tls_context_renew_ticket(SSL *ssl);
 
 /* Appends this thread's OpenSSL error queue as text, and clears the queue. */
 void tls_context_errors(struct strbuf *out);
+
+/* Appends `what` and OpenSSL's errors to ret_why. Returns ERR_TLS. */
+int tls_context_refuse(const char *what, struct strbuf *ret_why);

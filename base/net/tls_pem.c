@@ -60,14 +60,6 @@ static BIO *pem_open(struct span text)
     return bio;
 }
 
-/* Appends `what` and OpenSSL's errors to ret_why. Returns ERR_TLS. */
-static int pem_refuse(const char *what, struct strbuf *ret_why)
-{
-    strbuf_printf(ret_why, "%s: ", what);
-    tls_context_errors(ret_why);
-    return ERR_TLS;
-}
-
 static bool pem_is_fingerprint_of(const uint8_t *fingerprint, const X509 *certificate)
 {
     uint8_t digest[EVP_MAX_MD_SIZE];
@@ -159,7 +151,7 @@ static int pem_read_certificates(const char *file, STACK_OF(X509) * all, struct 
         if (!sk_X509_push(all, next))
             abort(); /* out of memory */
     if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE)
-        return pem_refuse(file, ret_why);
+        return tls_context_refuse(file, ret_why);
     ERR_clear_error();
     return sk_X509_num(all) > 0 ? 0 : pem_refuse_format(file, false, ret_why);
 }
@@ -221,7 +213,7 @@ int tls_pem_load_files(const char *cert_file, const char *key_file, SSL_CTX *ctx
     CLEANUP(pem_free_certificate) X509 *leaf = sk_X509_delete(all, at);
     if (SSL_CTX_use_certificate(ctx, leaf) != 1 || !pem_use_key(ctx, key) ||
         !pem_use_chain(ctx, leaf, all))
-        return pem_refuse(cert_file, ret_why);
+        return tls_context_refuse(cert_file, ret_why);
     ERR_clear_error();
     return 0;
 }
@@ -231,13 +223,13 @@ static int pem_load_own(const struct tls_pem *pem, SSL_CTX *ctx, struct strbuf *
     CLEANUP(pem_free_bio) BIO *certs = pem_open(pem->cert);
     CLEANUP(pem_free_certificate) X509 *own = PEM_read_bio_X509_AUX(certs, NULL, NULL, NULL);
     if (!own || SSL_CTX_use_certificate(ctx, own) != 1)
-        return pem_refuse("certificate", ret_why);
+        return tls_context_refuse("certificate", ret_why);
     for (;;) {
         CLEANUP(pem_free_certificate) X509 *next = PEM_read_bio_X509(certs, NULL, NULL, NULL);
         if (!next)
             break;
         if (SSL_CTX_add1_chain_cert(ctx, next) != 1)
-            return pem_refuse("certificate chain", ret_why);
+            return tls_context_refuse("certificate chain", ret_why);
     }
     ERR_clear_error(); /* reaching the end of the PEM text queues an error */
 
@@ -245,7 +237,8 @@ static int pem_load_own(const struct tls_pem *pem, SSL_CTX *ctx, struct strbuf *
     CLEANUP(pem_free_key)
     EVP_PKEY *key = PEM_read_bio_PrivateKey(text, NULL, pem_refuse_password, NULL);
     if (!pem_use_key(ctx, key))
-        return pem_refuse("key", ret_why); /* includes a mismatch with the certificate */
+        return tls_context_refuse("key",
+                                  ret_why); /* includes a mismatch with the certificate */
     return 0;
 }
 
@@ -261,10 +254,10 @@ static int pem_load_ca(struct span ca, bool is_client, SSL_CTX *ctx, struct strb
             break;
         if (X509_STORE_add_cert(SSL_CTX_get_cert_store(ctx), next) != 1 ||
             (!is_client && SSL_CTX_add_client_CA(ctx, next) != 1))
-            return pem_refuse("CA", ret_why);
+            return tls_context_refuse("CA", ret_why);
     }
     if (count == 0)
-        return pem_refuse("CA", ret_why);
+        return tls_context_refuse("CA", ret_why);
     ERR_clear_error();
     return 0;
 }

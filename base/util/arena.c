@@ -2,7 +2,6 @@
 #include "base/util/arena.h"
 
 #include <stdalign.h>
-#include <stdint.h>
 
 #include "base/util/mem.h"
 
@@ -79,4 +78,14 @@ struct span arena_copy(struct arena *a, struct span bytes)
 char *arena_text(struct arena *a, struct span text)
 {
     return UNCONST(arena_copy(a, text).ptr);
+}
+
+void *arena_on_allocate(void *arena, size_t size)
+{
+    return arena_zeroed(arena, size);
+}
+
+void arena_on_free(void *arena, void *pointer)
+{
+    (void)arena, (void)pointer; /* freed with the arena */
 }

@@ -28,6 +28,10 @@ void arena_reset(struct arena *a);
 /* Zeroed memory, aligned for any type. size may be 0. */
 void *arena_zeroed(struct arena *a, size_t size);
 
+/* The callbacks of a ProtobufCAllocator whose data is an arena. */
+void *arena_on_allocate(void *arena, size_t size);
+void arena_on_free(void *arena, void *pointer);
+
 /* Copies the bytes and appends a NUL, which the span's size does not count. */
 struct span arena_copy(struct arena *a, struct span bytes);
 /* The same for fields of generated structs, whose strings are `char *` but never modified.

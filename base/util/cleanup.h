@@ -2,6 +2,8 @@
 /* Scope-bound release of locals (GCC and Clang `cleanup` attribute). */
 #pragma once
 
+#include <unistd.h>
+
 /* Declares a local that FN releases whenever it goes out of scope. FN takes the local's
  * address, and must accept a local that still has its initial value. */
 #define CLEANUP(fn) __attribute__((cleanup(fn), unused))
@@ -14,3 +16,10 @@
         (ptr) = NULL;                                                                          \
         stolen_;                                                                               \
     })
+
+/* For CLEANUP() of a file descriptor; a negative one is not open. */
+static inline void cleanup_close(const int *fd)
+{
+    if (*fd >= 0)
+        (void)close(*fd);
+}

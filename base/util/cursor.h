@@ -50,6 +50,12 @@ static inline uint32_t cursor_u32be(struct cursor *c)
     return b ? (uint32_t)b[0] << 24 | (uint32_t)b[1] << 16 | (uint32_t)b[2] << 8 | b[3] : 0;
 }
 
+static inline uint64_t cursor_u64be(struct cursor *c)
+{
+    const uint64_t high = cursor_u32be(c);
+    return high << 32 | cursor_u32be(c);
+}
+
 /* Reads a protobuf varint: seven bits per byte, lowest first, at most ten bytes. */
 static inline uint64_t cursor_varint(struct cursor *c)
 {

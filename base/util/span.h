@@ -80,3 +80,15 @@ static inline size_t span_index(struct span s, char byte)
     const char *found = s.size ? memchr(s.ptr, byte, s.size) : NULL;
     return found ? (size_t)(found - s.ptr) : s.size;
 }
+
+/* Copies a span to zeroed memory at `at`, points the span at the copy, and returns the address
+ * after its NUL. SPAN_NONE is unchanged. */
+static inline char *span_place(char *at, struct span *s)
+{
+    if (span_is_none(*s))
+        return at;
+    if (s->size)
+        memcpy(at, s->ptr, s->size);
+    s->ptr = at;
+    return at + s->size + 1;
+}

@@ -108,3 +108,10 @@ char *strbuf_steal(struct strbuf *b)
     *b = (struct strbuf){0};
     return data;
 }
+
+void strbuf_add_varint(struct strbuf *out, uint64_t number)
+{
+    for (; number >= 0x80; number >>= 7)
+        strbuf_add_byte(out, (char)(number | 0x80));
+    strbuf_add_byte(out, (char)number);
+}

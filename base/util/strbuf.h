@@ -60,3 +60,6 @@ static inline struct span strbuf_span(const struct strbuf *b)
 {
     return span_of(b->data ? b->data : "", b->size);
 }
+
+/* Appends a protobuf varint, which cursor_varint() reads. */
+void strbuf_add_varint(struct strbuf *out, uint64_t number);

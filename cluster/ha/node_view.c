@@ -27,15 +27,6 @@ void node_view_done(struct node_view *v)
     node_view_forget_rows(v);
 }
 
-static const struct replica_member *node_view_member(const struct replica_group *group,
-                                                     uint64_t id)
-{
-    for (size_t i = 0; i < group->member_count; i++)
-        if (group->members[i].id == id)
-            return &group->members[i];
-    return NULL;
-}
-
 struct node_view_reading {
     struct node_view *view;
     const struct replica_group *group;
@@ -45,7 +36,8 @@ static bool node_view_take_row(const Store__NodeRow *row, void *arg)
 {
     const struct node_view_reading *r = arg;
     struct node_view *v = r->view;
-    if (row->is_removed && row->node_id != v->self && !node_view_member(r->group, row->node_id))
+    if (row->is_removed && row->node_id != v->self &&
+        !replica_group_member(r->group, row->node_id))
         return true;
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     const size_t size = store__node_row__get_packed_size(row);
@@ -239,7 +231,7 @@ size_t node_view_checks(const struct node_view *v, const struct replica_group *g
 {
     for (size_t i = 0; i < v->sighting_count; i++) {
         const struct node_view_sighting *seen = &v->sightings[i];
-        const struct replica_member *member = node_view_member(group, seen->id);
+        const struct replica_member *member = replica_group_member(group, seen->id);
         ret_reports[i] = (struct divergence_report){
             .node = seen->id,
             .index = seen->report.check_index,
@@ -259,7 +251,7 @@ static void node_view_describe(const struct node_view *v, const Store__NodeRow *
                                struct cluster_node *ret)
 {
     const struct node_view_sighting *seen = node_view_sighting(v, row->node_id);
-    const struct replica_member *member = node_view_member(group, row->node_id);
+    const struct replica_member *member = replica_group_member(group, row->node_id);
     *ret = (struct cluster_node){.id = row->node_id,
                                  .is_witness = row->role == STORE__NODE_ROLE__NODE_WITNESS,
                                  .is_self = row->node_id == v->self,
@@ -299,7 +291,7 @@ struct cluster_nodes *node_view_picture(const struct node_view *v,
             nodes->own = *report;
     }
     for (size_t i = 0; i < v->row_count; i++)
-        if (!v->rows[i]->is_removed || node_view_member(group, v->rows[i]->node_id))
+        if (!v->rows[i]->is_removed || replica_group_member(group, v->rows[i]->node_id))
             node_view_describe(v, v->rows[i], group, now_ms, &nodes->nodes[nodes->count++]);
     return nodes;
 }

@@ -38,15 +38,6 @@ static struct voters_sighting *voters_see(struct voters *v, uint64_t id, bool is
     return seen;
 }
 
-static const struct replica_member *voters_member(const struct replica_group *group,
-                                                  uint64_t id)
-{
-    for (size_t i = 0; i < group->member_count; i++)
-        if (group->members[i].id == id)
-            return &group->members[i];
-    return NULL;
-}
-
 struct voter_plan_step voters_next(struct voters *v, const struct voters_node *nodes,
                                    size_t count, const struct replica_group *group,
                                    uint64_t self, uint64_t now_ms)
@@ -57,7 +48,7 @@ struct voter_plan_step voters_next(struct voters *v, const struct voters_node *n
         count = VOTER_PLAN_NODES_MAX;
     voters_forget(v, nodes, count);
     for (size_t i = 0; i < count; i++) {
-        const struct replica_member *m = voters_member(group, nodes[i].id);
+        const struct replica_member *m = replica_group_member(group, nodes[i].id);
         const struct voters_sighting *seen =
             voters_see(v, nodes[i].id, nodes[i].is_alive, now_ms);
         rows[i] = (struct voter_plan_node){.id = nodes[i].id,

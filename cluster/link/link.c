@@ -6,7 +6,6 @@
 
 #include "base/net/dial.h"
 #include "base/util/backoff.h"
-#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"

@@ -5,7 +5,6 @@
 #include <stdio.h>
 
 #include "base/net/listener.h"
-#include "base/net/tls_context.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"

@@ -10,7 +10,6 @@
 
 #include "base/net/dial.h"
 #include "base/net/egress.h"
-#include "base/net/tls_context.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"

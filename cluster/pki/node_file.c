@@ -12,12 +12,6 @@
 
 enum { NODE_FILE_FILE_MAX = 64 << 10 }; /* bytes */
 
-static void node_file_close(const int *fd)
-{
-    if (*fd >= 0)
-        (void)close(*fd);
-}
-
 static int node_file_failed(const char *what, const char *path, struct strbuf *why)
 {
     const int rc = -errno;
@@ -36,7 +30,7 @@ int node_file_read(const char *data_dir, const char *name, struct strbuf *out,
 {
     CLEANUP(strbuf_done) struct strbuf path = {0};
     node_file_path(&path, data_dir, name);
-    CLEANUP(node_file_close) const int fd = open(path.data, O_RDONLY | O_CLOEXEC);
+    CLEANUP(cleanup_close) const int fd = open(path.data, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return errno == ENOENT ? 0 : node_file_failed("read", path.data, why);
     char *buffer = strbuf_reserve(out, NODE_FILE_FILE_MAX);
@@ -57,9 +51,9 @@ int node_file_write(const char *data_dir, const char *name, struct span bytes,
     strbuf_printf(&dir, "%s/cluster", data_dir);
     if (mkdir(dir.data, 0700) < 0 && errno != EEXIST)
         return node_file_failed("create", dir.data, why);
-    CLEANUP(node_file_close)
+    CLEANUP(cleanup_close)
     const int fd = open(beside.data, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    CLEANUP(node_file_close)
+    CLEANUP(cleanup_close)
     const int dir_fd = open(dir.data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 || dir_fd < 0 || write(fd, bytes.ptr, bytes.size) != (ssize_t)bytes.size ||
         fsync(fd) < 0 || rename(beside.data, path.data) < 0 || fsync(dir_fd) < 0)

@@ -10,7 +10,6 @@
 #include "node/auth/auth_state.h"
 #include "node/auth/fake_verifier.h"
 #include "node/auth/verifier_upgrade.h"
-#include "replication/read/read.h"
 #include "replication/replica.h"
 
 enum { PASSWORD_DELAY_MAX_MS = 5000 }; /* a request that would wait longer is refused */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/federation/federation_resolver.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/event/pool.h"

@@ -5,7 +5,6 @@
 
 #include "base/sys/monoclock.h"
 #include "node/im/core/im.h"
-#include "proto/rpc/rpc_message.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/im/message_class.h"
 #include "proto/xmpp/muc/muc_message.h"

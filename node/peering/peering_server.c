@@ -2,7 +2,6 @@
 #include "node/peering/peering_server.h"
 
 #include "base/net/listener.h"
-#include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"

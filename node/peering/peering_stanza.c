@@ -11,7 +11,6 @@
 #include "node/im/room/rooms.h"
 #include "node/peering/peering_item.h"
 #include "node/xmpp/core/muc_render.h"
-#include "node/xmpp/core/xmpp_render.h"
 #include "node/xmpp/iq/iq_router.h"
 #include "node/xmpp/muc/muc_iq.h"
 #include "node/xmpp/muc/muc_vcard.h"

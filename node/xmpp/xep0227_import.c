@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/xep0227_import.h"
 
-#include "base/util/err.h"
 #include "node/xmpp/import/import_account.h"
 #include "node/xmpp/import/import_items.h"
 #include "node/xmpp/import/import_messages.h"

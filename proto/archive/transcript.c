@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/archive/transcript.h"
 
-#include <inttypes.h>
 #include <strings.h>
 
 #include "base/util/cleanup.h"

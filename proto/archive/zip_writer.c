@@ -36,11 +36,6 @@ static void zip_put(struct strbuf *out, uint64_t number, unsigned size)
         strbuf_add_byte(out, (char)(number >> 8 * i & 0xff));
 }
 
-static uint64_t zip_at_most(uint64_t number, uint64_t max)
-{
-    return MIN(number, max);
-}
-
 struct zip_writer *zip_writer_new(int64_t local_s, uint64_t offset)
 {
     struct zip_writer *w = mem_zeroed(1, sizeof(*w));
@@ -73,8 +68,8 @@ static void zip_put_header(const struct zip_writer *w, bool is_large, struct str
     zip_put(out, Z_DEFLATED, 2);
     zip_put(out, w->dos_time, 4);
     zip_put(out, w->crc, 4);
-    zip_put(out, zip_at_most(w->deflated_size, UINT32_MAX), 4);
-    zip_put(out, zip_at_most(w->size, UINT32_MAX), 4);
+    zip_put(out, MIN(w->deflated_size, UINT32_MAX), 4);
+    zip_put(out, MIN(w->size, UINT32_MAX), 4);
     zip_put(out, w->name.size, 2);
 }
 
@@ -133,7 +128,7 @@ static void zip_put_record(struct zip_writer *w, struct strbuf *directory)
     zip_put(directory, large_size ? 4 + large_size : 0, 2);
     zip_put(directory, 0, 6); /* comment, disk, internal attributes */
     zip_put(directory, (uint64_t)ZIP_FILE_MODE << 16, 4);
-    zip_put(directory, zip_at_most(w->start, UINT32_MAX), 4);
+    zip_put(directory, MIN(w->start, UINT32_MAX), 4);
     strbuf_add(directory, strbuf_span(&w->name));
     if (large_size > 0)
         zip_put(directory, large_size << 16 | 1, 4); /* the ZIP64 extra field */
@@ -177,9 +172,9 @@ void zip_writer_finish(const struct zip_writer *w, struct strbuf *out)
     }
     strbuf_add(out, SPAN("PK\5\6"));
     zip_put(out, 0, 4); /* disks */
-    zip_put(out, zip_at_most(w->count, UINT16_MAX), 2);
-    zip_put(out, zip_at_most(w->count, UINT16_MAX), 2);
-    zip_put(out, zip_at_most(w->directory_size, UINT32_MAX), 4);
-    zip_put(out, zip_at_most(w->offset, UINT32_MAX), 4);
+    zip_put(out, MIN(w->count, UINT16_MAX), 2);
+    zip_put(out, MIN(w->count, UINT16_MAX), 2);
+    zip_put(out, MIN(w->directory_size, UINT32_MAX), 4);
+    zip_put(out, MIN(w->offset, UINT32_MAX), 4);
     zip_put(out, 0, 2); /* comment */
 }

@@ -4,10 +4,7 @@
 #include <arpa/inet.h>
 #include <assert.h>
 #include <idna.h>
-#include <stdint.h>
-#include <stdlib.h>
 #include <stringprep.h>
-#include <strings.h>
 
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"

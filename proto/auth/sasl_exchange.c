@@ -7,7 +7,6 @@
 
 #include "base/util/base64.h"
 #include "base/util/cleanup.h"
-#include "base/util/err.h"
 #include "base/util/utf8.h"
 #include "proto/auth/sasl_bearer.h"
 #include "proto/auth/sasl_identity.h"

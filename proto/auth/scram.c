@@ -6,7 +6,6 @@
 
 #include "base/util/base64.h"
 #include "base/util/cleanup.h"
-#include "base/util/err.h"
 #include "base/util/utf8.h"
 
 /* Fails with malformed-request and the given reason. */

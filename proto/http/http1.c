@@ -4,7 +4,6 @@
 #include <llhttp.h>
 #include <stdio.h>
 
-#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"

@@ -3,7 +3,6 @@
 
 #include <assert.h>
 #include <stdio.h>
-#include <strings.h>
 
 #include "base/util/err.h"
 

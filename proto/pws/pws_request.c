@@ -4,6 +4,7 @@
 #include "base/util/decimal.h"
 #include "proto/http/http_params.h"
 #include "proto/sip/body/body_xml.h"
+#include "proto/xml/xml_node.h"
 
 /* A request's parameters, wherever its protocol has them. */
 struct pws_input {
@@ -39,11 +40,6 @@ static struct span pws_child_text(const struct xml_node *parent, const char *nam
 {
     const struct xml_node *child = pws_child(parent, name);
     return child ? body_xml_text(child) : SPAN_NONE;
-}
-
-static bool pws_is_true(struct span text)
-{
-    return span_is(text, "true") || span_is(text, "1");
 }
 
 /* ---- Parameters ------------------------------------------------------------------------- */
@@ -118,7 +114,7 @@ static enum pws_error pws_read_login(struct pws_input *in)
 static enum pws_error pws_read_presence(struct pws_input *in)
 {
     struct pws_request *r = in->request;
-    const bool is_override = pws_is_true(in->override);
+    const bool is_override = xml_node_is_true(in->override);
     const bool is_word = span_is(in->override, "true") || span_is(in->override, "false");
     const bool is_digit = is_override || span_is(in->override, "0"); /* xs:boolean */
     if (!span_is_none(in->override) && !is_word && !(r->is_soap && is_digit))
@@ -180,7 +176,7 @@ static enum pws_error pws_read_parameters(struct pws_input *in)
     case PWS_SUBSCRIBE:
         return pws_read_subscription(in);
     case PWS_UNSUBSCRIBE:
-        return !in->body || pws_is_true(pws_child_text(in->body, "unsubscribeAll"))
+        return !in->body || xml_node_is_true(pws_child_text(in->body, "unsubscribeAll"))
                    ? PWS_OK
                    : pws_read_contacts(in, false);
     default:
@@ -232,7 +228,7 @@ enum pws_error pws_request_read_soap(struct http_msg *m, struct pws_request *ret
     in.id = pws_child_text(in.body, is_endpoint ? "endPointID" : "subscriptionID");
     if (r->operation == PWS_LOGIN) {
         r->user = pws_child_text(in.body, "username");
-        r->is_forced = pws_is_true(xml_node_attr(in.body, "force"));
+        r->is_forced = xml_node_is_true(xml_node_attr(in.body, "force"));
         if (pws_child(in.body, "app-session-id"))
             r->key = pws_child_text(in.body, "app-session-id");
     }

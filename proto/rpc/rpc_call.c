@@ -390,3 +390,8 @@ void rpc_call_fail(struct rpc_call *call, enum rpc_status status, const char *hi
     utf8_repair(text);
     call_end(call, status, text, hint);
 }
+
+char *rpc_call_text(struct rpc_call *call, const char *text)
+{
+    return arena_text(&call->arena, span_text(text));
+}

@@ -107,3 +107,6 @@ void rpc_call_fail(struct rpc_call *call, enum rpc_status status, const char *hi
 
 /* A grpc-timeout in milliseconds (at least 1), or 0 for one that is not well-formed. */
 uint64_t rpc_call_timeout_parse(struct span text);
+
+/* Copies a string into the call's arena, for a field of the response. */
+char *rpc_call_text(struct rpc_call *call, const char *text);

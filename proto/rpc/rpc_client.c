@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/rpc/rpc_client.h"
 
-#include <assert.h>
 #include <stdio.h>
 
 #include "base/util/cleanup.h"

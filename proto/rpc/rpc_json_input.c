@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"
+#include "base/util/strbuf.h"
 #include "base/util/utf8.h"
 
 enum { WIRE_VARINT = 0, WIRE_FIXED64 = 1, WIRE_BYTES = 2, INPUT_NAME_MAX = 100 };
@@ -44,30 +45,23 @@ static int rpc_json_input_refuse(const struct rpc_json_input *in, const char *wh
     return ERR_INVALID;
 }
 
-static void rpc_json_input_varint(struct strbuf *out, uint64_t number)
-{
-    for (; number >= 0x80; number >>= 7)
-        strbuf_add_byte(out, (char)(number | 0x80));
-    strbuf_add_byte(out, (char)number);
-}
-
 static void rpc_json_input_add_number(struct strbuf *out, uint32_t id, uint64_t number)
 {
-    rpc_json_input_varint(out, (uint64_t)id << 3 | WIRE_VARINT);
-    rpc_json_input_varint(out, number);
+    strbuf_add_varint(out, (uint64_t)id << 3 | WIRE_VARINT);
+    strbuf_add_varint(out, number);
 }
 
 static void rpc_json_input_add_fixed64(struct strbuf *out, uint32_t id, uint64_t number)
 {
-    rpc_json_input_varint(out, (uint64_t)id << 3 | WIRE_FIXED64);
+    strbuf_add_varint(out, (uint64_t)id << 3 | WIRE_FIXED64);
     for (unsigned shift = 0; shift < 64; shift += 8)
         strbuf_add_byte(out, (char)(number >> shift));
 }
 
 static void rpc_json_input_add_bytes(struct strbuf *out, uint32_t id, struct span bytes)
 {
-    rpc_json_input_varint(out, (uint64_t)id << 3 | WIRE_BYTES);
-    rpc_json_input_varint(out, bytes.size);
+    strbuf_add_varint(out, (uint64_t)id << 3 | WIRE_BYTES);
+    strbuf_add_varint(out, bytes.size);
     strbuf_add(out, bytes);
 }
 

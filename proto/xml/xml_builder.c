@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/xml/xml_builder.h"
 
+#include <stdlib.h>
+
 #include "base/util/decimal.h"
-#include "base/util/mem.h"
 #include "base/util/utf8.h"
 
 #define BUILDER_REPLACEMENT "\xEF\xBF\xBD"

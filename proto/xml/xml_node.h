@@ -101,3 +101,9 @@ struct xml_node *xml_node_shallow(struct arena *arena, const struct xml_node *n)
 /* Compares names, namespaces, attributes in any order, and joined text. Raw nodes are compared
  * byte by byte. */
 bool xml_node_equal(const struct xml_node *a, const struct xml_node *b);
+
+/* Whether an xs:boolean is true. */
+static inline bool xml_node_is_true(struct span text)
+{
+    return span_is(text, "true") || span_is(text, "1");
+}

@@ -7,12 +7,6 @@
 
 enum { IDENTITY_FORMAT = 1 };
 
-static uint64_t log_record_u64be(struct cursor *c)
-{
-    const uint64_t high = cursor_u32be(c);
-    return high << 32 | cursor_u32be(c);
-}
-
 /* The CRC of the key, the fixed fields before the CRC, and the tail after it. */
 static uint32_t log_record_crc(struct span key, struct span fields, struct span tail)
 {
@@ -56,7 +50,7 @@ uint64_t log_record_parse_key(struct span key, uint32_t group)
 {
     struct cursor c = cursor_of(key.ptr, key.size);
     const uint32_t of = cursor_u32be(&c);
-    const uint64_t index = log_record_u64be(&c);
+    const uint64_t index = cursor_u64be(&c);
     return c.is_short || cursor_left(&c) > 0 || of != group ? 0 : index;
 }
 
@@ -78,7 +72,7 @@ void log_record_format(struct strbuf *value, struct span key, const struct log_r
 int log_record_parse(struct span value, struct span key, struct log_record *ret_record)
 {
     struct cursor c = cursor_of(value.ptr, value.size);
-    struct log_record r = {.term = log_record_u64be(&c), .type = cursor_u8(&c)};
+    struct log_record r = {.term = cursor_u64be(&c), .type = cursor_u8(&c)};
     const int rc = log_record_open(&c, value, key, &r.payload);
     if (rc < 0)
         return rc;
@@ -98,8 +92,8 @@ void log_record_format_vote(struct strbuf *value, struct span key,
 int log_record_parse_vote(struct span value, struct span key, struct log_record_vote *ret_vote)
 {
     struct cursor c = cursor_of(value.ptr, value.size);
-    struct log_record_vote v = {.term = log_record_u64be(&c)};
-    v.voted_for = log_record_u64be(&c);
+    struct log_record_vote v = {.term = cursor_u64be(&c)};
+    v.voted_for = cursor_u64be(&c);
     struct span tail;
     const int rc = log_record_open(&c, value, key, &tail);
     if (rc < 0 || tail.size > 0)
@@ -124,11 +118,11 @@ int log_record_parse_snapshot(struct span value, struct span key,
                               struct log_record_snapshot *ret_snapshot)
 {
     struct cursor c = cursor_of(value.ptr, value.size);
-    struct log_record_snapshot s = {.index = log_record_u64be(&c)};
-    s.term = log_record_u64be(&c);
-    s.configuration_index = log_record_u64be(&c);
-    s.first_index = log_record_u64be(&c);
-    s.stamp_us = log_record_u64be(&c);
+    struct log_record_snapshot s = {.index = cursor_u64be(&c)};
+    s.term = cursor_u64be(&c);
+    s.configuration_index = cursor_u64be(&c);
+    s.first_index = cursor_u64be(&c);
+    s.stamp_us = cursor_u64be(&c);
     const int rc = log_record_open(&c, value, key, &s.configuration);
     if (rc < 0)
         return rc;
@@ -149,7 +143,7 @@ void log_record_format_place(struct strbuf *value, struct span key, uint64_t ind
 int log_record_parse_place(struct span value, struct span key, uint64_t *ret_index)
 {
     struct cursor c = cursor_of(value.ptr, value.size);
-    const uint64_t index = log_record_u64be(&c);
+    const uint64_t index = cursor_u64be(&c);
     struct span tail;
     if (log_record_open(&c, value, key, &tail) < 0 || tail.size > 0 || index == 0)
         return ERR_CORRUPT;
@@ -171,7 +165,7 @@ int log_record_parse_identity(struct span value, struct span key,
 {
     struct cursor c = cursor_of(value.ptr, value.size);
     const uint8_t format = cursor_u8(&c);
-    struct log_record_identity i = {.node_id = log_record_u64be(&c)};
+    struct log_record_identity i = {.node_id = cursor_u64be(&c)};
     const int rc = log_record_open(&c, value, key, &i.node_name);
     if (rc < 0 || format != IDENTITY_FORMAT)
         return ERR_CORRUPT;

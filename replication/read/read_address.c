@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/read/read_address.h"
 
+#include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/read/read_purge.h"
@@ -21,22 +22,11 @@ void read_address_last_rename_key(struct strbuf *key, uint32_t group)
     keyspace_cluster(key, group, 'w');
 }
 
-static void *history_allocate(void *arena, size_t size)
-{
-    return arena_zeroed(arena, size);
-}
-
-static void history_deallocate(void *arena, void *pointer)
-{
-    (void)arena; /* freed with the arena */
-    (void)pointer;
-}
-
 int read_address(const struct statedb_view *view, struct span address, struct arena *arena,
                  Store__AddressRow **ret_row)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
-    ProtobufCAllocator allocator = {history_allocate, history_deallocate, arena};
+    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
 
     read_address_key(&key, KEYSPACE_GROUP, address);
     const int rc = statedb_get(view, KEYSPACE_CLUSTER, strbuf_span(&key), &value);

@@ -79,21 +79,10 @@ static int feed_merge_end(struct feed_merge *m, int rc)
     return rc < 0 ? rc : 0;
 }
 
-static void *feed_allocate(void *arena, size_t size)
-{
-    return arena_zeroed(arena, size);
-}
-
-static void feed_deallocate(void *arena, void *pointer)
-{
-    (void)arena; /* freed with the arena */
-    (void)pointer;
-}
-
 static void *feed_unpack(struct feed_merge *m, const ProtobufCMessageDescriptor *type,
                          struct span bytes)
 {
-    ProtobufCAllocator allocator = {feed_allocate, feed_deallocate, &m->arena};
+    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, &m->arena};
     return protobuf_c_message_unpack(type, &allocator, bytes.size, (const uint8_t *)bytes.ptr);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/read/read_peer.h"
 
+#include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
@@ -33,20 +34,10 @@ void read_peer_entry_key(struct strbuf *key, uint64_t peer, Peering__DirectoryEn
     strbuf_add_byte(key, '\0');
 }
 
-static void *peer_row_allocate(void *arena, size_t size)
-{
-    return arena_zeroed(arena, size);
-}
-
-static void peer_row_deallocate(void *arena, void *pointer)
-{
-    (void)arena, (void)pointer;
-}
-
 static void *peer_row_unpack(const ProtobufCMessageDescriptor *type, struct span bytes,
                              struct arena *arena)
 {
-    ProtobufCAllocator allocator = {peer_row_allocate, peer_row_deallocate, arena};
+    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
     return protobuf_c_message_unpack(type, &allocator, bytes.size, (const uint8_t *)bytes.ptr);
 }
 

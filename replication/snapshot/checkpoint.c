@@ -14,12 +14,6 @@
 
 enum { HASH_PIECE_SIZE = 64 << 10, REFERENCE_SIZE_MAX = 256 };
 
-static void checkpoint_close_file(const int *fd)
-{
-    if (*fd >= 0)
-        (void)close(*fd);
-}
-
 static void free_digest(EVP_MD_CTX **digest)
 {
     EVP_MD_CTX_free(*digest);
@@ -53,7 +47,7 @@ int checkpoint_hash_file(const char *dir, Store__CheckpointFile *file)
 {
     CLEANUP(strbuf_done) struct strbuf path = {0};
     strbuf_printf(&path, "%s/%s", dir, file->name);
-    CLEANUP(checkpoint_close_file) const int fd = open(path.data, O_RDONLY | O_CLOEXEC);
+    CLEANUP(cleanup_close) const int fd = open(path.data, O_RDONLY | O_CLOEXEC);
     CLEANUP(free_digest) EVP_MD_CTX *digest = EVP_MD_CTX_new();
     char piece[HASH_PIECE_SIZE];
     ssize_t got = 0;

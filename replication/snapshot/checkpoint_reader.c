@@ -58,12 +58,6 @@ void checkpoint_reader_free(struct checkpoint_reader *r)
     free(r);
 }
 
-static void reader_close(const int *fd)
-{
-    if (*fd >= 0)
-        (void)close(*fd);
-}
-
 static int reader_pread(int fd, char *to, size_t size, uint64_t offset)
 {
     for (size_t done = 0; done < size;) {
@@ -142,7 +136,7 @@ static int reader_add(struct checkpoint_reader *r, uint32_t file, uint64_t offse
     const size_t content = end - from < size ? (size_t)(end - from) : size;
     CLEANUP(strbuf_done) struct strbuf path = {0};
     strbuf_printf(&path, "%s/%s", r->dir, f->name);
-    CLEANUP(reader_close) const int fd = open(path.data, O_RDONLY | O_CLOEXEC);
+    CLEANUP(cleanup_close) const int fd = open(path.data, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return errno == ENOENT ? ERR_NOT_FOUND : ERR_STORAGE;
     char *to = strbuf_reserve(bytes, size);

@@ -18,11 +18,6 @@ enum {
     ROW_SIZE_MAX = 1024, /* assumed if a file's number of rows is unknown */
 };
 
-static uint64_t plan_larger(uint64_t a, uint64_t b)
-{
-    return MAX(a, b);
-}
-
 static uint64_t plan_live_rows(const struct compaction_plan_file *f)
 {
     return f->rows ? f->rows - f->deletions : f->size / ROW_SIZE_MAX;
@@ -109,9 +104,9 @@ static bool plan_merge(const struct compaction_plan_file *files, size_t count,
     uint64_t total = 0, size = 0;
     for (size_t i = 0; i < count; i++)
         total += files[i].size;
-    uint64_t goal = plan_larger(total / MERGED_SHARE, MERGED_SIZE_MIN);
+    uint64_t goal = MAX(total / MERGED_SHARE, MERGED_SIZE_MIN);
     goal = MIN(goal, MERGED_SIZE_MAX);
-    const uint64_t small = plan_larger(goal / SMALL_SHARE, SMALL_SIZE_MIN);
+    const uint64_t small = MAX(goal / SMALL_SHARE, SMALL_SIZE_MIN);
 
     for (size_t i = 0; i < count && files[i].level > 0; i++) {
         /* Files of deletions span the keys of others. */

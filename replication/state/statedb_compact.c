@@ -148,11 +148,6 @@ static void compact_work(struct pool_job *self)
 
 /* ---- On the owning thread ---------------------------------------------------------------- */
 
-static void compact_wait(struct statedb_compact *c, uint64_t ms)
-{
-    loop_timer_after(c->home, &c->timer, ms);
-}
-
 static void compact_release(struct statedb_compact *c)
 {
     reader_count_leave(&c->base->readers);
@@ -174,7 +169,8 @@ static void compact_returned(struct message *self, void *owner)
     struct compact_job *job = CONTAINER_OF(self, struct compact_job, job.done);
     (void)owner;
     if (job->compact) {
-        compact_wait(job->compact, job->has_compacted ? COMPACT_NEXT_MS : COMPACT_LOOK_MS);
+        loop_timer_after(job->compact->home, &job->compact->timer,
+                         job->has_compacted ? COMPACT_NEXT_MS : COMPACT_LOOK_MS);
         compact_release(job->compact);
     }
     free(job);
@@ -191,7 +187,7 @@ static void compact_looked(struct wheel_timer *timer, void *arg)
 {
     struct statedb_compact *c = arg;
     (void)timer;
-    compact_wait(c, COMPACT_LOOK_MS);
+    loop_timer_after(c->home, &c->timer, COMPACT_LOOK_MS);
     if (c->base && c->base != c->statedb->base) /* replaced by a snapshot */
         compact_cancel(c);
     if (c->base)
@@ -225,7 +221,7 @@ int statedb_compact_open(struct statedb *statedb, struct loop *home,
     c->uncompressed = metric_gauge("store_uncompressed_bytes",
                                    "Archive files of an earlier release that the node has not "
                                    "compressed yet.");
-    compact_wait(c, COMPACT_NEXT_MS);
+    loop_timer_after(c->home, &c->timer, COMPACT_NEXT_MS);
     *ret_compact = STEAL(c);
     return 0;
 }

@@ -29,12 +29,6 @@ enum rocks_layout statedb_disk_layout(enum keyspace_cf cf)
     return layouts[cf + 1];
 }
 
-static uint64_t statedb_disk_u64be(struct cursor *c)
-{
-    const uint64_t high = cursor_u32be(c);
-    return high << 32 | cursor_u32be(c);
-}
-
 static int load_applied(struct statedb_disk *base, struct strbuf *why)
 {
     size_t size = 0;
@@ -47,10 +41,10 @@ static int load_applied(struct statedb_disk *base, struct strbuf *why)
     if (!value)
         return 0;
     struct cursor c = cursor_of(value, size);
-    base->applied.index = statedb_disk_u64be(&c);
-    base->applied.term = statedb_disk_u64be(&c);
-    base->applied.configuration_index = statedb_disk_u64be(&c);
-    base->applied.hash = statedb_disk_u64be(&c);
+    base->applied.index = cursor_u64be(&c);
+    base->applied.term = cursor_u64be(&c);
+    base->applied.configuration_index = cursor_u64be(&c);
+    base->applied.hash = cursor_u64be(&c);
     rocksdb_free(value);
     if (size != APPLIED_SIZE) {
         strbuf_add_text(why, "the applied row of the state database is damaged");

@@ -8,6 +8,7 @@
 
 #include "admin/cli/access/cli_audit.h"
 #include "admin/cli/config/cli_change.h"
+#include "admin/cli/core/cli_command.h"
 #include "admin/cli/core/cli_pages.h"
 #include "admin/cli/core/cli_time.h"
 #include "admin/cli/users/cli_login.h"
@@ -20,18 +21,12 @@
 
 enum { CLI_ACCESS_PEM_MAX = 64 * 1024 };
 
-static char *cli_access_option(const struct cli_command *command, const char *name)
-{
-    const char *value = cli_command_flag(command, name);
-    return UNCONST(value ? value : "");
-}
-
 static int cli_access_add_token(struct cli_command *command)
 {
     Admin__CreateApiTokenRequest request = ADMIN__CREATE_API_TOKEN_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     request.holder = UNCONST(command->args[0]);
-    request.role = cli_access_option(command, "role");
+    request.role = cli_command_text(command, "role");
     if (!cli_time_seconds(command, "valid", &request.valid_seconds))
         return CLI_EXIT_USAGE;
     CLEANUP(cli_command_release)
@@ -57,7 +52,7 @@ static int cli_access_add_certificate(struct cli_command *command)
         return CLI_EXIT_REFUSED;
     }
     request.holder = UNCONST(command->args[0]);
-    request.role = cli_access_option(command, "role");
+    request.role = cli_command_text(command, "role");
     CLEANUP(cli_command_release)
     Admin__AdminCredential *made =
         cli_command_call(command, CERTIFICATES "Create", &request.base, CREDENTIAL, &exit_code);

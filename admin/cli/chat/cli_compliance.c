@@ -6,6 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "admin/cli/core/cli_command.h"
 #include "admin/cli/core/cli_job.h"
 #include "admin/cli/core/cli_new_file.h"
 #include "admin/cli/core/cli_time.h"
@@ -51,12 +52,6 @@ static const struct cli_flag compliance_export_flags[] = {
     {0},
 };
 
-static char *compliance_option(const struct cli_command *command, const char *name)
-{
-    const char *value = cli_command_flag(command, name);
-    return UNCONST(value ? value : "");
-}
-
 static char **compliance_list(const struct cli_command *command, const char *name,
                               struct arena *arena, size_t *ret_count)
 {
@@ -89,7 +84,7 @@ static bool compliance_criteria(const struct cli_command *command, size_t first_
     c->users = compliance_list(command, "user", arena, &c->n_users);
     c->with = compliance_list(command, "with", arena, &c->n_with);
     c->rooms = compliance_list(command, "room", arena, &c->n_rooms);
-    c->only = compliance_option(command, "only");
+    c->only = cli_command_text(command, "only");
     return cli_time_point(command, "since", &c->since_us) &&
            cli_time_point(command, "until", &c->until_us);
 }
@@ -184,7 +179,7 @@ static int compliance_search(struct cli_command *command)
     if (!compliance_criteria(command, 0, &arena, &criteria))
         return CLI_EXIT_USAGE;
     request.criteria = &criteria;
-    request.job = compliance_option(command, "job");
+    request.job = cli_command_text(command, "job");
     if (request.job[0] && protobuf_c_message_get_packed_size(&criteria.base) > 0) {
         cli_output_error(NULL, "--job takes no criteria; the job has its own");
         return CLI_EXIT_USAGE;
@@ -269,7 +264,7 @@ static int compliance_export(struct cli_command *command)
         return exit_code;
     (void)localtime_r(&now, &local);
     request.criteria = &criteria;
-    request.format = compliance_option(command, "format");
+    request.format = cli_command_text(command, "format");
     request.utc_offset_minutes = (int32_t)(local.tm_gmtoff / 60);
     CLEANUP(cli_command_release)
     export_piece *opened =

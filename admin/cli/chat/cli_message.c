@@ -3,17 +3,12 @@
 
 #include "admin/cli/cli_verbs.h"
 #include "admin/cli/config/cli_change.h"
+#include "admin/cli/core/cli_command.h"
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 #include "presenced/admin/v1/message.pb-c.h"
 
 enum { MESSAGE_INPUT_MAX = 10001 }; /* the server's limit and a newline */
-
-static char *message_flag(const struct cli_command *command, const char *name)
-{
-    const char *value = cli_command_flag(command, name);
-    return UNCONST(value ? value : "");
-}
 
 /* The argument, or with "-" standard input without its last newline. */
 static bool message_read_text(const char *argument, struct strbuf *text)
@@ -43,10 +38,10 @@ static int message_run_send(struct cli_command *command)
     }
     if (!message_read_text(command->args[0], &text))
         return CLI_EXIT_USAGE;
-    request.user = message_flag(command, "user");
-    request.team = message_flag(command, "team");
-    request.room = message_flag(command, "room");
-    request.id = message_flag(command, "id");
+    request.user = cli_command_text(command, "user");
+    request.team = cli_command_text(command, "team");
+    request.room = cli_command_text(command, "room");
+    request.id = cli_command_text(command, "id");
     request.text = text.data;
     CLEANUP(cli_command_release)
     Admin__SendMessageResponse *answer =

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "admin/cli/cli_verbs.h"
+#include "admin/cli/core/cli_command.h"
 #include "admin/cli/core/cli_pages.h"
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.pb-c.h"
@@ -49,12 +50,6 @@ static const char *room_relation(const Admin__RoomRelation *relation, struct str
     return text->data;
 }
 
-static char *room_flag(const struct cli_command *command, const char *name)
-{
-    const char *value = cli_command_flag(command, name);
-    return UNCONST(value ? value : "");
-}
-
 static void room_rows(struct cli_table *table, const void *answer)
 {
     const Admin__ListRoomsResponse *page = answer;
@@ -83,9 +78,9 @@ static int cli_room_list(struct cli_command *command)
     Admin__ListRoomsRequest request = ADMIN__LIST_ROOMS_REQUEST__INIT;
 
     request.page_size = ROOM_PAGE_SIZE;
-    request.search = room_flag(command, "search");
-    request.user = room_flag(command, "user");
-    request.team = room_flag(command, "team");
+    request.search = cli_command_text(command, "search");
+    request.user = cli_command_text(command, "user");
+    request.team = cli_command_text(command, "team");
     return cli_pages_print(
         command, &(struct cli_pages){.path = SERVICE "List",
                                      .request = &request.base,

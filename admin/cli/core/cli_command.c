@@ -14,6 +14,7 @@
 #include "base/sys/build_version.h"
 #include "base/sys/settings.h"
 #include "base/util/cleanup.h"
+#include "base/util/macros.h"
 #include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_json.h"
 #include "proto/rpc/rpc_status.h"
@@ -171,6 +172,12 @@ const char *cli_command_flag(const struct cli_command *command, const char *name
         if (strcmp(command->given[i].flag->name, name) == 0)
             return command->given[i].value;
     return NULL;
+}
+
+char *cli_command_text(const struct cli_command *command, const char *name)
+{
+    const char *value = cli_command_flag(command, name);
+    return UNCONST(value ? value : "");
 }
 
 /* Returns -1 to continue, or an exit code. */

@@ -92,6 +92,8 @@ struct cli_verb {
 
 /* The last value given for one of the verb's own options, or NULL. */
 const char *cli_command_flag(const struct cli_command *command, const char *name);
+/* The same for a string field of a request, which is never modified: "" instead of NULL. */
+char *cli_command_text(const struct cli_command *command, const char *name);
 
 /* Parses argv. Returns -1 to continue, or an exit code after printing help or a usage error. */
 int cli_command_parse(struct cli_command *command, const struct cli_verb *verbs, size_t count,

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "admin/cli/core/cli_command.h"
 #include "admin/cli/diagnosis/cli_bundle.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
@@ -54,12 +55,6 @@ static int diag_expiry(struct cli_command *command)
     return diag_report_silent(list->silent_nodes, list->n_silent_nodes);
 }
 
-static char *diag_flag(const struct cli_command *command, const char *name)
-{
-    const char *value = cli_command_flag(command, name);
-    return UNCONST(value ? value : "");
-}
-
 static int diag_log(struct cli_command *command)
 {
     Admin__ListLogsRequest request = ADMIN__LIST_LOGS_REQUEST__INIT;
@@ -72,8 +67,8 @@ static int diag_log(struct cli_command *command)
         return CLI_EXIT_USAGE;
     }
     request.limit = count < UINT32_MAX ? (uint32_t)count : UINT32_MAX;
-    request.node = diag_flag(command, "only");
-    request.level = diag_flag(command, "level");
+    request.node = cli_command_text(command, "only");
+    request.level = cli_command_text(command, "level");
     if (command->arg_count > 0)
         request.text = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include <stdio.h>
 
 #include "admin/cli/cli_verbs.h"
 #include "admin/cli/core/cli_pages.h"

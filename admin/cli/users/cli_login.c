@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/users/cli_login.h"
 
-#include <stdio.h>
-
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "admin/cli/cli_verbs.h"
+#include "admin/cli/core/cli_command.h"
 #include "admin/cli/core/cli_object.h"
 #include "admin/cli/core/cli_object_options.h"
 #include "admin/cli/core/cli_pages.h"
@@ -126,12 +127,6 @@ static void user_rows(struct cli_table *table, const void *answer)
     }
 }
 
-static char *user_option(const struct cli_command *command, const char *name)
-{
-    const char *value = cli_command_flag(command, name);
-    return UNCONST(value ? value : "");
-}
-
 /* A node of an earlier release would ignore the filters and the order. Returns an exit code. */
 static int user_check_filters(struct cli_command *command)
 {
@@ -169,9 +164,9 @@ int cli_user_list(struct cli_command *command)
         return cli_object_list(command);
     request.page_size = PAGE_SIZE;
     request.search = UNCONST(command->arg_count ? command->args[0] : "");
-    request.state = user_option(command, "state");
-    request.role = user_option(command, "role");
-    request.sort = user_option(command, "sort");
+    request.state = cli_command_text(command, "state");
+    request.role = cli_command_text(command, "role");
+    request.sort = cli_command_text(command, "sort");
     request.descending = cli_command_flag(command, "descending") != NULL;
     return cli_pages_print(
         command, &(struct cli_pages){.path = SERVICE "List",

@@ -9,14 +9,8 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/repository/repository_catalog.h"
-#include "replication/replica.h"
 
 enum { API_TRIES_MAX = 5 }; /* a node may write the state at the same time */
-
-static const struct statedb_view *api_view(const struct rpc_call *call)
-{
-    return replica_view(services_context_of(call)->replica);
-}
 
 /* ---- Reading ----------------------------------------------------------------------------- */
 
@@ -29,11 +23,12 @@ void backup_api_status(struct rpc_call *call, const ProtobufCMessage *request)
     (void)request;
     if (!services_context_has_directory(call))
         return;
-    const size_t count = backup_state_schedules(api_view(call), &call->arena, &schedules);
+    const size_t count =
+        backup_state_schedules(services_context_view(call), &call->arena, &schedules);
     answer.schedules = arena_zeroed(&call->arena, count * sizeof(void *));
     for (size_t i = 0; i < count; i++) {
         const Admin__BackupState *state =
-            backup_state_read(api_view(call), schedules[i], &call->arena, NULL);
+            backup_state_read(services_context_view(call), schedules[i], &call->arena, NULL);
         if (!state)
             continue;
         Admin__BackupScheduleStatus *s =
@@ -60,15 +55,17 @@ void backup_api_list(struct rpc_call *call, const ProtobufCMessage *request)
     (void)request;
     if (!services_context_has_directory(call))
         return;
-    const size_t count = backup_state_schedules(api_view(call), &call->arena, &schedules);
+    const size_t count =
+        backup_state_schedules(services_context_view(call), &call->arena, &schedules);
     answer.backups =
         arena_zeroed(&call->arena, count * BACKUP_STATE_LISTED_MAX * sizeof(void *));
     for (size_t i = 0; i < count; i++) {
         Admin__BackupSummary **backups = NULL;
         const Admin__BackupState *state =
-            backup_state_read(api_view(call), schedules[i], &call->arena, NULL);
-        const size_t listed =
-            state ? backup_state_backups(api_view(call), state, &call->arena, &backups) : 0;
+            backup_state_read(services_context_view(call), schedules[i], &call->arena, NULL);
+        const size_t listed = state ? backup_state_backups(services_context_view(call), state,
+                                                           &call->arena, &backups)
+                                    : 0;
         for (size_t k = 0; k < listed && k < BACKUP_STATE_LISTED_MAX; k++)
             answer.backups[answer.n_backups++] = backups[k];
     }
@@ -92,7 +89,8 @@ struct api_change {
 static const Admin__BackupSchedule *api_schedule(struct rpc_call *call, const char *name)
 {
     Admin__BackupSchedule **schedules = NULL;
-    const size_t count = backup_state_schedules(api_view(call), &call->arena, &schedules);
+    const size_t count =
+        backup_state_schedules(services_context_view(call), &call->arena, &schedules);
     for (size_t i = 0; i < count; i++)
         if (name[0] ? strcasecmp(schedules[i]->name, name) == 0 : count == 1)
             return schedules[i];
@@ -129,7 +127,8 @@ static void api_try(struct api_change *change)
     const Admin__BackupSchedule *schedule = api_schedule(call, change->request->schedule);
     if (!schedule)
         return;
-    Admin__BackupState *state = backup_state_read(api_view(call), schedule, &call->arena, NULL);
+    Admin__BackupState *state =
+        backup_state_read(services_context_view(call), schedule, &call->arena, NULL);
     if (!state) {
         rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the schedule's state cannot be read");
         return;
@@ -190,7 +189,8 @@ static Admin__BackupRun *api_apply_verify(const struct api_change *change,
     Admin__BackupSummary **backups = NULL;
     struct rpc_call *call = change->call;
     const char *name = change->request->backup;
-    const size_t count = backup_state_backups(api_view(call), state, &call->arena, &backups);
+    const size_t count =
+        backup_state_backups(services_context_view(call), state, &call->arena, &backups);
     /* Backups older than those listed, or from before the schedule was added, may exist. */
     bool may_exist = !name[0] || (repository_catalog_time(name) > 0 &&
                                   (count == 0 || count == BACKUP_STATE_LISTED_MAX));

@@ -379,16 +379,10 @@ int node_config_parse_with(const char *file, struct span text, node_config_resol
     return 0;
 }
 
-static void close_file(const int *fd)
-{
-    if (*fd >= 0)
-        (void)close(*fd);
-}
-
 int node_config_read(const char *file, struct node_config **ret_config,
                      struct strbuf *ret_faults)
 {
-    CLEANUP(close_file) const int fd = open(file, O_RDONLY | O_CLOEXEC);
+    CLEANUP(cleanup_close) const int fd = open(file, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
         const int rc = -errno;
         strbuf_printf(ret_faults, "%s: %s\n", file, strerror(-rc));

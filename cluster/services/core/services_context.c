@@ -10,6 +10,11 @@ struct services_context *services_context_of(const struct rpc_call *call)
     return call->host->context;
 }
 
+const struct statedb_view *services_context_view(const struct rpc_call *call)
+{
+    return replica_view(services_context_of(call)->replica);
+}
+
 void services_context_hold(struct services_context *services)
 {
     services->hold_count++;

@@ -19,6 +19,7 @@ struct message;
 struct node_config;
 struct pool;
 struct replica;
+struct statedb_view;
 
 /* All pointers are borrowed. */
 struct services_context {
@@ -52,6 +53,9 @@ void services_context_release(struct services_context *services);
 
 /* The context of a call. */
 struct services_context *services_context_of(const struct rpc_call *call);
+
+/* replica_view() of the replica that serves a call. */
+const struct statedb_view *services_context_view(const struct rpc_call *call);
 
 /* Whether `cluster init` has been applied here. */
 bool services_context_is_initialised(const struct services_context *services);

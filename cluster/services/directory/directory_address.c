@@ -2,7 +2,6 @@
 #include "cluster/services/directory/directory_address.h"
 
 #include <stdio.h>
-#include <strings.h>
 
 #include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"

@@ -12,16 +12,10 @@
 #include "presenced/admin/v1/contact_group.pb-c.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_contact_group.h"
-#include "replication/replica.h"
 
 #define GROUP_LIST_COMMAND "presencectl contact-group list"
 
 enum { GROUP_PAGE_MAX = 1000, GROUP_SHOWN_MAX = 200 };
-
-static const struct statedb_view *group_store(const struct rpc_call *call)
-{
-    return replica_view(services_context_of(call)->replica);
-}
 
 static Admin__ContactGroup *group_make(struct arena *arena, const Store__ContactGroupRow *row)
 {
@@ -82,10 +76,11 @@ void directory_group_rpc_list(struct rpc_call *call, const ProtobufCMessage *req
     if (!user)
         return;
     page.answer.groups = arena_zeroed(&call->arena, page.max * sizeof(void *));
-    int rc =
-        user[0] ? read_contact_group_of(group_store(call), span_text(user), &page.of_user) : 0;
+    int rc = user[0] ? read_contact_group_of(services_context_view(call), span_text(user),
+                                             &page.of_user)
+                     : 0;
     if (rc >= 0)
-        rc = read_contact_group_search(group_store(call), span_text(ask->search),
+        rc = read_contact_group_search(services_context_view(call), span_text(ask->search),
                                        group_page_add, &page);
     store__user_contact_groups_row__free_unpacked(page.of_user, NULL);
     if (rc < 0)
@@ -125,8 +120,8 @@ static const struct group_target *group_find(struct rpc_call *call, const char *
     const struct span shown = utf8_cut(span_text(name), GROUP_SHOWN_MAX);
     *target =
         (struct group_target){.arena = &call->arena, .name = name, .directory = directory};
-    const int rc =
-        read_contact_group_search(group_store(call), span_text(name), group_match, target);
+    const int rc = read_contact_group_search(services_context_view(call), span_text(name),
+                                             group_match, target);
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
     else if (target->count == 0)
@@ -160,7 +155,7 @@ static void group_assigned(struct rpc_call *call, const Store__Result *result)
                       "presencectl ldap update NAME --enterprise-groups, and a sync",
                       "only members can add this group");
     } else {
-        if (read_contact_group(group_store(call), target->id, &row) == 1)
+        if (read_contact_group(services_context_view(call), target->id, &row) == 1)
             target->group = group_make(&call->arena, row);
         store__contact_group_row__free_unpacked(row, NULL);
         rpc_call_finish(call, &target->group->base);
@@ -179,7 +174,7 @@ void directory_group_rpc_assign(struct rpc_call *call, const ProtobufCMessage *r
     struct cluster_settings settings;
     if (!target)
         return;
-    cluster_settings_get(&settings, group_store(call));
+    cluster_settings_get(&settings, services_context_view(call));
     set.user = remove.user = UNCONST(user);
     set.contact_group = remove.contact_group = target->id;
     set.items_max = settings.roster_max;

@@ -12,14 +12,8 @@
 #include "replication/raft/command.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_team.h"
-#include "replication/replica.h"
 
 enum { TEAM_PAGE_MAX = 1000 };
-
-static const struct statedb_view *team_view(const struct rpc_call *call)
-{
-    return replica_view(services_context_of(call)->replica);
-}
 
 static bool team_count_room(struct span room, void *count)
 {
@@ -37,7 +31,8 @@ static Admin__Team *team_make(struct rpc_call *call, struct span name,
     admin__team__init(team);
     team->team = arena_text(arena, name);
     team->users = row->user_count;
-    (void)read_team_rooms(team_view(call), team->team, team_count_room, &team->rooms);
+    (void)read_team_rooms(services_context_view(call), team->team, team_count_room,
+                          &team->rooms);
     team->archive = archive_policy_format(arena, row->archive ? row->archive : &standard);
     return team;
 }
@@ -71,7 +66,7 @@ static void team_changed(struct rpc_call *call, const Store__Result *result)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "a team name has 1 to 512 bytes (64 until all nodes are upgraded), and "
                       "one call changes at most 1,000 users");
-    } else if (read_team(team_view(call), name, &row) != 1) {
+    } else if (read_team(services_context_view(call), name, &row) != 1) {
         team_fail_unknown(call, name); /* removed meanwhile */
     } else {
         rpc_call_finish(call, &team_make(call, span_text(name), row)->base);
@@ -141,7 +136,7 @@ void directory_team_rpc_remove(struct rpc_call *call, const ProtobufCMessage *re
         .arena = &call->arena, .team = ask->team, .answer = ADMIN__REMOVE_TEAM_RESPONSE__INIT};
     removal->answer.rooms =
         arena_zeroed(&call->arena, APPLY_ROOM_TEAM_ROOMS_MAX * sizeof(char *));
-    (void)read_team_rooms(team_view(call), ask->team, team_note_room, removal);
+    (void)read_team_rooms(services_context_view(call), ask->team, team_note_room, removal);
     call->user = removal;
     team_remove_next(call);
 }
@@ -206,7 +201,7 @@ void directory_team_rpc_list(struct rpc_call *call, const ProtobufCMessage *requ
 {
     const Admin__ListTeamsRequest *ask = (const void *)request;
     struct team_page page = team_page_new(call, ask->page_size, ask->page_token, ask->search);
-    const int rc = read_team_list(team_view(call), SPAN_NONE, team_page_add, &page);
+    const int rc = read_team_list(services_context_view(call), SPAN_NONE, team_page_add, &page);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
@@ -237,14 +232,15 @@ void directory_team_rpc_list_users(struct rpc_call *call, const ProtobufCMessage
     const Admin__ListTeamUsersRequest *ask = (const void *)request;
     struct team_page page = team_page_new(call, ask->page_size, ask->page_token, ask->search);
     Store__TeamRow *row = NULL;
-    int rc = read_team(team_view(call), ask->team, &row);
+    int rc = read_team(services_context_view(call), ask->team, &row);
     store__team_row__free_unpacked(row, NULL);
     if (rc == 0) {
         team_fail_unknown(call, ask->team);
         return;
     }
     if (rc == 1)
-        rc = read_team_users(team_view(call), ask->team, SPAN_NONE, team_page_add_user, &page);
+        rc = read_team_users(services_context_view(call), ask->team, SPAN_NONE,
+                             team_page_add_user, &page);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
@@ -273,9 +269,10 @@ void directory_team_rpc_fill(struct rpc_call *call, Admin__User *user)
     struct team_page page = {
         .arena = &call->arena, .last = "", .next = "", .items = names, .max = TEAM_PAGE_MAX};
     Store__ArchivePolicy policy;
-    (void)read_account_policy(team_view(call), span_text(user->user), &policy);
+    (void)read_account_policy(services_context_view(call), span_text(user->user), &policy);
     user->archive = archive_policy_format(&call->arena, &policy);
-    (void)read_team_of(team_view(call), span_text(user->user), team_add_name, &page);
+    (void)read_team_of(services_context_view(call), span_text(user->user), team_add_name,
+                       &page);
     user->teams = arena_zeroed(&call->arena, (page.count + 1) * sizeof(char *));
     memcpy(user->teams, names, page.count * sizeof(char *));
     user->n_teams = page.count;

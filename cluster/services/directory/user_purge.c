@@ -4,7 +4,6 @@
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
-#include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"

@@ -10,7 +10,6 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
-#include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"

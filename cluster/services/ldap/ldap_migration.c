@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/ldap/ldap_contacts.h"

@@ -15,7 +15,6 @@
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/rpc/rpc_message.h"
-#include "replication/replica.h"
 
 enum {
     OBJECT_PAGE_DEFAULT = 100,
@@ -36,11 +35,6 @@ struct object_call {
     unsigned attempts;
 };
 
-static const struct statedb_view *object_call_view(const struct rpc_call *call)
-{
-    return replica_view(services_context_of(call)->replica);
-}
-
 void object_rpc_fail(struct rpc_call *call, const struct object_error *error)
 {
     rpc_call_fail(call, error->status, error->hint[0] ? error->hint : NULL, "%s", error->text);
@@ -57,7 +51,7 @@ static void object_call_note(struct rpc_call *call, const struct object_kind *ki
 void *object_rpc_read(struct rpc_call *call, const struct object_kind *kind, const char *name)
 {
     const struct object_hooks *hooks = object_edit_hooks(kind);
-    const struct statedb_view *view = object_call_view(call);
+    const struct statedb_view *view = services_context_view(call);
     struct object_error error;
     void *object = NULL;
     char hint[64];
@@ -181,7 +175,7 @@ static void object_call_list(struct rpc_call *call, const ProtobufCMessage *requ
     }
     page.objects = arena_zeroed(&call->arena, page.max * sizeof(void *));
     const int rc =
-        object_edit_list(object_call_view(call), kind,
+        object_edit_list(services_context_view(call), kind,
                          services_context_page_start(call, ask->page_token, page.prefix),
                          object_page_add, &page);
     if (rc < 0) {
@@ -341,7 +335,7 @@ static void object_call_begin(struct rpc_call *call,
     if (!services_context_has_directory(call))
         return;
     c->prepare = prepare;
-    c->edit = (struct object_edit){.view = object_call_view(call),
+    c->edit = (struct object_edit){.view = services_context_view(call),
                                    .arena = &call->arena,
                                    .batch = &c->batch,
                                    .kind = call->method->data,
@@ -433,7 +427,7 @@ const void *object_rpc_try(struct rpc_call *call, const struct object_kind *kind
     CLEANUP(object_batch_done) struct object_batch unused = {0};
     const struct object_request r = object_request_of(call, kind);
     void *former = NULL;
-    struct object_edit edit = {.view = object_call_view(call),
+    struct object_edit edit = {.view = services_context_view(call),
                                .arena = &call->arena,
                                .batch = &unused,
                                .kind = kind,

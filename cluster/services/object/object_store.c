@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/object/object_store.h"
 
+#include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "proto/rpc/object/object_rules.h"
@@ -15,20 +16,10 @@ char *object_store_key(const struct object_kind *kind, struct span name, struct 
                       : arena_text(arena, name.size ? name : SPAN(""));
 }
 
-static void *object_store_allocate(void *arena, size_t size)
-{
-    return arena_zeroed(arena, size);
-}
-
-static void object_store_deallocate(void *arena, void *pointer)
-{
-    (void)arena, (void)pointer; /* freed with the arena */
-}
-
 void *object_store_decode(const struct object_kind *kind, const Store__ObjectRow *row,
                           struct arena *arena)
 {
-    ProtobufCAllocator allocator = {object_store_allocate, object_store_deallocate, arena};
+    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
     void *object =
         protobuf_c_message_unpack(kind->type, &allocator, row->data.len, row->data.data);
 

@@ -10,21 +10,15 @@
 #include "cluster/services/peering/peer_user.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/routing.h"
-#include "replication/replica.h"
 
 enum { PEER_DUPLICATES_PAGE = 200 };
-
-static const struct statedb_view *peer_view(const struct rpc_call *call)
-{
-    return replica_view(services_context_of(call)->replica);
-}
 
 /* Looks up a peer by name. Fails the call if there is none. */
 static Store__PeerRow *peer_named(struct rpc_call *call, const char *name)
 {
     if (!services_context_has_directory(call))
         return NULL;
-    const struct read_peer_list all = read_peer_all(peer_view(call), &call->arena);
+    const struct read_peer_list all = read_peer_all(services_context_view(call), &call->arena);
     for (size_t i = 0; i < all.count; i++)
         if (strcmp(all.rows[i]->name, name) == 0)
             return all.rows[i];
@@ -54,10 +48,10 @@ static void peer_handle_list(struct rpc_call *call, const ProtobufCMessage *requ
 
     if (!services_context_has_directory(call))
         return;
-    const struct read_peer_list all = read_peer_all(peer_view(call), &call->arena);
+    const struct read_peer_list all = read_peer_all(services_context_view(call), &call->arena);
     for (; answer.n_peers < all.count; answer.n_peers++)
         peers[answer.n_peers] =
-            peer_status_of(peer_view(call), all.rows[answer.n_peers], &call->arena);
+            peer_status_of(services_context_view(call), all.rows[answer.n_peers], &call->arena);
     answer.peers = peers;
     rpc_call_finish(call, &answer.base);
 }
@@ -68,7 +62,8 @@ static void peer_handle_get(struct rpc_call *call, const ProtobufCMessage *reque
     const Store__PeerRow *row = peer_named(call, ask->name);
 
     if (row)
-        rpc_call_finish(call, &peer_status_of(peer_view(call), row, &call->arena)->base);
+        rpc_call_finish(call,
+                        &peer_status_of(services_context_view(call), row, &call->arena)->base);
 }
 
 static void peer_sync_begun(struct rpc_call *call, const Store__Result *result)
@@ -94,7 +89,8 @@ static void peer_removal_stepped(struct rpc_call *call, const Store__Result *res
     if (result->has_more)
         peer_propose(call, STORE__PEER_CHANGE__STEP__REMOVE, row->id, "", peer_removal_stepped);
     else
-        rpc_call_finish(call, &peer_status_of(peer_view(call), row, &call->arena)->base);
+        rpc_call_finish(call,
+                        &peer_status_of(services_context_view(call), row, &call->arena)->base);
 }
 
 static void peer_handle_remove(struct rpc_call *call, const ProtobufCMessage *request)
@@ -113,10 +109,10 @@ static void peer_handle_duplicates(struct rpc_call *call, const ProtobufCMessage
     const Admin__ListDuplicatesRequest *ask = (const void *)request;
 
     if (services_context_has_directory(call))
-        rpc_call_finish(call,
-                        &peer_status_duplicates(peer_view(call), span_text(ask->page_token),
-                                                PEER_DUPLICATES_PAGE, &call->arena)
-                             ->base);
+        rpc_call_finish(call, &peer_status_duplicates(services_context_view(call),
+                                                      span_text(ask->page_token),
+                                                      PEER_DUPLICATES_PAGE, &call->arena)
+                                   ->base);
 }
 
 /* ---- Moving a user ---------------------------------------------------------------------- */
@@ -143,9 +139,9 @@ static void peer_answer_move(struct rpc_call *call, const char *user)
     Admin__UserMove answer = ADMIN__USER_MOVE__INIT;
     Admin__EndUser *entry = NULL;
     const Store__PeerMoveRow *move =
-        read_peer_move(peer_view(call), span_text(user), &call->arena);
+        read_peer_move(services_context_view(call), span_text(user), &call->arena);
     const Store__PeerRow *peer =
-        move ? read_peer(peer_view(call), move->peer_id, &call->arena) : NULL;
+        move ? read_peer(services_context_view(call), move->peer_id, &call->arena) : NULL;
     if (!peer) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "%s is not being moved", user);
         return;
@@ -155,8 +151,8 @@ static void peer_answer_move(struct rpc_call *call, const char *user)
     answer.state = UNCONST(states[move->state]);
     if (move->state == STORE__PEER_MOVE_ROW__STATE__DECLINED)
         answer.reason = UNCONST(peer_move_refusal(move->reason));
-    if (directory_user_by_address(peer_view(call), span_text(user), &call->arena, &entry) ==
-            1 &&
+    if (directory_user_by_address(services_context_view(call), span_text(user), &call->arena,
+                                  &entry) == 1 &&
         entry->ldap_directory[0])
         answer.notice =
             (char *)"the user comes from an LDAP directory, and can log in at the peer "
@@ -173,8 +169,9 @@ static void peer_handle_get_move(struct rpc_call *call, const ProtobufCMessage *
         return;
     /* Once the account has left, only the peer's directory has the user's names. */
     const bool is_found =
-        directory_user_find(peer_view(call), span_text(ask->user), &call->arena, &found) == 1 ||
-        peer_user_find(peer_view(call), span_text(ask->user), &call->arena, &found);
+        directory_user_find(services_context_view(call), span_text(ask->user), &call->arena,
+                            &found) == 1 ||
+        peer_user_find(services_context_view(call), span_text(ask->user), &call->arena, &found);
     const char *user = is_found ? found->address : directory_account_jid(call, ask->user);
     if (user)
         peer_answer_move(call, user);
@@ -203,8 +200,10 @@ static void peer_handle_move(struct rpc_call *call, const ProtobufCMessage *requ
     for (size_t i = 0; i < row->cluster->n_domains; i++)
         is_served |= span_is(routing_domain(span_text(user)), row->cluster->domains[i]);
     call->user = UNCONST(user);
-    if (directory_user_by_address(peer_view(call), span_text(user), &call->arena, &entry) == 1)
-        rival = peer_user_rival(peer_view(call), row->id, entry, &call->arena, &name);
+    if (directory_user_by_address(services_context_view(call), span_text(user), &call->arena,
+                                  &entry) == 1)
+        rival =
+            peer_user_rival(services_context_view(call), row->id, entry, &call->arena, &name);
     if (!row->is_up)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl peer list",
                       "the link to peer %s is down", row->name);

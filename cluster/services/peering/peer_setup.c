@@ -36,11 +36,6 @@ struct peer_setup {
     void (*listening)(struct rpc_call *call);
 };
 
-static const struct statedb_view *setup_view(const struct rpc_call *call)
-{
-    return replica_view(services_context_of(call)->replica);
-}
-
 static struct peer_setup *setup_begin(struct rpc_call *call, const char *name)
 {
     const struct node_config *node = services_context_of(call)->node;
@@ -72,7 +67,7 @@ static void setup_await_listener(struct wheel_timer *timer, void *arg)
     struct rpc_call *call = setup->call;
     CLEANUP(arena_wipe) struct arena arena = {0};
     const struct services_context *services = services_context_of(call);
-    const Store__PeeringRow *identity = read_peer_identity(setup_view(call), &arena);
+    const Store__PeeringRow *identity = read_peer_identity(services_context_view(call), &arena);
     const Store__PeerEndpoint *own = NULL;
     struct replica_status status;
 
@@ -167,7 +162,8 @@ static void setup_token_stored(struct rpc_call *call, const Store__Result *resul
 static void setup_make_token(struct rpc_call *call)
 {
     const Admin__CreatePeerTokenRequest *ask = (const void *)call->request;
-    const Store__PeeringRow *identity = read_peer_identity(setup_view(call), &call->arena);
+    const Store__PeeringRow *identity =
+        read_peer_identity(services_context_view(call), &call->arena);
     struct peer_setup *setup = call->user;
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
     Store__PeerToken token = STORE__PEER_TOKEN__INIT;
@@ -210,9 +206,11 @@ static void setup_added(struct rpc_call *call, const Store__Result *result)
 
     if (!setup_succeeded(call, result))
         return;
-    const Store__PeerRow *row = read_peer(setup_view(call), setup->peer, &call->arena);
+    const Store__PeerRow *row =
+        read_peer(services_context_view(call), setup->peer, &call->arena);
     if (row)
-        rpc_call_finish(call, &peer_status_of(setup_view(call), row, &call->arena)->base);
+        rpc_call_finish(call,
+                        &peer_status_of(services_context_view(call), row, &call->arena)->base);
     else
         rpc_call_fail(call, RPC_STATUS_ABORTED, NULL, "the peer was removed meanwhile");
 }
@@ -240,7 +238,8 @@ static void setup_store_peer(struct peer_setup *setup, struct span packed)
     change.step = STORE__PEER_CHANGE__STEP__ADD;
     change.peer_id = setup->peer = peer_info_id(change.cluster->authority);
     change.name = ask->name[0] ? ask->name
-                               : peer_info_name(setup_view(call), change.cluster, &call->arena);
+                               : peer_info_name(services_context_view(call), change.cluster,
+                                                &call->arena);
     change.seed = setup->address;
     services_propose(call, &command, setup_added);
 }
@@ -277,7 +276,7 @@ static void setup_join(struct rpc_call *call)
     memcpy(config.fingerprint, setup->token.fingerprint, sizeof(config.fingerprint));
     ask.version = PEER_INFO_VERSION;
     ask.secret = (ProtobufCBinaryData){sizeof(setup->token.secret), setup->token.secret};
-    ask.cluster = peer_info_own(setup_view(call), &call->arena);
+    ask.cluster = peer_info_own(services_context_view(call), &call->arena);
     if (join_call_start(&config, setup_answered, setup, &pending) < 0)
         rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the connection cannot be opened");
 }
@@ -285,7 +284,7 @@ static void setup_join(struct rpc_call *call)
 static bool setup_is_name_taken(struct rpc_call *call, const char *name)
 {
     const struct peer_setup *setup = call->user;
-    const struct read_peer_list all = read_peer_all(setup_view(call), &call->arena);
+    const struct read_peer_list all = read_peer_all(services_context_view(call), &call->arena);
     uint8_t fingerprint[CLUSTER_CA_FINGERPRINT_SIZE];
 
     for (size_t i = 0; i < all.count; i++)

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"
-#include "base/util/decimal.h"
 #include "base/util/utf8.h"
 #include "proto/auth/jwt/jwt_assertion.h"
 

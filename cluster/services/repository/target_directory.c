@@ -20,12 +20,6 @@ enum {
     DIRECTORY_FLUSH_SIZE = 1 << 20,
 };
 
-static void directory_close_file(const int *fd)
-{
-    if (*fd >= 0)
-        (void)close(*fd);
-}
-
 static void directory_path(const struct target *t, const char *path, char ret_path[PATH_MAX])
 {
     (void)snprintf(ret_path, PATH_MAX, "%.*s/%s", SPAN_ARG(t->location.path), path);
@@ -88,7 +82,7 @@ static int directory_put_file(struct target *t, const char *path, target_source_
     int rc = directory_make_folders(t, full);
     if (rc < 0)
         return rc;
-    CLEANUP(directory_close_file)
+    CLEANUP(cleanup_close)
     const int fd = open(full, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
         return directory_fail(t, "create", full, errno);
@@ -112,7 +106,7 @@ static int directory_get(struct target *t, const char *path, target_sink_fn sink
 {
     char full[PATH_MAX];
     directory_path(t, path, full);
-    CLEANUP(directory_close_file) const int fd = open(full, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    CLEANUP(cleanup_close) const int fd = open(full, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
         return directory_fail(t, "read", full, errno);
     CLEANUP(mem_release) char *buffer = mem_resized(NULL, DIRECTORY_READ_SIZE, 1);

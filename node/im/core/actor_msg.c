@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/core/actor_msg.h"
 
-#include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
@@ -18,7 +16,6 @@
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/im/remote/remote_domain.h"
-#include "node/im/session/session_teardown.h"
 #include "node/im/stream/hold_queue.h"
 #include "node/im/sync/feed.h"
 #include "node/im/sync/session_mirror.h"

@@ -11,7 +11,6 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
-#include "node/im/core/presence.h"
 #include "replication/replica.h"
 
 void im_settings_init(struct im_settings *ret_settings)

@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/core/im_worker.h"
 
-#include <stdlib.h>
-
 #include "base/event/loop.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
-#include "base/util/err.h"
-#include "base/util/mem.h"
-#include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "replication/read/read_node.h"
 

@@ -7,6 +7,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "base/util/span.h"
 #include "base/util/strbuf.h"
 #include "replication/read/read_compliance.h"
 
@@ -19,18 +20,6 @@ enum {
     KIND_IMPORTANT = 0x400,
 };
 
-/* Copies a span into the packet's zeroed memory and leaves a NUL after it. SPAN_NONE is
- * unchanged. */
-static char *packet_place(char *at, struct span *s)
-{
-    if (span_is_none(*s))
-        return at;
-    if (s->size)
-        memcpy(at, s->ptr, s->size);
-    s->ptr = at;
-    return at + s->size + 1;
-}
-
 struct packet *packet_new(const struct packet *fields)
 {
     struct packet *p =
@@ -40,15 +29,15 @@ struct packet *packet_new(const struct packet *fields)
     *p = *fields;
     p->ref_count = 1;
     char *at = (char *)(p + 1);
-    at = packet_place(at, &p->from);
-    at = packet_place(at, &p->to);
-    at = packet_place(at, &p->id);
-    at = packet_place(at, &p->lang);
-    at = packet_place(at, &p->origin_id);
-    at = packet_place(at, &p->room);
-    at = packet_place(at, &p->nick);
-    at = packet_place(at, &p->body);
-    packet_place(at, &p->early);
+    at = span_place(at, &p->from);
+    at = span_place(at, &p->to);
+    at = span_place(at, &p->id);
+    at = span_place(at, &p->lang);
+    at = span_place(at, &p->origin_id);
+    at = span_place(at, &p->room);
+    at = span_place(at, &p->nick);
+    at = span_place(at, &p->body);
+    span_place(at, &p->early);
     return p;
 }
 

@@ -6,19 +6,9 @@
 #include <string.h>
 
 #include "base/util/mem.h"
+#include "base/util/span.h"
 
 enum { SPANS = 5 }; /* span fields in a presence */
-
-/* Copies a span into the presence's zeroed memory and leaves a NUL after it. */
-static char *presence_place(char *at, struct span *s)
-{
-    if (span_is_none(*s))
-        return at;
-    if (s->size)
-        memcpy(at, s->ptr, s->size);
-    s->ptr = at;
-    return at + s->size + 1;
-}
 
 struct presence *presence_new(const struct presence *fields)
 {
@@ -28,11 +18,11 @@ struct presence *presence_new(const struct presence *fields)
     *p = *fields;
     p->ref_count = 1;
     char *at = (char *)(p + 1);
-    at = presence_place(at, &p->from);
-    at = presence_place(at, &p->to);
-    at = presence_place(at, &p->id);
-    at = presence_place(at, &p->lang);
-    presence_place(at, &p->body);
+    at = span_place(at, &p->from);
+    at = span_place(at, &p->to);
+    at = span_place(at, &p->id);
+    at = span_place(at, &p->lang);
+    span_place(at, &p->body);
     return p;
 }
 

@@ -12,7 +12,6 @@
 #include "node/im/core/packet.h"
 #include "node/im/core/presence.h"
 #include "node/im/message/delivery.h"
-#include "node/im/stream/session_input.h"
 #include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
 #include "replication/replica.h"

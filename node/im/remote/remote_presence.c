@@ -11,7 +11,6 @@
 #include "node/im/core/user.h"
 #include "node/im/presence/availability.h"
 #include "node/im/remote/remote_domain.h"
-#include "node/im/stream/session_output.h"
 #include "replication/read/read_node.h"
 
 bool remote_presence_queues_rooms(const struct im *im, struct span address)

@@ -22,7 +22,6 @@
 #include "node/im/sync/live_send.h"
 #include "node/im/sync/session_mirror.h"
 #include "replication/read/read.h"
-#include "replication/replica.h"
 
 enum { MADE_RESOURCE_SIZE = 8 };
 

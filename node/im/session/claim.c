@@ -2,7 +2,6 @@
 #include "node/im/session/claim.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"

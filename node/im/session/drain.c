@@ -7,11 +7,6 @@
 #include "node/im/core/session_state.h"
 #include "node/im/session/session_teardown.h"
 
-static void drain_later(struct drain *d)
-{
-    loop_timer_after(d->worker->loop, &d->timer, DRAIN_TICK_MS);
-}
-
 static bool drain_is_due(const struct drain *d, const struct session *s)
 {
     const uint64_t now_ms = im_worker_now_ms(d->worker);
@@ -31,7 +26,7 @@ static void drain_due(struct wheel_timer *t, void *arg)
     struct session *chosen[DRAIN_TICK_CLIENTS];
     size_t count = 0, position = 0;
     void *value = NULL;
-    drain_later(d);
+    loop_timer_after(d->worker->loop, &d->timer, DRAIN_TICK_MS);
     if (w->peer_count == 0)
         return; /* no other node could resume the sessions now */
     while (count < (share ? share : 1) && hashmap_next(&w->sessions, &position, NULL, &value))
@@ -60,7 +55,7 @@ void drain_follow(struct drain *d, bool is_drained)
         log_info("im: redirecting users to other nodes", LOG_BOOL("away", is_drained));
     d->since_ms = is_drained ? im_worker_now_ms(d->worker) : 0;
     if (is_drained)
-        drain_later(d);
+        loop_timer_after(d->worker->loop, &d->timer, DRAIN_TICK_MS);
     else
         drain_close(d);
 }

@@ -8,6 +8,7 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "node/im/core/im_command.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
@@ -22,11 +23,6 @@ struct session_query {
     unsigned index;
 };
 
-static char *session_query_text(struct span text)
-{
-    return mem_text(text.ptr, text.size);
-}
-
 static void session_query_add(struct admin_hooks_ask *ask, const struct live_session *l)
 {
     const struct session *s = l->session;
@@ -36,12 +32,12 @@ static void session_query_add(struct admin_hooks_ask *ask, const struct live_ses
     if (!about.show[0] && l->is_available) /* the front end has no <show/> value */
         about.show = "available";
     struct admin_hooks_session row = {
-        .user = session_query_text(l->bare),
-        .resource = session_query_text(l->resource),
-        .protocol = session_query_text(span_text(about.protocol)),
-        .address = session_query_text(span_text(about.address)),
-        .tls = session_query_text(span_text(about.tls)),
-        .show = session_query_text(span_text(about.show)),
+        .user = im_command_text(l->bare),
+        .resource = im_command_text(l->resource),
+        .protocol = im_command_text(span_text(about.protocol)),
+        .address = im_command_text(span_text(about.address)),
+        .tls = im_command_text(span_text(about.tls)),
+        .show = im_command_text(span_text(about.show)),
         .priority = l->is_available ? l->shown->priority : 0,
         .node_id = l->node_id,
         .since_us = l->bound_us,
@@ -62,7 +58,7 @@ static void session_query_add(struct admin_hooks_ask *ask, const struct live_ses
 static void session_query_live(struct admin_hooks_ask *ask, const struct user *u,
                                const struct live_session *l)
 {
-    char *resource = session_query_text(l->resource);
+    char *resource = im_command_text(l->resource);
     const bool is_meant = admin_hooks_matches(ask, u->name, resource);
     free(resource);
     if (!is_meant || l->is_replaced)

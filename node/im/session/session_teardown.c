@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "base/event/loop.h"
-#include "base/sys/log.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"

@@ -2,7 +2,6 @@
 #include "node/im/session/takeover.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/sys/log.h"
 #include "base/util/err.h"

@@ -8,7 +8,6 @@
 #include "base/util/container_of.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
-#include "base/util/strbuf.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
 #include "node/im/core/user.h"

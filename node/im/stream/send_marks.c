@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/stream/send_marks.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,7 +8,6 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
-#include "base/util/mem.h"
 #include "node/im/core/im_command.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"

@@ -2,7 +2,6 @@
 #include "node/im/stream/session_output.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"

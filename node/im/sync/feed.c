@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/sync/feed.h"
 
-#include <string.h>
-
 #include "base/event/loop.h"
 #include "base/event/wakeup.h"
 #include "base/sys/log.h"
@@ -20,7 +18,6 @@
 #include "node/im/remote/remote_domain.h"
 #include "node/im/room/occupancy.h"
 #include "node/im/room/room_catchup.h"
-#include "node/im/session/binding.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/session_mirror.h"

@@ -6,7 +6,6 @@
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/util/container_of.h"
-#include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"

@@ -2,17 +2,11 @@
 #include "node/sip/core/sip_record.h"
 
 #include "base/util/cursor.h"
+#include "base/util/strbuf.h"
 #include "node/sip/transport/sip_hop.h"
 
 /* Older nodes read a transport modulo 3, so they take this one for TLS. */
 enum { SIP_RECORD_WSS = SIP_HOP_WSS + SIP_HOP_TLS };
-
-static void sip_record_add_varint(struct strbuf *out, uint64_t number)
-{
-    for (; number >= 0x80; number >>= 7)
-        strbuf_add_byte(out, (char)(number | 0x80));
-    strbuf_add_byte(out, (char)number);
-}
 
 static bool sip_record_is_rest_zero(const struct sip_record_field *fields, const char *object)
 {
@@ -30,18 +24,18 @@ void sip_record_pack(const struct sip_record_field *fields, const void *object,
         const struct span *text = field;
         const struct sip_hop *hop = field;
         if (fields->type == SIP_RECORD_NUMBER) {
-            sip_record_add_varint(out, *(const uint32_t *)field);
+            strbuf_add_varint(out, *(const uint32_t *)field);
         } else if (fields->type == SIP_RECORD_WIDE) {
-            sip_record_add_varint(out, *(const uint64_t *)field);
+            strbuf_add_varint(out, *(const uint64_t *)field);
         } else if (fields->type == SIP_RECORD_TEXT) {
-            sip_record_add_varint(out, text->size);
+            strbuf_add_varint(out, text->size);
             strbuf_add(out, *text);
         } else {
             strbuf_add(out, span_of(hop->address, sizeof(hop->address)));
-            sip_record_add_varint(out, hop->connection);
-            sip_record_add_varint(out, hop->port);
-            sip_record_add_varint(out, hop->transport == SIP_HOP_WSS ? SIP_RECORD_WSS
-                                                                     : hop->transport);
+            strbuf_add_varint(out, hop->connection);
+            strbuf_add_varint(out, hop->port);
+            strbuf_add_varint(out,
+                              hop->transport == SIP_HOP_WSS ? SIP_RECORD_WSS : hop->transport);
         }
     }
 }

@@ -90,11 +90,6 @@ static void sip_delivery_next(struct sip_delivery *d)
     hub_receiver_next(d->receiver);
 }
 
-static void sip_delivery_step_in(struct sip_delivery *d, uint64_t delay_ms)
-{
-    loop_timer_after(d->context->loop, &d->step, delay_ms);
-}
-
 static void sip_delivery_bounced(void *arg, bool is_returned)
 {
     struct sip_delivery *d = arg;
@@ -188,7 +183,8 @@ static void sip_delivery_count(struct sip_delivery *d, unsigned status)
     else if (d->has_refused)
         sip_delivery_pause(d);
     else
-        sip_delivery_step_in(d, (uint64_t)SIP_DELIVERY_RETRY_MIN_MS * d->failures);
+        loop_timer_after(d->context->loop, &d->step,
+                         (uint64_t)SIP_DELIVERY_RETRY_MIN_MS * d->failures);
 }
 
 static void sip_delivery_probed(const struct sip_client_result *result, void *arg)
@@ -232,7 +228,7 @@ static void sip_delivery_answered(const struct sip_client_result *result, void *
         d->refuses_typing = d->refuses_typing || !d->is_cpim;
         sip_delivery_next(d);
     } else if (status == 415 && sip_delivery_change_format(d, result->response)) {
-        sip_delivery_step_in(d, 0);
+        loop_timer_after(d->context->loop, &d->step, 0);
     } else if (sip_delivery_takes_no_text(result)) {
         d->used_connection = false;
         sip_delivery_stop(d);
@@ -318,7 +314,7 @@ static void sip_delivery_attempt(struct sip_delivery *d)
         d->used_connection ||
         (!d->is_proxied && sip_connection_find(d->context->transport, request.flow));
     d->call = sip_client_send(d->context, &request, sip_delivery_answered, d);
-    sip_delivery_step_in(d, SIP_DELIVERY_PROBE_MS);
+    loop_timer_after(d->context->loop, &d->step, SIP_DELIVERY_PROBE_MS);
 }
 
 static void sip_delivery_step(struct wheel_timer *timer, void *arg)

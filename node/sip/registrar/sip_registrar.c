@@ -12,7 +12,6 @@
 #include "node/sip/registrar/sip_contact.h"
 #include "node/sip/registrar/sip_device.h"
 #include "node/sip/transport/sip_flow.h"
-#include "proto/sip/sip_text.h"
 
 enum { REGISTRAR_AGENT_MAX = 128 };
 

@@ -13,7 +13,6 @@
 #include "proto/auth/sso/oidc_provider.h"
 #include "proto/auth/sso/oidc_token.h"
 #include "proto/http/http_params.h"
-#include "replication/replica.h"
 
 enum { OIDC_WAIT_MS = 10000, OIDC_CACHE_MS = 600000 };
 

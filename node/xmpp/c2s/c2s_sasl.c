@@ -3,7 +3,6 @@
 
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
-#include "base/sys/entropy.h"
 #include "base/sys/metric.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"

@@ -7,7 +7,6 @@
 
 #include "admin/admin_local_call.h"
 #include "base/sys/entropy.h"
-#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"

@@ -7,7 +7,6 @@
 #include "base/sys/monoclock.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "node/xmpp/core/xmpp_iq.h"
-#include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/extdisco.h"
 

@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/muc/muc_input.h"
 
-#include <string.h>
-
 #include "base/sys/monoclock.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
-#include "base/util/err.h"
 #include "base/util/strbuf.h"
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
 #include "node/im/room/rooms.h"
-#include "node/xmpp/core/muc_render.h"
 #include "node/xmpp/core/xmpp_body.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/muc/muc_iq.h"

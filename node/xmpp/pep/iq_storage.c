@@ -6,7 +6,6 @@
 #include "base/util/strbuf.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/xmpp/core/xmpp_iq.h"
-#include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/pep/iq_bookmarks.h"
 #include "node/xmpp/pep/pep_batch.h"
 #include "node/xmpp/pep/user_avatar.h"

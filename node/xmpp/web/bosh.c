@@ -11,7 +11,6 @@
 #include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
-#include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"

@@ -10,7 +10,6 @@
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/arena.h"
-#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"

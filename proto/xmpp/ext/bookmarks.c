@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/xmpp/ext/bookmarks.h"
 
-#include "proto/xmpp/core/xmpp_ns.h"
-
 static const char *const bookmarks_texts[] = {"nick", "password"};
 
 /* Copies name, nick and password from one form to the other. */

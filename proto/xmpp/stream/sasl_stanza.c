@@ -2,6 +2,7 @@
 #include "proto/xmpp/stream/sasl_stanza.h"
 
 #include "base/util/decimal.h"
+#include "proto/xml/xml_node.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/core/xmpp_time.h"
@@ -26,12 +27,6 @@ struct span sasl_stanza_text(const struct xml_node *n)
 static struct span sasl2_copy(struct arena *arena, struct span text)
 {
     return text.size ? arena_copy(arena, text) : SPAN("");
-}
-
-/* xs:boolean */
-static bool sasl2_is_true(struct span text)
-{
-    return span_is(text, "true") || span_is(text, "1");
 }
 
 static void sasl2_parse_bind(const struct xml_node *bind, struct arena *arena,
@@ -93,7 +88,7 @@ void sasl_stanza_parse(const struct xml_node *authenticate, struct arena *arena,
         uint32_t count = 0;
         if (decimal_u32(xml_node_attr(fast, "count"), &count) == 0)
             s.token_count = count;
-        s.is_token_invalidated = sasl2_is_true(xml_node_attr(fast, "invalidate"));
+        s.is_token_invalidated = xml_node_is_true(xml_node_attr(fast, "invalidate"));
     }
     *ret_stanza = s;
 }

@@ -2,13 +2,9 @@
 #include "proto/xmpp/stream/sm_stanza.h"
 
 #include "base/util/decimal.h"
+#include "proto/xml/xml_node.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
-
-static bool is_true(struct span text)
-{
-    return span_is(text, "true") || span_is(text, "1");
-}
 
 void sm_stanza_parse(const struct xml_node *n, struct sm_stanza *ret_sm)
 {
@@ -17,7 +13,7 @@ void sm_stanza_parse(const struct xml_node *n, struct sm_stanza *ret_sm)
         sm.kind = SM_STANZA_REQUEST;
     } else if (xml_node_is(n, "enable", XMPP_NS_SM)) {
         sm.kind = SM_STANZA_ENABLE;
-        sm.wants_resume = is_true(xml_node_attr(n, "resume"));
+        sm.wants_resume = xml_node_is_true(xml_node_attr(n, "resume"));
         (void)decimal_u32(xml_node_attr(n, "max"), &sm.max); /* optional; stays 0 if invalid */
     } else if (xml_node_is(n, "a", XMPP_NS_SM)) {
         sm.kind = SM_STANZA_ACK;
