@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/admin_local_call.h"
 
-#include <stddef.h>
 #include <stdlib.h>
 #include <uv.h>
 

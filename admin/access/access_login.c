@@ -34,8 +34,8 @@ static void login_answer(struct rpc_call *call, const char *user, enum rpc_role 
                          struct span token)
 {
     Admin__Identity answer = ADMIN__IDENTITY__INIT;
-    answer.user = arena_text(&call->arena, span_text(user));
-    answer.role = arena_text(&call->arena, span_text(rpc_table_role_name(role)));
+    answer.user = rpc_call_text(call, user);
+    answer.role = rpc_call_text(call, rpc_table_role_name(role));
     answer.session_token = arena_text(&call->arena, token);
     rpc_call_finish(call, &answer.base);
 }

@@ -122,7 +122,7 @@ void bulk_cisco_convert(struct rpc_call *call)
             if (!value)
                 row->n_cells = 0;
             else if (value != cell)
-                row->cells[k] = arena_text(&call->arena, span_text(value));
+                row->cells[k] = rpc_call_text(call, value);
         }
     }
     if (t.is_export)

@@ -89,7 +89,7 @@ void bulk_credentials_hash(struct rpc_call *call, bool is_new)
         if (sip_password_stage(&edit, ask, row, is_new)) {
             row->cells[column] = ((Admin__EndUser *)edit.object)->sip_digests;
         } else {
-            row->error = arena_text(&call->arena, span_text(edit.error.text));
+            row->error = rpc_call_text(call, edit.error.text);
             row->n_cells = 0;
         }
     }

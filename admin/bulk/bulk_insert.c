@@ -275,7 +275,7 @@ static bool insert_has_good_password(struct rpc_call *call,
                                  address[0] ? address : insert_cell(ask, row, "directory_uri"),
                                  &error))
         return true;
-    row->error = arena_text(&call->arena, span_text(error.text));
+    row->error = rpc_call_text(call, error.text);
     row->n_cells = 0;
     return false;
 }

@@ -143,7 +143,7 @@ void bulk_rows_store(struct rpc_call *call, const struct job_type *type)
     chunk.n_columns = ask->n_columns;
     chunk.rows = ask->rows;
     chunk.n_rows = ask->n_rows;
-    job->state = arena_text(&call->arena, span_text(ask->more ? JOB_UPLOADING : JOB_QUEUED));
+    job->state = rpc_call_text(call, ask->more ? JOB_UPLOADING : JOB_QUEUED);
     job->total += (uint32_t)ask->n_rows;
     const uint32_t number = job->checkpoint->input_count++;
 

@@ -100,7 +100,7 @@ static struct admin_fanout_answers fanout_choose(struct rpc_call *call,
             (fanout->node && fanout->node[0] && strcmp(fanout->node, node->name) != 0))
             continue;
         answers.nodes[answers.count++] = (struct admin_fanout_answer){
-            .node_id = node->id, .node = arena_text(&call->arena, span_text(node->name))};
+            .node_id = node->id, .node = rpc_call_text(call, node->name)};
     }
     qsort(answers.nodes, answers.count, sizeof(*answers.nodes), fanout_by_name);
     return answers;
@@ -115,7 +115,7 @@ static void fanout_fill(struct rpc_call *call, const ProtobufCMessage *request,
         arena_zeroed(&call->arena, protobuf_c_message_get_packed_size(request) + 1);
     ret->request.len = protobuf_c_message_pack(request, ret->request.data);
     ret->role = UNCONST(rpc_table_role_name(call->caller.role));
-    ret->caller = arena_text(&call->arena, span_text(call->caller.name));
+    ret->caller = rpc_call_text(call, call->caller.name);
     utf8_repair(ret->caller);
     ret->address = call->caller.address;
 }

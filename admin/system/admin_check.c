@@ -88,9 +88,9 @@ static void check_ran_here(int rc, const struct check_report *report, void *arg)
     for (size_t i = 0; i < report->count; i++) {
         Admin__Finding *copy = arena_zeroed(&call->arena, sizeof(*copy));
         *copy = *report->findings[i];
-        copy->family = arena_text(&call->arena, span_text(copy->family));
-        copy->seen = arena_text(&call->arena, span_text(copy->seen));
-        copy->fix = arena_text(&call->arena, span_text(copy->fix));
+        copy->family = rpc_call_text(call, copy->family);
+        copy->seen = rpc_call_text(call, copy->seen);
+        copy->fix = rpc_call_text(call, copy->fix);
         c->own.findings[c->own.n_findings++] = copy;
     }
     check_part_ended(call);

@@ -211,11 +211,6 @@ struct event_listing {
     size_t count;
 };
 
-static char *event_copy(const struct event_listing *list, const char *text)
-{
-    return arena_text(&list->call->arena, span_text(text));
-}
-
 static bool event_list_add(const Store__NodeEventRow *row, void *arg)
 {
     struct event_listing *list = arg;
@@ -224,11 +219,13 @@ static bool event_list_add(const Store__NodeEventRow *row, void *arg)
     Admin__NodeEvent *event = arena_zeroed(&list->call->arena, sizeof(*event));
     admin__node_event__init(event);
     event->time_us = row->stamp_us;
-    event->node = event_copy(list, row->node_name);
-    event->from = event_copy(list, failover_state_text((enum failover_state)row->from));
-    event->to = event_copy(list, failover_state_text((enum failover_state)row->to));
-    event->reason = event_copy(list, failover_reason_text((enum failover_reason)row->reason));
-    event->by = event_copy(list, row->by);
+    event->node = rpc_call_text(list->call, row->node_name);
+    event->from =
+        rpc_call_text(list->call, failover_state_text((enum failover_state)row->from));
+    event->to = rpc_call_text(list->call, failover_state_text((enum failover_state)row->to));
+    event->reason =
+        rpc_call_text(list->call, failover_reason_text((enum failover_reason)row->reason));
+    event->by = rpc_call_text(list->call, row->by);
     list->events[list->count++] = event;
     return list->count < APPLY_GROUP_EVENTS_MAX;
 }
@@ -247,7 +244,7 @@ static void event_list_observed(struct event_listing *list)
         row.from = (Store__NodeCondition)node->logged_state;
         row.to = (Store__NodeCondition)node->state;
         row.reason = (Store__NodeReason)node->state_reason;
-        row.by = event_copy(list, "observed without a quorum");
+        row.by = rpc_call_text(list->call, "observed without a quorum");
         if (node->state != node->logged_state)
             (void)event_list_add(&row, list);
     }

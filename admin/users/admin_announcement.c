@@ -55,8 +55,8 @@ void admin_announcement_list(struct rpc_call *call, const ProtobufCMessage *requ
         Admin__Announcement *made = arena_zeroed(&call->arena, sizeof(*made));
         admin__announcement__init(made);
         made->kind = (Admin__AnnounceRequest__Kind)kind;
-        made->subject = arena_text(&call->arena, span_text(row->announce->subject));
-        made->text = arena_text(&call->arena, span_text(row->announce->text));
+        made->subject = rpc_call_text(call, row->announce->subject);
+        made->text = rpc_call_text(call, row->announce->text);
         made->since_us = row->stamp_us;
         rows[answer.n_announcements++] = made;
         store__announcement_row__free_unpacked(row, NULL);

@@ -152,7 +152,7 @@ static void import_sift(struct rpc_call *call, const struct statedb_view *view)
         if (!user ||
             !directory_password_check(&settings, span_text(row->password), "", user, &error)) {
             import_refuse(call, row->line, user ? user : row->user, error.status,
-                          arena_text(&call->arena, span_text(error.text)));
+                          rpc_call_text(call, error.text));
             continue;
         }
         if (hashmap_set(&seen, span_text(user), import)) {

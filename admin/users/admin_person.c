@@ -132,7 +132,7 @@ static void person_add_home(struct rpc_call *call, person_details *p)
         read_node(services_context_view(call),
                   placement_find(placement, span_text(p->account->user)).home, &node) < 1)
         return;
-    p->home_node = arena_text(&call->arena, span_text(node->name));
+    p->home_node = rpc_call_text(call, node->name);
     store__node_row__free_unpacked(node, NULL);
 }
 

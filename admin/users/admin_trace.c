@@ -32,11 +32,6 @@ struct trace_call {
     size_t count;
 };
 
-static char *trace_text(const struct trace_call *t, const char *text)
-{
-    return arena_text(&t->call->arena, span_text(text));
-}
-
 static Admin__TraceStep *trace_step(struct trace_call *t, uint64_t time_us, uint64_t index,
                                     const char *what)
 {
@@ -46,7 +41,7 @@ static Admin__TraceStep *trace_step(struct trace_call *t, uint64_t time_us, uint
     if (index)
         (void)snprintf(id, sizeof(id), "%" PRIu64, index);
     step->time_us = time_us;
-    step->message = trace_text(t, id);
+    step->message = rpc_call_text(t->call, id);
     step->what = UNCONST(what);
     if (t->count < TRACE_STEPS_MAX)
         t->steps[t->count++] = step;
@@ -58,8 +53,8 @@ static Admin__TraceStep *trace_step(struct trace_call *t, uint64_t time_us, uint
 static Admin__TraceStep *trace_fact(struct trace_call *t, const char *what)
 {
     Admin__TraceStep *step = trace_step(t, t->message->stamp_us, t->message_index, what);
-    step->from = trace_text(t, t->message->from);
-    step->to = trace_text(t, t->message->to);
+    step->from = rpc_call_text(t->call, t->message->from);
+    step->to = rpc_call_text(t->call, t->message->to);
     return step;
 }
 
@@ -76,7 +71,7 @@ static bool trace_mark(uint64_t seq, uint64_t message, void *arg)
         return true;
     trace_fact(s->t, seq <= s->row->client_h ? "delivered to the client"
                                              : "sent to the client, not acknowledged")
-        ->resource = trace_text(s->t, s->row->resource);
+        ->resource = rpc_call_text(s->t->call, s->row->resource);
     return true;
 }
 
@@ -142,8 +137,8 @@ static char *trace_node(const struct trace_call *t, uint64_t node_id)
 {
     Store__NodeRow *row = NULL;
     if (read_node(t->view, node_id, &row) != 1)
-        return trace_text(t, "?");
-    char *name = trace_text(t, row->name);
+        return rpc_call_text(t->call, "?");
+    char *name = rpc_call_text(t->call, row->name);
     store__node_row__free_unpacked(row, NULL);
     return name;
 }
@@ -158,9 +153,9 @@ static void trace_answered(struct admin_hooks_trace *ask, void *owner)
         if (t->index && from->index && from->index != t->index)
             continue;
         Admin__TraceStep *step = trace_step(t, from->time_us, from->index, from->what);
-        step->from = trace_text(t, from->from);
-        step->to = trace_text(t, from->to);
-        step->resource = trace_text(t, from->resource);
+        step->from = rpc_call_text(t->call, from->from);
+        step->to = rpc_call_text(t->call, from->to);
+        step->resource = rpc_call_text(t->call, from->resource);
         step->node = trace_node(t, from->node_id);
     }
     qsort((void *)t->steps, t->count, sizeof(void *), trace_order);

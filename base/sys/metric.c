@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 
 enum {
@@ -124,10 +125,7 @@ static void metric_thread_ended(void *ended)
         if (n)
             cell_add(&registry.retired, cell, n);
     }
-    struct metric_thread **at = &registry.threads;
-    while (*at != thread)
-        at = &(*at)->next;
-    *at = thread->next;
+    CHAIN_REMOVE(&registry.threads, thread, next);
     (void)pthread_mutex_unlock(&registry.lock);
 
     for (unsigned i = 0; i < METRIC_PAGES; i++)

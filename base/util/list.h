@@ -61,4 +61,14 @@
          : CONTAINER_OF((elm)->field.tqe_prev, __typeof__(*TAILQ_FIRST(head)),                 \
                         field.tqe_next))
 
+/* Unlinks item from a chain of plain `next` pointers, which must contain it. first is the
+ * address of the pointer to the chain's first element. item's own link is unchanged. */
+#define CHAIN_REMOVE(first, item, next)                                                        \
+    do {                                                                                       \
+        __typeof__(first) link_ = (first);                                                     \
+        while (*link_ != (item))                                                               \
+            link_ = &(*link_)->next;                                                           \
+        *link_ = (item)->next;                                                                 \
+    } while (0)
+
 /* NOLINTEND(bugprone-macro-parentheses) */

@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "base/util/decimal.h"
+#include "base/util/list.h"
 #include "base/util/strbuf.h"
 
 struct xml_node *xml_node_new_span(struct arena *arena, struct span name, struct span ns)
@@ -46,10 +47,7 @@ struct span xml_node_lang(const struct xml_node *n)
 
 static void attr_remove(struct xml_node *n, const struct xml_attr *gone)
 {
-    struct xml_attr **at = &n->attrs;
-    while (*at != gone)
-        at = &(*at)->next;
-    *at = gone->next;
+    CHAIN_REMOVE(&n->attrs, gone, next);
 }
 
 void xml_node_set_ns(struct arena *arena, struct xml_node *n, const char *name, const char *ns,

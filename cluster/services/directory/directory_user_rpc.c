@@ -402,7 +402,7 @@ void directory_user_rpc_switch(struct rpc_call *call, const ProtobufCMessage *re
     if (!name || (ask->is_disabled && user_keep_disabled(call, name)))
         return;
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    call->user = arena_text(&call->arena, span_text(name));
+    call->user = rpc_call_text(call, name);
     if (!ask->is_disabled || !object_store_is_writable(view) ||
         directory_user_by_address(view, span_text(name), &call->arena, &user) != 1) {
         user_set_disabled(call, NULL);

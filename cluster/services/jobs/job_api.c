@@ -76,7 +76,7 @@ static void job_submitted(struct rpc_call *call, const Store__Result *result)
 
 void job_api_submit(struct rpc_call *call, struct object_batch *batch, const char *id)
 {
-    call->user = arena_text(&call->arena, span_text(id));
+    call->user = rpc_call_text(call, id);
     services_propose(call, object_batch_command(batch), job_submitted);
 }
 

@@ -212,7 +212,7 @@ static Admin__OauthKey *rotation_describe(struct rpc_call *call, const Admin__To
     Admin__OauthKey *key = object_value_new(&admin__oauth_key__descriptor, &call->arena);
     const void *source = NULL;
     key->id = row->name;
-    key->use = arena_text(&call->arena, span_text(uses[row->role % OAUTH_KEY_ROLES]));
+    key->use = rpc_call_text(call, uses[row->role % OAUTH_KEY_ROLES]);
     key->created_us = row->created_us;
     key->expires_us = row->expires_us;
     key->telephony_cluster = row->cluster;

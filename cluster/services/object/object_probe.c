@@ -20,8 +20,7 @@ struct object_probe *object_probe_begin(struct rpc_call *call, const struct obje
         .call = call, .object = object, .server = "", .result = ADMIN__CONNECTION_TEST__INIT};
     probe->result.is_passed = true;
     probe->result.notice = object_secret_notice(call, NULL);
-    probe->result.node =
-        arena_text(&call->arena, span_text(services_context_of(call)->node->name));
+    probe->result.node = rpc_call_text(call, services_context_of(call)->node->name);
     probe->result.steps = arena_zeroed(&call->arena, OBJECT_PROBE_STEPS_MAX * sizeof(void *));
     return probe;
 }

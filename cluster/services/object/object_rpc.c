@@ -361,7 +361,7 @@ static bool object_prepare_create(struct rpc_call *call, struct object_edit *edi
         object_rpc_fail(call, &edit->error);
         return false;
     }
-    *object_value_name(edit->object) = arena_text(&call->arena, span_text(r.name));
+    *object_value_name(edit->object) = rpc_call_text(call, r.name);
     return true;
 }
 

@@ -175,9 +175,8 @@ static void telephony_export_keys(struct rpc_call *call, const ProtobufCMessage 
         return;
     }
     answer.cluster_id = settings.cluster_id;
-    answer.cluster_kind =
-        arena_text(&call->arena, span_text(node_config_kind_name(services->node)));
-    answer.version = arena_text(&call->arena, span_text(services->version));
+    answer.cluster_kind = rpc_call_text(call, node_config_kind_name(services->node));
+    answer.version = rpc_call_text(call, services->version);
     answer.key_count = (uint32_t)rc;
     answer.keys = keys.data;
     telephony_learned_export(view, &answer, &call->arena);

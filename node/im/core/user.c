@@ -9,6 +9,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
@@ -368,10 +369,7 @@ void user_add_live(struct user *u, struct live_session *l)
 
 void user_remove_live(struct user *u, struct live_session *l)
 {
-    struct live_session **link = &u->live_sessions;
-    while (*link != l)
-        link = &(*link)->next;
-    *link = l->next;
+    CHAIN_REMOVE(&u->live_sessions, l, next);
     l->next = NULL;
 }
 
@@ -396,10 +394,7 @@ void user_add_session(struct user *u, struct session *s)
 
 void user_remove_session(struct user *u, struct session *s)
 {
-    struct session **link = &u->sessions;
-    while (*link != s)
-        link = &(*link)->next;
-    *link = s->next;
+    CHAIN_REMOVE(&u->sessions, s, next);
     s->next = NULL;
     if (--u->session_count == 0) {
         user_set_here(u, false);

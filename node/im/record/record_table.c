@@ -38,11 +38,6 @@ static uint64_t record_table_now(const struct record_table *t)
     return loop_now_ms(t->channel.loop);
 }
 
-static void record_table_wake(struct record_table *t, struct wheel_timer *timer, uint64_t ms)
-{
-    wheel_set(loop_wheel(t->channel.loop), timer, ms);
-}
-
 static void record_table_free_record(struct record_table *t, struct record *r)
 {
     wheel_cancel(loop_wheel(t->channel.loop), &r->timer);
@@ -57,7 +52,8 @@ static void record_table_expired(struct wheel_timer *timer, void *arg)
     /* Keep the tombstone while an unreachable node may still have the removed record. */
     if (r->is_removed && r->expires_ms > record_table_now(t) &&
         record_peers_has_unreachable(&t->channel.peers)) {
-        record_table_wake(t, timer, record_table_now(t) + RECORD_TOMBSTONE_MS);
+        wheel_set(loop_wheel(t->channel.loop), timer,
+                  record_table_now(t) + RECORD_TOMBSTONE_MS);
         return;
     }
     hashmap_remove(&t->records, r->key);
@@ -105,7 +101,7 @@ static void record_table_store(struct record_table *t, struct record *r, struct 
     record_table_set_value(r, key, value);
     r->changed_ms = record_table_now(t);
     r->expires_ms = r->changed_ms + lifetime_ms;
-    record_table_wake(t, &r->timer, r->expires_ms);
+    wheel_set(loop_wheel(t->channel.loop), &r->timer, r->expires_ms);
 }
 
 static void record_table_add_tombstone(struct record_table *t, struct record *r)
@@ -113,8 +109,8 @@ static void record_table_add_tombstone(struct record_table *t, struct record *r)
     t->count -= !r->is_removed;
     r->is_removed = true;
     r->changed_ms = record_table_now(t);
-    record_table_wake(t, &r->timer,
-                      r->changed_ms + (t->channel.peers.count ? RECORD_TOMBSTONE_MS : 0));
+    wheel_set(loop_wheel(t->channel.loop), &r->timer,
+              r->changed_ms + (t->channel.peers.count ? RECORD_TOMBSTONE_MS : 0));
 }
 
 static void record_table_send(struct record_table *t, uint64_t to, const struct record *r)
@@ -239,8 +235,10 @@ static void record_table_adopt(struct wheel_timer *timer, void *arg)
 static void record_table_adopt_later(struct record_table *t)
 {
     if (!wheel_is_set(&t->adopt))
-        record_table_wake(t, &t->adopt, record_table_now(t) + RECORD_ADOPT_MS);
-    record_table_wake(t, &t->adopt_any, record_table_now(t) + RECORD_ADOPT_ANY_MS);
+        wheel_set(loop_wheel(t->channel.loop), &t->adopt,
+                  record_table_now(t) + RECORD_ADOPT_MS);
+    wheel_set(loop_wheel(t->channel.loop), &t->adopt_any,
+              record_table_now(t) + RECORD_ADOPT_ANY_MS);
 }
 
 /* Sends one node this node's records and all tombstones. With to = 0, sends all nodes the

@@ -5,6 +5,7 @@
 
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "node/im/core/im_worker.h"
@@ -79,14 +80,8 @@ static struct occupancy *occupancy_add(struct session *s, struct span room,
 static void occupancy_remove(struct occupancy *at)
 {
     struct occupancy_room *room = at->room;
-    struct occupancy **where = &at->session->attendances;
-    while (*where != at)
-        where = &(*where)->next_entered;
-    *where = at->next_entered;
-    where = &room->first;
-    while (*where != at)
-        where = &(*where)->next;
-    *where = at->next;
+    CHAIN_REMOVE(&at->session->attendances, at, next_entered);
+    CHAIN_REMOVE(&room->first, at, next);
     if (!room->first) {
         hashmap_remove(&at->session->worker->rooms, span_text(room->name));
         occupancy_free_row(room);

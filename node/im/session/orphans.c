@@ -109,11 +109,6 @@ static void orphans_search(struct orphans *o)
 
 /* ---- Ending sessions -------------------------------------------------------------------- */
 
-static void orphans_later(struct orphans *o)
-{
-    loop_timer_after(o->worker->loop, &o->timer, ORPHANS_LOOK_MS);
-}
-
 static void orphans_next(struct orphans *o);
 
 static void orphans_answered(struct proposal *p, void *owner)
@@ -127,7 +122,7 @@ static void orphans_answered(struct proposal *p, void *owner)
     if (!w->is_closing && rc == 0)
         orphans_next(o);
     else if (!w->is_closing && rc != ERR_CLOSED)
-        orphans_later(o);
+        loop_timer_after(o->worker->loop, &o->timer, ORPHANS_LOOK_MS);
     im_worker_settled(w);
 }
 
@@ -160,7 +155,7 @@ static void orphans_next(struct orphans *o)
     else if (o->count == 0)
         orphans_search(o);
     if (o->count == 0 || orphans_end(o, &o->sessions[--o->count]) < 0)
-        orphans_later(o);
+        loop_timer_after(o->worker->loop, &o->timer, ORPHANS_LOOK_MS);
 }
 
 static void orphans_due(struct wheel_timer *t, void *arg)
@@ -171,7 +166,7 @@ static void orphans_due(struct wheel_timer *t, void *arg)
     if (o->worker->index == 0)
         orphans_next(o);
     else
-        orphans_later(o);
+        loop_timer_after(o->worker->loop, &o->timer, ORPHANS_LOOK_MS);
 }
 
 void orphans_open(struct orphans *o, struct im_worker *w)
@@ -179,7 +174,7 @@ void orphans_open(struct orphans *o, struct im_worker *w)
     o->worker = w;
     o->timer.expired = orphans_due;
     o->timer.arg = o;
-    orphans_later(o);
+    loop_timer_after(o->worker->loop, &o->timer, ORPHANS_LOOK_MS);
 }
 
 void orphans_close(struct orphans *o)

@@ -65,11 +65,6 @@ struct sip_client_call {
 
 static void call_try_next(struct sip_client_call *call);
 
-static void call_set_timer(struct sip_client_call *call, uint64_t due_ms)
-{
-    wheel_set(loop_wheel(call->client->context->loop), &call->timer, due_ms);
-}
-
 static void call_end_attempt(struct sip_client_call *call)
 {
     if (call->is_sent)
@@ -112,7 +107,7 @@ static void call_fail_attempt(struct sip_client_call *call, unsigned status, con
     call_end_attempt(call);
     call->status = status;
     call->error = error;
-    call_set_timer(call, 0);
+    wheel_set(loop_wheel(call->client->context->loop), &call->timer, 0);
 }
 
 /* ---- One attempt ------------------------------------------------------------------------ */
@@ -184,7 +179,7 @@ static void call_attempt(struct sip_client_call *call, struct sip_hop hop)
                         !call_is_udp_only(client, &hop);
     const bool is_reliable = hop.transport != SIP_HOP_UDP || call->is_upgraded;
     call->txn = sip_txn_client(is_reliable, loop_now_ms(client->context->loop));
-    call_set_timer(call, call->txn.due_ms);
+    wheel_set(loop_wheel(call->client->context->loop), &call->timer, call->txn.due_ms);
     if (!is_reliable) {
         const int rc = sip_transport_send(client->context->transport, &hop, bytes);
         if (rc == ERR_TOO_BIG)
@@ -229,7 +224,7 @@ static void call_timer_expired(struct wheel_timer *timer, void *arg)
         call_fail_attempt(call, 408, "no response within 32 s");
         return;
     }
-    call_set_timer(call, call->txn.due_ms);
+    wheel_set(loop_wheel(call->client->context->loop), &call->timer, call->txn.due_ms);
     if (action == SIP_TXN_SEND) {
         metric_add(call->client->retransmitted, 1);
         (void)sip_transport_send(context->transport, &call->hop,

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
 #include "node/im/hub/hub_send.h"
@@ -22,10 +23,7 @@ struct sip_approval {
 
 static void sip_approval_end(struct sip_approval *a)
 {
-    struct sip_approval **link = a->list;
-    while (*link != a)
-        link = &(*link)->next;
-    *link = a->next;
+    CHAIN_REMOVE(a->list, a, next);
     sip_subscriber_close(a->dialog);
     free(a->user);
     free(a->subscriber);

@@ -7,8 +7,10 @@
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/hex.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/services/telephony/phone/phone_state.h"
+#include "node/im/core/im_command.h"
 #include "node/sip/core/sip_client.h"
 #include "node/sip/core/sip_incoming.h"
 #include "node/sip/phone/line_watch.h"
@@ -67,11 +69,9 @@ static void line_dialog_free(struct line_dialog *d)
 static void line_dialog_remove(struct line_dialog *d)
 {
     struct line_notifier *n = d->notifier;
-    struct line_dialog *first = hashmap_remove(&n->by_key, span_text(d->key)), **at = &first;
+    struct line_dialog *first = hashmap_remove(&n->by_key, span_text(d->key));
 
-    while (*at != d)
-        at = &(*at)->next;
-    *at = d->next;
+    CHAIN_REMOVE(&first, d, next);
     if (first)
         (void)hashmap_set(&n->by_key, span_text(d->key), first);
     (void)hashmap_remove(&n->by_tag, span_text(d->tag));
@@ -245,11 +245,6 @@ static void line_notifier_all_changed(void *arg)
 
 /* ---- SUBSCRIBE -------------------------------------------------------------------------- */
 
-static char *line_dialog_text(struct span text)
-{
-    return mem_text(text.ptr, text.size);
-}
-
 /* NULL if the subscriber accepts none of the event package's media types. */
 static const char *line_notifier_type(const struct sip_msg *message)
 {
@@ -276,12 +271,12 @@ static struct line_dialog *line_dialog_new(struct line_notifier *n,
     *d = (struct line_dialog){
         .notifier = n,
         .expiry = {.expired = line_dialog_expired, .arg = d},
-        .key = line_dialog_text(span_text(target->key)),
-        .call_id = line_dialog_text(message->call_id),
-        .remote_tag = line_dialog_text(message->from.tag),
-        .local_uri = line_dialog_text(message->to.uri.text),
-        .remote_uri = line_dialog_text(message->from.uri.text),
-        .route = line_dialog_text(message->record_route),
+        .key = im_command_text(span_text(target->key)),
+        .call_id = im_command_text(message->call_id),
+        .remote_tag = im_command_text(message->from.tag),
+        .local_uri = im_command_text(message->to.uri.text),
+        .remote_uri = im_command_text(message->from.uri.text),
+        .route = im_command_text(message->record_route),
         .event = strbuf_steal(&event),
         .type = type,
         .is_central = sip_msg_header(message, PHONE_STATE_SCOPE_HEADER).size > 0,
@@ -360,7 +355,7 @@ static void line_notifier_subscribe(struct sip_incoming *request, void *state)
                                  : LINE_EXPIRES_MAX;
     if (message->contact_count == 1) {
         free(d->contact);
-        d->contact = line_dialog_text(message->contacts[0].uri.text);
+        d->contact = im_command_text(message->contacts[0].uri.text);
     }
     d->flow = request->source;
     d->remote_cseq = message->cseq;

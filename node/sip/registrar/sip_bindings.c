@@ -2,6 +2,7 @@
 #include "node/sip/registrar/sip_bindings.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/im/hub/im_hub.h"
 #include "node/sip/core/sip_record.h"
@@ -71,10 +72,8 @@ static void bindings_unindex(struct sip_registrar *registrar, struct record *rec
 {
     const struct span user = sip_bindings_read(record).user;
     struct sip_bindings_entry *entry = STEAL(record->data);
-    struct sip_bindings_entry *first = hashmap_remove(&registrar->users, user), **link = &first;
-    while (*link != entry)
-        link = &(*link)->next;
-    *link = entry->next;
+    struct sip_bindings_entry *first = hashmap_remove(&registrar->users, user);
+    CHAIN_REMOVE(&first, entry, next);
     if (first)
         hashmap_set(&registrar->users, user, first);
     bindings_withdraw(registrar, entry, false);

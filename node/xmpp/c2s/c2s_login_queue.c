@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/c2s/c2s_login_queue.h"
 
-#include <stddef.h>
-
 #include "base/event/pool.h"
 #include "base/net/bytestream.h"
 #include "base/net/cidr.h"

@@ -79,11 +79,6 @@ static struct span form_lines(const struct adhoc_admin_plan *plan, const char *v
     return arena_copy(plan->arena, strbuf_span(&lines));
 }
 
-static char *form_text(const struct adhoc_admin_plan *plan, struct span text)
-{
-    return arena_text(plan->arena, text);
-}
-
 /* ---- API calls --------------------------------------------------------------------------- */
 
 static void *request_new(const struct adhoc_admin_plan *plan,
@@ -114,8 +109,8 @@ static void plan_password(struct adhoc_admin_plan *plan, struct span user)
         plan->fault = "the passwords do not match";
         return;
     }
-    create->user = set->user = form_text(plan, user);
-    create->password = set->password = form_text(plan, form_value(plan, "password"));
+    create->user = set->user = arena_text(plan->arena, user);
+    create->password = set->password = arena_text(plan->arena, form_value(plan, "password"));
     if (is_new)
         plan_call(plan, API("UserService", "Create"), create, &admin__user__descriptor);
     else
@@ -125,7 +120,7 @@ static void plan_password(struct adhoc_admin_plan *plan, struct span user)
 static void plan_remove(struct adhoc_admin_plan *plan, struct span user)
 {
     Admin__RemoveUserRequest *request = REQUEST(plan, remove_user_request);
-    request->user = form_text(plan, user);
+    request->user = arena_text(plan->arena, user);
     plan_call(plan, API("UserService", "Remove"), request,
               &admin__remove_user_response__descriptor);
 }
@@ -133,7 +128,7 @@ static void plan_remove(struct adhoc_admin_plan *plan, struct span user)
 static void plan_switch(struct adhoc_admin_plan *plan, struct span user)
 {
     Admin__SetUserDisabledRequest *request = REQUEST(plan, set_user_disabled_request);
-    request->user = form_text(plan, user);
+    request->user = arena_text(plan->arena, user);
     request->is_disabled = plan->detail;
     plan_call(plan, API("UserService", "SetDisabled"), request, &admin__user__descriptor);
 }
@@ -144,8 +139,8 @@ static void plan_end_session(struct adhoc_admin_plan *plan, struct span user)
     Admin__EndSessionsRequest *request = REQUEST(plan, end_sessions_request);
     const size_t slash = span_index(user, '/');
     if (slash < user.size)
-        request->resource = form_text(plan, span_from(user, slash + 1));
-    request->user = form_text(plan, span_first(user, slash));
+        request->resource = arena_text(plan->arena, span_from(user, slash + 1));
+    request->user = arena_text(plan->arena, span_first(user, slash));
     plan_call(plan, API("SessionService", "End"), request,
               &admin__end_sessions_response__descriptor);
 }
@@ -153,7 +148,7 @@ static void plan_end_session(struct adhoc_admin_plan *plan, struct span user)
 static void plan_roster(struct adhoc_admin_plan *plan, struct span user)
 {
     Admin__ListRosterRequest *request = REQUEST(plan, list_roster_request);
-    request->user = form_text(plan, user);
+    request->user = arena_text(plan->arena, user);
     plan_call(plan, API("RosterService", "List"), request,
               &admin__list_roster_response__descriptor);
 }
@@ -161,14 +156,14 @@ static void plan_roster(struct adhoc_admin_plan *plan, struct span user)
 static void plan_user(struct adhoc_admin_plan *plan, struct span user)
 {
     Admin__GetUserRequest *request = REQUEST(plan, get_user_request);
-    request->user = form_text(plan, user);
+    request->user = arena_text(plan->arena, user);
     plan_call(plan, API("UserService", "Get"), request, &admin__user__descriptor);
 }
 
 static void plan_sessions(struct adhoc_admin_plan *plan, struct span user)
 {
     Admin__ListSessionsRequest *request = REQUEST(plan, list_sessions_request);
-    request->user = form_text(plan, user);
+    request->user = arena_text(plan->arena, user);
     plan_call(plan, API("SessionService", "List"), request,
               &admin__list_sessions_response__descriptor);
 }
@@ -190,7 +185,7 @@ enum { LIST_STANDARD = 100, LIST_MAX = 1000 };
 
 static uint32_t form_max(const struct adhoc_admin_plan *plan)
 {
-    const char *text = form_text(plan, form_value(plan, "max_items"));
+    const char *text = arena_text(plan->arena, form_value(plan, "max_items"));
     const unsigned long requested = strtoul(text, NULL, 10);
     if (strcmp(text, "none") == 0 || requested > LIST_MAX)
         return LIST_MAX;
@@ -221,8 +216,8 @@ static void plan_announce(struct adhoc_admin_plan *plan, struct span user)
         return;
     }
     request->kind = (Admin__AnnounceRequest__Kind)plan->detail;
-    request->subject = form_text(plan, form_value(plan, "subject"));
-    request->text = form_text(plan, text);
+    request->subject = arena_text(plan->arena, form_value(plan, "subject"));
+    request->text = arena_text(plan->arena, text);
     request->is_quiet = span_is(span_text(plan->command->node), ADMIN_NODE("edit-motd"));
     plan_call(plan, API("AnnouncementService", "Send"), request,
               &admin__announce_response__descriptor);
