@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/core/xmpp_iq.h"
-#include "cluster/link/cluster_types.h"
 
 #include <string.h>
 
@@ -9,6 +8,7 @@
 #include "base/util/cursor.h"
 #include "base/util/err.h"
 #include "base/util/strbuf.h"
+#include "cluster/link/cluster_types.h"
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
 #include "node/im/remote/remote_domain.h"
