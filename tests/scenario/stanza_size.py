@@ -171,6 +171,7 @@ def an_answer_to_a_peer_must_fit_its_frame():
                 publish = f"<publish node='large'>{item}</publish>{KEEP_TWO_ITEMS}"
                 answer = owner.ask(f"<pubsub xmlns='{PUBSUB}'>{publish}</pubsub>", "set")
                 expect(answer.get("type") == "result", show(answer))
+            cluster().wait_well()  # any node may answer the peer
             request = f"<pubsub xmlns='{PUBSUB}'><items node='large'/></pubsub>"
             to = owner.jid.partition("/")[0]
             reader.send(f"<iq type='get' id='items' to='{to}'>{request}</iq>")
