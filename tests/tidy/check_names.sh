@@ -4,26 +4,27 @@
 # its source file, or one that a library we link already exports.
 # usage: check_names.sh OBJECT... -- LIBRARY...
 set -eu
-ours=$(mktemp)
-theirs=$(mktemp)
-trap 'rm -f "$ours" "$theirs"' EXIT
+folder=$(mktemp -d)
+trap 'rm -rf "$folder"' EXIT
+objects=$folder/objects symbols=$folder/symbols ours=$folder/ours theirs=$folder/theirs
+touch "$ours" "$theirs"
 bad=0
 
 while [ $# -gt 0 ] && [ "$1" != -- ]; do
-    stem=$(basename "$1" | sed 's/\..*//')
-    # Symbols that begin with __ are the compiler's (sanitizers, coverage).
-    for symbol in $(nm -g --defined-only "$1" | awk '$3 !~ /^__/ { print $3 }'); do
-        echo "$symbol" >>"$ours"
-        case $symbol in
-        "$stem" | "$stem"_* | main) ;;
-        *)
-            echo "$1: $symbol does not begin with ${stem}_"
-            bad=1
-            ;;
-        esac
-    done
+    printf '%s\0' "$1"
     shift
-done
+done >"$objects"
+xargs -0 nm -A -g --defined-only <"$objects" >"$symbols"
+# A line is "PATH:ADDRESS TYPE SYMBOL". Symbols that begin with __ are the compiler's.
+awk -v ours="$ours" '$NF !~ /^__/ {
+    print $NF >ours
+    path = $0; sub(/:[^:]*$/, "", path)
+    stem = path; sub(/.*\//, "", stem); sub(/\..*/, "", stem)
+    if ($NF != stem && $NF != "main" && index($NF, stem "_") != 1) {
+        print path ": " $NF " does not begin with " stem "_"
+        bad = 1
+    }
+} END { exit bad }' "$symbols" || bad=1
 [ $# -eq 0 ] || shift
 
 for library; do
