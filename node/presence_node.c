@@ -480,9 +480,11 @@ static int node_open_watch(struct presence_node *node)
                                                .certificates_changed = node_reload_certificates,
                                                .stall_ms = &node->stall_ms,
                                                .arg = node};
-    const int rc = node_monitor_open(node->main, &events, &node->watch);
-    if (rc < 0)
-        return rc;
+    return node_monitor_open(node->main, &events, &node->watch);
+}
+
+static void node_watch_threads(struct presence_node *node)
+{
     node_monitor_add_loop(node->watch, replica_loop(node->replica));
     node_monitor_add_loop(node->watch, admin_server_loop(node->admin));
     if (node->cluster)
@@ -492,7 +494,6 @@ static int node_open_watch(struct presence_node *node)
     web_server_watch(node->web, node->watch);
     sip_server_watch(node->sip, node->watch);
     pws_server_watch(node->pws, node->watch);
-    return 0;
 }
 
 static int node_open(struct presence_node *node, struct strbuf *why)
@@ -508,6 +509,8 @@ static int node_open(struct presence_node *node, struct strbuf *why)
         rc = node_open_replica(node, why);
     if (rc == 0)
         rc = credentials_new(node->replica, node->pool, &node->credentials);
+    if (rc == 0) /* a node that answers must not die of SIGTERM or SIGHUP */
+        rc = node_open_watch(node);
     if (rc == 0)
         rc = node_open_admin(node, why);
     if (rc == 0)
@@ -519,7 +522,7 @@ static int node_open(struct presence_node *node, struct strbuf *why)
     if (rc == 0)
         rc = calendar_thread_open(node->replica, &node->calendar);
     if (rc == 0)
-        rc = node_open_watch(node);
+        node_watch_threads(node);
     return rc;
 }
 
@@ -551,6 +554,7 @@ static void node_done(struct presence_node *node)
     credentials_free(node->credentials);
     for (size_t i = 0; i < C2S_LISTENER_COUNT; i++)
         tls_context_free(node->tls[i]);
+    node_monitor_close(node->watch); /* if the start failed */
     loop_free(node->main);
     stop_watchdog_free(node->watchdog);
 }

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A clean stop: clients are told, nothing is lost, the exit code is 0."""
 import pathlib
+import signal
 import sys
 import time
 
@@ -98,6 +99,20 @@ def resume_on_a_living_node():
     expect(bodies == [f"away{i}" for i in range(20)], "after resume:", bodies)
     again.send(f"<a xmlns='{SM_NS}' h='{again.received}'/>")
     again.leave()
+
+
+@case
+def signals_as_soon_as_the_admin_socket_listens():
+    """The rest of the start is still under way then."""
+    server = Server()
+    servers.append(server)
+    for _ in range(3):
+        server.spawn()
+        deadline = time.monotonic() + 60
+        while not server.has_socket():  # without a pause, which would outlast the start
+            expect(time.monotonic() < deadline, "no admin socket", server.tail())
+        server.process.send_signal(signal.SIGHUP)
+        expect(server.stop() == 0, "exit code", server.process.returncode, server.tail())
 
 
 if __name__ == "__main__":
