@@ -16,9 +16,11 @@ struct cursor {
     bool is_short; /* a read went past the end */
 };
 
+/* bytes may be NULL if size is 0; C does not define arithmetic on NULL, not even + 0. */
 static inline struct cursor cursor_of(const void *bytes, size_t size)
 {
-    return (struct cursor){.pos = bytes, .end = (const uint8_t *)bytes + size};
+    const uint8_t *start = bytes ? bytes : "";
+    return (struct cursor){.pos = start, .end = start + size};
 }
 
 static inline size_t cursor_left(const struct cursor *c)

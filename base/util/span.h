@@ -65,7 +65,8 @@ static inline bool span_has_prefix(struct span s, struct span prefix)
 /* The part from `from` to the end; empty when from lies beyond it. */
 static inline struct span span_from(struct span s, size_t from)
 {
-    return from < s.size ? span_of(s.ptr + from, s.size - from) : span_of(s.ptr + s.size, 0);
+    from = from < s.size ? from : s.size;
+    return from ? span_of(s.ptr + from, s.size - from) : s; /* s.ptr may be NULL */
 }
 
 /* The first `size` bytes, or the whole span if it is shorter. */
