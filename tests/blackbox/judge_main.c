@@ -34,7 +34,7 @@ static void judge_explain(struct span history, struct span faults)
         const struct span fault = judge_next_line(&faults);
         cause_tell(history, span_first(fault, span_index(fault, ':')), &why);
     }
-    (void)fwrite(why.data, 1, why.size, stdout);
+    (void)fputs(strbuf_span(&why).ptr, stdout);
 }
 
 /* Returns how many keys are bad, or -1. */
