@@ -19,8 +19,7 @@ struct cursor {
 /* bytes may be NULL if size is 0; C does not define arithmetic on NULL, not even + 0. */
 static inline struct cursor cursor_of(const void *bytes, size_t size)
 {
-    const uint8_t *start = bytes ? bytes : "";
-    return (struct cursor){.pos = start, .end = start + size};
+    return (struct cursor){.pos = bytes, .end = size ? (const uint8_t *)bytes + size : bytes};
 }
 
 static inline size_t cursor_left(const struct cursor *c)
@@ -36,7 +35,8 @@ static inline const uint8_t *cursor_take(struct cursor *c, size_t size)
         return NULL;
     }
     const uint8_t *taken = c->pos;
-    c->pos += size;
+    if (size)
+        c->pos += size;
     return taken;
 }
 
