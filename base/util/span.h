@@ -65,9 +65,9 @@ static inline bool span_has_prefix(struct span s, struct span prefix)
 /* The part from `from` to the end; empty when from lies beyond it. */
 static inline struct span span_from(struct span s, size_t from)
 {
-    if (from < s.size)
-        return span_of(s.ptr + from, s.size - from);
-    return s.size ? span_of(s.ptr + s.size, 0) : s; /* s.ptr may be NULL */
+    if (from > s.size)
+        from = s.size;
+    return from ? span_of(s.ptr + from, s.size - from) : s; /* s.ptr may be NULL */
 }
 
 /* The first `size` bytes, or the whole span if it is shorter. */
