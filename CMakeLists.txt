@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
-project(presenced VERSION 0.4.0 LANGUAGES C)
+project(presenced VERSION 0.4.0 LANGUAGES C CXX)
 
 set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_STANDARD_REQUIRED ON)
@@ -12,6 +12,7 @@ set(our_warnings
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_C_COMPILER_LAUNCHER)
+    set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
     set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
 endif()
 
@@ -45,7 +46,14 @@ add_layer(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CARES Threads::Thread
 add_layer(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig::IDN
           PkgConfig::JANSSON PkgConfig::YAML PkgConfig::CJOSE PkgConfig::SOFIA PkgConfig::ICAL
           PkgConfig::ICU PkgConfig::ZLIB)
-add_layer(replication proto PkgConfig::RAFT PkgConfig::ROCKSDB PkgConfig::ZSTD)
+# The only C++ file. The programs are still linked by the C compiler, with its flags.
+set(CMAKE_CXX_LINKER_PREFERENCE_PROPAGATES OFF)
+add_library(table_checksum STATIC replication/log/table_checksum.cc)
+set_target_properties(table_checksum PROPERTIES CXX_STANDARD 17 POSITION_INDEPENDENT_CODE ON)
+target_compile_options(table_checksum PRIVATE -Wall -Wextra)
+target_include_directories(table_checksum PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(table_checksum PRIVATE PkgConfig::ROCKSDB)
+add_layer(replication proto table_checksum PkgConfig::RAFT PkgConfig::ROCKSDB PkgConfig::ZSTD)
 add_layer(cluster replication)
 add_layer(cluster/services cluster PkgConfig::CURL PkgConfig::LDAP PkgConfig::PQ)
 add_layer(admin services web_files)

@@ -103,6 +103,9 @@ static const struct settings_key keys[] = {
                       "48h", "0s", "30d",
                       "How long the Raft log is kept for an absent node, so that it needs no "
                       "copy of the store."),
+    SETTINGS_SIZE(struct cluster_settings, scrub_rate, "replication.scrub_rate", "4MiB",
+                  "64KiB", "4GiB",
+                  "Bytes per second at which each node rereads its store to find damage."),
     SETTINGS_SIZE(struct cluster_settings, spool_size_max, "spool.size_max", "256MiB", "64KiB",
                   "4GiB", "Size of each node's spool for messages accepted without a quorum."),
     SETTINGS_DURATION(

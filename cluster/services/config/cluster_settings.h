@@ -127,6 +127,7 @@ struct cluster_settings {
     uint32_t inbox_max;           /* waiting messages per user */
     uint64_t spool_size_max;      /* bytes per node */
     uint64_t copy_rate;           /* replication.copy_rate, bytes per second */
+    uint64_t scrub_rate;          /* replication.scrub_rate, bytes per second */
     uint64_t log_retention_ms;    /* replication.log_retention */
     uint64_t unreached_ms;        /* delay before a message counts as unreached */
     uint32_t item_nodes_max;      /* PEP nodes per user */
