@@ -55,7 +55,8 @@ target_include_directories(table_checksum PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(table_checksum PRIVATE PkgConfig::ROCKSDB)
 add_layer(replication proto table_checksum PkgConfig::RAFT PkgConfig::ROCKSDB PkgConfig::ZSTD)
 add_layer(cluster replication)
-add_layer(cluster/services cluster PkgConfig::CURL PkgConfig::LDAP PkgConfig::PQ)
+add_layer(cluster/services cluster PkgConfig::CURL PkgConfig::LDAP PkgConfig::PQ
+          PkgConfig::SSH)
 add_layer(admin services web_files)
 add_layer(node admin PkgConfig::SYSTEMD PkgConfig::SQLITE)
 target_compile_definitions(node PRIVATE PRESENCED_RELEASE="${PROJECT_VERSION}")
@@ -82,8 +83,7 @@ file(GLOB_RECURSE cli_sources CONFIGURE_DEPENDS admin/cli/*.c cluster/services/r
 if(cli_sources)
     add_program(presencectl proto ${cli_sources})
     target_link_libraries(presencectl PRIVATE build_version PkgConfig::SMARTCOLS
-                          PkgConfig::ARCHIVE ${CMAKE_DL_LIBS})
-    target_include_directories(presencectl SYSTEM PRIVATE ${CURL_INCLUDE_DIRS})
+                          PkgConfig::ARCHIVE PkgConfig::SSH)
 endif()
 
 include(deploy/cmake/install.cmake)

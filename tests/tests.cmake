@@ -158,7 +158,7 @@ add_test(NAME tidy.names COMMAND ${PROJECT_SOURCE_DIR}/tests/tidy/check_names.sh
          ${ROCKSDB_LINK_LIBRARIES} ${YAML_LINK_LIBRARIES} ${SYSTEMD_LINK_LIBRARIES}
          ${LDAP_LINK_LIBRARIES} ${CJOSE_LINK_LIBRARIES} ${CURL_LINK_LIBRARIES}
          ${CARES_LINK_LIBRARIES} ${SQLITE_LINK_LIBRARIES} ${SOFIA_LINK_LIBRARIES}
-         COMMAND_EXPAND_LISTS)
+         ${SSH_LINK_LIBRARIES} COMMAND_EXPAND_LISTS)
 set_tests_properties(tidy.layers tidy.names PROPERTIES LABELS tidy)
 
 # Each check of check_source.py is a test; check_faults.py sees each of them fail.

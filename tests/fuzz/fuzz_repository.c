@@ -10,6 +10,7 @@
 #include "cluster/services/backup/backup_plan.h"
 #include "cluster/services/repository/repository_catalog.h"
 #include "cluster/services/repository/repository_index.h"
+#include "cluster/services/repository/sftp_packet.h"
 #include "cluster/services/repository/target_sftp.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
@@ -71,13 +72,15 @@ static void read_file(struct span bytes)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     char *text = mem_text(bytes, size);
-    struct span name;
+    struct sftp_packet_cursor listing = {.rest = span_of(bytes, size)};
     uint64_t file_size = 0;
     read_location(text);
     read_texts(text);
     free(text);
-    target_sftp_parse_entry(span_of(bytes, size), &name, &file_size);
-    assert(span_index(name, ' ') == name.size);
+    while (!listing.is_short) {
+        const struct span name = sftp_packet_take_entry(&listing, &file_size);
+        assert(name.size + listing.rest.size <= size);
+    }
     read_entry(span_of(bytes, size));
     read_file(span_of(bytes, size));
     return 0;

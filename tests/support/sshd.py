@@ -22,7 +22,9 @@ def run(*command):
 
 
 class Sshd:
-    def __init__(self):
+    """settings: more lines of sshd_config. key_types: of its host keys."""
+
+    def __init__(self, settings="", key_types=("ed25519",)):
         if not os.path.exists(SSHD):
             raise Skip("./deploy/packages test")
         if subprocess.run(["unshare", "-m", "true"], capture_output=True, check=False).returncode:
@@ -39,8 +41,11 @@ class Sshd:
             f"{USER}:x:{UID}:{UID}::{self.home}:/bin/sh\n")
         digest = run("openssl", "passwd", "-6", PASSWORD).strip()
         (self.folder / "shadow").write_text(f"{USER}:{digest}:19000:0:99999:7:::\n")
+        self.key_types = key_types
+        host_keys = "\n".join(f"HostKey {self.folder}/host_{kind}" for kind in key_types)
         (self.folder / "config").write_text(f"""ListenAddress {self.address}:{PORT}
-HostKey {self.folder}/host_key
+{host_keys}
+{settings}
 PidFile none
 AuthorizedKeysFile {self.key}.pub
 StrictModes no
@@ -54,10 +59,14 @@ ForceCommand internal-sftp
         self.start()
 
     def make_host_key(self):
-        path = self.folder / "host_key"
-        path.unlink(missing_ok=True)
-        run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", path)
-        self.fingerprint = run("ssh-keygen", "-lf", f"{path}.pub").split()[1]
+        self.fingerprints = []
+        for kind in self.key_types:
+            path = self.folder / f"host_{kind}"
+            path.unlink(missing_ok=True)
+            size = ("-b", "2048") if kind == "rsa" else ()
+            run("ssh-keygen", "-q", "-t", kind, *size, "-N", "", "-f", path)
+            self.fingerprints.append(run("ssh-keygen", "-lf", f"{path}.pub").split()[1])
+        self.fingerprint = self.fingerprints[0]
 
     def directory(self, name):
         """A new directory of the user's."""

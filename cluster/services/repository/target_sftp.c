@@ -1,94 +1,52 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/repository/target_sftp.h"
 
-#include <ctype.h>
-#include <curl/curl.h>
-#include <dlfcn.h>
-#include <errno.h>
-#include <openssl/sha.h>
-#include <stdio.h>
-#include <sys/mman.h>
-#include <unistd.h>
-
-#include "base/sys/monoclock.h"
-#include "base/util/base64.h"
 #include "base/util/cleanup.h"
-#include "base/util/decimal.h"
+#include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/repository/sftp_packet.h"
+#include "cluster/services/repository/ssh_conn.h"
 
 #define FINGERPRINT_PREFIX "SHA256:"
 
 enum {
     SFTP_FINGERPRINT_SIZE = 50, /* the prefix and 43 digits of Base64 */
-    SFTP_CONNECT_S = 20,
-    SFTP_STALL_MS = 120000, /* libcurl's own limit covers only the data of a transfer */
-    SFTP_BUFFER_SIZE = 512 << 10,
-    SFTP_LINE_MAX = 4096,
-    SFTP_FULL_SIZE = 4 << 20, /* with fewer bytes free, a failed write counts as "full" */
+    SFTP_SILENCE_MS = 30000,
+    SFTP_STALL_MS = 120000, /* on the new connection: the server itself may be slow */
+    SFTP_VERSION = 3,
+    SFTP_CHUNK_SIZE = 32 << 10, /* every server must accept it */
+    SFTP_WINDOW_CHUNKS = 64,
+    SFTP_WINDOW_SIZE = SFTP_WINDOW_CHUNKS * SFTP_CHUNK_SIZE,
+    SFTP_RESPONSE_MAX = 1 << 20,
+    SFTP_LISTING_MAX = 1 << 30, /* bytes */
+    SFTP_FULL_SIZE = 4 << 20,   /* with fewer bytes free, a failed write counts as "full" */
 };
 
-/* libcurl is loaded on use, because linking it would nearly double the time that presencectl
- * takes to start. */
-#define CURL_LIBRARY "libcurl.so.4"
-struct sftp_library {
-    CURLcode (*global_init)(long flags);
-    CURL *(*easy_init)(void);
-    CURLcode (*easy_setopt)(CURL *easy, CURLoption option, ...);
-    CURLcode (*easy_perform)(CURL *easy);
-    const char *(*easy_strerror)(CURLcode code);
-    void (*easy_cleanup)(CURL *easy);
-    struct curl_slist *(*slist_append)(struct curl_slist *list, const char *text);
-    void (*slist_free_all)(struct curl_slist *list);
-};
+enum { SFTP_OK, SFTP_EOF, SFTP_NO_SUCH_FILE, SFTP_DENIED, SFTP_FAILURE };
+enum { SFTP_OPEN_READ = 1, SFTP_OPEN_WRITE = 2, SFTP_OPEN_CREATE = 8, SFTP_OPEN_TRUNCATE = 16 };
 
 struct sftp {
-    struct sftp_library curl;
-    CURL *easy;
-    int key_fd; /* libcurl reads a private key only from a file; this one is in memory */
-    char refused_key[SFTP_FINGERPRINT_SIZE + 1];
-    char error[CURL_ERROR_SIZE];
+    struct ssh_conn *conn; /* NULL: none */
+    uint32_t silence_ms;
+    uint32_t read_size; /* lowered for a server that answers with less */
+    char response[SFTP_RESPONSE_MAX];
+    char window[SFTP_WINDOW_SIZE];
 };
 
-/* One transfer's callbacks. */
-struct sftp_stream {
-    const struct target *target;
-    uint64_t active_ms; /* the server has been silent since then */
-    bool is_stalled;
-    target_source_fn source;
-    target_sink_fn sink;
-    void *arg;
-    struct span pending; /* from the source, not sent yet */
-    int rc;
+/* One call of target_ops. */
+struct sftp_call {
+    struct target *target;
+    struct sftp *sftp;
+    const char *verb, *path, *new_path;
+    bool is_repeated;              /* the step may have had its effect already */
+    struct strbuf request, handle; /* an empty handle: the file is not open */
+    struct sftp_packet_cursor response;
+    uint64_t id, status; /* of the response */
+    uint64_t offset;     /* of the window in the file */
+    size_t size;         /* of the window */
+    bool is_last;        /* the file ends with the window */
+    struct strbuf listing;
 };
-
-/* ---- Loading libcurl --------------------------------------------------------------------- */
-
-static bool sftp_load_curl(struct sftp_library *curl)
-{
-    const struct {
-        const char *name;
-        void *pointer;
-    } functions[] = {
-        {"curl_global_init", &curl->global_init},
-        {"curl_easy_init", &curl->easy_init},
-        {"curl_easy_setopt", &curl->easy_setopt},
-        {"curl_easy_perform", &curl->easy_perform},
-        {"curl_easy_strerror", &curl->easy_strerror},
-        {"curl_easy_cleanup", &curl->easy_cleanup},
-        {"curl_slist_append", &curl->slist_append},
-        {"curl_slist_free_all", &curl->slist_free_all},
-    };
-    void *library = dlopen(CURL_LIBRARY, RTLD_NOW); /* never unloaded */
-    for (size_t i = 0; i < COUNT_OF(functions); i++) {
-        void *function = library ? dlsym(library, functions[i].name) : NULL;
-        if (!function)
-            return false;
-        memcpy(functions[i].pointer, &function, sizeof(function));
-    }
-    return curl->global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
-}
-
-/* ---- Host keys --------------------------------------------------------------------------- */
 
 bool target_sftp_is_fingerprint(const char *text)
 {
@@ -100,286 +58,380 @@ bool target_sftp_is_fingerprint(const char *text)
            strspn(text + prefix, digits) == SFTP_FINGERPRINT_SIZE - prefix;
 }
 
-static int sftp_check_host_key(void *arg, int type, const char *key, size_t size)
-{
-    const struct target *t = arg;
-    struct sftp *s = t->state;
-    uint8_t digest[SHA256_DIGEST_LENGTH];
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    (void)type;
-    (void)SHA256((const uint8_t *)key, size, digest);
-    strbuf_add_text(&text, FINGERPRINT_PREFIX);
-    base64_encode(&text, span_of(digest, sizeof(digest)));
-    text.data[SFTP_FINGERPRINT_SIZE] = '\0'; /* without the padding */
-    for (size_t i = 0; i < t->config.host_key_count; i++)
-        if (strcmp(t->config.host_keys[i], text.data) == 0)
-            return CURLKHMATCH_OK;
-    memcpy(s->refused_key, text.data, sizeof(s->refused_key));
-    return CURLKHMATCH_MISMATCH;
-}
-
 /* ---- Requests ---------------------------------------------------------------------------- */
 
-static size_t sftp_read(char *buffer, size_t one, size_t capacity, void *arg)
+static struct sftp_call sftp_call_of(struct target *t, const char *verb, const char *path)
 {
-    struct sftp_stream *stream = arg;
-    (void)one;
-    if (stream->pending.size == 0)
-        stream->rc = stream->source(&stream->pending, stream->arg);
-    stream->active_ms = monoclock_ms();
-    if (stream->rc < 0)
-        return CURL_READFUNC_ABORT;
-    const struct span next = span_first(stream->pending, capacity);
-    if (next.size == 0)
-        return 0;
-    memcpy(buffer, next.ptr, next.size);
-    stream->pending = span_from(stream->pending, next.size);
-    return next.size;
+    return (struct sftp_call){.target = t, .sftp = t->state, .verb = verb, .path = path};
 }
 
-static size_t sftp_write(char *bytes, size_t one, size_t size, void *arg)
+static void sftp_call_done(struct sftp_call *c)
 {
-    struct sftp_stream *stream = arg;
-    (void)one;
-    if (stream->sink && stream->rc == 0)
-        stream->rc = stream->sink(span_of(bytes, size), stream->arg);
-    stream->active_ms = monoclock_ms();
-    return stream->rc < 0 ? CURL_WRITEFUNC_ERROR : size;
+    if (c->handle.size > 0) /* closes the file of a failed call */
+        ssh_conn_close(STEAL(c->sftp->conn));
+    strbuf_done(&c->request);
+    strbuf_done(&c->handle);
+    strbuf_done(&c->listing);
 }
 
-static int sftp_poll(void *arg, curl_off_t a, curl_off_t b, curl_off_t c, curl_off_t d)
+static int sftp_fail(const struct sftp_call *c, int rc, const char *why)
 {
-    struct sftp_stream *stream = arg;
-    (void)a, (void)b, (void)c, (void)d;
-    if (!stream)
-        return 0;
-    const struct target_config *config = &stream->target->config;
-    stream->is_stalled = monoclock_ms() - stream->active_ms > SFTP_STALL_MS;
-    return stream->is_stalled || (config->is_cancelled && config->is_cancelled(config->arg));
+    const char *location = c->target->config.location;
+    return target_fail(c->target, rc, NULL, "cannot %s %.*s/%s: %s", c->verb,
+                       target_name_size(location), location, c->path, why);
 }
 
-static int sftp_fail(struct target *t, CURLcode code, const char *verb, const char *path)
+static int sftp_fail_protocol(const struct sftp_call *c)
 {
-    const struct sftp *s = t->state;
-    const struct span server = t->location.server;
-    const char *why = s->error[0] ? s->error : s->curl.easy_strerror(code);
-    if (s->refused_key[0])
-        return target_fail(t, ERR_STORAGE,
-                           "compare it with `ssh-keygen -lf` of the server's host keys, then "
-                           "give it with --host-key",
-                           "the host key of %.*s %s: its fingerprint is %s", SPAN_ARG(server),
-                           t->config.host_key_count ? "has changed" : "is unknown",
-                           s->refused_key);
-    switch (code) {
-    case CURLE_LOGIN_DENIED:
-        return target_fail(t, ERR_STORAGE, "check the password, or the Ed25519 or ECDSA key",
-                           "the SFTP server %.*s refused the login of %.*s", SPAN_ARG(server),
-                           SPAN_ARG(t->location.user));
-    case CURLE_COULDNT_RESOLVE_HOST:
-    case CURLE_COULDNT_CONNECT:
-    case CURLE_OPERATION_TIMEDOUT:
-    case CURLE_FAILED_INIT:
-        return target_fail(t, ERR_STORAGE, NULL, "the SFTP server %.*s is unreachable: %s",
-                           SPAN_ARG(server), why);
-    default:
-        return target_fail(t, code == CURLE_REMOTE_FILE_NOT_FOUND ? ERR_NOT_FOUND : ERR_STORAGE,
-                           NULL, "cannot %s %.*s/%s: %s", verb,
-                           target_name_size(t->config.location), t->config.location, path, why);
-    }
+    ssh_conn_close(STEAL(c->sftp->conn));
+    return sftp_fail(c, ERR_STORAGE, "the server's response is malformed or too large");
 }
 
-/* A transfer of the file or folder at path; or with a command, only that. */
-static CURLcode sftp_perform(struct target *t, const char *path, const char *command,
-                             struct sftp_stream *stream)
+static void sftp_begin(struct sftp_call *c, enum sftp_packet_type type, uint32_t id)
 {
-    struct sftp *s = t->state;
-    CLEANUP(strbuf_done) struct strbuf url = {0};
-    struct curl_slist *commands = command ? s->curl.slist_append(NULL, command) : NULL;
-    strbuf_printf(&url, TARGET_SFTP_SCHEME "%.*s", SPAN_ARG(t->location.server));
-    for (size_t i = 0; i < t->location.path.size; i++) {
-        const char c = t->location.path.ptr[i];
-        if (c == '/' || c == '~')
-            strbuf_add_byte(&url, c);
-        else
-            strbuf_printf(&url, "%%%02X", (unsigned char)c);
-    }
-    strbuf_printf(&url, "/%s", path);
-    s->error[0] = s->refused_key[0] = '\0';
-    (void)s->curl.easy_setopt(s->easy, CURLOPT_URL, url.data);
-    (void)s->curl.easy_setopt(s->easy, CURLOPT_QUOTE, commands);
-    (void)s->curl.easy_setopt(s->easy, CURLOPT_UPLOAD, stream->source ? 1L : 0L);
-    (void)s->curl.easy_setopt(s->easy, CURLOPT_NOBODY, command ? 1L : 0L);
-    (void)s->curl.easy_setopt(s->easy, CURLOPT_READDATA, stream);
-    (void)s->curl.easy_setopt(s->easy, CURLOPT_WRITEDATA, stream);
-    /* A command's output arrives as headers. */
-    (void)s->curl.easy_setopt(s->easy, CURLOPT_HEADERDATA, command ? stream : NULL);
-    (void)s->curl.easy_setopt(s->easy, CURLOPT_XFERINFODATA, stream);
-    stream->target = t;
-    stream->active_ms = monoclock_ms();
-    const CURLcode code = s->curl.easy_perform(s->easy);
-    (void)s->curl.easy_setopt(s->easy, CURLOPT_XFERINFODATA, NULL); /* closing polls too */
-    s->curl.slist_free_all(commands);
-    if (!stream->is_stalled)
-        return code;
-    s->error[0] = '\0';
-    return CURLE_OPERATION_TIMEDOUT;
+    strbuf_clear(&c->request);
+    sftp_packet_add_number(&c->request, 0, 4); /* sftp_send() sets the length */
+    sftp_packet_add_number(&c->request, type, 1);
+    sftp_packet_add_number(&c->request, id, 4);
 }
 
-/* Adds a path as a command's argument. target_parse() has refused quotes and backslashes. */
-static void sftp_add_argument(const struct target *t, const char *path, struct strbuf *command)
+static void sftp_add_path(struct sftp_call *c, struct span path)
 {
-    const struct span root = t->location.path;
+    CLEANUP(strbuf_done) struct strbuf full = {0};
+    const struct span root = c->target->location.path;
     if (span_is(root, "/~") || span_has_prefix(root, SPAN("/~/")))
-        strbuf_printf(command, " \".%.*s/%s\"", SPAN_ARG(span_from(root, 2)), path);
+        strbuf_printf(&full, ".%.*s/%.*s", SPAN_ARG(span_from(root, 2)), SPAN_ARG(path));
     else
-        strbuf_printf(command, " \"%.*s/%s\"", SPAN_ARG(root), path);
+        strbuf_printf(&full, "%.*s/%.*s", SPAN_ARG(root), SPAN_ARG(path));
+    sftp_packet_add_string(&c->request, strbuf_span(&full));
+}
+
+static void sftp_add_permissions(struct sftp_call *c, uint32_t mode)
+{
+    sftp_packet_add_number(&c->request, SFTP_PACKET_HAS_PERMISSIONS, 4);
+    sftp_packet_add_number(&c->request, mode, 4);
+}
+
+static int sftp_send(struct sftp_call *c)
+{
+    for (size_t i = 0; i < 4; i++)
+        c->request.data[i] = (char)((c->request.size - 4) >> (8 * (3 - i)));
+    return ssh_conn_write(c->sftp->conn, strbuf_span(&c->request), c->sftp->silence_ms);
+}
+
+/* Returns 0 for the wanted type, SFTP_EOF in place of data or names, or an error. */
+static int sftp_receive(struct sftp_call *c, enum sftp_packet_type wanted)
+{
+    struct sftp *s = c->sftp;
+    c->status = SFTP_OK;
+    int rc = ssh_conn_read(s->conn, s->response, 4, s->silence_ms);
+    if (rc < 0)
+        return rc;
+    c->response = (struct sftp_packet_cursor){.rest = span_of(s->response, 4)};
+    const uint64_t size = sftp_packet_take_number(&c->response, 4);
+    if (size > SFTP_RESPONSE_MAX)
+        return sftp_fail_protocol(c);
+    rc = ssh_conn_read(s->conn, s->response, size, s->silence_ms);
+    if (rc < 0)
+        return rc;
+    c->response.rest = span_of(s->response, size);
+    const uint64_t type = sftp_packet_take_number(&c->response, 1);
+    c->id = sftp_packet_take_number(&c->response, 4);
+    if (type == SFTP_PACKET_STATUS)
+        c->status = sftp_packet_take_number(&c->response, 4);
+    if (c->status == SFTP_OK)
+        return type == wanted && !c->response.is_short ? 0 : sftp_fail_protocol(c);
+    if (c->status == SFTP_EOF && (wanted == SFTP_PACKET_DATA || wanted == SFTP_PACKET_NAME))
+        return SFTP_EOF;
+    if (c->status == SFTP_NO_SUCH_FILE)
+        return sftp_fail(c, ERR_NOT_FOUND, "No such file or directory");
+    return sftp_fail(c, ERR_STORAGE,
+                     c->status == SFTP_DENIED ? "Permission denied"
+                                              : "the server reports a failure");
+}
+
+static int sftp_exchange(struct sftp_call *c, enum sftp_packet_type wanted)
+{
+    const int rc = sftp_send(c);
+    return rc < 0 ? rc : sftp_receive(c, wanted);
+}
+
+static int sftp_connect(struct sftp_call *c)
+{
+    strbuf_clear(&c->handle);
+    const int rc = ssh_conn_open(c->target, &c->sftp->conn);
+    if (rc < 0)
+        return rc;
+    sftp_begin(c, SFTP_PACKET_INIT, SFTP_VERSION);
+    return sftp_exchange(c, SFTP_PACKET_VERSION);
+}
+
+/* Runs a step. After a failure the connection is dropped, unless the step has read every
+ * response. */
+static int sftp_run(struct sftp_call *c, int (*step)(struct sftp_call *c))
+{
+    struct sftp *s = c->sftp;
+    for (c->is_repeated = false;; c->is_repeated = true) {
+        s->silence_ms = c->is_repeated ? SFTP_STALL_MS : SFTP_SILENCE_MS;
+        int rc = s->conn ? 0 : sftp_connect(c);
+        if (rc == 0)
+            rc = step(c);
+        else
+            ssh_conn_close(STEAL(s->conn));
+        if (rc == ERR_TIMEOUT || (rc < 0 && c->handle.size > 0)) {
+            ssh_conn_close(STEAL(s->conn));
+            strbuf_clear(&c->handle);
+        }
+        if (rc != ERR_TIMEOUT || c->is_repeated)
+            return rc == ERR_TIMEOUT ? ERR_STORAGE : rc;
+    }
 }
 
 /* ---- Files ------------------------------------------------------------------------------- */
 
-static int sftp_collect(struct span bytes, void *arg)
+/* flags 0: a folder. */
+static int sftp_open_handle(struct sftp_call *c, uint32_t flags)
 {
-    struct strbuf *text = arg;
-    if (text->size < SFTP_LINE_MAX)
-        strbuf_add(text, bytes);
-    return 0;
+    sftp_begin(c, flags ? SFTP_PACKET_OPEN : SFTP_PACKET_OPENDIR, 0);
+    sftp_add_path(c, span_text(c->path));
+    if (flags)
+        sftp_packet_add_number(&c->request, flags, 4);
+    if (flags & SFTP_OPEN_CREATE)
+        sftp_add_permissions(c, 0600);
+    else if (flags)
+        sftp_packet_add_number(&c->request, 0, 4);
+    const int rc = sftp_exchange(c, SFTP_PACKET_HANDLE);
+    if (rc == 0) /* with its length, as requests need it */
+        sftp_packet_add_string(&c->handle, sftp_packet_take_string(&c->response));
+    return rc;
 }
 
-/* A number in libcurl's output for statvfs; UINT32_MAX if it is missing or larger. */
-static uint64_t sftp_statistic(const struct strbuf *text, const char *name)
+static void sftp_begin_on_handle(struct sftp_call *c, enum sftp_packet_type type, size_t id)
 {
-    const char *at = text->data ? strstr(text->data, name) : NULL;
-    uint32_t number = UINT32_MAX;
-    if (at) {
-        at += strlen(name);
-        (void)decimal_u32(span_of(at, strcspn(at, "\n")), &number);
+    sftp_begin(c, type, (uint32_t)id);
+    strbuf_add(&c->request, strbuf_span(&c->handle));
+}
+
+static int sftp_close_handle(struct sftp_call *c)
+{
+    sftp_begin_on_handle(c, SFTP_PACKET_CLOSE, 0);
+    strbuf_clear(&c->handle);
+    return sftp_exchange(c, SFTP_PACKET_STATUS);
+}
+
+/* Creates the file and the folders above it. */
+static int sftp_create(struct sftp_call *c)
+{
+    const uint32_t flags = SFTP_OPEN_WRITE | SFTP_OPEN_CREATE | SFTP_OPEN_TRUNCATE;
+    const int rc = sftp_open_handle(c, flags);
+    if (rc != ERR_NOT_FOUND)
+        return rc;
+    for (const char *end = strchr(c->path, '/'); end; end = strchr(end + 1, '/')) {
+        sftp_begin(c, SFTP_PACKET_MKDIR, 0);
+        sftp_add_path(c, span_of(c->path, (size_t)(end - c->path)));
+        sftp_add_permissions(c, 0700);
+        const int made = sftp_exchange(c, SFTP_PACKET_STATUS);
+        if (made < 0 && c->status == SFTP_OK) /* a refusal may mean that it exists */
+            return made;
     }
-    return number;
+    const uint64_t status = c->status;
+    const int opened = sftp_open_handle(c, flags);
+    if (opened != ERR_NOT_FOUND)
+        return opened;
+    c->status = status;
+    return sftp_fail(c, ERR_STORAGE,
+                     status == SFTP_DENIED ? "Permission denied" : "its folder cannot be made");
 }
 
-/* SFTP version 3 has no status for a full disk, so this asks with OpenSSH's statvfs. */
-static bool sftp_is_full(struct target *t)
+static int sftp_write_window(struct sftp_call *c)
 {
-    CLEANUP(strbuf_done) struct strbuf command = {0};
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    struct sftp_stream stream = {.sink = sftp_collect, .arg = &text};
-    strbuf_add_text(&command, "statvfs");
-    sftp_add_argument(t, "", &command);
-    return sftp_perform(t, "", command.data, &stream) == CURLE_OK &&
-           sftp_statistic(&text, "f_bavail: ") * sftp_statistic(&text, "f_frsize: ") <
-               SFTP_FULL_SIZE;
+    const struct span window = span_of(c->sftp->window, c->size);
+    size_t count = 0;
+    int rc = 0;
+    if (c->handle.size == 0)
+        rc = c->offset ? sftp_open_handle(c, SFTP_OPEN_WRITE) : sftp_create(c);
+    for (size_t at = 0; rc == 0 && at < c->size; at += SFTP_CHUNK_SIZE) {
+        sftp_begin_on_handle(c, SFTP_PACKET_WRITE, count++);
+        sftp_packet_add_number(&c->request, c->offset + at, 8);
+        sftp_packet_add_string(&c->request, span_first(span_from(window, at), SFTP_CHUNK_SIZE));
+        rc = sftp_send(c);
+    }
+    while (rc == 0 && count-- > 0)
+        rc = sftp_receive(c, SFTP_PACKET_STATUS);
+    return rc == 0 && c->is_last ? sftp_close_handle(c) : rc;
+}
+
+/* SFTP version 3 has no status for a full disk, so this asks with OpenSSH's statvfs. Returns 1
+ * if it is full. */
+static int sftp_is_full(struct sftp_call *c)
+{
+    uint64_t fields[5]; /* f_bsize, f_frsize, f_blocks, f_bfree, f_bavail */
+    sftp_begin(c, SFTP_PACKET_EXTENDED, 0);
+    sftp_packet_add_string(&c->request, SPAN("statvfs@openssh.com"));
+    sftp_add_path(c, SPAN(""));
+    const int rc = sftp_exchange(c, SFTP_PACKET_EXTENDED_REPLY);
+    for (size_t i = 0; i < COUNT_OF(fields); i++)
+        fields[i] = sftp_packet_take_number(&c->response, 8);
+    return rc < 0 ? rc : !c->response.is_short && fields[1] * fields[4] < SFTP_FULL_SIZE;
+}
+
+static int sftp_explain_failed_write(struct sftp_call *c)
+{
+    struct target *t = c->target;
+    CLEANUP(mem_release) char *error = mem_text(t->error, strlen(t->error));
+    if (sftp_run(c, sftp_is_full) == 1)
+        return target_fail(t, ERR_NO_SPACE, "free up space there, or keep fewer backups",
+                           "the target is full: %s", error);
+    return target_fail(t, ERR_STORAGE, "check the user's quota on the server", "%s", error);
 }
 
 static int sftp_put(struct target *t, const char *path, target_source_fn source, void *arg)
 {
-    struct sftp_stream stream = {.source = source, .arg = arg};
-    const CURLcode code = sftp_perform(t, path, NULL, &stream);
-    if (stream.rc < 0 || code == CURLE_OK)
-        return stream.rc;
-    const int rc = sftp_fail(t, code, "write", path);
-    const bool is_unexplained = code == CURLE_SSH || code == CURLE_SEND_ERROR;
-    if (code == CURLE_REMOTE_DISK_FULL || (is_unexplained && sftp_is_full(t)))
-        return target_fail(t, ERR_NO_SPACE, "free up space there, or keep fewer backups",
-                           "the target is full: %s", t->error);
-    if (is_unexplained)
-        return target_fail(t, rc, "check the connection, and the user's quota on the server",
-                           "%s", t->error);
-    return rc;
+    CLEANUP(sftp_call_done) struct sftp_call c = sftp_call_of(t, "write", path);
+    struct span pending = SPAN("");
+    while (!c.is_last) {
+        int rc = pending.size ? 0 : source(&pending, arg);
+        if (rc < 0)
+            return rc;
+        const struct span next = span_first(pending, SFTP_WINDOW_SIZE - c.size);
+        c.is_last = next.size == 0;
+        if (!c.is_last) {
+            memcpy(c.sftp->window + c.size, next.ptr, next.size);
+            c.size += next.size;
+            pending = span_from(pending, next.size);
+        }
+        if (!c.is_last && c.size < SFTP_WINDOW_SIZE)
+            continue;
+        rc = sftp_run(&c, sftp_write_window);
+        if (rc < 0)
+            return c.status >= SFTP_FAILURE ? sftp_explain_failed_write(&c) : rc;
+        c.offset += c.size;
+        c.size = 0;
+    }
+    return 0;
+}
+
+/* Responses may come in any order, and with fewer bytes than were asked for. The window ends
+ * at the first such gap. */
+static int sftp_read_window(struct sftp_call *c)
+{
+    const size_t chunk = c->sftp->read_size;
+    size_t sizes[SFTP_WINDOW_CHUNKS] = {0}, n = 0;
+    uint64_t answered = 0;
+    int rc = c->handle.size ? 0 : sftp_open_handle(c, SFTP_OPEN_READ);
+    for (size_t i = 0; rc == 0 && i < SFTP_WINDOW_CHUNKS; i++) {
+        sftp_begin_on_handle(c, SFTP_PACKET_READ, i);
+        sftp_packet_add_number(&c->request, c->offset + i * chunk, 8);
+        sftp_packet_add_number(&c->request, chunk, 4);
+        rc = sftp_send(c);
+    }
+    while (rc >= 0 && answered != UINT64_MAX) {
+        rc = sftp_receive(c, SFTP_PACKET_DATA);
+        if (rc < 0)
+            break;
+        const struct span data = rc == 0 ? sftp_packet_take_string(&c->response) : SPAN("");
+        if (c->id >= SFTP_WINDOW_CHUNKS || answered >> c->id & 1U || data.size > chunk ||
+            (rc == 0 && data.size == 0))
+            return sftp_fail_protocol(c);
+        answered |= UINT64_C(1) << c->id;
+        sizes[c->id] = data.size;
+        memcpy(c->sftp->window + c->id * chunk, data.ptr, data.size);
+    }
+    if (rc < 0)
+        return rc;
+    while (n + 1 < SFTP_WINDOW_CHUNKS && sizes[n] == chunk)
+        n++;
+    if (sizes[n] && n + 1 < SFTP_WINDOW_CHUNKS && sizes[n + 1])
+        c->sftp->read_size = (uint32_t)sizes[n];
+    c->size = n * chunk + sizes[n];
+    c->is_last = sizes[n] == 0;
+    return c->is_last ? sftp_close_handle(c) : 0;
 }
 
 static int sftp_get(struct target *t, const char *path, target_sink_fn sink, void *arg)
 {
-    struct sftp_stream stream = {.sink = sink, .arg = arg};
-    const CURLcode code = sftp_perform(t, path, NULL, &stream);
-    return stream.rc < 0 || code == CURLE_OK ? stream.rc : sftp_fail(t, code, "read", path);
+    CLEANUP(sftp_call_done) struct sftp_call c = sftp_call_of(t, "read", path);
+    int rc = 0;
+    for (; rc >= 0 && !c.is_last; c.offset += c.size) {
+        rc = sftp_run(&c, sftp_read_window);
+        if (rc == 0 && c.size > 0)
+            rc = sink(span_of(c.sftp->window, c.size), arg);
+    }
+    return MIN(rc, 0);
 }
 
-static int sftp_command(struct target *t, const char *command, const char *verb,
-                        const char *path, const char *second_path)
+static int sftp_rename_step(struct sftp_call *c)
 {
-    CLEANUP(strbuf_done) struct strbuf line = {0};
-    struct sftp_stream stream = {0};
-    strbuf_add_text(&line, command);
-    sftp_add_argument(t, path, &line);
-    if (second_path)
-        sftp_add_argument(t, second_path, &line);
-    const CURLcode code = sftp_perform(t, "", line.data, &stream);
-    return code == CURLE_OK ? 0 : sftp_fail(t, code, verb, path);
+    sftp_begin(c, SFTP_PACKET_RENAME, 0);
+    sftp_add_path(c, span_text(c->path));
+    sftp_add_path(c, span_text(c->new_path));
+    const int rc = sftp_exchange(c, SFTP_PACKET_STATUS);
+    if (rc != ERR_NOT_FOUND || !c->is_repeated)
+        return rc;
+    sftp_begin(c, SFTP_PACKET_STAT, 0);
+    sftp_add_path(c, span_text(c->new_path));
+    return sftp_exchange(c, SFTP_PACKET_ATTRS);
 }
 
 static int sftp_rename(struct target *t, const char *from, const char *to)
 {
-    return sftp_command(t, "rename", "rename", from, to);
+    CLEANUP(sftp_call_done) struct sftp_call c = sftp_call_of(t, "rename", from);
+    c.new_path = to;
+    return sftp_run(&c, sftp_rename_step);
+}
+
+static int sftp_remove_step(struct sftp_call *c)
+{
+    sftp_begin(c, SFTP_PACKET_REMOVE, 0);
+    sftp_add_path(c, span_text(c->path));
+    const int rc = sftp_exchange(c, SFTP_PACKET_STATUS);
+    return rc == ERR_NOT_FOUND && c->is_repeated ? 0 : rc;
 }
 
 static int sftp_remove(struct target *t, const char *path)
 {
-    return sftp_command(t, "rm", "delete", path, NULL);
+    CLEANUP(sftp_call_done) struct sftp_call c = sftp_call_of(t, "delete", path);
+    return sftp_run(&c, sftp_remove_step);
 }
 
 /* ---- Listings ---------------------------------------------------------------------------- */
 
-/* Removes and returns the last word. */
-static struct span sftp_last_word(struct span *line)
+/* Collects all names and sizes first, so that a repetition reports none twice. */
+static int sftp_list_step(struct sftp_call *c)
 {
-    while (line->size > 0 && isspace((unsigned char)line->ptr[line->size - 1]))
-        line->size--;
-    const size_t end = line->size;
-    while (line->size > 0 && !isspace((unsigned char)line->ptr[line->size - 1]))
-        line->size--;
-    return span_of(line->ptr + line->size, end - line->size);
-}
-
-void target_sftp_parse_entry(struct span line, struct span *ret_name, uint64_t *ret_size)
-{
-    /* Read from the end, because owners and groups may contain spaces. */
-    *ret_name = sftp_last_word(&line);
-    (void)sftp_last_word(&line); /* time or year */
-    (void)sftp_last_word(&line); /* day */
-    const struct span month = sftp_last_word(&line);
-    if (month.size != 3 || !isalpha((unsigned char)month.ptr[0]) ||
-        decimal_u64(sftp_last_word(&line), ret_size) < 0)
-        *ret_size = TARGET_SIZE_UNKNOWN;
-}
-
-struct sftp_listing {
-    struct target *target;
-    struct strbuf line;
-    target_entry_fn each;
-    void *arg;
-};
-
-static int sftp_take_listing(struct span bytes, void *arg)
-{
-    struct sftp_listing *l = arg;
-    int rc = 0;
-    while (rc == 0 && bytes.size > 0) {
-        struct span name;
-        uint64_t size = 0;
-        const size_t end = span_index(bytes, '\n');
-        strbuf_add(&l->line, span_first(bytes, end));
-        if (l->line.size > SFTP_LINE_MAX)
-            return target_fail(l->target, ERR_STORAGE, NULL,
-                               "the SFTP server lists a name that is too long");
-        if (end == bytes.size)
+    size_t received = 0;
+    int rc = sftp_open_handle(c, 0);
+    strbuf_clear(&c->listing);
+    while (rc == 0) {
+        sftp_begin_on_handle(c, SFTP_PACKET_READDIR, 0);
+        rc = sftp_exchange(c, SFTP_PACKET_NAME);
+        if (rc != 0)
             break;
-        target_sftp_parse_entry(strbuf_span(&l->line), &name, &size);
-        if (name.size > 0 && name.ptr[0] != '.')
-            rc = l->each(name, size, l->arg);
-        strbuf_clear(&l->line);
-        bytes = span_from(bytes, end + 1);
+        received += c->response.rest.size;
+        for (uint64_t n = sftp_packet_take_number(&c->response, 4);
+             n > 0 && !c->response.is_short; n--) {
+            uint64_t size = 0;
+            sftp_packet_add_string(&c->listing, sftp_packet_take_entry(&c->response, &size));
+            sftp_packet_add_number(&c->listing, size, 8);
+        }
+        if (c->response.is_short || received > SFTP_LISTING_MAX)
+            return sftp_fail_protocol(c);
     }
-    return rc;
+    return rc < 0 ? rc : sftp_close_handle(c);
 }
 
 static int sftp_list(struct target *t, const char *path, target_entry_fn each, void *arg)
 {
-    CLEANUP(strbuf_done) struct strbuf folder = {0};
-    struct sftp_listing listing = {.target = t, .each = each, .arg = arg};
-    strbuf_printf(&folder, "%s%s", path, path[0] ? "/" : "");
-    const int rc = sftp_get(t, strbuf_span(&folder).ptr, sftp_take_listing, &listing);
-    strbuf_done(&listing.line);
-    return rc;
+    CLEANUP(sftp_call_done) struct sftp_call c = sftp_call_of(t, "read", path);
+    int rc = sftp_run(&c, sftp_list_step);
+    struct sftp_packet_cursor entries = {.rest = strbuf_span(&c.listing)};
+    while (rc == 0 && entries.rest.size > 0) {
+        const struct span name = sftp_packet_take_string(&entries);
+        const uint64_t size = sftp_packet_take_number(&entries, 8);
+        if (name.size > 0 && name.ptr[0] != '.')
+            rc = each(name, size, arg);
+    }
+    return MIN(rc, 0);
 }
 
 /* ---- Lifecycle --------------------------------------------------------------------------- */
@@ -387,35 +439,8 @@ static int sftp_list(struct target *t, const char *path, target_entry_fn each, v
 static void sftp_close(struct target *t)
 {
     struct sftp *s = t->state;
-    s->curl.easy_cleanup(s->easy);
-    if (s->key_fd >= 0)
-        (void)close(s->key_fd);
+    ssh_conn_close(s->conn);
     free(s);
-}
-
-static int sftp_set_credentials(struct target *t, struct sftp *s)
-{
-    CLEANUP(mem_release) char *user = mem_text(t->location.user.ptr, t->location.user.size);
-    char path[32];
-    long methods = 0; /* never the agent or the keys in ~/.ssh */
-    (void)s->curl.easy_setopt(s->easy, CURLOPT_USERNAME, user);
-    if (t->config.password[0]) {
-        methods |= CURLSSH_AUTH_PASSWORD | CURLSSH_AUTH_KEYBOARD;
-        (void)s->curl.easy_setopt(s->easy, CURLOPT_PASSWORD, t->config.password);
-    }
-    if (t->config.private_key[0]) {
-        methods |= CURLSSH_AUTH_PUBLICKEY;
-        s->key_fd = memfd_create("sftp-key", MFD_CLOEXEC);
-        if (s->key_fd < 0 || dprintf(s->key_fd, "%s\n", t->config.private_key) < 0)
-            return target_fail(t, ERR_STORAGE, NULL, "cannot use the private key: %s",
-                               strerror(errno));
-        (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", s->key_fd);
-        (void)s->curl.easy_setopt(s->easy, CURLOPT_SSH_PRIVATE_KEYFILE, path);
-    }
-    (void)s->curl.easy_setopt(s->easy, CURLOPT_SSH_AUTH_TYPES, methods);
-    return methods ? 0
-                   : target_fail(t, ERR_STORAGE, NULL,
-                                 "an SFTP target needs a password or a private key");
 }
 
 int target_sftp_open(struct target *t)
@@ -426,32 +451,12 @@ int target_sftp_open(struct target *t)
                                           .rename = sftp_rename,
                                           .remove = sftp_remove,
                                           .close = sftp_close};
-    struct sftp_library curl;
-    if (!sftp_load_curl(&curl))
-        return target_fail(t, ERR_STORAGE, NULL, "cannot load " CURL_LIBRARY);
+    if (!t->config.password[0] && !t->config.private_key[0])
+        return target_fail(t, ERR_STORAGE, NULL,
+                           "an SFTP target needs a password or a private key");
     struct sftp *s = mem_zeroed(1, sizeof(*s));
+    s->read_size = SFTP_CHUNK_SIZE;
     t->ops = &ops;
     t->state = s;
-    s->curl = curl;
-    s->key_fd = -1;
-    CURL *easy = s->easy = curl.easy_init();
-    if (!easy || curl.easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "sftp") != CURLE_OK ||
-        curl.easy_setopt(easy, CURLOPT_SSH_HOSTKEYFUNCTION, sftp_check_host_key) != CURLE_OK)
-        return target_fail(t, ERR_STORAGE, NULL, "SFTP needs a libcurl built with libssh2");
-    (void)curl.easy_setopt(easy, CURLOPT_SSH_HOSTKEYDATA, t);
-    (void)curl.easy_setopt(easy, CURLOPT_PROXY, "");
-    (void)curl.easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    (void)curl.easy_setopt(easy, CURLOPT_ERRORBUFFER, s->error);
-    (void)curl.easy_setopt(easy, CURLOPT_CONNECTTIMEOUT, (long)SFTP_CONNECT_S);
-    (void)curl.easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
-    (void)curl.easy_setopt(easy, CURLOPT_BUFFERSIZE, (long)SFTP_BUFFER_SIZE);
-    (void)curl.easy_setopt(easy, CURLOPT_UPLOAD_BUFFERSIZE, (long)SFTP_BUFFER_SIZE);
-    (void)curl.easy_setopt(easy, CURLOPT_FTP_CREATE_MISSING_DIRS, (long)CURLFTP_CREATE_DIR);
-    (void)curl.easy_setopt(easy, CURLOPT_NEW_FILE_PERMS, 0600L);
-    (void)curl.easy_setopt(easy, CURLOPT_NEW_DIRECTORY_PERMS, 0700L);
-    (void)curl.easy_setopt(easy, CURLOPT_READFUNCTION, sftp_read);
-    (void)curl.easy_setopt(easy, CURLOPT_WRITEFUNCTION, sftp_write);
-    (void)curl.easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, sftp_poll);
-    (void)curl.easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
-    return sftp_set_credentials(t, s);
+    return 0;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Parsing of target locations and of SFTP listing lines. */
+/* Parsing of target locations. */
 #include "tests/support/unit.h"
 
 #include "cluster/services/repository/target_sftp.h"
@@ -37,31 +37,8 @@ static void locations(void **unused)
     }
 }
 
-static void listing_lines(void **unused)
-{
-    static const struct {
-        const char *line, *name;
-        uint64_t size;
-    } rows[] = {
-        {"-rw-------    1 u  g   5000000000 Jan 31 02:00 ab12", "ab12", 5000000000},
-        {"-rw-------    1 a user domain users 84 Mar  1  2026 x.part\r", "x.part", 84},
-        {"-rw------- 1 0 0 84 2027-01-31 02:00 other", "other", TARGET_SIZE_UNKNOWN},
-        {"bare", "bare", TARGET_SIZE_UNKNOWN},
-        {"", "", TARGET_SIZE_UNKNOWN},
-    };
-    (void)unused;
-    for (size_t i = 0; i < COUNT_OF(rows); i++) {
-        struct span name;
-        uint64_t size = 0;
-        target_sftp_parse_entry(span_text(rows[i].line), &name, &size);
-        if (!span_is(name, rows[i].name) || size != rows[i].size)
-            fail_msg("%s", rows[i].line);
-    }
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(locations),
-                                       cmocka_unit_test(listing_lines)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(locations)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
