@@ -65,6 +65,7 @@
 #include "cluster/services/pgfeed/pgfeed_module.h"
 #include "cluster/services/push/push_module.h"
 #include "cluster/services/search/search_module.h"
+#include "cluster/services/sso/saml_refresh.h"
 #include "cluster/services/sso/sso_module.h"
 #include "cluster/services/telephony/phone/phone_module.h"
 #include "cluster/services/telephony/telephony_module.h"
@@ -239,6 +240,7 @@ static const struct services_module *const modules[] = {
     &grpc_reflection_module,
     &event_stream_module,
     &sso_module,
+    &saml_refresh_module,
     &federation_module,
     &push_module,
     &ils_module,

@@ -231,11 +231,14 @@ def wait_for_provider(node, name):
 
 
 class OidcHandler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
     def do_GET(self):
         provider = self.server.provider
         provider.requests.append(self.path)
         document = provider.documents()[self.path]
-        body = json.dumps(document).encode()
+        body = (document if isinstance(document, str) else json.dumps(document)).encode()
         self.send_response(500 if document is None else 200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -262,6 +265,7 @@ class OidcProvider:
         self.server.provider = self
         self.issuer = f"https://{address}:{self.server.server_port}"
         self.key, self.token, self.userinfo, self.requests = self.new_key(), "", {}, []
+        self.saml_metadata = None
         threading.Thread(target=self.server.serve_forever, args=(0.02,), daemon=True).start()
 
     @staticmethod
@@ -276,6 +280,7 @@ class OidcProvider:
             "/jwks_uri": {"keys": [json.loads(self.key.export_public())]},
             "/token_endpoint": {"id_token": self.token, "access_token": "opaque"},
             "/userinfo_endpoint": self.userinfo,
+            "/saml": self.saml_metadata,
         }
 
     def id_token(self, login, key=None, algorithm="ES256", **changes):

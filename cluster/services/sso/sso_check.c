@@ -48,7 +48,7 @@ const char *sso_check_test_state(const struct statedb_view *view,
     const Admin__SsoTest *test = sso_check_read_test(view, provider, arena);
     if (!test)
         return "never";
-    return test->provider_version == provider->version ? test->state : "outdated";
+    return sso_site_is_test_current(test, provider) ? test->state : "outdated";
 }
 
 /* NULL while single sign-on is off. */
@@ -129,7 +129,7 @@ void sso_check_run(struct check_report *c)
     check_report_add(
         c, "sso.test", strcmp(state, "passed") == 0 ? CHECK_REPORT_PASS : CHECK_REPORT_WARN,
         "presencectl idp test NAME", "the last test login at %s: %s", provider->name, state);
-    if (sso_site_is_saml(provider))
+    if (provider->metadata[0])
         sso_check_saml(c, provider, &arena);
     if (!settings->console && !oauth_keys_is_enabled(view))
         check_report_add(c, "sso.oauth", CHECK_REPORT_WARN,

@@ -42,8 +42,17 @@ static void sso_stage_key(struct object_batch *batch, bool is_renewal)
 
 static bool sso_stage_saml(struct object_edit *edit, Admin__IdentityProvider *p)
 {
-    struct saml_metadata metadata;
-    const char *error = saml_metadata_parse(span_text(p->metadata), edit->arena, &metadata);
+    const Admin__IdentityProvider *former = edit->former;
+    struct saml_metadata metadata = {.entity_id = ""};
+    if (p->metadata_url[0] && !sso_claims_is_https_url(span_text(p->metadata_url)))
+        return INVALID(edit, NULL, "metadata_url must be an https URL");
+    if (!p->metadata[0] && former && strcmp(former->metadata_url, p->metadata_url) == 0)
+        p->metadata = former->metadata;
+    if (!p->metadata[0])
+        edit->notice = "the metadata is being fetched; presencectl check sso shows the result";
+    const char *error =
+        p->metadata[0] ? saml_metadata_parse(span_text(p->metadata), edit->arena, &metadata)
+                       : NULL;
     if (error)
         return INVALID(edit, "export the SAML 2.0 metadata from the identity provider",
                        "the metadata cannot be used: %s", error);
@@ -66,10 +75,17 @@ static bool sso_stage_provider(struct object_edit *edit)
         (void)object_edit_put(edit);
         object_batch_delete(edit->batch, &kinds_sso_test, span_text(former->uuid))
             ->is_required = false;
+        object_batch_delete(edit->batch, &kinds_sso_refresh, span_text(former->uuid))
+            ->is_required = false;
         return true;
     }
-    if (!p->metadata[0] == !p->issuer[0])
-        return INVALID(edit, NULL, "give either metadata (SAML) or issuer (OpenID Connect)");
+    if (sso_site_is_saml(p) == (p->issuer[0] != '\0'))
+        return INVALID(edit, "SAML metadata can also come from metadata_url",
+                       "give either metadata (SAML) or issuer (OpenID Connect)");
+    if (p->ca_certificate[0] && (p->issuer[0] || p->metadata_url[0]) &&
+        (!strstr(p->ca_certificate, "BEGIN CERTIFICATE") ||
+         strstr(p->ca_certificate, "PRIVATE KEY")))
+        return INVALID(edit, NULL, "ca_certificate must hold PEM certificates and no key");
     p->protocol = arena_text(edit->arena, sso_site_is_saml(p) ? SPAN("saml") : SPAN("oidc"));
     if (sso_site_is_saml(p))
         return sso_stage_saml(edit, p);
@@ -80,9 +96,6 @@ static bool sso_stage_provider(struct object_edit *edit)
                        "an OpenID Connect provider needs a client_id");
     if (!strstr(p->scopes, "openid"))
         return INVALID(edit, NULL, "scopes must include openid");
-    if (p->ca_certificate[0] && (!strstr(p->ca_certificate, "BEGIN CERTIFICATE") ||
-                                 strstr(p->ca_certificate, "PRIVATE KEY")))
-        return INVALID(edit, NULL, "ca_certificate must hold PEM certificates and no key");
     if (!p->unverified_email[0] && !(former && sso_site_lacks_email_rule(former)))
         p->unverified_email = arena_text(edit->arena, SPAN("refuse"));
     p->entity_id = p->issuer;

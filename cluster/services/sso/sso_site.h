@@ -57,7 +57,15 @@ bool sso_site_is_recovery_user(const struct statedb_view *view, struct span addr
 
 static inline bool sso_site_is_saml(const Admin__IdentityProvider *provider)
 {
-    return provider->metadata[0] != '\0';
+    return provider->metadata[0] || provider->metadata_url[0];
+}
+
+/* Whether no administrator has changed the provider since the test. */
+static inline bool sso_site_is_test_current(const Admin__SsoTest *test,
+                                            const Admin__IdentityProvider *provider)
+{
+    return (test->provider_version ? test->provider_version : test->version) ==
+           provider->version;
 }
 
 static inline const char *sso_site_attribute(const Admin__IdentityProvider *provider)

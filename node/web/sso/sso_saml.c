@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
+#include "cluster/services/sso/saml_refresh.h"
 #include "cluster/services/sso/saml_verifier.h"
 #include "node/web/sso/sso_service.h"
 #include "proto/auth/sso/saml_metadata.h"
@@ -29,6 +30,8 @@ static bool saml_load_provider(struct sso_login *login, struct saml_metadata *re
                                             login->call->arena, ret_metadata);
     if (!error && login->site.key)
         return true;
+    if (!login->provider->metadata[0])
+        error = "the provider's metadata has not been fetched: presencectl check sso";
     sso_claims_refuse(&login->claims, "%s",
                       error ? error : "there is no SAML key: presencectl sso metadata");
     sso_login_refuse(login, 503, NULL);
@@ -67,6 +70,8 @@ static int saml_judge_response(struct saml_job *job, struct sso_claims *claims)
     if (!saml_response_inspect(strbuf_span(&response), &job->terms, claims))
         return ERR_DENIED;
     const int rc = saml_verifier_run(&job->input, &output);
+    if (rc == ERR_DENIED)
+        saml_refresh_request();
     if (rc < 0) {
         sso_claims_refuse(claims, "%s", strbuf_span(&output).ptr);
         return rc;

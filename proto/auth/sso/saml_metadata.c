@@ -27,6 +27,63 @@ struct span saml_metadata_compact(struct span text, struct arena *arena)
 
 /* ---- Reading ---------------------------------------------------------------------------- */
 
+bool saml_metadata_parse_time(const char *text, int64_t *ret_s)
+{
+    struct tm parts = {0};
+    const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &parts);
+    if (rest && *rest == '.')
+        rest += 1 + strspn(rest + 1, "0123456789");
+    *ret_s = timegm(&parts);
+    return rest && (!*rest || strcmp(rest, "Z") == 0 || strcmp(rest, "+00:00") == 0);
+}
+
+/* An xs:duration in whole seconds, at least 1. 0 if the text is not one. */
+static int64_t metadata_parse_duration(const char *text)
+{
+    static const char units[] = "YMDTHMS";
+    static const int64_t unit_s[] = {365 * 86400L, 30 * 86400L, 86400, 0, 3600, 60, 1};
+    const char *next_unit = units;
+    int64_t total_s = 0;
+    if (text[0] != 'P' || !text[1])
+        return 0;
+    for (text++; *text; text++) {
+        int64_t number = 0;
+        for (; *text >= '0' && *text <= '9'; text++)
+            number = MIN(number * 10 + (*text - '0'), INT32_MAX);
+        if (*text == '.')
+            text += 1 + strspn(text + 1, "0123456789");
+        next_unit = *text ? strchr(next_unit, *text) : NULL;
+        if (!next_unit)
+            return 0;
+        total_s += number * unit_s[next_unit++ - units];
+    }
+    return MAX(total_s, 1);
+}
+
+/* Malformed values are ignored. */
+static void metadata_read_lifetime(const struct xml_node *n, struct saml_metadata *m)
+{
+    const struct span until = xml_node_attr(n, "validUntil");
+    const struct span cache = xml_node_attr(n, "cacheDuration");
+    const int64_t cache_s = cache.size ? metadata_parse_duration(cache.ptr) : 0;
+    int64_t until_s = 0;
+    if (until.size && saml_metadata_parse_time(until.ptr, &until_s) &&
+        (!m->valid_until_s || until_s < m->valid_until_s))
+        m->valid_until_s = MAX(until_s, 1);
+    if (cache_s && (!m->cache_s || cache_s < m->cache_s))
+        m->cache_s = cache_s;
+}
+
+uint32_t saml_metadata_refresh_s(const struct saml_metadata *metadata, int64_t now_s)
+{
+    int64_t wait_s = SAML_METADATA_REFRESH_MAX_S;
+    if (metadata->cache_s)
+        wait_s = MIN(wait_s, metadata->cache_s);
+    if (metadata->valid_until_s)
+        wait_s = MIN(wait_s, (metadata->valid_until_s - now_s) / 2);
+    return (uint32_t)MAX(wait_s, SAML_METADATA_REFRESH_MIN_S);
+}
+
 static const char *metadata_add_certificate(struct saml_metadata *m, struct span text)
 {
     CLEANUP(strbuf_done) struct strbuf der = {0};
@@ -110,6 +167,9 @@ const char *saml_metadata_parse(struct span document, struct arena *arena,
     if (!sso_claims_is_https_url(xml_node_attr(service, "Location")))
         return "the Location of its SingleSignOnService is not an https URL";
     ret_metadata->login_url = xml_node_attr(service, "Location").ptr;
+    metadata_read_lifetime(root, ret_metadata);
+    metadata_read_lifetime(entity, ret_metadata);
+    metadata_read_lifetime(role, ret_metadata);
     return metadata_read_keys(role, arena, ret_metadata);
 }
 

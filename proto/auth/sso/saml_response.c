@@ -153,25 +153,14 @@ bool saml_response_inspect(struct span document, const struct saml_response_term
 
 /* ---- The assertion ---------------------------------------------------------------------- */
 
-/* SAML times are in UTC (saml-core-2.0-os, 1.3.3). */
-static bool saml_parse_time(const char *text, int64_t *ret_s)
-{
-    struct tm parts = {0};
-    const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &parts);
-    if (rest && *rest == '.')
-        rest += 1 + strspn(rest + 1, "0123456789");
-    *ret_s = timegm(&parts);
-    return rest && (!*rest || strcmp(rest, "Z") == 0 || strcmp(rest, "+00:00") == 0);
-}
-
 static bool saml_check_times(const struct saml_reading *r, const struct xml_node *n)
 {
     const char *from = saml_attribute(n, "NotBefore");
     const char *until = saml_attribute(n, "NotOnOrAfter");
     const int64_t now_s = r->terms->now_s;
     int64_t from_s = 0, until_s = 0;
-    if ((from[0] && !saml_parse_time(from, &from_s)) ||
-        (until[0] && !saml_parse_time(until, &until_s)))
+    if ((from[0] && !saml_metadata_parse_time(from, &from_s)) ||
+        (until[0] && !saml_metadata_parse_time(until, &until_s)))
         return sso_claims_refuse(r->claims, "the assertion has a malformed time");
     if (from[0] && now_s + r->terms->skew_s < from_s)
         return sso_claims_refuse(

@@ -6,6 +6,8 @@ static const struct object_field provider_fields[] = {
      .flags = OBJECT_READ_ONLY | OBJECT_COLUMN, .section = "Status"},
     {"metadata", "SAML: the provider's metadata.", .flags = OBJECT_FILE, .max = 200000,
      .section = "SAML"},
+    {"metadata_url", "SAML: an https URL from which the metadata is fetched and refreshed.",
+     .format = OBJECT_FORMAT_URI, .max = 1024},
     {"entity_id", "The provider's SAML entity ID or OpenID Connect issuer.",
      .flags = OBJECT_READ_ONLY | OBJECT_COLUMN, .max = 1024, .section = "Status"},
     {"issuer", "OpenID Connect: the issuer's URL.", .flags = OBJECT_DESTINATION,
@@ -13,7 +15,7 @@ static const struct object_field provider_fields[] = {
     {"client_id", "OpenID Connect: this cluster's client ID.", .max = 1024},
     {"client_secret", "OpenID Connect: the client secret; a public client has none.",
      .flags = OBJECT_SECRET, .max = 1024},
-    {"ca_certificate", "OpenID Connect: the provider's CA, in PEM; by default the system's.",
+    {"ca_certificate", "The CA of the issuer or metadata URL, in PEM; by default the system's.",
      .flags = OBJECT_FILE, .max = 65536},
     {"scopes", "OpenID Connect: the scopes to ask for.", .fallback = "openid email profile"},
     {"user_attribute",
@@ -82,6 +84,12 @@ const struct object_kind kinds_sso_key = {
     .type = &admin__saml_key__descriptor,
 };
 
+const struct object_kind kinds_sso_refresh = {
+    .id = KINDS_SSO_REFRESH,
+    .title = "metadata refresh",
+    .type = &admin__saml_refresh__descriptor,
+};
+
 static const struct object_field edge_fields[] = {
     {"enabled", "Whether clients may log in through the edge proxy.", .fallback = "false",
      .section = "Edge proxy"},
@@ -120,7 +128,8 @@ const struct object_kind kinds_sso_edge = {
 };
 
 static const struct object_kind *const sso_kinds[] = {
-    &kinds_sso_provider, &kinds_sso_settings, &kinds_sso_test, &kinds_sso_key, &kinds_sso_edge,
+    &kinds_sso_provider, &kinds_sso_settings, &kinds_sso_test,
+    &kinds_sso_key,      &kinds_sso_refresh,  &kinds_sso_edge,
 };
 
 const struct object_kind_table kinds_sso_table = OBJECT_KINDS(sso_kinds);

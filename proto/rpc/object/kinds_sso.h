@@ -10,6 +10,7 @@ enum {
     KINDS_SSO_SETTINGS = 151,
     KINDS_SSO_TEST = 152,
     KINDS_SSO_KEY = 153,
+    KINDS_SSO_REFRESH = 154,
     KINDS_SSO_EDGE = 160,
     KINDS_SSO_NETWORKS_MAX = 32, /* in each list of proxies */
 };
@@ -18,6 +19,7 @@ extern const struct object_kind kinds_sso_provider;
 extern const struct object_kind kinds_sso_settings;
 extern const struct object_kind kinds_sso_test;
 extern const struct object_kind kinds_sso_key;
+extern const struct object_kind kinds_sso_refresh;
 extern const struct object_kind kinds_sso_edge;
 
 extern const struct object_kind_table kinds_sso_table;
