@@ -64,6 +64,17 @@ static void conn_answer_health(struct admin_conn *conn, struct http_exchange *x,
     http_msg_answer(x, is_ready ? 200 : 503, "text/plain; charset=utf-8", strbuf_span(&text));
 }
 
+/* Fails while systemd's watchdog is not fed. */
+static void conn_answer_live(const struct admin_conn *conn, struct http_exchange *x)
+{
+    struct replica_status status;
+    replica_status(conn->home->services->replica, &status);
+    if (status.health.is_stalled)
+        http_msg_answer(x, 503, "text/plain", SPAN("a thread or the disk is stalled\n"));
+    else
+        http_msg_answer(x, 200, "text/plain", SPAN("ok\n"));
+}
+
 static void conn_answer_metrics(struct admin_conn *conn, struct http_exchange *x)
 {
     const bool is_open = conn->is_local || conn->home->is_loopback;
@@ -89,7 +100,7 @@ static void conn_answer_plain(struct admin_conn *conn, struct http_exchange *x)
         http_msg_answer(x, 405, "text/plain",
                         SPAN("this path takes only GET; the API is under /v1/\n"));
     else if (span_is(m->path, "/livez"))
-        http_msg_answer(x, 200, "text/plain", SPAN("ok\n"));
+        conn_answer_live(conn, x);
     else if (span_is(m->path, "/readyz") || span_is(m->path, "/healthz"))
         conn_answer_health(conn, x, SPAN_NONE);
     else if (span_has_prefix(m->path, SPAN("/readyz/")))

@@ -8,6 +8,7 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/cluster_core.h"
 #include "cluster/ha/divergence.h"
 #include "cluster/ha/failover_driver.h"
 #include "cluster/ha/health_report.h"
@@ -15,6 +16,7 @@
 #include "cluster/ha/member_cache.h"
 #include "cluster/ha/node_view.h"
 #include "cluster/ha/observed_state.h"
+#include "cluster/ha/report_poll.h"
 #include "cluster/ha/voters.h"
 #include "cluster/join/cert_renewal.h"
 #include "cluster/join/join_client.h"
@@ -35,43 +37,6 @@ enum {
     CLUSTER_HANDOVER_LOOK_MS = 20,
     CLUSTER_ANSWER_MS = 1000, /* wait for other nodes' open calls at shutdown */
     CLUSTER_MAIL_MAX = 65536, /* replica messages queued for the links */
-};
-
-struct cluster {
-    struct cluster_config config;
-    struct join_client_self self;
-    char *texts[6 + CLUSTER_ADDRESSES_MAX]; /* strings that config and self point to */
-    const char *addresses[CLUSTER_ADDRESSES_MAX];
-    struct loop *loop;
-    bool is_started;
-    struct shared_ref nodes;
-    uint16_t port;
-    struct link_forward forward;
-
-    /* Cluster thread only. */
-    struct replica *replica;
-    struct links *links;
-    struct link_context service;
-    struct file_service files;
-    struct cert_renewal identity;
-    struct node_view view;
-    struct member_cache book;
-    struct cluster_report own; /* this node's last report */
-    struct live_link live;
-    struct voters voters;
-    struct leases leases;
-    struct failover_driver standings;
-    struct replica_group asked;  /* lent to replica_look() */
-    struct replica_group group;  /* its last result */
-    uint64_t commit_index;       /* as of the last check */
-    struct join_client *joining; /* NULL: no join in progress */
-    struct checkpoint_pull pull;
-    struct log_retention retention;
-    struct wheel_timer look, leave_end;
-    uint64_t judged_index; /* of the last divergence logged */
-    bool is_closing;
-    uint64_t opened_ms;
-    uint64_t leaving_ms; /* when shutdown began; 0: not yet */
 };
 
 /* ---- Messages from the replica ----------------------------------------------------------- */
@@ -191,13 +156,13 @@ static void cluster_set_live_nodes(struct cluster *c)
 
 static void cluster_leave(struct cluster *c);
 
-static void cluster_publish(struct cluster *c)
+void cluster_publish(struct cluster *c)
 {
     struct cluster_nodes *nodes = node_view_picture(&c->view, &c->group, loop_now_ms(c->loop));
     nodes->is_joined = cert_renewal_is_known(&c->identity);
     leases_show(&c->leases, nodes, loop_now_ms(c->loop));
     observed_state_await(nodes, monoclock_ms() - c->opened_ms);
-    if (c->group.leader == 0) {
+    if (c->own.leader_id == 0) {
         CLEANUP(cluster_nodes_release) struct cluster_nodes *previous = cluster_nodes(c);
         observed_state_apply(nodes, previous, monoclock_wall_us());
     }
@@ -210,6 +175,7 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
     struct cluster *c = owner;
     struct cluster_report *report = &c->own;
     c->group = *group;
+    wheel_cancel(loop_wheel(c->loop), &c->look_overdue);
     if (c->is_closing) {
         cluster_leave(c);
         return;
@@ -233,6 +199,7 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
         c->config.read_limits(&c->service.limits, c->config.arg);
     log_retention_look(&c->retention, &c->view, c->replica, c->service.limits.log_retention_ms,
                        loop_now_ms(c->loop), monoclock_wall_us());
+    report_poll_look(&c->view, c->links, loop_now_ms(c->loop));
     cluster_notify_others(c);
     cluster_publish(c);
     const bool is_new = !cert_renewal_is_known(&c->identity) && c->identity.failed_s == 0 &&
@@ -245,6 +212,20 @@ static void cluster_look_due(struct wheel_timer *timer, void *arg)
     struct cluster *c = arg;
     wheel_cancel(loop_wheel(c->loop), timer);
     replica_look(c->replica, &c->asked);
+    loop_timer_after(c->loop, &c->look_overdue, CLUSTER_LOOK_MS);
+}
+
+/* The replication thread does not answer. The reports go on, so that they can say why. */
+static void cluster_look_overdue(struct wheel_timer *timer, void *arg)
+{
+    struct cluster *c = arg;
+    if (c->is_closing)
+        return;
+    cluster_look_at_self(c, &c->own);
+    node_view_report(&c->view, c->config.node_id, &c->own, 0, loop_now_ms(c->loop));
+    cluster_notify_others(c);
+    cluster_publish(c);
+    loop_timer_after(c->loop, timer, CLUSTER_LOOK_MS);
 }
 
 /* ---- Links ------------------------------------------------------------------------------ */
@@ -329,56 +310,6 @@ void cluster_post(struct cluster *c, struct cluster_post *p)
     loop_reply(c->loop, &p->message);
 }
 
-/* ---- Joining ---------------------------------------------------------------------------- */
-
-static void join_discarded(struct message *self)
-{
-    cluster_join_done(CONTAINER_OF(self, struct cluster_join, message));
-}
-
-static void cluster_joined(struct cluster_join *join, struct node_cert *cert, void *arg)
-{
-    struct cluster *c = arg;
-    c->joining = NULL;
-    if (join->rc == 0)
-        join->rc = cert_renewal_take(&c->identity, cert, c->links, &join->why);
-    if (join->rc == 0) {
-        cluster_publish(c);
-        log_info("cluster: joined", LOG_STR("domain", join->domain.data));
-    }
-    join_client_return(join);
-}
-
-static void join_arrived(struct message *self, void *owner)
-{
-    struct cluster_join *join = CONTAINER_OF(self, struct cluster_join, message);
-    struct cluster *c = owner;
-    struct replica_status status;
-    replica_status(c->replica, &status);
-    if (status.last_index > 0 || cert_renewal_is_known(&c->identity)) {
-        join->rc = ERR_EXISTS;
-        strbuf_add_text(&join->why, "this node is already in a cluster");
-        strbuf_add_text(
-            &join->hint,
-            "to move it, remove it from that cluster, stop it and empty its data_dir");
-        join_client_return(join);
-    } else if (c->joining || c->is_closing) {
-        join->rc = ERR_FULL;
-        strbuf_add_text(&join->why, c->joining ? "this node is already joining a cluster"
-                                               : "this node is stopping");
-        join_client_return(join);
-    } else {
-        join_client_start(&c->self, join, cluster_joined, c, &c->joining);
-    }
-}
-
-void cluster_join(struct cluster *c, struct cluster_join *join)
-{
-    join->message.deliver = join_arrived;
-    join->message.discard = join_discarded;
-    loop_reply(c->loop, &join->message);
-}
-
 /* ---- Startup and shutdown ---------------------------------------------------------------- */
 
 static char *cluster_keep(struct cluster *c, const char *text)
@@ -433,6 +364,8 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
                                        .replica = replica,
                                        .files = &c->files,
                                        .forward = &c->forward,
+                                       .links = &c->links,
+                                       .report = &c->own,
                                        .kind = config->kind};
     const struct links_config links = {.loop = c->loop,
                                        .address = config->address,
@@ -472,6 +405,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     live_link_open(&c->live, c->loop, &c->links, config->node_id);
     rc = cert_renewal_open(&c->identity, &c->self, replica, c->links, why);
     c->look = (struct wheel_timer){.expired = cluster_look_due, .arg = c};
+    c->look_overdue = (struct wheel_timer){.expired = cluster_look_overdue, .arg = c};
     c->asked.home = c->loop;
     c->asked.returned = cluster_group_returned;
     if (rc == 0)
@@ -485,6 +419,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
 static void cluster_go(struct cluster *c)
 {
     wheel_cancel(loop_wheel(c->loop), &c->look);
+    wheel_cancel(loop_wheel(c->loop), &c->look_overdue);
     if (!c->links)
         return;
     if (c->joining)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/link_methods.h"
 
+#include "cluster/ha/report_poll.h"
 #include "cluster/join/join_server.h"
 #include "cluster/link/link_forward.h"
 #include "cluster/link/link_server.h"
@@ -15,6 +16,12 @@ static const struct rpc_method methods[] = {
      .kind = RPC_KIND_UNARY,
      .role = (enum rpc_role)LINK_SERVER_ROLE_JOINER,
      .handle = join_server_join},
+    {.path = REPORT_POLL_PATH,
+     .in = &link__report_request__descriptor,
+     .out = &link__live__descriptor,
+     .kind = RPC_KIND_UNARY,
+     .role = (enum rpc_role)LINK_SERVER_ROLE_NODE,
+     .handle = report_poll_answer},
     {.path = CHECKPOINT_SERVICE_OPEN,
      .in = &link__checkpoint_request__descriptor,
      .out = &link__checkpoint_offer__descriptor,

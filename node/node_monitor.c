@@ -11,6 +11,7 @@
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/util/mem.h"
+#include "replication/impairment.h"
 
 enum {
     WATCH_TURN_MS = 1000,
@@ -32,7 +33,8 @@ enum { WATCH_SIGNALS = COUNT_OF(watch_signals) };
 struct watched_loop {
     struct loop *loop;
     uint64_t beat;
-    unsigned stalled_turns;
+    unsigned stalled_turns, limit_turns;
+    bool is_writer;
 };
 
 struct node_monitor {
@@ -68,9 +70,10 @@ static bool watch_loops_turn(struct node_monitor *watch)
         const uint64_t beat = loop_beat(l->loop);
         l->stalled_turns = beat == l->beat ? l->stalled_turns + 1 : 0;
         l->beat = beat;
-        if (l->stalled_turns == WATCH_STUCK_TURNS)
+        if (l->stalled_turns == l->limit_turns)
             log_error("node: a thread is stalled", LOG_STR("thread", loop_name(l->loop)));
-        if (l->stalled_turns > longest_stall)
+        if (l->stalled_turns > longest_stall &&
+            (!l->is_writer || l->stalled_turns >= l->limit_turns))
             longest_stall = l->stalled_turns;
     }
     atomic_cell_set(watch->events.stall_ms, (uint64_t)longest_stall * WATCH_TURN_MS);
@@ -160,7 +163,31 @@ int node_monitor_open(struct loop *loop, const struct node_monitor_events *event
 void node_monitor_add_loop(struct node_monitor *watch, struct loop *loop)
 {
     assert(watch->loop_count < NODE_MONITOR_LOOPS_MAX);
-    watch->loops[watch->loop_count++] = (struct watched_loop){.loop = loop};
+    watch->loops[watch->loop_count++] =
+        (struct watched_loop){.loop = loop, .limit_turns = WATCH_STUCK_TURNS};
+}
+
+void node_monitor_add_writer(struct node_monitor *watch, struct loop *loop, unsigned limit_s)
+{
+    assert(watch->loop_count < NODE_MONITOR_LOOPS_MAX);
+    watch->loops[watch->loop_count++] =
+        (struct watched_loop){.loop = loop, .limit_turns = limit_s, .is_writer = true};
+}
+
+void node_monitor_remove_writers(struct node_monitor *watch)
+{
+    for (size_t i = watch->loop_count; i-- > 0;)
+        if (watch->loops[i].is_writer)
+            watch->loops[i] = watch->loops[--watch->loop_count];
+}
+
+uint32_t node_monitor_impairments(const struct node_monitor *watch, const struct loop *only)
+{
+    uint32_t all = 0;
+    for (const struct watched_loop *l = watch->loops; l < watch->loops + watch->loop_count; l++)
+        if (l->stalled_turns >= l->limit_turns && (!only || l->loop == only))
+            all |= IMPAIRMENT_BIT(l->is_writer ? IMPAIRMENT_DISK_HUNG : IMPAIRMENT_STALLED);
+    return all;
 }
 
 void node_monitor_add_context(struct node_monitor *watch, struct tls_context *ctx)

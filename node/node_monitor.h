@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 struct atomic_cell;
 struct loop;
@@ -28,7 +29,7 @@ struct node_monitor_events {
     void *arg;
 };
 
-enum { NODE_MONITOR_LOOPS_MAX = 80, NODE_MONITOR_CONTEXTS_MAX = 8 };
+enum { NODE_MONITOR_LOOPS_MAX = 84, NODE_MONITOR_CONTEXTS_MAX = 8 };
 
 /* Starts monitoring on the main loop. */
 int node_monitor_open(struct loop *loop, const struct node_monitor_events *events,
@@ -36,6 +37,15 @@ int node_monitor_open(struct loop *loop, const struct node_monitor_events *event
 
 /* Adds a loop to check; it must outlive the monitor. At most NODE_MONITOR_LOOPS_MAX. */
 void node_monitor_add_loop(struct node_monitor *watch, struct loop *loop);
+
+/* The same for a loop that blocks only on data_dir. If it stalls for limit_s, the disk hangs.
+ */
+void node_monitor_add_writer(struct node_monitor *watch, struct loop *loop, unsigned limit_s);
+/* Call before any of those loops is freed. */
+void node_monitor_remove_writers(struct node_monitor *watch);
+
+/* IMPAIRMENT_BIT()s for the stalled loops; only: NULL for all. */
+uint32_t node_monitor_impairments(const struct node_monitor *watch, const struct loop *only);
 
 /* Adds a TLS context, to watch its files and rotate its ticket keys. */
 void node_monitor_add_context(struct node_monitor *watch, struct tls_context *ctx);

@@ -25,7 +25,9 @@ void node_report_status(struct node_report *report, struct replica *replica, con
     const char *quorum = status.is_ready ? "" : ", no quorum";
     store__cluster_row__free_unpacked(cluster, NULL);
 
-    if (domain)
+    if (status.health.reason)
+        strbuf_printf(&text, "impaired: %s", impairment_text(status.health.reason)->trouble);
+    else if (domain)
         strbuf_printf(&text, "serving %s%s", domain, quorum);
     else if (is_voting)
         strbuf_printf(&text, "witness%s", quorum);

@@ -21,14 +21,17 @@
 #include "node/auth/auth_service.h"
 #include "node/auth/credentials.h"
 #include "node/calendar/calendar_thread.h"
+#include "node/im/spool/spool.h"
 #include "node/loop_call.h"
 #include "node/node_cluster.h"
 #include "node/node_dir.h"
+#include "node/node_health.h"
 #include "node/node_hooks.h"
 #include "node/node_identity.h"
 #include "node/node_jobs.h"
 #include "node/node_monitor.h"
 #include "node/node_ports.h"
+#include "node/node_reload.h"
 #include "node/node_report.h"
 #include "node/node_store.h"
 #include "node/presence_node_core.h"
@@ -77,6 +80,8 @@ static void node_workers_opened(int rc, const char *why, void *arg)
     calendar_thread_serve(node->calendar, worker_set_im(node->workers));
     sip_server_serve(node->sip, worker_set_im(node->workers), worker_set_domain(node->workers));
     pws_server_serve(node->pws, worker_set_im(node->workers));
+    node_monitor_add_writer(node->watch, spool_loop(worker_set_spool(node->workers)),
+                            NODE_HEALTH_SYNC_S);
     atomic_cell_set(&node->phase, NODE_SERVING);
     node->jobs = node_jobs_open(node->main, node->replica, node->watch, node->config->data_dir);
     node_notify(node);
@@ -168,50 +173,7 @@ static void node_cluster_initialised(const char *domain, void *arg)
     node_replica_changed(arg);
 }
 
-/* ---- Signals and certificates ----------------------------------------------------------- */
-
-/* All listeners read the same files, so the first refusal stands for the others. */
-static void node_reload_certificates(void *arg)
-{
-    struct presence_node *node = arg;
-    CLEANUP(strbuf_done) struct strbuf why = {0}, repeated = {0};
-    bool is_refused = false;
-
-    for (size_t i = 0; i < C2S_LISTENER_COUNT; i++)
-        is_refused |= tls_context_reload(node->tls[i], is_refused ? &repeated : &why) < 0;
-    is_refused |= web_server_reload(node->web, is_refused ? &repeated : &why) < 0;
-    is_refused |= sip_server_reload(node->sip, is_refused ? &repeated : &why) < 0;
-    is_refused |= pws_server_reload(node->pws, is_refused ? &repeated : &why) < 0;
-    is_refused |= admin_server_reload(node->admin, is_refused ? &repeated : &why) < 0;
-    if (is_refused)
-        log_error("tls: certificate refused, keeping the previous one",
-                  LOG_STR("why", strbuf_span(&why).ptr));
-    else
-        log_info("tls: certificate loaded",
-                 LOG_U64("not_after_seconds", tls_context_not_after(node->tls[0])));
-    node_report_expiry(node->config, node->tls[0]);
-}
-
-static void node_reload(struct presence_node *node)
-{
-    struct node_config *config = NULL;
-    CLEANUP(strbuf_done) struct strbuf faults = {0};
-
-    if (node_config_read(node->config->file, &config, &faults) < 0)
-        log_error("node: configuration refused, keeping the previous one",
-                  LOG_STR("why", strbuf_span(&faults).ptr));
-    else
-        node_report_configure_log(config, node->replica);
-    node_config_free(config);
-    node_reload_certificates(node);
-}
-
-static void node_debug_ended(struct wheel_timer *timer, void *arg)
-{
-    const struct presence_node *node = arg;
-    (void)timer;
-    node_report_configure_log(node->config, node->replica);
-}
+/* ---- Signals ---------------------------------------------------------------------------- */
 
 static void node_signalled(enum node_monitor_signal signal, void *arg)
 {
@@ -338,6 +300,7 @@ static void node_stop(struct presence_node *node, enum presence_node_exit why)
     node->exit = why;
     (void)sd_notify(0, "STOPPING=1");
     log_info("node: stopping");
+    node_health_close(node->health);
     node->watchdog = stop_watchdog_start(NODE_STOP_MS, PRESENCE_NODE_EXIT_CANNOT_START);
     stop_watchdog_step(node->watchdog, "client sessions");
     loop_timer_after(node->main, &node->session_teardown_end, NODE_LEADERLESS_MS);
@@ -369,6 +332,7 @@ static void node_look(struct cluster_report *report, void *arg)
 {
     const struct presence_node *node = arg;
     report->up_seconds = (monoclock_ms() - node->started_ms) / 1000;
+    report->is_serving = node_phase_of(node) == NODE_SERVING;
     report->stall_ms = atomic_cell_get(&node->stall_ms);
     node_config_console_url(node->config, report->console_url, sizeof(report->console_url));
     admin_status_look(&node->hooks, node->replica, report);
@@ -483,8 +447,21 @@ static int node_open_watch(struct presence_node *node)
     return node_monitor_open(node->main, &events, &node->watch);
 }
 
-static void node_watch_threads(struct presence_node *node)
+static bool node_is_serving(void *arg)
 {
+    return node_phase_of(arg) == NODE_SERVING;
+}
+
+static int node_watch_threads(struct presence_node *node)
+{
+    const struct node_health_config health = {.main = node->main,
+                                              .monitor = node->watch,
+                                              .replica = node->replica,
+                                              .cluster = node->cluster,
+                                              .data_dir = node->config->data_dir,
+                                              .is_serving = node_is_serving,
+                                              .changed = node_try_serving,
+                                              .arg = node};
     node_monitor_add_loop(node->watch, replica_loop(node->replica));
     node_monitor_add_loop(node->watch, admin_server_loop(node->admin));
     if (node->cluster)
@@ -494,6 +471,7 @@ static void node_watch_threads(struct presence_node *node)
     web_server_watch(node->web, node->watch);
     sip_server_watch(node->sip, node->watch);
     pws_server_watch(node->pws, node->watch);
+    return node_health_open(&health, &node->health);
 }
 
 static int node_open(struct presence_node *node, struct strbuf *why)
@@ -522,7 +500,7 @@ static int node_open(struct presence_node *node, struct strbuf *why)
     if (rc == 0)
         rc = calendar_thread_open(node->replica, &node->calendar);
     if (rc == 0)
-        node_watch_threads(node);
+        rc = node_watch_threads(node);
     return rc;
 }
 
@@ -541,6 +519,7 @@ static void node_done(struct presence_node *node)
     cluster_halt(node->cluster);
     admin_server_free(node->admin); /* the cluster thread forwards calls to its loop */
     stop_watchdog_step(node->watchdog, "databases");
+    node_health_free(node->health);
     replica_free(node->replica);
     cluster_free(node->cluster);
     stop_watchdog_step(node->watchdog, "worker threads");
@@ -576,7 +555,7 @@ int presence_node_run(const struct node_config *config, const char *version)
 
     node.session_teardown_end =
         (struct wheel_timer){.expired = node_teardown_overdue, .arg = &node};
-    node.debug_end = (struct wheel_timer){.expired = node_debug_ended, .arg = &node};
+    node.debug_end = (struct wheel_timer){.expired = node_reload_log_level, .arg = &node};
     node.quorum_wait = (struct wheel_timer){.expired = node_quorum_overdue, .arg = &node};
     log_set_node(config->name);
     node_report_configure_log(config, NULL);

@@ -28,6 +28,7 @@ struct presence_node {
 
     struct loop *main;
     struct node_monitor *watch;
+    struct node_health *health;
     struct stop_watchdog *watchdog; /* NULL until the node stops */
     struct wheel_timer session_teardown_end, debug_end, quorum_wait;
     bool is_cluster_closed, is_replica_closed;

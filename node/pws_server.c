@@ -14,6 +14,7 @@
 #include "node/soap/pws/pws_listing.h"
 #include "node/soap/pws/pws_routes.h"
 #include "node/web_listener.h"
+#include "replication/replica.h"
 
 enum { PWS_SERVER_MAILBOX_MAX = 65536, PWS_SERVER_PORTS = 2 };
 
@@ -45,6 +46,10 @@ static void pws_server_open_service(void *arg)
 static const char *pws_server_unavailable(void *arg)
 {
     struct pws_server *server = arg;
+    struct replica_status status;
+    replica_status(server->service.web.replica, &status);
+    if (status.health.is_releasing)
+        return "This node cannot serve: use another one";
     pws_server_open_service(server); /* a client may be faster than the main thread's message */
     return server->is_opened ? NULL : "This node is starting, or not part of a cluster yet";
 }

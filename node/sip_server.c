@@ -20,9 +20,11 @@
 #include "node/sip/core/sip_store.h"
 #include "node/sip/sip_modules.h"
 #include "node/sip/status/sip_listing.h"
+#include "node/sip/transport/sip_connection.h"
 #include "node/sip/transport/sip_locator.h"
 #include "node/sip/transport/sip_transport.h"
 #include "proto/xml/xml_document.h"
+#include "replication/replica.h"
 
 enum { SERVER_MAILBOX_MAX = 65536, SERVER_MODULES_MAX = 16, SERVER_TICK_MS = 1000 };
 
@@ -69,6 +71,12 @@ static void sip_server_ticked(struct wheel_timer *timer, void *arg)
 {
     struct sip_server *server = arg;
     struct loop *loop = server->context.loop;
+    struct replica_status status;
+    replica_status(server->context.replica, &status);
+    /* Clients that get 503 or lose their connection try the next node (RFC 3263, 4.3). */
+    sip_dispatch_set_serving(server->context.dispatch, !status.health.is_releasing);
+    if (status.health.is_releasing)
+        sip_connection_close_all(server->context.transport);
     sip_context_refresh(&server->context);
     for (size_t i = 0; i < server->open_count; i++)
         if (server->open[i].module->tick)

@@ -54,6 +54,7 @@ struct worker {
     struct federation_service *federation;
     struct push_service *push;
     struct redirect redirect;
+    bool has_released; /* its connections, since redirect.is_releasing was set */
     struct proxy_reader proxy_headers;
     struct worker_port ports[C2S_LISTENER_COUNT + 1]; /* the last is for components */
     struct hashmap admissions; /* address bytes -> struct worker_admission */
@@ -142,7 +143,9 @@ static void worker_connected(int fd, const struct sockaddr_storage *peer, void *
         listener_release(port->listener);
         return;
     }
-    void *admission = worker_admit(w, peer, port);
+    const bool is_refused =
+        port->listener_kind == C2S_LISTENER_COUNT && w->redirect.is_releasing;
+    void *admission = is_refused ? NULL : worker_admit(w, peer, port);
     if (!admission) {
         (void)close(fd);
         listener_release(port->listener);
@@ -226,7 +229,8 @@ static void worker_look_around(void *arg)
         log_warn("worker: the node table cannot be read", LOG_RC(rc));
     CLEANUP(cluster_nodes_release)
     struct cluster_nodes *nodes = cluster_nodes(w->config.cluster);
-    if (status.leader_id == 0)
+    w->redirect.is_releasing = status.health.is_releasing;
+    if (status.leader_id == 0 || status.health.is_releasing)
         observed_state_place(nodes, &w->redirect.placement);
 }
 
@@ -245,6 +249,11 @@ static void worker_refreshed(void *arg)
         federation_service_refresh(w->federation, &settings);
     worker_follow_level(w);
     worker_look_around(w);
+    if (w->redirect.is_releasing && !w->has_released) { /* drain.h ends the sessions */
+        c2s_service_end_logins(w->c2s);
+        component_service_end_all(w->components);
+    }
+    w->has_released = w->redirect.is_releasing;
 }
 
 void worker_refresh(struct worker *w)

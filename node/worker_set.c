@@ -372,3 +372,8 @@ int worker_set_trace(struct worker_set *workers, struct admin_hooks_trace *ask)
 {
     return trace_ask(workers->im, ask);
 }
+
+struct spool *worker_set_spool(const struct worker_set *workers)
+{
+    return workers->spool;
+}

@@ -14,6 +14,7 @@ struct admin_hooks_trace;
 struct admin_server;
 struct credentials;
 struct im;
+struct spool;
 struct worker_set;
 struct loop;
 struct node_config;
@@ -67,3 +68,6 @@ uint64_t worker_set_session_count(const struct worker_set *workers, uint64_t *re
  * are serving. Return 0, or a negative error if the query is not accepted. */
 int worker_set_ask(struct worker_set *workers, struct admin_hooks_ask *ask);
 int worker_set_trace(struct worker_set *workers, struct admin_hooks_trace *ask);
+
+/* Borrowed; NULL before worker_set_open(). */
+struct spool *worker_set_spool(const struct worker_set *workers);

@@ -16,7 +16,6 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/checkpoint_source.h"
-#include "replication/log/free_space.h"
 #include "replication/log/log_writer.h"
 #include "replication/log/raftdb.h"
 #include "replication/raft/command.h"
@@ -94,6 +93,8 @@ static int open_databases(struct replica *r, struct strbuf *why)
                                          .may_create = r->config.may_create,
                                          .loaded_max = 2 * r->config.keep_entries};
     int rc = raftdb_open(&config, &r->raftdb, why);
+    if (rc == ERR_CORRUPT && r->events.log_lost)
+        r->events.log_lost(why->data, r->events.arg);
     if (rc < 0)
         return rc;
     rc = statedb_dir_settle(r->data_dir, r->raftdb, why);
@@ -105,6 +106,7 @@ static int open_databases(struct replica *r, struct strbuf *why)
     /* A state without a log belongs to another store, or its log was lost. */
     if (raftdb_is_new(r->raftdb) && statedb_get_applied(r->statedb)->index > 0) {
         strbuf_printf(why, "%s has a state but no log: the log was lost", r->data_dir);
+        raftdb_note_lost(r->raftdb);
         return ERR_CORRUPT;
     }
     return check_role(r, why);
@@ -197,14 +199,14 @@ int replica_open(const struct replica_config *config, const struct replica_event
     r->config.data_dir = r->data_dir = mem_text(config->data_dir, strlen(config->data_dir));
     r->config.node_name = r->node_name = mem_text(config->node_name, name_size);
     int rc = open_databases(r, why);
-    if (rc < 0)
+    if (rc == 0)
+        rc = loop_new("replication", r->config.in_flight_max, &r->loop);
+    if (rc == 0)
+        rc = open_replicator(r, why);
+    if (rc < 0) {
+        replica_io_report_log(r, strbuf_span(why).ptr);
         return rc; /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees it */
-    rc = loop_new("replication", r->config.in_flight_max, &r->loop);
-    if (rc < 0)
-        return rc;
-    rc = open_replicator(r, why);
-    if (rc < 0)
-        return rc;
+    }
     rc = loop_start(r->loop);
     if (rc < 0)
         return rc;
@@ -562,38 +564,17 @@ struct loop *replica_loop(const struct replica *r)
     return r->loop;
 }
 
+struct loop *replica_log_loop(const struct replica *r)
+{
+    return log_writer_loop(r->writer);
+}
+
+struct loop *replica_state_loop(const struct replica *r)
+{
+    return state_writer_loop(r->flusher);
+}
+
 uint64_t replica_applied(const struct replica *r)
 {
     return statedb_index(r->statedb);
-}
-
-void replica_status(struct replica *r, struct replica_status *ret_status)
-{
-    const struct replicator_shared *s = &r->shared;
-    struct free_space space = {.free = atomic_cell_get(&s->disk_free),
-                               .size = atomic_cell_get(&s->disk_size)};
-    (void)free_space_read(r->data_dir, &space);
-    *ret_status = (struct replica_status){
-        .is_leader = atomic_cell_get(&s->is_leader),
-        .is_ready = atomic_cell_get(&s->is_ready),
-        .is_failed = atomic_cell_get(&s->is_failed),
-        .is_needed = atomic_cell_get(&s->is_needed),
-        .node_id = r->config.node_id,
-        .epoch = atomic_cell_get(&s->epoch),
-        .leader_id = atomic_cell_get(&s->leader_id),
-        .term = atomic_cell_get(&s->term),
-        .first_index = atomic_cell_get(&s->first_index),
-        .last_index = atomic_cell_get(&s->last_index),
-        .commit_index = atomic_cell_get(&s->commit_index),
-        .applied_index = statedb_index(r->statedb),
-        .in_flight_count = atomic_cell_get(&s->in_flight_count),
-        .check_index = atomic_cell_get(&s->check_index),
-        .check_hash = atomic_cell_get(&s->check_hash),
-        .in_flight_size = atomic_cell_get(&s->in_flight_size),
-        .disk_free = space.free,
-        .disk_size = space.size,
-        .free_space_min = r->config.free_space_min ? r->config.free_space_min
-                                                   : free_space_default_min(space.size),
-        .store_size = statedb_size(r->statedb) + raftdb_size(r->raftdb),
-    };
 }

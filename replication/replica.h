@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "base/util/strbuf.h"
+#include "replication/impairment.h"
 #include "replication/raft/consensus.h"
 #include "replication/raft/proposal.h"
 
@@ -65,6 +66,9 @@ struct replica_events {
     /* The store has failed; called once. rc: ERR_STORAGE, ERR_CORRUPT, or ERR_FOREIGN (only a
      * newer version of this program can continue). */
     void (*failed)(int rc, const char *why, void *arg);
+    /* The log is damaged or was set back, so this node must never again run under its id.
+     * Called before failed(), or before replica_open() fails. May be NULL. */
+    void (*log_lost)(const char *why, void *arg);
     /* Role, term or readiness may have changed: see replica_status(). May be NULL. */
     void (*changed)(void *arg);
     /* A message for another member, borrowed; it may be lost. May be NULL. */
@@ -155,6 +159,9 @@ uint64_t replica_applied(const struct replica *r);
 
 /* The replication thread's loop, for the watchdog's loop_beat(); borrowed. */
 struct loop *replica_loop(const struct replica *r);
+/* The same for the log writer and the state writer; valid until replica_close(). */
+struct loop *replica_log_loop(const struct replica *r);
+struct loop *replica_state_loop(const struct replica *r);
 
 /* ---- Raft group membership --------------------------------------------------------------- */
 
@@ -184,11 +191,17 @@ void replica_look(struct replica *r, struct replica_group *group);
 void replica_change(struct replica *r, enum consensus_event_type type, uint64_t member,
                     enum membership_role role);
 
+/* ---- Status ---------------------------------------------------------------------------- */
+
+/* A leader that cannot commit counts as no leader. */
 struct replica_status {
     bool is_leader;
     bool is_ready; /* this node is up and a leader exists, so proposals can commit */
     bool is_failed;
     bool is_needed; /* no quorum can exist without this node: it is one of at most two voters */
+    bool is_stuck;  /* Raft has a leader, but nothing commits: leader_id is 0 */
+    uint32_t impairments;             /* IMPAIRMENT_BIT()s from replica_impair() */
+    struct impairment_verdict health; /* from replica_status_set_health() */
     uint64_t node_id, epoch, leader_id, term;
     uint64_t first_index, last_index; /* of the log */
     uint64_t commit_index, applied_index;
@@ -198,6 +211,15 @@ struct replica_status {
     uint64_t store_size;                           /* bytes, state database */
 };
 void replica_status(struct replica *r, struct replica_status *ret_status);
+
+/* Raises or clears a reason why this node cannot serve. The node then releases its clients if
+ * another node can serve them, and all reports of its health show the reason. */
+void replica_impair(struct replica *r, enum impairment reason, bool is_present);
+void replica_status_set_health(struct replica *r, const struct impairment_verdict *verdict);
+
+/* Measures the disk and the databases, which may block. After the first call replica_status()
+ * uses the last result instead of measuring, so it works while the disk hangs. */
+void replica_status_measure(struct replica *r);
 
 /* The member with this id, or NULL. */
 static inline const struct replica_member *

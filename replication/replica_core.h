@@ -23,6 +23,7 @@ struct replica {
     struct pool *files; /* one thread, for snapshot files */
     struct checkpoint_install *taker;
     struct atomic_cell mail_size; /* bytes of queued messages from other nodes */
+    struct atomic_cell impairments[IMPAIRMENTS], health, is_measured, store_size;
     struct metric *received_bytes, *applied_entries;
 
     /* Owned by the replication thread. */
@@ -41,6 +42,9 @@ struct replica {
 
 /* Builds the replicator's I/O interface from the replica's thread, clocks, disks and events. */
 struct replicator_io replica_io_callbacks(struct replica *r);
+
+/* Calls events.log_lost if the store has failed because of its log. */
+void replica_io_report_log(const struct replica *r, const char *why);
 
 /* Returns a read to its originating loop with its rc. Any thread. */
 void replica_io_answer_read(struct read_index_read *read, void *arg);

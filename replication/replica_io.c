@@ -9,6 +9,7 @@
 #include "replication/checkpoint_source.h"
 #include "replication/log/free_space.h"
 #include "replication/log/log_writer.h"
+#include "replication/log/raftdb.h"
 #include "replication/raft/proposal_queue.h"
 #include "replication/raft/read_index.h"
 #include "replication/replica_core.h"
@@ -162,9 +163,16 @@ static void replica_io_changed(void *arg)
         r->events.changed(r->events.arg);
 }
 
+void replica_io_report_log(const struct replica *r, const char *why)
+{
+    if (r->raftdb && raftdb_is_lost(r->raftdb) && r->events.log_lost)
+        r->events.log_lost(why, r->events.arg);
+}
+
 static void replica_io_failed(int rc, const char *why, void *arg)
 {
     const struct replica *r = arg;
+    replica_io_report_log(r, why);
     r->events.failed(rc, why, r->events.arg);
 }
 

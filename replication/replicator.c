@@ -66,13 +66,14 @@ static void share(struct replicator *r)
     struct replicator_shared *s = r->shared;
     const struct membership *all = consensus_membership(r->consensus);
     const struct membership_member *self = membership_find(all, r->config->node_id);
-    atomic_cell_set(&s->is_leader, consensus_role(r->consensus) == CONSENSUS_LEADER);
-    atomic_cell_set(&s->is_ready,
-                    r->is_up && !r->is_failed && consensus_leader(r->consensus) != 0);
+    const uint64_t leader = r->progress.is_stuck ? 0 : consensus_leader(r->consensus);
+    atomic_cell_set(&s->is_leader, leader && consensus_role(r->consensus) == CONSENSUS_LEADER);
+    atomic_cell_set(&s->is_ready, r->is_up && !r->is_failed && leader != 0);
+    atomic_cell_set(&s->is_stuck, leader != consensus_leader(r->consensus));
     atomic_cell_set(&s->is_needed,
                     self && self->role == MEMBERSHIP_VOTER && membership_voter_count(all) <= 2);
     atomic_cell_set(&s->epoch, r->own.epoch);
-    atomic_cell_set(&s->leader_id, consensus_leader(r->consensus));
+    atomic_cell_set(&s->leader_id, leader);
     atomic_cell_set(&s->term, consensus_term(r->consensus));
     atomic_cell_set(&s->first_index, r->first_index);
     atomic_cell_set(&s->last_index, consensus_last(r->consensus));
@@ -98,6 +99,8 @@ void replicator_carry_out(struct replicator *r, const struct consensus_update *u
     replicator_log_append(r, u);
     if (u->must_install)
         replicator_install_log(r, u);
+    if (u->has_wanted && !r->is_up)
+        r->progress.commit_wait_ms = 0;
     if (u->has_wanted && r->install.stage == INSTALL_NONE && !r->is_closing)
         r->io.fetch(u->wanted.index, u->wanted_from, r->io.arg);
     replicator_peer_send(r, u);
@@ -230,11 +233,14 @@ static void settle(struct replicator *r)
         apply_ready(r);
         replicator_compact_turn(r);
         replicator_log_turn(r);
+        const bool is_news = replicator_progress_turn(r);
         replicator_submit_turn(r);
         replicator_group_turn(r);
         replicator_peer_turn(r);
         wake_in_time(r);
         share(r);
+        if (is_news)
+            r->io.changed(r->io.arg);
     }
     close_if_drained(r);
 }
@@ -433,7 +439,7 @@ void replicator_close(struct replicator *r)
     r->is_closing = true;
     r->submit_by_ms = 0;
     atomic_cell_set(&r->shared->is_ready, false);
-    if (!r->is_failed && consensus_leader(r->consensus) == 0)
+    if (!r->is_failed && (consensus_leader(r->consensus) == 0 || r->progress.is_stuck))
         give_up_own(r);
     replicator_peer_refuse_reads(r, ERR_CLOSED);
     settle(r);

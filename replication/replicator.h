@@ -31,7 +31,7 @@ struct statedb;
 
 /* For any thread to read; see struct replica_status. */
 struct replicator_shared {
-    struct atomic_cell is_leader, is_ready, is_failed, is_closing, is_needed;
+    struct atomic_cell is_leader, is_ready, is_failed, is_closing, is_needed, is_stuck;
     struct atomic_cell epoch, leader_id, term, first_index, last_index, commit_index;
     struct atomic_cell check_index, check_hash;
     struct atomic_cell in_flight_count, in_flight_size, disk_free, disk_size;

@@ -33,9 +33,14 @@ static int boot_start(struct replicator *r, struct strbuf *why)
     rc = consensus_new(&core, &image.boot, r->io.now_ms(r->io.arg), &r->consensus, &update);
     if (rc < 0) {
         strbuf_add_text(why, "the log violates a Raft invariant: it is damaged");
+        raftdb_note_lost(r->raftdb);
         return rc;
     }
     r->run.core = r->consensus;
+    r->positions.start =
+        (struct positions_mark){.boot_id = r->boot_id,
+                                .term = image.boot.term,
+                                .index = image.boot.start_index + image.boot.entry_count - 1};
     replicator_carry_out(r, &update);
     if (r->is_failed) {
         strbuf_add_text(why, "cannot write term and vote to the log database");
@@ -71,6 +76,9 @@ int replicator_boot_found(struct replicator *r, struct strbuf *why)
 
 int replicator_boot(struct replicator *r, struct strbuf *why)
 {
+    CLEANUP(strbuf_done) struct strbuf saved = {0};
+    raftdb_read_positions(r->raftdb, &saved);
+    positions_load(&r->positions, strbuf_span(&saved));
     const int rc = boot_start(r, why);
     return rc == 0 && r->config->is_founder && consensus_last(r->consensus) == 0
                ? replicator_boot_found(r, why)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "replication/commit_batch.h"
+#include "replication/raft/positions.h"
 #include "replication/raft/proposal_dedupe.h"
 #include "replication/raft/proposer.h"
 #include "replication/raft/read_index.h"
@@ -24,6 +25,15 @@ struct replicator_unwritten {
     size_t count, size;
     uint64_t due_ms, eager_until_ms;
     bool is_flush_wanted;
+    uint64_t generation;   /* of the log */
+    uint64_t positions_ms; /* when the members' positions were last written or unchanged */
+};
+
+/* replicator_progress.c */
+struct replicator_progress {
+    uint64_t looked_ms, commit, applied;
+    uint64_t commit_wait_ms, answer_wait_ms; /* time without a commit; without an answer */
+    bool is_stuck;
 };
 
 /* replicator_group.c */
@@ -48,6 +58,10 @@ struct replicator {
     uint64_t pinned_index; /* UINT64_MAX: none */
     struct replicator_install install;
     struct replicator_unwritten unwritten;
+
+    struct replicator_progress progress;
+    struct positions positions;
+    uint64_t spread_ms; /* when they were last sent to the members that get nothing else */
 
     struct proposer own;
     struct proposal_dedupe filter;
@@ -122,6 +136,11 @@ void replicator_submit_take(struct replicator *r, uint64_t from, const struct sp
 void replicator_submit_moved(struct replicator *r);
 /* After applying entries: checks whether this node is now up. */
 void replicator_submit_look_up(struct replicator *r);
+
+/* ---- replicator_progress.c: a leader that cannot commit --------------------------------- */
+
+/* Updates progress.is_stuck; returns whether it has changed. */
+bool replicator_progress_turn(struct replicator *r);
 
 /* ---- replicator_group.c: group commit on the leader ------------------------------------- */
 

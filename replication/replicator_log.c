@@ -14,12 +14,37 @@ enum {
     LOG_DEFERRED_ENTRIES_MAX = 1024,
     LOG_DEFERRED_SIZE_MAX = 1 << 20,
     LOG_EAGER_MS = 250, /* time without deferral, see replicator_log_expect_flush() */
+    LOG_POSITIONS_MS =
+        500, /* changed positions go with an entry after this time, or alone after twice that */
 };
 
 void replicator_log_write(struct replicator *r)
 {
-    if (r->unwritten.request)
-        r->io.append(STEAL(r->unwritten.request), r->io.arg);
+    struct replicator_unwritten *w = &r->unwritten;
+    const uint64_t now_ms = r->io.now_ms(r->io.arg);
+    if (!w->request)
+        return;
+    if (r->positions.is_changed && now_ms - w->positions_ms >= LOG_POSITIONS_MS) {
+        CLEANUP(strbuf_done) struct strbuf bytes = {0};
+        positions_save(&r->positions, &bytes);
+        log_writer_request_positions(w->request, strbuf_span(&bytes));
+        w->positions_ms = now_ms;
+    }
+    r->io.append(STEAL(w->request), r->io.arg);
+}
+
+/* The members' positions must outlast a restart of all nodes, also if no entry follows. */
+static void log_write_positions(struct replicator *r, uint64_t now_ms)
+{
+    struct replicator_unwritten *w = &r->unwritten;
+    const uint64_t last = consensus_last(r->consensus);
+    if (!r->positions.is_changed)
+        w->positions_ms = now_ms;
+    if (now_ms - w->positions_ms < 2 * (uint64_t)LOG_POSITIONS_MS || w->request ||
+        consensus_durable(r->consensus) != last || r->install.stage != INSTALL_NONE)
+        return;
+    w->request = log_writer_request_new(w->generation, 0, last + 1);
+    replicator_log_write(r);
 }
 
 static void log_add_entries(struct replicator *r, const struct consensus_update *u)
@@ -52,7 +77,8 @@ static bool log_is_eager(const struct replicator *r)
 
 void replicator_log_append(struct replicator *r, const struct consensus_update *u)
 {
-    const struct replicator_unwritten *w = &r->unwritten;
+    struct replicator_unwritten *w = &r->unwritten;
+    w->generation = MAX(u->generation, w->generation);
     if (u->append_count > 0)
         log_add_entries(r, u);
     if ((u->append_count > 0 && !u->may_defer_write) || u->must_install || u->has_role_change ||
@@ -79,6 +105,7 @@ void replicator_log_turn(struct replicator *r)
         w->is_flush_wanted = true;
     if (now_ms >= w->due_ms || log_is_eager(r))
         replicator_log_write(r);
+    log_write_positions(r, now_ms);
     if (w->is_flush_wanted && !r->is_failed && !replicator_log_is_behind(r)) {
         w->is_flush_wanted = false;
         r->io.flush(r->io.arg);

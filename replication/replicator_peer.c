@@ -1,15 +1,63 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include <inttypes.h>
+
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "replication/log/raftdb.h"
 #include "replication/raft/raft_rpc.h"
 #include "replication/replicator_core.h"
 
-enum { PEER_TIMEOUT_MS = 500 }; /* retry timeout of ReadIndex and term requests */
+enum {
+    PEER_TIMEOUT_MS = 500,  /* retry timeout of ReadIndex and term requests */
+    PEER_POSITION_MS = 500, /* the longest time without a message to a member */
+};
+
+/* Sends the message in r->wire with the position for this member. */
+static void peer_send_wire(struct replicator *r, uint64_t to)
+{
+    const struct consensus *core = r->consensus;
+    const size_t size = r->wire.size;
+    struct positions_member *member =
+        positions_member(&r->positions, to, consensus_membership(core));
+    const struct positions_report position = {
+        .start = r->positions.start,
+        .now = {.term = consensus_term(core),
+                .index = MIN(r->run.applied, consensus_durable(core))},
+        .yours = member ? member->highest : (struct positions_mark){0},
+        .acknowledged = MIN(consensus_match(core, to), consensus_commit(core))};
+    if (member)
+        member->sent_ms = r->io.now_ms(r->io.arg);
+    raft_rpc_add_position(&position, &r->wire);
+    r->io.send(to, strbuf_span(&r->wire), r->io.arg);
+    r->wire.size = size;
+}
 
 static void peer_send(struct replicator *r, uint64_t to, const struct raft_rpc *m)
 {
     strbuf_clear(&r->wire);
     raft_rpc_format(m, &r->wire);
-    r->io.send(to, strbuf_span(&r->wire), r->io.arg);
+    peer_send_wire(r, to);
+}
+
+static void peer_send_position(struct replicator *r, uint64_t to)
+{
+    peer_send(r, to, &(struct raft_rpc){.kind = RAFT_RPC_POSITION, .group = r->config->group});
+}
+
+/* Followers send each other nothing else, but one of them may be the next leader. */
+static void peer_spread_position(struct replicator *r)
+{
+    const uint64_t now_ms = r->io.now_ms(r->io.arg);
+    if (now_ms - r->spread_ms < PEER_POSITION_MS / 2)
+        return;
+    const struct membership members = *consensus_membership(r->consensus);
+    r->spread_ms = now_ms;
+    for (const struct membership_member *m = members.members;
+         m < members.members + members.count; m++)
+        if (m->id != r->config->node_id &&
+            now_ms - positions_member(&r->positions, m->id, &members)->sent_ms >=
+                PEER_POSITION_MS / 2)
+            peer_send_position(r, m->id);
 }
 
 /* Whether two AppendEntries messages have the same encoding, so that it can be reused. */
@@ -27,7 +75,7 @@ void replicator_peer_send(struct replicator *r, const struct consensus_update *u
     for (size_t i = 0; i < u->message_count; i++) {
         const struct consensus_message *m = &u->messages[i];
         if (former && peer_is_same(former, m)) {
-            r->io.send(m->to, strbuf_span(&r->wire), r->io.arg);
+            peer_send_wire(r, m->to);
             continue;
         }
         const struct raft_rpc message = {
@@ -133,6 +181,8 @@ void replicator_peer_turn(struct replicator *r)
 {
     const uint64_t leader = consensus_leader(r->consensus);
     const bool is_settled = consensus_is_settled(r->consensus);
+    if (!r->is_failed)
+        peer_spread_position(r);
     peer_ask_again(r, leader, is_settled);
     if (leader && read_index_ask(&r->reads))
         peer_ask_index(r, leader);
@@ -166,6 +216,32 @@ static void peer_consensus(struct replicator *r, uint64_t from, struct consensus
     (void)replicator_step(r, &event); /* an invalid message is dropped */
 }
 
+/* Returns false if this node or the sender was set back. */
+static bool peer_compare_positions(struct replicator *r, uint64_t from,
+                                   const struct positions_report *position)
+{
+    if (positions_is_behind(&r->positions, position, consensus_term(r->consensus),
+                            consensus_last(r->consensus))) {
+        CLEANUP(strbuf_done) struct strbuf why = {0};
+        strbuf_printf(&why,
+                      "the log was set back: this node started with term %" PRIu64
+                      " and entry %" PRIu64 ", but another has seen it at term %" PRIu64
+                      " and entry %" PRIu64,
+                      r->positions.start.term, r->positions.start.index, position->yours.term,
+                      MAX(position->yours.index, position->acknowledged));
+        raftdb_note_lost(r->raftdb);
+        replicator_fail(r, ERR_CORRUPT, why.data);
+        return false;
+    }
+    struct positions_member *member =
+        positions_member(&r->positions, from, consensus_membership(r->consensus));
+    if (!member || positions_take(&r->positions, member, position))
+        return true;
+    if (member->sent_ms != r->io.now_ms(r->io.arg))
+        peer_send_position(r, from);
+    return false;
+}
+
 void replicator_peer_received(struct replicator *r, uint64_t from, struct span message)
 {
     struct raft_rpc m;
@@ -173,7 +249,11 @@ void replicator_peer_received(struct replicator *r, uint64_t from, struct span m
     if (r->is_failed || raft_rpc_parse(message, &r->arena, &m) < 0 ||
         m.group != r->config->group)
         return;
+    if (m.position.start.boot_id && !peer_compare_positions(r, from, &m.position))
+        return;
     switch (m.kind) {
+    case RAFT_RPC_POSITION:
+        break;
     case RAFT_RPC_CONSENSUS:
         peer_consensus(r, from, &m.consensus);
         break;

@@ -138,6 +138,7 @@ void replicator_submit_look_up(struct replicator *r)
 void replicator_submit_moved(struct replicator *r)
 {
     r->moved_ms = r->io.now_ms(r->io.arg);
+    r->progress.answer_wait_ms = 0;
     r->timeout_ms = SUBMIT_TIMEOUT_MS;
 }
 
@@ -175,6 +176,10 @@ void replicator_submit_turn(struct replicator *r)
         return;
     }
     r->leader_seen_ms = now_ms;
+    if (r->progress.is_stuck) {
+        replicator_answer_all(r, &r->own.waiting, ERR_NOT_LEADER);
+        replicator_peer_refuse_reads(r, ERR_NOT_LEADER);
+    }
     if (leader == r->config->node_id && !submit_can_take(r))
         return;
     if (!r->is_up) {

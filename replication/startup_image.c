@@ -36,7 +36,8 @@ static void add_entry(uint64_t index, const struct log_record *r, void *arg)
     image->entries[image->entry_count++] = e;
 }
 
-static int check_against_state(struct startup_image *image, const struct raftdb_boot *log,
+static int check_against_state(const struct raftdb *raftdb, struct startup_image *image,
+                               const struct raftdb_boot *log,
                                const struct statedb_applied *applied, struct strbuf *why)
 {
     if (log->last_index < applied->index) {
@@ -44,6 +45,7 @@ static int check_against_state(struct startup_image *image, const struct raftdb_
                       "the log ends at entry %" PRIu64 " but the state has entry %" PRIu64
                       ": the log has lost synced entries",
                       log->last_index, applied->index);
+        raftdb_note_lost(raftdb);
         return ERR_CORRUPT;
     }
     if (applied->index + 1 < log->first_index ||
@@ -61,6 +63,7 @@ static int check_against_state(struct startup_image *image, const struct raftdb_
                       "entry %" PRIu64 " has term %" PRIu64 " in the log and %" PRIu64
                       " in the state: they do not belong together",
                       applied->index, image->term_at_applied, applied->term);
+        raftdb_note_lost(raftdb);
         return ERR_CORRUPT;
     }
     return 0;
@@ -113,7 +116,7 @@ int startup_image_load(struct raftdb *raftdb, const struct statedb *statedb,
     image->boot.applied = applied->index;
     int rc = raftdb_load(raftdb, add_entry, image, &log, why);
     if (rc == 0)
-        rc = check_against_state(image, &log, applied, why);
+        rc = check_against_state(raftdb, image, &log, applied, why);
     if (rc == 0)
         rc = add_older(raftdb, &log, image, why);
     if (rc < 0)

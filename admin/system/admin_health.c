@@ -85,6 +85,8 @@ bool admin_health_ready(struct services_context *services, struct span only, str
     struct replica_status status;
     replica_status(services->replica, &status);
     readiness_add(&r, "store", !status.is_failed, "a disk write failed");
+    readiness_add(&r, "progress", !status.health.reason,
+                  impairment_text(status.health.reason)->trouble);
     readiness_add_raft(&r, &status);
     readiness_add(&r, "cluster", services_context_is_initialised(services),
                   "cluster init has not been run");

@@ -53,14 +53,24 @@ static void report_checks(const struct admin_hooks *hooks, struct cluster_report
         }
 }
 
-static void report_no_leader(struct cluster_report *report)
+static void report_no_leader(const struct replica_status *status, struct cluster_report *report)
 {
     const double spooled = metric_sum("presenced_spool_messages");
-    report_trouble(report, "no leader: changes are refused",
-                   "wait a moment; presencectl check shows what is missing");
+    const char *text = status->is_stuck ? "the leader cannot commit: changes are refused"
+                                        : "no leader: changes are refused";
+    report_trouble(report, text, "wait a moment; presencectl check shows what is missing");
     if (spooled > 0)
         (void)snprintf(report->trouble, sizeof(report->trouble),
-                       "no leader: changes are refused; %.0f messages in the spool", spooled);
+                       "%s; %.0f messages in the spool", text, spooled);
+}
+
+static void report_impairment(struct cluster_report *report)
+{
+    const struct impairment_text *text = impairment_text(report->impairment);
+    report_trouble(report, text->trouble, text->hint);
+    if (report->is_releasing)
+        (void)snprintf(report->trouble, sizeof(report->trouble),
+                       "%s, so it has released its clients", text->trouble);
 }
 
 void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
@@ -72,9 +82,13 @@ void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
     if (hooks->session_count)
         report->session_count = hooks->session_count(&report->client_count, hooks->arg);
     report_trouble(report, "", "");
+    report->impairment = status.health.reason;
+    report->is_releasing = status.health.is_releasing;
     if (status.is_failed)
         report_trouble(report, "the store has failed",
                        "check the log, repair the disk, restart the node");
+    else if (report->impairment)
+        report_impairment(report);
     else if (read_cluster(replica_view(replica), &row) != 1)
         report_trouble(
             report, "waiting for the cluster's data",
@@ -83,15 +97,12 @@ void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
         report_trouble(report, "removed from the cluster",
                        "stop the node; it can join again with an empty data_dir");
     else if (status.leader_id == 0)
-        report_no_leader(report);
+        report_no_leader(&status, report);
     else if (!status.is_ready)
         report_trouble(report, "starting up", "wait a moment");
     else if (status.disk_free < status.free_space_min)
         report_trouble(report, "the disk is nearly full: changes are refused",
                        "free up disk space for data_dir");
-    else if (report->stall_ms >= LIVENESS_STALL_MS)
-        report_trouble(report, "a thread is stalled",
-                       "check the node's log; restart the node if this persists");
     else
         report_checks(hooks, report);
 }

@@ -66,6 +66,11 @@ static void judge_declared(const struct cluster_node *node, struct cluster_healt
     word_set(ret->why.hint, "%s", report->trouble[0] ? report->hint : "wait a moment");
 }
 
+static bool judge_is_impaired(const struct cluster_node *node)
+{
+    return node->report.impairment && node->silent_ms <= CLUSTER_HEALTH_SILENT_MS;
+}
+
 /* up_ms: the uptime of this node, which bounds how long it can have waited for a heartbeat. */
 static void judge_node(const struct cluster_node *node, uint64_t up_ms,
                        struct cluster_health_node *ret)
@@ -79,6 +84,12 @@ static void judge_node(const struct cluster_node *node, uint64_t up_ms,
         ret->state = CLUSTER_HEALTH_DEGRADED;
         word_set(ret->why.text, "removed, but still in the Raft configuration");
         word_set(ret->why.hint, "wait a moment");
+        return;
+    }
+    if (judge_is_impaired(node)) {
+        judge_declared(node, ret);
+        if (!node->is_down && !report->is_releasing)
+            ret->state = CLUSTER_HEALTH_DEGRADED;
         return;
     }
     if (!node->is_self && ((is_unheard ? up_ms : node->silent_ms) > CLUSTER_HEALTH_SILENT_MS ||
@@ -153,9 +164,23 @@ static void judge_no_leader(const struct cluster_node *nodes, size_t count,
              h->voters_up, h->voter_count, h->voters_up == 1 ? "is" : "are");
     word_set(h->worst.hint, "restart: %s; " SERVICES_PROPOSE_RECOVERY_HINT, names);
     for (size_t i = 0; i < count; i++) /* node remove needs a quorum */
-        if (!observed_state_answers(&nodes[i]))
+        if (!observed_state_answers(&nodes[i]) && !judge_is_impaired(&nodes[i]))
             word_set(h->nodes[i].why.hint, "restart %s; " SERVICES_PROPOSE_RECOVERY_HINT,
                      nodes[i].name);
+}
+
+/* An impaired node is the likely cause of a missing leader. */
+static void judge_cause(const struct cluster_node *nodes, size_t count,
+                        struct cluster_health *h)
+{
+    for (size_t i = 0; i < count; i++)
+        if (judge_is_impaired(&nodes[i])) {
+            const size_t size = strlen(h->worst.text);
+            (void)snprintf(h->worst.text + size, CLUSTER_HEALTH_TEXT_SIZE - size, "; %s: %s",
+                           nodes[i].name, nodes[i].report.trouble);
+            word_set(h->worst.hint, "%s: %s", nodes[i].name, nodes[i].report.hint);
+            return;
+        }
 }
 
 static void judge_worst(const struct cluster_node *nodes, size_t count,
@@ -262,10 +287,12 @@ void cluster_health_judge(const struct cluster_node *nodes, size_t count, bool h
         judge_node(&nodes[i], up_ms, &ret_health->nodes[i]);
     }
     judge_votes(nodes, count, ret_health);
-    if (has_leader || count < 2)
+    if (has_leader || count < 2) {
         judge_worst(nodes, count, ret_health);
-    else
+    } else {
         judge_no_leader(nodes, count, ret_health);
+        judge_cause(nodes, count, ret_health);
+    }
     judge_build(nodes, count, ret_health);
     judge_restart(nodes, count, ret_health);
 }

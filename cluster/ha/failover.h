@@ -71,8 +71,8 @@ enum failover_health {
     FAILOVER_HEALTH_GONE,     /* no heartbeat */
     FAILOVER_HEALTH_STOPPED,  /* the same, after an orderly shutdown */
     FAILOVER_HEALTH_STARTING, /* a new process is running but not up yet */
-    FAILOVER_HEALTH_SERVICE,  /* running, but a thread is stalled */
-    FAILOVER_HEALTH_STORE,    /* running, but not applying committed entries */
+    FAILOVER_HEALTH_SERVICE,  /* running, but stalled or unreachable */
+    FAILOVER_HEALTH_STORE,    /* running, but its store does not work */
 };
 
 enum {

@@ -19,6 +19,13 @@ _Static_assert((int)FAILOVER_ORDER_DRAIN == STORE__ORDER_KIND__ORDER_DRAIN, "the
 
 /* ---- Node health ------------------------------------------------------------------------- */
 
+static enum failover_health failover_driver_impaired(enum impairment reason)
+{
+    return reason == IMPAIRMENT_STALLED || reason == IMPAIRMENT_UNREACHABLE
+               ? FAILOVER_HEALTH_SERVICE
+               : FAILOVER_HEALTH_STORE;
+}
+
 /* Returns false if the node has just recovered, but its NodeUp is not in the log yet. */
 static bool failover_driver_health(const struct node_view *view,
                                    const struct liveness *liveness, const Store__NodeRow *row,
@@ -31,6 +38,8 @@ static bool failover_driver_health(const struct node_view *view,
         *ret_health = FAILOVER_HEALTH_OK;
     else if (seen && seen->report.is_leaving)
         *ret_health = FAILOVER_HEALTH_STOPPED;
+    else if (!is_silent && seen->report.impairment)
+        *ret_health = failover_driver_impaired(seen->report.impairment);
     else if (is_silent || (!seen->is_up && row->node_id != view->self)) /* self has no link */
         *ret_health = FAILOVER_HEALTH_GONE;
     else if (seen->report.epoch != row->epoch)

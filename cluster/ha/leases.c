@@ -34,6 +34,7 @@ static bool leases_take(struct leases *l, uint64_t id, const struct cluster_repo
     const struct liveness_node_report health = {.epoch = report->epoch,
                                                 .applied_index = report->applied_index,
                                                 .stall_ms = report->stall_ms,
+                                                .is_releasing = report->is_releasing,
                                                 .gone = report->gone,
                                                 .gone_count = report->gone_count};
     return liveness_report(&l->liveness, id, &health, commit_index, now_ms);

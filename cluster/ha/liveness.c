@@ -73,7 +73,7 @@ bool liveness_report(struct liveness *l, uint64_t id, const struct liveness_node
     if (seen->gone_count > 0)
         memcpy(seen->gone, report->gone, seen->gone_count * sizeof(seen->gone[0]));
 
-    if (report->epoch == 0 || report->stall_ms >= LIVENESS_STALL_MS ||
+    if (report->epoch == 0 || report->is_releasing || report->stall_ms >= LIVENESS_STALL_MS ||
         late_ms > LIVENESS_LATE_MS) {
         seen->healthy_since_ms = 0;
         return is_news;

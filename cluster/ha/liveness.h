@@ -38,6 +38,7 @@ struct liveness_node_report {
     uint64_t epoch;         /* 0: it is not up yet */
     uint64_t applied_index; /* of the log */
     uint64_t stall_ms;      /* longest stall of any of its threads */
+    bool is_releasing;      /* it cannot serve, and sends its clients away */
     const uint64_t *gone;   /* nodes it considers dead; borrowed for the call */
     size_t gone_count;
 };

@@ -4,9 +4,12 @@
 #include <string.h>
 
 #include "cluster/ha/placement.h"
+#include "cluster/ha/self_check.h"
 
 bool observed_state_answers(const struct cluster_node *node)
 {
+    if (node->report.is_releasing && impairment_stops_voting(node->report.impairment))
+        return false;
     return node->is_self || (node->is_up && node->silent_ms <= OBSERVED_STATE_SILENT_MS);
 }
 
@@ -50,7 +53,10 @@ static void observed_state_set(const struct cluster_nodes *nodes, struct cluster
     node->is_down = !observed_state_answers(node);
     if (node->state == FAILOVER_UNKNOWN)
         return;
-    if (node->is_down) {
+    if (node->report.is_releasing && node->silent_ms <= OBSERVED_STATE_SILENT_MS) {
+        node->state = node->group[0] ? FAILOVER_FAILED_OVER_NO_SERVICES : FAILOVER_FAILED_MODE;
+        node->state_reason = FAILOVER_CRITICAL_SERVICE_DOWN;
+    } else if (node->is_down) {
         node->state_reason = node->state == FAILOVER_DOWN ? node->state_reason : FAILOVER_LOST;
         node->state = FAILOVER_DOWN;
     } else if (observed_state_is_backup(nodes, node)) {
@@ -84,9 +90,23 @@ const struct cluster_node *observed_state_find(const struct cluster_nodes *nodes
     return NULL;
 }
 
+static bool observed_state_serves(const struct cluster_nodes *nodes, uint64_t id)
+{
+    for (size_t i = 0; i < nodes->count; i++)
+        if (nodes->nodes[i].id == id)
+            return self_check_can_serve(&nodes->nodes[i]);
+    return false;
+}
+
 void observed_state_place(const struct cluster_nodes *nodes, struct placement *placement)
 {
     for (size_t i = 0; i < placement->count; i++) {
+        if (nodes && nodes->own.is_releasing) {
+            placement->nodes[i].state = observed_state_serves(nodes, placement->nodes[i].id)
+                                            ? FAILOVER_NORMAL
+                                            : FAILOVER_DOWN;
+            continue;
+        }
         const struct cluster_node *node = observed_state_find(nodes, placement->nodes[i].id);
         if (node)
             placement->nodes[i].state = node->is_down ? FAILOVER_DOWN : node->state;

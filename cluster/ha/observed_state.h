@@ -16,7 +16,8 @@ enum {
     OBSERVED_STATE_LINK_MS = 10000,  /* and this long for those whose link has not failed */
 };
 
-/* Whether the node is this one, or is linked and sends heartbeats. */
+/* Whether the node is this one, or is linked and sends heartbeats. A node that has released its
+ * clients and cannot vote does not count. */
 bool observed_state_answers(const struct cluster_node *node);
 
 /* Sets is_awaited. up_ms: the time since this node opened its links. */
@@ -34,5 +35,7 @@ void observed_state_apply(struct cluster_nodes *nodes, const struct cluster_node
 /* The node, if its state is an observed one; otherwise NULL. nodes may be NULL. */
 const struct cluster_node *observed_state_find(const struct cluster_nodes *nodes, uint64_t id);
 
-/* Copies the observed states into a placement that was read from the store. */
+/* Copies the observed states into a placement that was read from the store. A node that
+ * releases its clients cannot rely on its store, so there only the nodes that can serve count
+ * as serving. */
 void observed_state_place(const struct cluster_nodes *nodes, struct placement *placement);

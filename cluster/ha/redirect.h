@@ -36,6 +36,7 @@ struct redirect {
     struct placement placement;
     struct redirect_node nodes[PLACEMENT_NODES_MAX]; /* nodes that clients can reach */
     size_t count;
+    bool is_releasing; /* this node cannot serve (self_check.h); set by the owner */
 };
 
 /* self: this node's id. Returns 0, or an error without changing anything. Repeat it after a

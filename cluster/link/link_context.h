@@ -7,8 +7,10 @@
 #include "cluster/link/cluster_types.h"
 #include "proto/rpc/rpc_call.h"
 
+struct cluster_report;
 struct file_service;
 struct link_forward;
+struct links;
 struct loop;
 struct replica;
 
@@ -18,7 +20,9 @@ struct link_context {
     struct replica *replica;
     struct file_service *files;
     struct link_forward *forward;
-    const char *kind; /* of this node; may be NULL */
+    struct links *const *links;          /* points to NULL once they are closed */
+    const struct cluster_report *report; /* this node's latest */
+    const char *kind;                    /* of this node; may be NULL */
     struct cluster_limits limits;
 };
 

@@ -377,13 +377,18 @@ void component_service_refresh(struct component_service *s, const struct c2s_lim
     }
 }
 
+void component_service_end_all(struct component_service *s)
+{
+    SLIST_EACH (c, &s->components, entry)
+        component_end(c, STREAM_ERROR_SYSTEM_SHUTDOWN, NULL);
+}
+
 void component_service_close(struct component_service *s, void (*closed)(void *arg), void *arg)
 {
     s->is_closing = true;
     s->closed = closed;
     s->closed_arg = arg;
-    SLIST_EACH (c, &s->components, entry)
-        component_end(c, STREAM_ERROR_SYSTEM_SHUTDOWN, NULL);
+    component_service_end_all(s);
     if (!SLIST_EMPTY(&s->components))
         return;
     closed(arg);

@@ -36,6 +36,9 @@ void component_service_refresh(struct component_service *s, const struct c2s_lim
 /* Closes all connections. closed() is called when the last is gone and the service is freed. */
 void component_service_close(struct component_service *s, void (*closed)(void *arg), void *arg);
 
+/* Ends every connection with system-shutdown. */
+void component_service_end_all(struct component_service *s);
+
 /* Takes ownership of an accepted socket. ended() is called once when the connection is gone. */
 void component_open(struct component_service *s, int fd, const struct sockaddr_storage *peer,
                     void (*ended)(void *arg), void *arg);

@@ -30,6 +30,7 @@ struct log_writer_request {
     uint64_t index;
     struct log_record_snapshot install; /* index 0: none */
     struct strbuf configuration;        /* storage for install.configuration */
+    struct strbuf positions;            /* empty: unchanged */
     struct strbuf entries;              /* u64 term, u32 size, u8 type, payload; big-endian */
 };
 
@@ -43,6 +44,7 @@ struct log_writer_report {
 void log_writer_request_free(struct log_writer_request *request)
 {
     strbuf_done(&request->configuration);
+    strbuf_done(&request->positions);
     strbuf_done(&request->entries);
     free(request);
 }
@@ -97,6 +99,8 @@ void log_writer_request_put(struct log_writer_request *request, struct raftdb *r
         raftdb_batch_truncate(raftdb, request->truncate_from);
     if (request->install.index)
         raftdb_batch_install(raftdb, &request->install);
+    if (request->positions.size)
+        raftdb_batch_positions(raftdb, strbuf_span(&request->positions));
     uint64_t index = request->index;
     for (; cursor_left(&c) > 0; index++) {
         struct log_record record;
@@ -150,6 +154,16 @@ void log_writer_request_install(struct log_writer_request *request,
     strbuf_add(&request->configuration, snapshot->configuration);
     request->install = *snapshot;
     request->install.configuration = strbuf_span(&request->configuration);
+}
+
+void log_writer_request_positions(struct log_writer_request *request, struct span positions)
+{
+    strbuf_add(&request->positions, positions);
+}
+
+struct loop *log_writer_loop(const struct log_writer *w)
+{
+    return w->loop;
 }
 
 void log_writer_append(struct log_writer *w, struct log_writer_request *request)

@@ -38,6 +38,9 @@ void log_writer_request_add(struct log_writer_request *request,
 void log_writer_request_install(struct log_writer_request *request,
                                 const struct log_record_snapshot *snapshot);
 
+/* Also replaces the record of raftdb_read_positions(); the bytes are copied. */
+void log_writer_request_positions(struct log_writer_request *request, struct span positions);
+
 /* Adds the request to the log's open batch and frees it. Returns the generation and index that
  * the batch reaches. */
 void log_writer_request_put(struct log_writer_request *request, struct raftdb *raftdb,
@@ -46,6 +49,9 @@ void log_writer_request_free(struct log_writer_request *request);
 
 /* Queues the request. Never refuses: the caller limits the requests in flight. */
 void log_writer_append(struct log_writer *w, struct log_writer_request *request);
+
+/* The writing thread's loop, for loop_beat(); borrowed. */
+struct loop *log_writer_loop(const struct log_writer *w);
 
 /* Writes the queued requests, then joins the thread. Reports not delivered before the owning
  * loop stopped are discarded. NULL is fine. */

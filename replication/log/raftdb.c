@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/event/atomic_cell.h"
 #include "base/sys/faults.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -19,6 +20,7 @@ struct raftdb {
     uint64_t node_id, loaded_max;
     char *node_name;
     bool is_new;
+    struct atomic_cell is_lost;
     rocksdb_writeoptions_t *synced;
     rocksdb_readoptions_t *reading;
     rocksdb_writebatch_t *batch; /* log writer only */
@@ -27,6 +29,24 @@ struct raftdb {
     bool is_failed;              /* log writer only */
     bool is_meta_failed;         /* replication thread only */
 };
+
+bool raftdb_is_lost(const struct raftdb *db)
+{
+    return atomic_cell_get(&db->is_lost);
+}
+
+void raftdb_note_lost(const struct raftdb *db)
+{
+    atomic_cell_set(UNCONST(&db->is_lost), true);
+}
+
+/* Passes on the result of a read or write, and remembers damage. */
+static int raftdb_result(const struct raftdb *db, int rc)
+{
+    if (rc == ERR_CORRUPT)
+        raftdb_note_lost(db);
+    return rc;
+}
 
 /* ---- Metadata ---------------------------------------------------------------------------- */
 
@@ -40,7 +60,7 @@ static int raftdb_get_meta(const struct raftdb *db, char what, struct strbuf *ke
     char *found = rocksdb_get_cf(db->rocks.db, db->reading, db->rocks.families[FAMILY_META],
                                  key->data, key->size, &size, &error);
     if (error)
-        return rocks_error(error, NULL);
+        return raftdb_result(db, rocks_error(error, NULL));
     strbuf_clear(value);
     if (!found)
         return 0;
@@ -62,7 +82,7 @@ static int raftdb_write_synced(const struct raftdb *db, rocksdb_writebatch_t *ba
         return ERR_STORAGE;
     char *error = NULL;
     rocksdb_write(db->rocks.db, db->synced, batch, &error);
-    return rocks_error(error, NULL);
+    return raftdb_result(db, rocks_error(error, NULL));
 }
 
 static void raftdb_add_vote(const struct raftdb *db, rocksdb_writebatch_t *batch,
@@ -118,8 +138,23 @@ int raftdb_get_aside(const struct raftdb *db, uint64_t *ret_index)
     CLEANUP(strbuf_done) struct strbuf value = {0};
     *ret_index = 0;
     const int rc = raftdb_get_meta(db, 'a', &key, &value);
-    return rc > 0 ? log_record_parse_place(strbuf_span(&value), strbuf_span(&key), ret_index)
-                  : rc;
+    return raftdb_result(
+        db, rc > 0 ? log_record_parse_place(strbuf_span(&value), strbuf_span(&key), ret_index)
+                   : rc);
+}
+
+void raftdb_read_positions(const struct raftdb *db, struct strbuf *ret_bytes)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    (void)raftdb_get_meta(db, 'p', &key, ret_bytes);
+}
+
+void raftdb_batch_positions(struct raftdb *db, struct span bytes)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    log_record_meta_key(&key, db->group, 'p');
+    rocksdb_writebatch_put_cf(db->batch, db->rocks.families[FAMILY_META], key.data, key.size,
+                              bytes.ptr, bytes.size);
 }
 
 int raftdb_mark_diverged(struct raftdb *db, uint64_t index)
@@ -207,16 +242,15 @@ int raftdb_read(const struct raftdb *db, uint64_t index, struct strbuf *buffer,
     char *error = NULL;
     rocksdb_pinnableslice_t *found = rocksdb_get_pinned_cf(
         db->rocks.db, db->reading, db->rocks.families[FAMILY_LOG], key, sizeof(key), &error);
-    if (error)
-        return rocks_error(error, NULL);
     if (!found)
-        return ERR_CORRUPT;
+        return raftdb_result(db, error ? rocks_error(error, NULL) : ERR_CORRUPT);
     size_t size = 0;
     const char *value = rocksdb_pinnableslice_value(found, &size);
     strbuf_clear(buffer);
     strbuf_add(buffer, span_of(value, size));
     rocksdb_pinnableslice_destroy(found);
-    return log_record_parse(strbuf_span(buffer), span_of(key, sizeof(key)), ret_record);
+    return raftdb_result(
+        db, log_record_parse(strbuf_span(buffer), span_of(key, sizeof(key)), ret_record));
 }
 
 static rocksdb_iterator_t *raftdb_seek(const struct raftdb *db, uint64_t index)
@@ -253,7 +287,7 @@ int raftdb_read_run(const struct raftdb *db, uint64_t from, uint64_t to, struct 
     rocksdb_iter_get_error(it, &error);
     rocksdb_iter_destroy(it);
     const int rc = rocks_error(error, NULL);
-    return rc == 0 && run->count == 0 ? ERR_CORRUPT : rc;
+    return raftdb_result(db, rc == 0 && run->count == 0 ? ERR_CORRUPT : rc);
 }
 
 /* ---- Boot ----------------------------------------------------------------------------- */
@@ -295,7 +329,7 @@ static int raftdb_load_meta(struct raftdb *db, struct raftdb_boot *boot, struct 
     }
     if (rc < 0)
         strbuf_add_text(why, "the log's term, vote or snapshot record is damaged");
-    return rc;
+    return raftdb_result(db, rc);
 }
 
 struct log_walk {
@@ -354,7 +388,7 @@ static int raftdb_walk(struct raftdb *db,
     else if (error)
         rocksdb_free(error);
     boot->last_index = walk.next - 1;
-    return rc;
+    return raftdb_result(db, rc);
 }
 
 int raftdb_load(struct raftdb *db,
@@ -378,7 +412,7 @@ int raftdb_load(struct raftdb *db,
     if (boot.last_index < boot.snapshot.index) {
         strbuf_printf(why, "the log ends at entry %" PRIu64 ", before its snapshot at %" PRIu64,
                       boot.last_index, boot.snapshot.index);
-        return ERR_CORRUPT;
+        return raftdb_result(db, ERR_CORRUPT);
     }
     *ret_boot = boot;
     return 0;

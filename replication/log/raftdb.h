@@ -78,6 +78,14 @@ int raftdb_clear_aside(struct raftdb *db);
 int raftdb_mark_diverged(struct raftdb *db, uint64_t index);
 #define RAFTDB_LOST UINT64_MAX /* as index: the cluster was recovered without this node */
 
+/* Whether the log has lost what it had synced: a read found damage, or raftdb_note_lost() was
+ * called. Any thread. */
+bool raftdb_is_lost(const struct raftdb *db);
+void raftdb_note_lost(const struct raftdb *db);
+
+/* Reads what raftdb_batch_positions() wrote last; nothing if that fails. */
+void raftdb_read_positions(const struct raftdb *db, struct strbuf *ret_bytes);
+
 /* Reads one entry into buffer, which the payload points to. ERR_CORRUPT if it is missing or
  * damaged. */
 int raftdb_read(const struct raftdb *db, uint64_t index, struct strbuf *buffer,
@@ -102,6 +110,7 @@ int raftdb_read_run(const struct raftdb *db, uint64_t from, uint64_t to,
 /* These add to the database's single, reused batch. */
 void raftdb_batch_truncate(struct raftdb *db, uint64_t from);
 void raftdb_batch_put(struct raftdb *db, uint64_t index, const struct log_record *r);
+void raftdb_batch_positions(struct raftdb *db, struct span bytes);
 /* Empties the log and starts it after this snapshot, whose state is staged. */
 void raftdb_batch_install(struct raftdb *db, const struct log_record_snapshot *snapshot);
 /* Writes the batch, syncs it and empties it. After a failure all later writes fail, because the

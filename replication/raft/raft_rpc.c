@@ -173,7 +173,34 @@ void raft_rpc_format(const struct raft_rpc *m, struct strbuf *out)
         wire.body_case = RAFT__MESSAGE__BODY_TERM_ANSWER;
         wire.term_answer = &term_answer;
         break;
+    case RAFT_RPC_POSITION:
+        break;
     }
+    rpc_message_pack(&wire.base, out);
+}
+
+static Raft__Position__Mark format_mark(const struct positions_mark *mark)
+{
+    Raft__Position__Mark wire = RAFT__POSITION__MARK__INIT;
+    wire.boot_id = mark->boot_id;
+    wire.term = mark->term;
+    wire.index = mark->index;
+    return wire;
+}
+
+/* Protocol Buffers merges messages that follow each other. */
+void raft_rpc_add_position(const struct positions_report *position, struct strbuf *out)
+{
+    Raft__Message wire = RAFT__MESSAGE__INIT;
+    Raft__Position body = RAFT__POSITION__INIT;
+    Raft__Position__Mark start = format_mark(&position->start),
+                         now = format_mark(&position->now),
+                         yours = format_mark(&position->yours);
+    body.start = &start;
+    body.now = &now;
+    body.yours = &yours;
+    body.acknowledged = position->acknowledged;
+    wire.position = &body;
     rpc_message_pack(&wire.base, out);
 }
 
@@ -280,8 +307,15 @@ static int parse_other(const Raft__Message *wire, struct arena *arena, struct ra
         ret->round = wire->term_answer->round;
         return 0;
     default:
-        return ERR_PROTOCOL;
+        ret->kind = RAFT_RPC_POSITION;
+        return wire->position ? 0 : ERR_PROTOCOL;
     }
+}
+
+static struct positions_mark parse_mark(const Raft__Position__Mark *wire)
+{
+    return wire ? (struct positions_mark){wire->boot_id, wire->term, wire->index}
+                : (struct positions_mark){0};
 }
 
 static int unpack(struct span bytes, struct arena *arena, ProtobufCMessage **ret_wire)
@@ -315,6 +349,11 @@ int raft_rpc_parse(struct span bytes, struct arena *arena, struct raft_rpc *ret_
         return rc;
     const Raft__Message *wire = (const Raft__Message *)unpacked;
     struct raft_rpc m = {.group = wire->group, .term = wire->term};
+    if (outer->position)
+        m.position = (struct positions_report){.start = parse_mark(outer->position->start),
+                                               .now = parse_mark(outer->position->now),
+                                               .yours = parse_mark(outer->position->yours),
+                                               .acknowledged = outer->position->acknowledged};
     if (parse_consensus(wire, arena, &m.consensus)) {
         m.consensus.term = wire->term;
         m.consensus.version = (uint8_t)wire->version;

@@ -7,6 +7,7 @@
 #include "base/util/arena.h"
 #include "base/util/strbuf.h"
 #include "replication/raft/consensus.h"
+#include "replication/raft/positions.h"
 
 enum raft_rpc_kind {
     RAFT_RPC_CONSENSUS,
@@ -15,6 +16,7 @@ enum raft_rpc_kind {
     RAFT_RPC_READ_ANSWER, /* round, index */
     RAFT_RPC_TERM_ASK,    /* round, term */
     RAFT_RPC_TERM_ANSWER, /* round, term */
+    RAFT_RPC_POSITION,    /* nothing but the position */
 };
 
 enum {
@@ -29,10 +31,14 @@ struct raft_rpc {
     const struct span *entries;
     size_t entry_count;
     uint64_t round, index, term;
+    struct positions_report position; /* only parsed; start.boot_id 0: there is none */
 };
 
 /* Adds the message to out. An AppendEntries message with may_compress is compressed. */
 void raft_rpc_format(const struct raft_rpc *m, struct strbuf *out);
+
+/* Adds a position to the message that out ends with. */
+void raft_rpc_add_position(const struct positions_report *position, struct strbuf *out);
 
 /* Returns 0 and the message, which points into the arena; ERR_TOO_BIG; or ERR_PROTOCOL for
  * invalid input. The limit applies after decompression too.

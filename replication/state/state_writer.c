@@ -210,3 +210,8 @@ void state_writer_close(struct state_writer *w)
     }
     free(w);
 }
+
+struct loop *state_writer_loop(const struct state_writer *w)
+{
+    return w->loop;
+}

@@ -38,3 +38,6 @@ bool state_writer_copy(struct state_writer *w, const char *path, state_writer_co
 
 /* Stops and joins the thread, and completes a flush in progress. NULL is fine. */
 void state_writer_close(struct state_writer *w);
+
+/* The writing thread's loop, for loop_beat(); borrowed. */
+struct loop *state_writer_loop(const struct state_writer *w);

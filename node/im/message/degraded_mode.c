@@ -9,6 +9,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/message/degraded_send.h"
+#include "node/im/session/drain.h"
 #include "node/im/spool/spool.h"
 #include "node/im/stream/session_input.h"
 #include "replication/replica.h"
@@ -59,8 +60,13 @@ static void degraded_mode_look(struct wheel_timer *t, void *arg)
     replica_status(im_replica(w->im), &status);
     wheel_set(loop_wheel(w->loop), t, now_ms + DEGRADED_MODE_LOOK_MS);
     degraded_mode_trim(o, now_ms);
-    if (o->is_on && w->im->config.nodes_changed) /* no log entry can report node changes now */
+    /* No log entry can report node changes now. */
+    if ((o->is_on || o->is_releasing || status.health.is_releasing) &&
+        w->im->config.nodes_changed)
         w->im->config.nodes_changed(w->im->config.arg);
+    o->is_releasing = status.health.is_releasing;
+    if (o->is_releasing)
+        drain_release(w);
     if (status.leader_id != 0) {
         const bool is_over = o->is_on || o->has_stalled;
         if (o->is_on && w->index == 0)
@@ -76,13 +82,20 @@ static void degraded_mode_look(struct wheel_timer *t, void *arg)
     if (now_ms - o->since_ms >= DEGRADED_MODE_TIMEOUT_MS)
         degraded_mode_begin(o);
     o->is_total = o->is_on && status.is_needed;
-    o->is_lasting = o->is_total || now_ms - o->since_ms >= DEGRADED_MODE_LASTING_MS;
+    o->is_lasting =
+        o->is_total || (o->is_on && now_ms - o->since_ms >= DEGRADED_MODE_LASTING_MS);
     if (o->is_on)
         degraded_mode_each_session(w, degraded_send_session);
 }
 
 void degraded_mode_begin(struct degraded_mode *o)
 {
+    struct replica_status status;
+    replica_status(im_replica(o->worker->im), &status);
+    if (status.health.is_releasing || status.health.has_quorum_elsewhere) {
+        degraded_mode_stalled(o);
+        return;
+    }
     if (!o->is_on && o->worker->index == 0)
         log_warn("im: no quorum, degraded mode begins",
                  LOG_STR("messages", o->worker->has_spool ? "spooled" : "held in memory"));

@@ -3,6 +3,9 @@
  * (spool.h) and are sent as early copies (early_delivery.h). Other durable requests are
  * refused. Presence is unaffected.
  *
+ * It does not begin while other nodes can take the clients: early copies would be doubled when
+ * they move.
+ *
  * The spool needs command level 1. Until all nodes have it, messages wait in their session
  * instead.
  *
@@ -32,9 +35,10 @@ struct degraded_mode {
     struct hashmap failed_resumes; /* set of bare JIDs */
     uint64_t failed_resume_ms;     /* the last addition to it */
     bool is_on;
-    bool is_total;    /* is_on, and the other nodes cannot have a quorum either */
-    bool is_lasting;  /* is_total, or a long outage: stop waiting for the log */
-    bool has_stalled; /* some sessions need a retry at the next check */
+    bool is_total;     /* is_on, and the other nodes cannot have a quorum either */
+    bool is_lasting;   /* is_total, or a long outage: stop waiting for the log */
+    bool is_releasing; /* the node cannot serve, as of the last check */
+    bool has_stalled;  /* some sessions need a retry at the next check */
 };
 
 void degraded_mode_open(struct degraded_mode *o, struct im_worker *w);

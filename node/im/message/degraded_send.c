@@ -6,6 +6,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/message/delivery.h"
+#include "node/im/message/inbox.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/spool/spool.h"
 #include "node/im/spool/spool_send.h"
@@ -223,6 +224,9 @@ void degraded_send_session(struct session *s)
         session_teardown_disconnect(s);
     if (!w->has_spool)
         degraded_send_early_copies(s);
+    if (s->live.epoch == 0 && !s->is_ending && !s->flushed_to &&
+        live_session_takes_messages(&s->live))
+        inbox_flush(s);
     degraded_send_divert(s);
     if (w->has_spool && w->outage.is_lasting && outbound_queue_waive_marks(&s->outbound))
         session_output_pump(s);

@@ -72,6 +72,8 @@ static bool inbox_flush_row(uint64_t index, const Store__InboxRow *row, void *ar
 void inbox_flush(struct session *s)
 {
     struct inbox_walk walk = {s->user, s, s->worker->feed.position};
+    if (s->is_resuming && (s->live.epoch || !s->worker->outage.is_total))
+        return;
     s->flushed_to = walk.position;
     const int rc =
         read_inbox(im_view(s->worker->im), user_name(s->user), 0, inbox_flush_row, &walk);

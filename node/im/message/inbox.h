@@ -9,7 +9,9 @@
 struct session;
 struct user;
 
-/* Call on the session's first presence with a non-negative priority. */
+/* Call on the session's first presence with a non-negative priority. A session whose claim is
+ * not committed gets nothing, unless no other node can have a quorum and deliver the same rows.
+ */
 void inbox_flush(struct session *s);
 
 /* Sends rows that no session holds to all sessions that accept messages. */

@@ -296,8 +296,7 @@ void availability_receive(struct session *s)
 {
     s->live.is_receiver = true;
     live_send_update(s, 0, NULL);
-    if (!s->is_resuming)
-        inbox_flush(s);
+    inbox_flush(s);
     spool_backlog_flush(s->worker, s->live.bare);
     read_roster_subscriptions(im_view(s->worker->im), s->live.bare, availability_show_request,
                               s);
@@ -316,7 +315,7 @@ void availability_set(struct session *s, uint64_t n, struct presence *p)
         availability_show(s->user, l, n, availability_made(l, p, SPAN_NONE), NULL);
         if (is_first)
             availability_arrived(s);
-        if (l->shown->priority >= 0 && !s->flushed_to && !s->is_resuming)
+        if (l->shown->priority >= 0 && !s->flushed_to)
             inbox_flush(s);
         if (!took_messages)
             spool_backlog_flush(s->worker, l->bare);

@@ -163,7 +163,7 @@ static void binding_settle(struct session *s, const Store__SessionRow *row)
     if (row->claim_index > w->feed.position)
         feed_follow(w, row->claim_index);
     outbound_queue_ask_again(&s->outbound);
-    if (live_session_takes_messages(&s->live) && !s->flushed_to)
+    if (live_session_takes_messages(&s->live))
         inbox_flush(s);
     live_send_update(s, 0, NULL);
     progress_flush_session(s);

@@ -148,7 +148,9 @@ static void claim_answered(struct proposal *p, void *owner)
     struct im_worker *w = r->worker;
     /* A resume in degraded mode fails fast, so that the client can log in again. */
     const bool is_urgent = r->resumed && w->outage.is_on;
-    const bool is_provisional = r->bound && r->session && claim_is_wanted(r);
+    /* The inbox rows that a client has confirmed can be deleted only under a claim. */
+    const bool is_provisional =
+        r->bound && r->session && (claim_is_wanted(r) || r->session->confirmed_count > 0);
     const bool may_wait = is_provisional || (!r->is_cancelled && r->tries < CLAIM_TRIES_MAX);
     if (claim_may_go_again(p) && r->is_claim && may_wait && !is_urgent && !w->is_closing) {
         const bool is_slow = is_provisional && w->outage.is_on;

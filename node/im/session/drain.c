@@ -59,3 +59,21 @@ void drain_follow(struct drain *d, bool is_drained)
     else
         drain_close(d);
 }
+
+void drain_release(struct im_worker *w)
+{
+    struct session *chosen[DRAIN_RELEASE_CLIENTS];
+    size_t count = 0, position = 0;
+    void *value = NULL;
+    while (count < DRAIN_RELEASE_CLIENTS && hashmap_next(&w->sessions, &position, NULL, &value))
+        if (((const struct session *)value)->frontend)
+            chosen[count++] = value;
+    /* Unlike in a drain, the node that resumes a session may have no stream to this one. */
+    for (size_t i = 0; i < count; i++) {
+        struct session *s = chosen[i];
+        if (s->frontend && s->is_resumable && s->outbound.has_acks && s->live.epoch)
+            session_teardown_disconnect(s);
+        else
+            session_teardown_end(s, SESSION_END_SHUTDOWN);
+    }
+}

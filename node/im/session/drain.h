@@ -7,6 +7,9 @@
  * A client that reconnects here is assumed to have no alternative. It is served, and
  * disconnected again after DRAIN_STAY_MS.
  *
+ * A node that cannot serve (cluster/ha/self_check.h) releases its clients the same way, but
+ * within seconds and without exceptions.
+ *
  * Threads: the owning worker. */
 #pragma once
 
@@ -19,9 +22,10 @@ struct im_worker;
 
 enum {
     DRAIN_TICK_MS = 250,
-    DRAIN_TICK_CLIENTS = 50, /* across all workers: 200 per second */
-    DRAIN_GRACE_MS = 2000,   /* logins this soon after the drain began are not reconnects */
-    DRAIN_STAY_MS = 300000,  /* for clients that reconnect */
+    DRAIN_TICK_CLIENTS = 50,      /* across all workers: 200 per second */
+    DRAIN_RELEASE_CLIENTS = 1024, /* of one worker, when the node cannot serve */
+    DRAIN_GRACE_MS = 2000,  /* logins this soon after the drain began are not reconnects */
+    DRAIN_STAY_MS = 300000, /* for clients that reconnect */
 };
 
 struct drain {
@@ -35,3 +39,6 @@ void drain_close(struct drain *d);
 
 /* Applies the current drain state from the log. */
 void drain_follow(struct drain *d, bool is_drained);
+
+/* Disconnects the next clients of a node that cannot serve. */
+void drain_release(struct im_worker *w);

@@ -316,6 +316,11 @@ void spool_replay(struct spool *spool, void (*each)(struct packet *p, void *arg)
         (struct spool_call){.message.deliver = spool_replay_arrived, .each = each, .arg = arg});
 }
 
+struct loop *spool_loop(const struct spool *spool)
+{
+    return spool->loop;
+}
+
 uint64_t spool_committed(const struct spool *spool)
 {
     return atomic_cell_get(&spool->committed);

@@ -56,6 +56,9 @@ void spool_confirm(struct spool *spool, uint64_t sequence);
  * is neither confirmed nor committed. each() takes the packet. */
 void spool_replay(struct spool *spool, void (*each)(struct packet *p, void *arg), void *arg);
 
+/* Its thread's loop, for loop_beat(); borrowed. */
+struct loop *spool_loop(const struct spool *spool);
+
 /* The sequence number up to which all messages are committed. */
 uint64_t spool_committed(const struct spool *spool);
 /* Whether messages from an outage are still uncommitted. New ones must then be spooled after

@@ -489,14 +489,19 @@ static void c2s_bosh_ended(void *arg)
     c2s_service_look_ended(s);
 }
 
+void c2s_service_end_logins(struct c2s_service *s)
+{
+    LIST_EACH (c, &s->connections, entry)
+        if (!c->is_bound && c->stream)
+            c2s_fail(c, STREAM_ERROR_SYSTEM_SHUTDOWN, NULL);
+}
+
 void c2s_service_close(struct c2s_service *s, void (*closed)(void *arg), void *arg)
 {
     s->is_closing = true;
     s->closed = closed;
     s->closed_arg = arg;
-    LIST_EACH (c, &s->connections, entry)
-        if (!c->is_bound && c->stream)
-            c2s_fail(c, STREAM_ERROR_SYSTEM_SHUTDOWN, NULL);
+    c2s_service_end_logins(s);
     if (s->bosh)
         bosh_context_close(s->bosh, c2s_bosh_ended, s);
     else

@@ -91,6 +91,9 @@ void c2s_service_set_limits(struct c2s_service *s, const struct c2s_limits *limi
  * closed() is called when the last is gone and the service is freed. */
 void c2s_service_close(struct c2s_service *s, void (*closed)(void *arg), void *arg);
 
+/* Ends the connections that have no session yet, with system-shutdown. */
+void c2s_service_end_logins(struct c2s_service *s);
+
 /* Whether the login queue is so long that accepting should pause. */
 bool c2s_service_is_full(const struct c2s_service *s);
 

@@ -74,15 +74,19 @@ bool c2s_redirect_choose(struct c2s *c, struct strbuf *ret_host)
     if (bytestream_tls_version(c->stream) &&
         c2s_redirect_to_peer(c, hints_claimed(c, &storage), ret_host))
         return true;
-    if (c->is_admitted || c->listener_kind == C2S_LISTENER_BOSH || !c2s_redirect_table(c) ||
-        !c2s_redirect_is_away(config))
+    const bool is_releasing = config->redirect && config->redirect->is_releasing;
+    if (c->listener_kind == C2S_LISTENER_BOSH || !c2s_redirect_table(c))
+        return is_releasing;
+    if (!is_releasing && (c->is_admitted || !c2s_redirect_is_away(config)))
         return false;
     c->is_admitted = true;
     const struct span user = hints_claimed(c, &storage);
     const struct redirect_node *node =
         redirect_choose(config->redirect, user.size ? user : span_of(&c->peer, sizeof(c->peer)),
                         c->is_direct_tls);
-    if (!node ||
+    if (!node)
+        return is_releasing;
+    if (!is_releasing &&
         !redirect_guard_take(config->redirect_guard, &c->peer, loop_now_ms(config->loop)))
         return false;
     if (c->web)

@@ -228,7 +228,8 @@ enum xmpp_stream_action xmpp_stream_opened(struct xmpp_stream *s,
     CLEANUP(strbuf_done) struct strbuf host = {0};
     if (!s->is_authenticated && s->config.hooks->redirect &&
         s->config.hooks->redirect(&host, s->config.arg)) /* RFC 6120, 4.9.3.19 */
-        return xmpp_stream_redirect(s, strbuf_span(&host), out);
+        return host.size ? xmpp_stream_redirect(s, strbuf_span(&host), out)
+                         : xmpp_stream_fail(s, STREAM_ERROR_SYSTEM_SHUTDOWN, NULL, out);
     stream_offer(s, out);
     return XMPP_STREAM_CONTINUE;
 }

@@ -49,7 +49,8 @@ struct xmpp_stream_hooks {
     /* Mechanisms for the domain on this connection. */
     void (*offer)(struct span domain, struct xmpp_stream_offer *ret_offer, void *arg);
     /* Whether to redirect the client (see-other-host): appends host:port, or a URI on a framed
-     * stream. Called for each header before login. NULL: never. */
+     * stream; nothing, to refuse it with system-shutdown. Called for each header before login.
+     * NULL: never. */
     bool (*redirect)(struct strbuf *ret_host, void *arg);
 };
 
