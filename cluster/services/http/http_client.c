@@ -13,16 +13,23 @@
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 
+enum { HTTP_CLIENT_SILENCE_SHARE = 3 }; /* 1/n of the timeout, on a kept connection */
+
 struct http_client {
     struct loop *loop;
     CURLM *multi;
+    CURLSH *pool; /* the kept connections; NULL: none yet */
     struct wheel_timer timer;
     LIST_HEAD(, http_client_transfer) transfers;
 };
 
 struct http_client_transfer {
     LIST_ENTRY(http_client_transfer) entry;
+    struct http_client *client;
     CURL *easy;
+    CURLSH *pool; /* the client's, or one that it has given up; NULL: none */
+    struct wheel_timer silence;
+    uint32_t silence_ms; /* 0: the request is not sent again */
     struct curl_slist *headers;
     struct strbuf request, response; /* both may hold secrets */
     struct strbuf networks;
@@ -59,14 +66,88 @@ static enum http_client_outcome http_client_outcome_of(CURLcode code)
     }
 }
 
-static void http_client_finish(struct http_client *client, struct http_client_transfer *t,
-                               CURLcode code)
+/* ---- Kept connections ------------------------------------------------------------------- */
+
+static void http_client_join_pool(struct http_client_transfer *t)
+{
+    struct http_client *client = t->client;
+    if (!client->pool) {
+        client->pool = curl_share_init();
+        if (curl_share_setopt(client->pool, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT))
+            abort(); /* out of memory */
+    }
+    t->pool = client->pool;
+    (void)curl_easy_setopt(t->easy, CURLOPT_SHARE, t->pool);
+}
+
+/* Stops the transfer. After silence, later requests get a new pool: libcurl would use an HTTP/2
+ * connection again, and the idle ones have probably shared its fate. */
+static void http_client_detach(struct http_client_transfer *t, bool was_silent)
+{
+    struct http_client *client = t->client;
+    wheel_cancel(loop_wheel(client->loop), &t->silence);
+    (void)curl_multi_remove_handle(client->multi, t->easy);
+    (void)curl_easy_setopt(t->easy, CURLOPT_SHARE, NULL);
+    if (was_silent && t->pool == client->pool)
+        client->pool = NULL;
+    if (t->pool && t->pool != client->pool)
+        (void)curl_share_cleanup(t->pool); /* refused until its last transfer has left */
+}
+
+static void http_client_on_silence(struct wheel_timer *timer, void *arg)
+{
+    struct http_client_transfer *t = arg;
+    (void)timer;
+    http_client_detach(t, true);
+    t->silence_ms = 0;
+    http_client_join_pool(t);
+    if (curl_multi_add_handle(t->client->multi, t->easy) != CURLM_OK)
+        abort(); /* out of memory */
+}
+
+/* The request has a connection, and is about to be sent. */
+static int http_client_on_connection(void *arg, const char *remote, const char *local,
+                                     int remote_port, int local_port)
+{
+    struct http_client_transfer *t = arg;
+    long opened = 0;
+    (void)remote, (void)local, (void)remote_port, (void)local_port;
+    (void)curl_easy_getinfo(t->easy, CURLINFO_NUM_CONNECTS, &opened);
+    if (opened == 0 && t->silence_ms)
+        loop_timer_after(t->client->loop, &t->silence, t->silence_ms);
+    else
+        wheel_cancel(loop_wheel(t->client->loop), &t->silence);
+    return CURL_PREREQFUNC_OK;
+}
+
+static size_t http_client_on_header(const char *bytes, size_t one, size_t size, void *arg)
+{
+    struct http_client_transfer *t = arg;
+    (void)bytes, (void)one;
+    wheel_cancel(loop_wheel(t->client->loop), &t->silence);
+    return size;
+}
+
+static void http_client_keep_connection(struct http_client_transfer *t, uint32_t timeout_ms)
+{
+    t->silence = (struct wheel_timer){.expired = http_client_on_silence, .arg = t};
+    t->silence_ms = timeout_ms / HTTP_CLIENT_SILENCE_SHARE;
+    http_client_join_pool(t);
+    (void)curl_easy_setopt(t->easy, CURLOPT_PREREQFUNCTION, http_client_on_connection);
+    (void)curl_easy_setopt(t->easy, CURLOPT_PREREQDATA, t);
+    (void)curl_easy_setopt(t->easy, CURLOPT_HEADERFUNCTION, http_client_on_header);
+    (void)curl_easy_setopt(t->easy, CURLOPT_HEADERDATA, t);
+}
+
+/* ---- Responses -------------------------------------------------------------------------- */
+
+static void http_client_finish(struct http_client_transfer *t, CURLcode code)
 {
     long status = 0;
     curl_off_t retry_s = 0;
     (void)curl_easy_getinfo(t->easy, CURLINFO_RETRY_AFTER, &retry_s);
     (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
-    (void)curl_multi_remove_handle(client->multi, t->easy);
+    http_client_detach(t, code == CURLE_OPERATION_TIMEDOUT);
     curl_easy_cleanup(t->easy);
     curl_slist_free_all(t->headers);
     LIST_REMOVE(t, entry);
@@ -101,7 +182,7 @@ static void http_client_drive(struct http_client *client, curl_socket_t fd, int 
         char *transfer = NULL;
         (void)curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &transfer);
         if (message->msg == CURLMSG_DONE)
-            http_client_finish(client, (void *)transfer, message->data.result);
+            http_client_finish((void *)transfer, message->data.result);
     }
 }
 
@@ -278,7 +359,8 @@ void http_client_send(struct http_client *client, const struct http_client_reque
     CURL *easy = curl_easy_init();
     if (!easy)
         abort();
-    *t = (struct http_client_transfer){.easy = easy,
+    *t = (struct http_client_transfer){.client = client,
+                                       .easy = easy,
                                        .headers = curl_slist_append(NULL, "Expect:"),
                                        .response_max = request->response_max,
                                        .done = done,
@@ -300,6 +382,8 @@ void http_client_send(struct http_client *client, const struct http_client_reque
     (void)curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, t->error);
     (void)curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, http_client_on_data);
     (void)curl_easy_setopt(easy, CURLOPT_WRITEDATA, t);
+    if (request->keeps_connection)
+        http_client_keep_connection(t, request->timeout_ms);
     if (request->networks) {
         strbuf_add_text(&t->networks, request->networks);
         (void)curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, http_client_open_socket);
@@ -343,7 +427,8 @@ void http_client_free(struct http_client *client)
     if (!client)
         return;
     LIST_EACH_SAFE (t, &client->transfers, entry)
-        http_client_finish(client, t, CURLE_ABORTED_BY_CALLBACK);
+        http_client_finish(t, CURLE_ABORTED_BY_CALLBACK);
+    (void)curl_share_cleanup(client->pool);
     (void)curl_multi_cleanup(client->multi);
     wheel_cancel(loop_wheel(client->loop), &client->timer);
     curl_global_cleanup();

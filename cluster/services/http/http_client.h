@@ -5,6 +5,10 @@
  * certificate and name are always verified. Redirects are not followed, and proxy variables of
  * the environment are ignored. Every request has a deadline and a limit on the response's size.
  *
+ * A kept connection may have gone silent. If no response begins on one within a third of the
+ * timeout, the client gives up all its kept connections, and sends the request once more with a
+ * new timeout. A request that times out ends the kept connections too.
+ *
  * Threads: the loop's own thread. */
 #pragma once
 
@@ -49,7 +53,7 @@ struct http_client_request {
     bool is_lookup;     /* EGRESS_LOOKUP in place of EGRESS_ACT (egress.h) */
     bool allows_http;
     /* Keeps the connection for later requests with the same `ca` and proxy. Not with `ca_file`
-     * or `networks`, whose changes it would outlive. */
+     * or `networks`, whose changes it would outlive. The request must be safe to repeat. */
     bool keeps_connection;
     bool prefers_http2;  /* and shares a kept connection among concurrent requests */
     uint32_t timeout_ms; /* for the whole request, name resolution included */

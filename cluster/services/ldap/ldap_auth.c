@@ -25,6 +25,8 @@ enum {
     LDAP_AUTH_REJECTING_MS =
         24 * 3600000, /* how long the server that rejected it is tried last */
     LDAP_AUTH_SERVER_SLOTS = 256,
+    LDAP_AUTH_SILENCE_MS = 1500, /* then a pooled connection is replaced */
+    LDAP_AUTH_TRUSTED_MS = 1000, /* after a response, a connection needs no probe */
 };
 
 struct ldap_auth {
@@ -218,17 +220,33 @@ static int ldap_auth_find(struct ldap_auth_attempt *a)
 {
     struct ldap_conn *c = &a->pair->search;
     if (ldap_conn_is_alive(c)) {
+        c->timeout_ms = LDAP_AUTH_SILENCE_MS;
         const int rc = ldap_auth_search(a);
         if (rc == 0)
             return 0;
-        if (rc != ERR_PROTOCOL) /* that one includes a lost connection */
+        if (rc == ERR_TIMEOUT)
+            ldap_pool_close_siblings(a->request->auth->connections, a->pair);
+        else if (rc != ERR_PROTOCOL) /* that one includes a lost connection */
             return ldap_auth_fail(a->request, c, rc);
     }
+    c->timeout_ms = LDAP_CONN_CONNECT_MS;
     int rc = ldap_auth_open_search(a);
     if (rc < 0)
         return rc;
     rc = ldap_auth_search(a);
     return rc < 0 ? ldap_auth_fail(a->request, c, rc) : 0;
+}
+
+/* A password is sent only once, so a pooled connection must first show that it works. */
+static bool ldap_auth_can_bind(struct ldap_auth_attempt *a)
+{
+    if (!ldap_conn_is_alive(&a->pair->bind))
+        return false;
+    if (monoclock_ms() - a->pair->bound_ms < LDAP_AUTH_TRUSTED_MS ||
+        ldap_conn_responds(&a->pair->bind, LDAP_AUTH_SILENCE_MS))
+        return true;
+    ldap_pool_close_siblings(a->request->auth->connections, a->pair);
+    return false;
 }
 
 /* Sets the request's result and returns 0, or returns a negative error if there is no verdict.
@@ -239,7 +257,7 @@ static int ldap_auth_bind(struct ldap_auth_attempt *a)
     struct ldap_conn *c = &a->pair->bind;
     struct ldap_conn_config anonymous = a->source->connection;
     anonymous.bind_dn = "";
-    int rc = ldap_conn_is_alive(c) ? 0 : ldap_conn_open(c, &anonymous, a->server);
+    int rc = ldap_auth_can_bind(a) ? 0 : ldap_conn_open(c, &anonymous, a->server);
     if (rc < 0)
         return ldap_auth_fail(r, c, rc);
     const uint64_t now_ms = monoclock_ms();
@@ -248,6 +266,9 @@ static int ldap_auth_bind(struct ldap_auth_attempt *a)
     a->is_password_sent = true;
     rc = ldap_conn_bind(c, strbuf_span(&a->match.dn).ptr, r->password,
                         (uint32_t)(r->deadline_ms - now_ms));
+    a->pair->bound_ms = monoclock_ms();
+    if (rc == ERR_TIMEOUT)
+        ldap_pool_close_siblings(r->auth->connections, a->pair);
     r->result = rc == 0            ? LDAP_AUTH_ACCEPTED
                 : rc == ERR_DENIED ? LDAP_AUTH_REJECTED
                                    : LDAP_AUTH_UNAVAILABLE;
@@ -269,7 +290,6 @@ static bool ldap_auth_ask_server(struct ldap_auth_request *r, const struct ldap_
         .server = server,
         .pair = ldap_pool_take(r->auth->connections, r->version, source->directory->uuid, uri)};
     a.pair->search.cancel = a.pair->bind.cancel = &r->auth->is_closing;
-    a.pair->search.timeout_ms = LDAP_CONN_CONNECT_MS;
     int rc = ldap_auth_find(&a);
     if (rc == 0) {
         /* Another LDAP ID means that the user ID now belongs to a different person. */

@@ -288,6 +288,16 @@ bool ldap_conn_is_alive(const struct ldap_conn *c)
            wanted.fd >= 0 && poll(&wanted, 1, 0) == 0;
 }
 
+bool ldap_conn_responds(struct ldap_conn *c, uint32_t timeout_ms)
+{
+    LDAPMessage *message = NULL;
+    int id = 0;
+    const bool has_response = ldap_whoami(c->ld, NULL, NULL, &id) == LDAP_SUCCESS &&
+                              ldap_conn_receive(c, "probe", id, timeout_ms, &message) > 0;
+    (void)ldap_msgfree(message);
+    return has_response;
+}
+
 void ldap_conn_close(struct ldap_conn *c)
 {
     if (c->ld)

@@ -47,6 +47,9 @@ int ldap_conn_open(struct ldap_conn *c, const struct ldap_conn_config *config, s
 /* Whether a connection without outstanding requests is open at both ends. Does not block. */
 bool ldap_conn_is_alive(const struct ldap_conn *c);
 
+/* Whether the server responds in time to "Who am I?" (RFC 4532), even with an error. */
+bool ldap_conn_responds(struct ldap_conn *c, uint32_t timeout_ms);
+
 /* Disconnects; the connection can be opened again. */
 void ldap_conn_close(struct ldap_conn *c);
 

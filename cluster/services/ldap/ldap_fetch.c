@@ -384,6 +384,24 @@ static void ldap_fetch_clear(struct ldap_fetch *f)
     arena_done(&f->arena);
 }
 
+/* Reads everything from one server. A connection that goes silent is replaced once. */
+static int ldap_fetch_from(struct ldap_fetch *f, struct ldap_conn *c, size_t server)
+{
+    for (bool is_repeated = false;; is_repeated = true) {
+        int rc = ldap_conn_open(c, &f->source->connection, server);
+        if (rc < 0)
+            return rc;
+        rc = ldap_schema_resolve(c, f->source, &f->schema);
+        if (rc == 0)
+            rc = ldap_fetch_users(f, c);
+        if (rc == 0 && f->source->directory->sync_groups)
+            rc = ldap_fetch_groups(f, c);
+        if (rc != ERR_TIMEOUT || is_repeated)
+            return rc;
+        ldap_fetch_clear(f);
+    }
+}
+
 void ldap_fetch_run(struct ldap_fetch *f)
 {
     const struct ldap_conn_config *config = &f->source->connection;
@@ -392,13 +410,7 @@ void ldap_fetch_run(struct ldap_fetch *f)
     f->rc = ERR_INVALID;
     for (size_t i = 0; i < config->server_count && f->rc != ERR_CLOSED; i++) {
         f->server = config->servers[i];
-        f->rc = ldap_conn_open(&c, config, i);
-        if (f->rc == 0)
-            f->rc = ldap_schema_resolve(&c, f->source, &f->schema);
-        if (f->rc == 0)
-            f->rc = ldap_fetch_users(f, &c);
-        if (f->rc == 0 && f->source->directory->sync_groups)
-            f->rc = ldap_fetch_groups(f, &c);
+        f->rc = ldap_fetch_from(f, &c, i);
         if (f->rc == 0) {
             hashmap_done(&f->users_by_name);
             return;

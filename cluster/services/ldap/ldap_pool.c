@@ -101,6 +101,15 @@ struct ldap_pool_pair *ldap_pool_take(struct ldap_pool *pool, uint64_t version,
     return pair;
 }
 
+void ldap_pool_close_siblings(struct ldap_pool *pool, const struct ldap_pool_pair *pair)
+{
+    rwlock_write(&pool->lock);
+    for (size_t i = pool->count; i-- > 0;)
+        if (span_equal(strbuf_span(&pool->idle[i]->key), strbuf_span(&pair->key)))
+            ldap_pool_free_pair(ldap_pool_remove(pool, i));
+    rwlock_leave(&pool->lock);
+}
+
 void ldap_pool_put(struct ldap_pool *pool, struct ldap_pool_pair *pair, struct loop *loop)
 {
     if (!pair->search.ld) {

@@ -24,6 +24,7 @@ enum {
 struct ldap_pool_pair {
     struct ldap_conn search, bind; /* each may be closed */
     const char *server_type;       /* for the caller: a constant; NULL in a new pair */
+    uint64_t bound_ms;             /* for the caller: the last response on `bind` */
 
     /* Private. */
     struct strbuf key;
@@ -40,6 +41,9 @@ void ldap_pool_free(struct ldap_pool *pool);
  */
 struct ldap_pool_pair *ldap_pool_take(struct ldap_pool *pool, uint64_t version,
                                       const char *directory, const char *server);
+
+/* Closes the idle pairs of a taken pair's directory and server. */
+void ldap_pool_close_siblings(struct ldap_pool *pool, const struct ldap_pool_pair *pair);
 
 /* Takes a pair back, and frees it if its search connection is closed. `loop` is any loop. */
 void ldap_pool_put(struct ldap_pool *pool, struct ldap_pool_pair *pair, struct loop *loop);

@@ -92,7 +92,8 @@ static void oidc_fetch(struct sso_login *login, const char *what,
     request.timeout_ms = OIDC_WAIT_MS;
     request.response_max = OIDC_PROVIDER_DOCUMENT_MAX;
     service->fetch_count++;
-    request.is_lookup = request.keeps_connection = true;
+    request.is_lookup = true;
+    request.keeps_connection = span_is_none(request.body); /* a code is valid only once */
     request.proxy = outbound_proxy_read(login->call->view, login->call->arena);
     http_client_send(service->client, &request, oidc_fetched, login);
 }
