@@ -86,6 +86,23 @@ static bool push_channel_count_failure(struct push_channel *c)
     return ++c->failure_count >= PUSH_CHANNEL_FAILURES_MAX;
 }
 
+void push_channel_judge_token(struct push_channel *c, struct push_provider_result *result)
+{
+    /* A stale client's responses may belong to the app's former configuration. */
+    if (result->verdict == PUSH_PROVIDER_SENT && !c->is_client_stale)
+        c->token_credit = PUSH_CHANNEL_FAILURES_MAX - 1;
+    if (!result->is_token_doubtful)
+        return;
+    if (c->token_credit > 0) {
+        c->token_credit--;
+        return;
+    }
+    result->verdict = PUSH_PROVIDER_REFUSED;
+    result->error =
+        "HTTP 400 BadDeviceToken: the app may be set to the wrong APNs environment; "
+        "--sandbox is only for development builds. The registrations are kept";
+}
+
 void push_channel_note(struct push_channel *c, const struct push_provider_result *result,
                        uint64_t sent_ms, bool was_healthy)
 {
@@ -179,6 +196,7 @@ const char *push_channel_acquire(struct push_channel *c, const Admin__PushApp *a
         return NULL;
     if (c->version != app->version) {
         c->expires_ms = c->blocked_ms = c->backoff_ms = 0;
+        c->token_credit = 0;
         c->is_client_stale = c->client != NULL;
     }
     c->version = app->version;

@@ -38,6 +38,7 @@ struct push_channel {
     uint64_t blocked_ms, backoff_ms;
     unsigned failure_count; /* devices that have failed since the last success */
     uint64_t failed_ms;     /* the last of them */
+    unsigned token_credit;  /* doubtful tokens that may still count as invalid */
     struct wheel_timer timer;
     bool is_logging_in, is_reporting;
     bool is_client_stale; /* it is replaced once its requests have ended */
@@ -45,6 +46,12 @@ struct push_channel {
 
 /* The bearer token if a request may be sent now. Otherwise NULL, and changed() follows. */
 const char *push_channel_acquire(struct push_channel *channel, const Admin__PushApp *app);
+
+/* A doubtful token counts as invalid only if the app, as it is configured now, has delivered a
+ * notification, and few tokens were refused since. Otherwise this turns the result into a
+ * failure of the app, which keeps the registration. */
+void push_channel_judge_token(struct push_channel *channel,
+                              struct push_provider_result *result);
 
 /* Updates the channel's state from the response to a request that was sent at sent_ms.
  * was_healthy: the device's own history does not explain a failure. */

@@ -208,8 +208,9 @@ static void notify_responded(const struct http_client_response *response, void *
     channel->requests--;
     if (response->outcome == HTTP_CLIENT_CANCELLED)
         return;
-    const struct push_provider_result result =
+    struct push_provider_result result =
         push_provider_read_response(t->is_apns, response, &arena);
+    push_channel_judge_token(channel, &result);
     push_channel_note(channel, &result, t->sent_ms,
                       t->backoff_ms == 0 && !(result.is_over_quota && t->is_busy));
     if (result.verdict <= PUSH_PROVIDER_REFUSED) {

@@ -331,6 +331,28 @@ def the_text_is_included_on_request():
 
 
 @case
+def bad_tokens_are_removed_only_while_the_app_delivers():
+    node, providers = world()
+    add_app(node, "beta", providers.apns_key_file(), *apns_options(node, providers))
+    phone = Phone(app="beta")
+    phone.wire.leave()
+    refusal = (400, {"reason": "BadDeviceToken"}, {})
+    providers.scripts[phone.token] = [refusal] * 4
+    for _ in range(4):
+        write(phone)
+    wait_for("four refusals", lambda: not providers.scripts[phone.token], LIMIT_S)
+    wait_for("the finding", lambda: "--sandbox" in node.ctl("check", "push", may_fail=True).stdout)
+    expect("--sandbox" in ctl_json(node, "push-app", "show", "beta")["lastError"])
+    expect("BadDeviceToken" in node.log.read_text() and phone.devices())
+    write(phone)
+    phone.pushes(1)
+    wait_for("no error", lambda: not ctl_json(node, "push-app", "show", "beta").get("lastError"))
+    providers.scripts[phone.token] = [refusal]
+    write(phone)
+    wait_for("removal", lambda: not phone.devices(), LIMIT_S)
+
+
+@case
 def failures_are_retried_later_and_dead_tokens_removed():
     providers = world()[1]
     retried = [
@@ -340,7 +362,6 @@ def failures_are_retried_later_and_dead_tokens_removed():
     ]
     dead = [
         ("ios", (410, {"reason": "Unregistered", "timestamp": 1}, {}), 0),
-        ("ios", (400, {"reason": "BadDeviceToken"}, {}), 0),
         ("android", fcm_error(404, "UNREGISTERED"), 0),
     ]
     phones = []

@@ -13,7 +13,7 @@
 #define PROVIDER_ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 
 enum {
-    PROVIDER_TIMEOUT_MS = 15000,
+    PROVIDER_TIMEOUT_MS = 10000,
     PROVIDER_RESPONSE_MAX = 64 << 10,
     PROVIDER_REASON_MAX = 200,
     PROVIDER_ASSERTION_S = 3600,
@@ -292,5 +292,7 @@ push_provider_read_response(bool is_apns, const struct http_client_response *res
         if (rules[i].is_apns == is_apns && rules[i].status == status &&
             (!rules[i].reason || strcmp(rules[i].reason, reason) == 0))
             result.verdict = rules[i].verdict;
+    result.is_token_doubtful =
+        is_apns && status == 400 && result.verdict == PUSH_PROVIDER_DEAD_TOKEN;
     return result;
 }

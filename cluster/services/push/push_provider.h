@@ -32,10 +32,11 @@ enum push_provider_verdict {
 
 struct push_provider_result {
     enum push_provider_verdict verdict;
-    uint32_t wait_s;    /* minimum delay before a retry */
-    bool is_over_quota; /* of the device or of the app */
-    const char *error;  /* for the administrator */
-    const char *bearer; /* obtained by a login */
+    uint32_t wait_s;        /* minimum delay before a retry */
+    bool is_over_quota;     /* of the device or of the app */
+    bool is_token_doubtful; /* APNs says the same of a token of its other environment */
+    const char *error;      /* for the administrator */
+    const char *bearer;     /* obtained by a login */
     uint32_t valid_s;
 };
 
