@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "node/federation/federation_pep.h"
 #include "node/federation/federation_room_input.h"
+#include "node/federation/federation_route.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/presence.h"
 #include "node/im/remote/remote_presence.h"
@@ -103,6 +104,24 @@ void federation_input_refuse(const struct federation_input *in,
                                                   .body = span_of(error.data, error.len)});
     actor_msg_add_user(n, iq.requester);
     actor_msg_send(iq.worker, n);
+}
+
+/* Passes the answer to a route's ping on to the leader. Returns false for any other stanza. */
+static bool foreign_forward_pong(const struct federation_input *in)
+{
+    CLEANUP(strbuf_done) struct strbuf id = {0};
+    const struct span prefix = SPAN(FEDERATION_ROUTE_PING_ID);
+    struct federation_input pong = *in;
+
+    if (in->stanza.kind != STANZA_IQ || stanza_may_answer(&in->stanza) ||
+        !span_is_none(in->to.local) || !span_has_prefix(in->stanza.id, prefix))
+        return false;
+    strbuf_add_text(&id, FEDERATION_ROUTE_PONG_ID);
+    strbuf_add(&id, span_from(in->stanza.id, prefix.size));
+    pong.stanza.id = arena_copy(in->arena, strbuf_span(&id));
+    pong.stanza.type = STANZA_GET;
+    federation_input_acknowledge(&pong);
+    return true;
 }
 
 /* Handles a stanza to the server itself. Other domains may only use ping, service discovery,
@@ -266,6 +285,8 @@ void federation_input_take(struct federation_input *in)
     if (im_peer_of(c->im, in->stanza.to) ||
         im_peer_of(c->im, in->stanza.from) != ROUTING_FEDERATION)
         federation_input_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
+    else if (foreign_forward_pong(in))
+        return;
     else if (rooms_is(c->im, in->stanza.to))
         federation_room_input_take(in);
     else if (span_is_none(in->to.local))

@@ -137,6 +137,16 @@ static void sender_flush(struct wheel_timer *timer, void *arg)
 
 /* ---- Distributing ----------------------------------------------------------------------- */
 
+static struct federation_route *sender_find_route(const struct federation_outbox *o,
+                                                  struct federation_pair pair,
+                                                  struct strbuf *key)
+{
+    strbuf_add(key, pair.local);
+    strbuf_add_byte(key, ' ');
+    strbuf_add(key, pair.remote);
+    return hashmap_find(&o->routes, strbuf_span(key));
+}
+
 /* Returns NULL and the error condition if no route is possible. */
 static struct federation_route *
 sender_route(struct federation_outbox *o, struct federation_pair pair, const char **ret_error)
@@ -144,10 +154,7 @@ sender_route(struct federation_outbox *o, struct federation_pair pair, const cha
     CLEANUP(strbuf_done) struct strbuf key = {0};
     const struct federation_context *c = o->owner.context;
 
-    strbuf_add(&key, pair.local);
-    strbuf_add_byte(&key, ' ');
-    strbuf_add(&key, pair.remote);
-    struct federation_route *route = hashmap_find(&o->routes, strbuf_span(&key));
+    struct federation_route *route = sender_find_route(o, pair, &key);
     if (route && route->authentication)
         return route;
     if (!c->tls.client || !federation_context_permits(c, pair.remote) ||
@@ -236,10 +243,23 @@ static void sender_add_packet(void *arg, const struct packet *p, const char *rea
     CLEANUP(strbuf_done) struct strbuf out = {0};
     const struct federation_pair pair = federation_render_packet(p, reason, &out);
     const bool is_awaited = !reason && (packet_is_request(p) || p->kind == PACKET_GROUPCHAT);
+    const bool is_of_server = span_equal(p->from, pair.local);
 
-    sender_add_transient(arg, pair,
-                         &(struct federation_transient){.bytes = strbuf_span(&out),
-                                                        .packet = is_awaited ? p : NULL});
+    if (is_of_server && span_has_prefix(p->id, SPAN(FEDERATION_ROUTE_PONG_ID))) {
+        CLEANUP(strbuf_done) struct strbuf key = {0};
+        struct federation_route *route = sender_find_route(arg, pair, &key);
+        if (route)
+            federation_route_take_pong(route,
+                                       span_from(p->id, strlen(FEDERATION_ROUTE_PONG_ID)));
+        return;
+    }
+    sender_add_transient(
+        arg, pair,
+        &(struct federation_transient){
+            .bytes = strbuf_span(&out),
+            .packet = is_awaited ? p : NULL,
+            .is_ping_reply =
+                is_of_server && span_has_prefix(p->id, SPAN(FEDERATION_ROUTE_PING_ID))});
 }
 
 static void sender_add_event(const struct packet *event, void *arg)

@@ -3,20 +3,30 @@
 
 #include <assert.h>
 
+#include <inttypes.h>
+
 #include "base/event/loop.h"
+#include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/backoff.h"
 #include "base/util/cleanup.h"
+#include "base/util/decimal.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/message/delivery.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/read/read_peer.h"
 
 enum {
     OUTGOING_WINDOW = 1 << 20, /* unacknowledged bytes */
     OUTGOING_POLL_MS = 10,     /* interval of checks for acknowledgements */
+    OUTGOING_PING_SIZE =
+        32 << 10, /* bytes between pings, so that a slow reader shows progress */
+    OUTGOING_SILENCE_MS = 30000,
+    OUTGOING_PROMPT_MS = 2000, /* an answer that is not due for longer is on its way */
     OUTGOING_BACKOFF_MIN_MS = 250,
     OUTGOING_BACKOFF_MAX_MS = 30000,
     OUTGOING_IDLE_MS = 10 * 60 * 1000,
@@ -32,6 +42,7 @@ struct federation_entry {
     struct packet *packet;
     struct presence *presence;
     bool is_for_room; /* of a queued item */
+    bool is_ping_reply;
     size_t size;
     char bytes[]; /* of a transient stanza */
 };
@@ -144,12 +155,34 @@ static void outgoing_fail(struct federation_route *r, const char *error, bool is
 
 /* ---- Sending ---------------------------------------------------------------------------- */
 
+static void outgoing_ping(struct federation_route *r)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+
+    if (r->answered == r->pinged)
+        r->waiting_ms = outgoing_now(r);
+    r->pinged = r->written;
+    strbuf_add_text(&out, "<iq type='get'");
+    xml_writer_attr(&out, "from", span_text(r->local));
+    xml_writer_attr(&out, "to", span_text(r->remote));
+    strbuf_printf(&out,
+                  " id='" FEDERATION_ROUTE_PING_ID "%" PRIu64 "-%" PRIu64
+                  "'><ping xmlns='" XMPP_NS_PING "'/></iq>",
+                  r->ping_token, r->pinged);
+    federation_client_write(r->client, strbuf_span(&out));
+    r->written += out.size;
+}
+
 static void outgoing_write(struct federation_route *r, struct span bytes)
 {
     federation_client_write(r->client, bytes);
     r->written += bytes.size;
     r->unsent->end = r->written;
+    if (!r->unsent->is_ping_reply)
+        r->wanted = r->written;
     r->unsent = r->unsent->next;
+    if (r->wanted >= r->pinged + OUTGOING_PING_SIZE)
+        outgoing_ping(r);
 }
 
 static void outgoing_write_item(struct federation_route *r, const Peering__Item *item)
@@ -175,15 +208,27 @@ static bool outgoing_may_write(const struct federation_route *r)
            (r->unsent == r->first || r->written - r->first->end < OUTGOING_WINDOW);
 }
 
-static void outgoing_confirm(void *arg)
+static void outgoing_confirm(struct federation_route *r, bool trusts_tcp)
 {
-    struct federation_route *r = arg;
     const size_t unsent = r->first != r->unsent ? federation_client_unsent(r->client) : 0;
 
-    while (r->first && r->first != r->unsent && r->written - r->first->end >= unsent) {
+    while (r->first && r->first != r->unsent &&
+           (r->first->end <= r->answered || ((trusts_tcp || r->first->is_ping_reply) &&
+                                             r->written - r->first->end >= unsent))) {
         outgoing_finish(r, outgoing_pop(r), NULL);
         r->backoff_ms = 0;
     }
+}
+
+static bool outgoing_has_waited(const struct federation_route *r, uint64_t limit_ms)
+{
+    return r->answered != r->pinged && outgoing_now(r) - r->waiting_ms >= limit_ms;
+}
+
+/* The server has ended the stream, so the connection has worked until now. */
+static void outgoing_ending(void *arg)
+{
+    outgoing_confirm(arg, true);
 }
 
 static void outgoing_send(struct federation_route *r)
@@ -207,6 +252,9 @@ static void outgoing_ready(const char *authentication, void *arg)
 {
     struct federation_route *r = arg;
 
+    entropy_fill(&r->ping_token, sizeof(r->ping_token));
+    r->wanted = r->pinged = r->answered = r->written;
+    r->answers_pings = false;
     outgoing_set_status(r, authentication, "");
     outgoing_run(r);
 }
@@ -235,7 +283,7 @@ static void outgoing_connect(struct federation_route *r)
         r->owner->context, &(struct federation_client_config){.local = span_text(r->local),
                                                               .remote = span_text(r->remote),
                                                               .ready = outgoing_ready,
-                                                              .ending = outgoing_confirm,
+                                                              .ending = outgoing_ending,
                                                               .ended = outgoing_ended,
                                                               .arg = r});
     r->retry_ms = outgoing_now(r) + OUTGOING_BACKOFF_MIN_MS;
@@ -244,7 +292,7 @@ static void outgoing_connect(struct federation_route *r)
 static void outgoing_disconnect(struct federation_route *r, const char *why)
 {
     if (r->authentication)
-        outgoing_confirm(r);
+        outgoing_confirm(r, !r->answers_pings || !outgoing_has_waited(r, OUTGOING_PROMPT_MS));
     federation_client_close(STEAL(r->client));
     r->unsent = r->first;
     outgoing_set_status(r, NULL, why);
@@ -269,8 +317,32 @@ static void outgoing_timer(struct wheel_timer *timer, void *arg)
 {
     struct federation_route *r = arg;
     (void)timer;
-    if (r->authentication)
-        outgoing_confirm(r);
+    if (r->authentication && r->answers_pings && outgoing_has_waited(r, OUTGOING_SILENCE_MS))
+        outgoing_disconnect(r, "the server has stopped answering pings");
+    if (r->authentication) {
+        if (outgoing_has_waited(r, OUTGOING_SILENCE_MS))
+            r->pinged = r->answered; /* a server that has never answered is asked again */
+        if (r->wanted > r->pinged && r->answered == r->pinged)
+            outgoing_ping(r);
+        outgoing_confirm(r, !r->answers_pings);
+    }
+    outgoing_run(r);
+}
+
+void federation_route_take_pong(struct federation_route *r, struct span text)
+{
+    const size_t dash = span_index(text, '-');
+    uint64_t token = 0, position = 0;
+
+    if (!r->authentication || dash == text.size ||
+        decimal_u64(span_first(text, dash), &token) < 0 ||
+        decimal_u64(span_from(text, dash + 1), &position) < 0 || token != r->ping_token ||
+        position <= r->answered || position > r->pinged)
+        return;
+    r->answers_pings = true;
+    r->answered = position;
+    r->waiting_ms = outgoing_now(r);
+    outgoing_confirm(r, false);
     outgoing_run(r);
 }
 
@@ -318,6 +390,7 @@ void federation_route_add_transient(struct federation_route *r,
     e->queued_us = monoclock_wall_us();
     e->packet = stanza->packet ? packet_new(stanza->packet) : NULL;
     e->presence = stanza->presence ? presence_new(stanza->presence) : NULL;
+    e->is_ping_reply = stanza->is_ping_reply;
     e->size = stanza->bytes.size;
     memcpy(e->bytes, stanza->bytes.ptr, e->size);
     r->owner->transient_size += e->size;

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The stanzas that wait for one outgoing stream, and that stream.
  *
- * An item of the replicated queue is finished once the other server's TCP has acknowledged it.
- * If the stream breaks earlier, the item is sent again. A route reconnects with a growing delay
- * while it has stanzas, and bounces those older than federation.expiry.
+ * A middlebox may acknowledge bytes and forward nothing, so pings (XEP-0199) follow the
+ * stanzas. Once the server has answered a ping of the stream, an item of the replicated queue
+ * is finished only by the answer to a later ping; until then, by the acknowledgement of the
+ * server's TCP. If the stream breaks or goes silent earlier, the item is sent again. A route
+ * reconnects with a growing delay while it has stanzas, and bounces those older than
+ * federation.expiry.
  *
  * Threads: the service's worker. */
 #pragma once
@@ -11,6 +14,11 @@
 #include "base/event/wheel.h"
 #include "node/federation/federation_client.h"
 #include "node/federation/federation_render.h"
+
+/* The answer to a ping may reach any node. That node replies to it with the second ID, which
+ * takes it to the leader's route and no further. The same text follows both prefixes. */
+#define FEDERATION_ROUTE_PING_ID "presenced-ping-"
+#define FEDERATION_ROUTE_PONG_ID "presenced-pong-"
 
 struct federation_entry;
 
@@ -35,6 +43,12 @@ struct federation_route {
     struct federation_entry *unsent; /* earlier entries await their acknowledgement */
     size_t count;
     uint64_t written; /* bytes */
+    /* Values of `written`: after the last stanza that needs a ping, and at the last ping that
+     * was sent and that was answered. */
+    uint64_t wanted, pinged, answered;
+    uint64_t ping_token; /* random; tells this stream's pings from others */
+    uint64_t waiting_ms; /* since then an answer is due */
+    bool answers_pings;
     uint64_t used_ms, retry_ms, backoff_ms;
     struct wheel_timer timer;
 };
@@ -44,6 +58,7 @@ struct federation_transient {
     struct span bytes;
     const struct packet *packet;     /* to bounce on failure; may be NULL */
     const struct presence *presence; /* the same */
+    bool is_ping_reply;              /* no ping follows it, or two servers would never stop */
 };
 
 struct federation_route *federation_route_new(struct federation_route_owner *owner,
@@ -59,6 +74,9 @@ void federation_route_add_transient(struct federation_route *route,
  * condition. */
 void federation_route_bounce(struct federation_context *c,
                              const struct federation_transient *stanza, const char *reason);
+
+/* Takes the answer to a ping. text: its ID after the prefix. */
+void federation_route_take_pong(struct federation_route *route, struct span text);
 
 /* Call about once a second. Returns false once the route has been unused for ten minutes. */
 bool federation_route_tick(struct federation_route *route);
