@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/admin_backup.h"
 
+#include "admin/core/admin_fanout.h"
 #include "base/event/loop.h"
 #include "base/event/wheel.h"
 #include "base/sys/monoclock.h"
@@ -8,6 +9,9 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/cluster.h"
+#include "cluster/ha/state_repair.h"
+#include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/backup.pb-c.h"
@@ -18,6 +22,7 @@
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 #include "replication/snapshot/checkpoint.h"
+#include "replication/state/statedb_damage.h"
 
 /* One request to the checkpoint source, on behalf of a call. */
 struct backup_ask {
@@ -42,6 +47,7 @@ enum {
 /* Retry while busy: an older checkpoint is replaced only after it has been idle for a while. */
 enum {
     BACKUP_RETRY_MS = 250,
+    BACKUP_FORWARD_MS = 60000,
     BACKUP_RETRIES_MAX = CHECKPOINT_SOURCE_IDLE_MS / BACKUP_RETRY_MS + 4,
 };
 
@@ -59,6 +65,15 @@ static void backup_ask_done(struct checkpoint_source_request *q)
     free(CONTAINER_OF(q, struct backup_ask, source_request));
 }
 
+static void backup_fail_damaged(struct rpc_call *call)
+{
+    const struct services_context *services = services_context_of(call);
+    struct cluster_report words = {.trouble = "its checkpoint is damaged"};
+    (void)state_repair_describe(services->replica, &words);
+    rpc_call_fail(call, RPC_STATUS_DATA_LOSS, words.hint, "%s: %s", services->node->name,
+                  words.trouble);
+}
+
 static void backup_answered(struct checkpoint_source_request *q, void *owner)
 {
     struct backup_ask *ask = CONTAINER_OF(q, struct backup_ask, source_request);
@@ -68,7 +83,9 @@ static void backup_answered(struct checkpoint_source_request *q, void *owner)
         loop_timer_after(q->job.home, &ask->retry, BACKUP_RETRY_MS);
         return;
     }
-    if (q->rc == ERR_FULL)
+    if (q->rc == ERR_CORRUPT)
+        backup_fail_damaged(ask->call);
+    else if (q->rc == ERR_FULL)
         rpc_call_fail(ask->call, rpc_status_of_err(q->rc),
                       "try again later, or use another node",
                       "this node is busy with other backups or snapshot transfers");
@@ -102,6 +119,48 @@ static struct backup_ask *backup_ask_new(struct rpc_call *call,
     ask->call = call;
     ask->answered = answered;
     return ask;
+}
+
+/* ---- Another node's checkpoint ------------------------------------------------------------
+ */
+
+static void backup_forwarded(struct rpc_call *call, struct admin_fanout_answers answers)
+{
+    const struct admin_fanout_answer *answer = answers.nodes;
+    if (answers.count == 0) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "start again", "there is no such node");
+    } else if (!answer->response) {
+        rpc_call_fail(call,
+                      answer->outcome == ADMIN_FANOUT_FAILED ? RPC_STATUS_DATA_LOSS
+                                                             : RPC_STATUS_UNAVAILABLE,
+                      "start again", "%s cannot serve the backup: %s", answer->node,
+                      answer->why);
+    } else {
+        if (call->method->out == &admin__backup__descriptor)
+            ((Admin__Backup *)answer->response)->node = UNCONST(answer->node);
+        rpc_call_finish(call, answer->response);
+    }
+}
+
+static void backup_forward(struct rpc_call *call, const char *node)
+{
+    admin_fanout_ask(call, &(struct admin_fanout){.node = node,
+                                                  .deadline_ms = BACKUP_FORWARD_MS,
+                                                  .done = backup_forwarded});
+}
+
+/* The name of another full node that is up and reports an intact state, or NULL. */
+static const char *backup_other_node(struct rpc_call *call)
+{
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *known = cluster_nodes(services_context_of(call)->cluster);
+    for (size_t i = 0; known && i < known->count; i++) {
+        const struct cluster_node *n = &known->nodes[i];
+        if (!n->is_self && !n->is_witness && n->is_up && n->report.is_ready &&
+            n->report.integrity == CLUSTER_INTEGRITY_INTACT)
+            return rpc_call_text(call, n->name);
+    }
+    return NULL;
 }
 
 /* ---- Open -------------------------------------------------------------------------------- */
@@ -186,9 +245,19 @@ static void backup_is_up_to_date(struct read_index_read *read, void *owner)
 void admin_backup_open(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const struct services_context *services = services_context_of(call);
-    (void)request;
+    const Admin__OpenBackupRequest *asked = (const void *)request;
     if (!services_context_has_users(call))
         return;
+    if (statedb_damage_is_found(replica_view(services->replica), NULL)) {
+        const char *other = asked->accepts_other_node && !admin_fanout_is_forwarded(call)
+                                ? backup_other_node(call)
+                                : NULL;
+        if (other)
+            backup_forward(call, other);
+        else
+            backup_fail_damaged(call);
+        return;
+    }
     if (!services_context_is_initialised(services)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
                       "this node is not in a cluster yet");
@@ -217,6 +286,10 @@ void admin_backup_read(struct rpc_call *call, const ProtobufCMessage *request)
     const Admin__ReadBackupRequest *asked = (const void *)request;
     if (asked->id == 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "a checkpoint id is required");
+        return;
+    }
+    if (asked->node[0] && !admin_fanout_is_forwarded(call)) {
+        backup_forward(call, asked->node);
         return;
     }
     struct backup_ask *ask = backup_ask_new(call, backup_give_piece);

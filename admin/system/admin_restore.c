@@ -19,6 +19,7 @@
 #include "replication/replica.h"
 #include "replication/snapshot/backup_restore.h"
 #include "replication/snapshot/checkpoint_install.h"
+#include <errno.h>
 
 enum { RESTORE_FORMAT = 1 + COMMAND_LEVEL }; /* highest supported format (backup.proto) */
 
@@ -92,6 +93,9 @@ static void restore_fail(struct rpc_call *call, int rc)
     if (rc == ERR_NO_SPACE)
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "free up disk space for data_dir",
                       "not enough disk space on this node for the backup");
+    else if (rc == -EBADMSG)
+        rpc_call_fail(call, RPC_STATUS_DATA_LOSS, "use another backup; nothing has changed",
+                      "the backup holds a damaged table file, which the node's log names");
     else if (rc == ERR_PROTOCOL || rc == ERR_CORRUPT)
         rpc_call_fail(call, RPC_STATUS_DATA_LOSS,
                       "start the restore again; nothing has changed",

@@ -5,12 +5,18 @@
 #include <unistd.h>
 
 #include "admin/cli/cli_verbs.h"
+#include "admin/cli/cluster/cli_tables.h"
 #include "admin/cli/cluster/cli_target.h"
 #include "admin/cli/core/cli_backup_file.h"
 #include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/rpc/rpc_status.h"
 
 #define SERVICE "/presenced.admin.v1.BackupService/"
+
+/* In place of an exit code: the node has found damage, and another may serve the backup. */
+enum { BACKUP_START_AGAIN = -1, BACKUP_TRIES_MAX = 4 };
 
 void cli_backup_close(struct cli_backup_file **f)
 {
@@ -83,12 +89,17 @@ static int backup_add_file(struct cli_command *command, struct cli_backup_file *
         request.id = backup->id;
         request.file = place;
         request.offset = offset;
-        CLEANUP(cli_command_release)
-        Admin__BackupPiece *piece =
-            cli_command_call(command, SERVICE "Read", &request.base,
-                             &admin__backup_piece__descriptor, &exit_code);
-        if (!piece)
-            break;
+        request.node = backup->node;
+        CLEANUP(cli_client_reply_done) struct cli_reply reply;
+        cli_client_call(command->client, SERVICE "Read", &request.base,
+                        &admin__backup_piece__descriptor, &reply);
+        if (reply.status == RPC_STATUS_DATA_LOSS) {
+            cli_output_error(NULL, "warning: %s", strbuf_span(&reply.message).ptr);
+            return BACKUP_START_AGAIN;
+        }
+        if (reply.status != RPC_STATUS_OK)
+            return cli_command_fail(command, &reply);
+        const Admin__BackupPiece *piece = (const void *)reply.answer;
         exit_code =
             cli_backup_file_add(file, span_of(piece->data.data, piece->data.len), false);
         offset += piece->data.len;
@@ -109,7 +120,7 @@ static int backup_write(struct cli_command *command, struct cli_backup_file *fil
     return exit_code == CLI_EXIT_OK ? cli_backup_file_finish(file) : exit_code;
 }
 
-int cli_backup_make(struct cli_command *command)
+static int backup_try(struct cli_command *command)
 {
     CLEANUP(strbuf_wipe) struct strbuf passphrase = {0};
     CLEANUP(cli_backup_close) struct cli_backup_file *file = NULL;
@@ -127,6 +138,7 @@ int cli_backup_make(struct cli_command *command)
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
     Admin__OpenBackupRequest request = ADMIN__OPEN_BACKUP_REQUEST__INIT;
+    request.accepts_other_node = true;
     CLEANUP(cli_command_release)
     Admin__Backup *backup = cli_command_call(command, SERVICE "Open", &request.base,
                                              &admin__backup__descriptor, &exit_code);
@@ -137,6 +149,14 @@ int cli_backup_make(struct cli_command *command)
     if (exit_code == CLI_EXIT_OK)
         cli_backup_print_summary(command, "written", backup);
     return exit_code;
+}
+
+int cli_backup_make(struct cli_command *command)
+{
+    int exit_code = BACKUP_START_AGAIN;
+    for (int tries = 0; exit_code == BACKUP_START_AGAIN && tries < BACKUP_TRIES_MAX; tries++)
+        exit_code = backup_try(command);
+    return exit_code == BACKUP_START_AGAIN ? CLI_EXIT_REFUSED : exit_code;
 }
 
 /* ---- Verify ----------------------------------------------------------------------------- */
@@ -150,7 +170,51 @@ int cli_backup_open(const struct cli_command *command, struct cli_backup_file **
                : exit_code;
 }
 
-int cli_backup_check(struct cli_backup_file *file)
+/* The size of the manifest that precedes the files; 0 if Backup.manifest is the manifest. */
+static uint64_t backup_manifest_size(const Admin__Backup *about)
+{
+    Store__Checkpoint *c =
+        store__checkpoint__unpack(NULL, about->manifest.len, about->manifest.data);
+    const uint64_t size = c && c->reference ? c->reference->manifest_size : 0;
+    if (c)
+        store__checkpoint__free_unpacked(c, NULL);
+    return size;
+}
+
+struct backup_tables {
+    struct repository_tables tables;
+    struct strbuf manifest;
+    uint64_t manifest_left;
+};
+
+static void backup_tables_done(struct backup_tables *t)
+{
+    repository_tables_done(&t->tables);
+    strbuf_done(&t->manifest);
+}
+
+static int backup_tables_add(struct backup_tables *t, struct span bytes)
+{
+    const struct span head = span_first(bytes, (size_t)t->manifest_left);
+    strbuf_add(&t->manifest, head);
+    t->manifest_left -= head.size;
+    if (t->manifest_left > 0)
+        return CLI_EXIT_OK;
+    int rc = t->tables.checkpoint
+                 ? 0
+                 : repository_tables_begin(&t->tables, strbuf_span(&t->manifest));
+    if (rc == 0)
+        rc = repository_tables_add(&t->tables, span_from(bytes, head.size));
+    if (rc == ERR_CORRUPT)
+        cli_output_error("use another backup", "the backup cannot be restored: %s",
+                         t->tables.why.data);
+    else if (rc < 0)
+        cli_output_error("TMPDIR needs room for one table file", "%s", t->tables.why.data);
+    return rc < 0 ? CLI_EXIT_REFUSED : CLI_EXIT_OK;
+}
+
+/* tables: NULL if they are not to be verified. */
+static int backup_read_all(struct cli_backup_file *file, struct backup_tables *tables)
 {
     struct cli_backup_progress progress = {.what = "verify",
                                            .size = cli_backup_file_about(file)->size};
@@ -158,10 +222,28 @@ int cli_backup_check(struct cli_backup_file *file)
     int exit_code = CLI_EXIT_OK;
     do {
         exit_code = cli_backup_file_next(file, &bytes);
+        if (exit_code == CLI_EXIT_OK && tables)
+            exit_code = backup_tables_add(tables, bytes);
         if (exit_code == CLI_EXIT_OK)
             cli_backup_advance(&progress, progress.done + bytes.size);
     } while (exit_code == CLI_EXIT_OK && bytes.size > 0);
     return exit_code;
+}
+
+int cli_backup_check(struct cli_backup_file *file)
+{
+    return backup_read_all(file, NULL);
+}
+
+static int backup_verify_file(struct cli_backup_file *file)
+{
+    const Admin__Backup *about = cli_backup_file_about(file);
+    CLEANUP(backup_tables_done)
+    struct backup_tables t = {.tables = {.config = cli_tables_config()},
+                              .manifest_left = backup_manifest_size(about)};
+    if (t.manifest_left == 0)
+        strbuf_add(&t.manifest, span_of(about->manifest.data, about->manifest.len));
+    return backup_read_all(file, &t);
 }
 
 static int backup_verify_target(struct cli_command *command)
@@ -187,7 +269,7 @@ int cli_backup_verify(struct cli_command *command)
     CLEANUP(cli_backup_close) struct cli_backup_file *file = NULL;
     int exit_code = cli_backup_open(command, &file);
     if (exit_code == CLI_EXIT_OK)
-        exit_code = cli_backup_check(file);
+        exit_code = backup_verify_file(file);
     if (exit_code == CLI_EXIT_OK)
         cli_backup_print_summary(command, "verified", cli_backup_file_about(file));
     return exit_code;

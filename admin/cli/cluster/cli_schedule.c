@@ -35,7 +35,9 @@ static void schedule_print_list(const struct cli_command *command,
                              cli_output_bytes(buffers[4], b->sent_size),
                              cli_output_duration(buffers[5], b->duration_ms / 1000),
                              slash && command->format != CLI_WIDE ? slash + 1 : b->location,
-                             b->error[0] ? b->error : b->warning});
+                             b->error[0]    ? b->error
+                             : b->damage[0] ? b->damage
+                                            : b->warning});
     }
     cli_output_print(table);
 }
@@ -111,6 +113,8 @@ static int schedule_status(struct cli_command *command)
             schedule_describe(s->run, &state);
         else if (s->last_backup && s->last_backup->error[0])
             strbuf_add_text(&state, s->last_backup->is_cancelled ? "cancelled" : "failed");
+        else if (s->n_damaged_backups > 0 && s->enabled && !s->is_overdue)
+            strbuf_printf(&state, "%zu damaged", s->n_damaged_backups);
         else
             strbuf_add_text(&state, !s->enabled     ? "disabled"
                                     : s->is_overdue ? "overdue"
@@ -127,6 +131,9 @@ static int schedule_status(struct cli_command *command)
     for (size_t i = 0; i < status->n_schedules; i++) {
         schedule_print_result(status->schedules[i]->last_backup);
         schedule_print_result(status->schedules[i]->last_verification);
+        for (size_t k = 0; k < status->schedules[i]->n_damaged_backups; k++)
+            cli_output_line("%s: backup %s is damaged", status->schedules[i]->name,
+                            status->schedules[i]->damaged_backups[k]);
     }
     return CLI_EXIT_OK;
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "admin/cli/cluster/cli_backup.h"
+#include "admin/cli/cluster/cli_tables.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -315,6 +316,8 @@ int cli_target_open(struct cli_command *command, struct cli_target **ret_target)
     t->about.manifest = s->reference;
     t->about.version = s->version;
     t->about.format = s->format;
+    if (s->damage[0])
+        cli_output_error(NULL, "backup %s is marked as damaged: %s", s->name, s->damage);
     if (s->warning[0])
         cli_output_error(NULL, "backup %s has a warning: %s", s->name, s->warning);
     return CLI_EXIT_OK;
@@ -346,8 +349,10 @@ static void target_verified(uint64_t done, uint64_t total, void *arg)
 int cli_target_verify(struct cli_target *t)
 {
     struct cli_backup_progress progress = {.what = "verify"};
-    const struct repository_verify_options options = {
-        .index = t->index, .progress = target_verified, .arg = &progress};
+    const struct repository_verify_options options = {.index = t->index,
+                                                      .tables = cli_tables_config(),
+                                                      .progress = target_verified,
+                                                      .arg = &progress};
     const int rc = repository_verify_backup(&t->repository, t->summary, &options);
     cli_backup_advance(&progress, progress.size);
     return target_exit(t, rc);

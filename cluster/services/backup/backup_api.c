@@ -40,6 +40,8 @@ void backup_api_status(struct rpc_call *call, const ProtobufCMessage *request)
         s->last_success_us = state->success_us;
         s->is_overdue = !egress_refusal(EGRESS_LOOKUP) &&
                         backup_plan_is_overdue(schedules[i], state, now_us);
+        s->n_damaged_backups = backup_state_damaged(services_context_view(call), state,
+                                                    &call->arena, &s->damaged_backups, NULL);
         s->run = state->run;
         s->last_backup = state->last_backup;
         s->last_verification = state->last_verification;

@@ -7,6 +7,7 @@
 #include "base/sys/faults.h"
 #include "base/sys/file_cipher.h"
 #include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "cluster/services/backup/backup_database.h"
@@ -17,6 +18,7 @@
 #include "cluster/services/repository/repository_key.h"
 #include "cluster/services/repository/repository_prune.h"
 #include "cluster/services/repository/repository_verify.h"
+#include "replication/log/rocks.h"
 
 enum { ATTEMPT_DAY_S = 86400 };
 
@@ -126,11 +128,22 @@ static void attempt_verified(uint64_t done, uint64_t total, void *arg)
     backup_work_report(arg, BACKUP_WORK_VERIFYING, done, total);
 }
 
+static int attempt_verify_table(int fd, struct strbuf *why)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0};
+    strbuf_printf(&path, "/proc/self/fd/%d", fd);
+    return rocks_verify_file(path.data, why);
+}
+
 static int attempt_verify(struct backup_work *w)
 {
     const Admin__BackupSummary *summary = NULL;
     const struct repository_verify_options options = {
-        .index = w->index, .sets_aside = true, .progress = attempt_verified, .arg = w};
+        .index = w->index,
+        .catalog = &w->catalog,
+        .tables = {.directory = w->services->node->data_dir, .verify = attempt_verify_table},
+        .progress = attempt_verified,
+        .arg = w};
     const int rc =
         repository_catalog_find(&w->repository, &w->catalog, w->summary.name, &summary);
     if (rc < 0)

@@ -17,11 +17,13 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "replication/checkpoint_source.h"
+#include "replication/log/rocks.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 #include "replication/snapshot/checkpoint.h"
+#include "replication/state/statedb_damage.h"
 #include "replication/state/statedb_dir.h"
 
 enum { DATABASE_RETRY_MS = 100, DATABASE_READ_SIZE = 256 << 10, DATABASE_USERS_STEP = 1000 };
@@ -36,6 +38,7 @@ struct database {
     struct strbuf directory, manifest;
     Store__Checkpoint *checkpoint;
     uint64_t done_size, size; /* bytes, for the progress */
+    bool are_stored_verified; /* this node's tables that the target has */
 };
 
 static void database_done(struct database *d)
@@ -90,14 +93,24 @@ static int database_copy(struct database *d, Store__Checkpoint **ret_about)
     return rc == 0 && !*ret_about ? ERR_PROTOCOL : rc;
 }
 
+static int database_is_damaged(struct backup_work *w, const char *file)
+{
+    w->is_state_damaged = true;
+    return target_fail(&w->target, ERR_CORRUPT, "presencectl cluster status",
+                       "the node's state database is damaged%s%s", file[0] ? ": " : "", file);
+}
+
 static int database_open(struct database *d)
 {
     struct backup_work *w = d->work;
     Store__Checkpoint *about = NULL;
+    char file[DAMAGE_NAME_SIZE];
     int rc = 0;
     while ((rc = database_copy(d, &about)) == ERR_FULL)
         if ((rc = backup_work_sleep(w, DATABASE_RETRY_MS)) < 0)
             return rc;
+    if (rc == ERR_CORRUPT && statedb_damage_is_found(replica_view(w->services->replica), file))
+        return database_is_damaged(w, file);
     if (rc == 0)
         rc = checkpoint_list(d->directory.data, about, w->state->run->node_id, &d->manifest);
     checkpoint_free(about);
@@ -251,6 +264,21 @@ static int database_name_file(struct database *d, const Store__CheckpointFile *f
     return rc;
 }
 
+static int database_verify_file(struct database *d, const Store__CheckpointFile *file)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0}, why = {0};
+    struct backup_work *w = d->work;
+    strbuf_printf(&path, "%s/%s", d->directory.data, file->name);
+    const int rc = rocks_is_table(file->name) ? rocks_verify_file(path.data, &why) : 0;
+    if (rc == ERR_CORRUPT) {
+        (void)statedb_damage_verify(replica_view(w->services->replica), file->name);
+        return database_is_damaged(w, file->name);
+    }
+    return rc < 0 ? database_read_failed(
+                        &(struct database_reader){.database = d, .name = file->name}, why.data)
+                  : backup_work_sleep(w, 0);
+}
+
 static int database_send_file(struct database *d, const struct database_file *f,
                               const struct repository_listing *folder)
 {
@@ -259,8 +287,11 @@ static int database_send_file(struct database *d, const struct database_file *f,
                                                  .object = f->object,
                                                  .size = file->size,
                                                  .file = f->position};
-    int rc = backup_work_has(d->work, folder, &entry);
-    if (rc == 0)
+    const int is_stored = backup_work_has(d->work, folder, &entry);
+    int rc = is_stored == 0 || (is_stored == 1 && !d->are_stored_verified)
+                 ? database_verify_file(d, file)
+                 : is_stored;
+    if (rc == 0 && is_stored == 0)
         rc = database_put_file(d, file, &f->object);
     else
         d->done_size += file->size;
@@ -310,6 +341,10 @@ static int database_send_manifest(struct database *d)
 int backup_database_send(struct backup_work *w)
 {
     CLEANUP(database_done) struct database d = {.work = w};
+    for (size_t i = 0; i < w->catalog.count; i++) /* this node's newest backup decides */
+        if (strcmp(w->catalog.backups[i]->node, w->state->run->node) == 0)
+            d.are_stored_verified = w->catalog.backups[i]->has_verified_tables;
+    w->summary.has_verified_tables = true;
     backup_work_report(w, BACKUP_WORK_DATABASE, 0, 0);
     strbuf_printf(&d.directory, "%s/" STATEDB_DIR_CHECKPOINT "backup-%s",
                   w->services->node->data_dir, w->schedule->name);

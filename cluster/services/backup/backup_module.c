@@ -71,6 +71,21 @@ static void backup_check_one(struct check_report *report, const Admin__BackupSch
                      minutes / 60, minutes % 60, is_overdue ? ": a backup is overdue" : "");
 }
 
+static void backup_check_marks(struct check_report *report, const Admin__BackupState *state)
+{
+    char **names = NULL;
+    bool is_newest = false;
+    const size_t count = backup_state_damaged(replica_view(report->services->replica), state,
+                                              &report->arena, &names, &is_newest);
+    if (count > 0)
+        check_report_add(report, "backup.damage",
+                         is_newest ? CHECK_REPORT_FAIL : CHECK_REPORT_WARN,
+                         "presencectl backup run; then backup verify --backup NAME clears the "
+                         "mark if the file was sent again",
+                         "schedule %s has damaged backups: %zu, the newest of them is %s",
+                         state->name, count, names[count - 1]);
+}
+
 static void backup_check(struct check_report *report)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
@@ -82,8 +97,10 @@ static void backup_check(struct check_report *report)
     for (size_t i = 0; i < count; i++) {
         const Admin__BackupState *state =
             schedules[i]->enabled ? backup_state_read(view, schedules[i], &arena, NULL) : NULL;
-        if (state)
+        if (state) {
             backup_check_one(report, schedules[i], state);
+            backup_check_marks(report, state);
+        }
         checked += state != NULL;
     }
     /* No warning: backups may be taken with `cluster backup`. */

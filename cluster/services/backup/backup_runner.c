@@ -17,6 +17,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
+#include "replication/state/statedb_damage.h"
 
 enum { RUNNER_RENEW_MS = 1000 /* at most */, RUNNER_STALL_MS = 300000 };
 
@@ -222,6 +223,11 @@ static void runner_abandon(struct runner_slot *slot, const struct runner_view *v
 
 /* ---- Polling ----------------------------------------------------------------------------- */
 
+static bool runner_can_be_replaced(const struct runner_slot *slot)
+{
+    return statedb_damage_is_replaceable(replica_view(slot->runner->services->replica));
+}
+
 static void runner_supervise(struct runner_slot *slot, const struct runner_view *v)
 {
     struct backup_work *w = slot->work;
@@ -234,8 +240,9 @@ static void runner_supervise(struct runner_slot *slot, const struct runner_view 
         atomic_cell_set(&w->is_cancelled, true);
     if (slot->is_proposing)
         return;
-    if (w->has_returned && (!is_ours || (w->rc < 0 && atomic_cell_get(&w->is_cancelled) &&
-                                         !v->state->run->is_cancelled))) {
+    if (w->has_returned &&
+        (!is_ours || (w->is_state_damaged && runner_can_be_replaced(slot)) ||
+         (w->rc < 0 && atomic_cell_get(&w->is_cancelled) && !v->state->run->is_cancelled))) {
         runner_free_work(STEAL(slot->work));
     } else if (is_ours && v->is_ready && w->has_returned) {
         runner_end(slot, v);
@@ -285,7 +292,11 @@ static void runner_consider(struct runner_slot *slot, const struct runner_view *
 {
     const uint64_t now_ms = monoclock_ms(), now_us = wallclock_us();
     const uint64_t next_us = backup_plan_next_us(v->schedule, v->state, now_us);
-    const bool may_act = v->is_ready && !egress_refusal(EGRESS_ACT);
+    /* Another node takes over the run, unless the repair of this one ends first. */
+    const bool is_damaged =
+        runner_can_be_replaced(slot) &&
+        statedb_damage_is_found(replica_view(slot->runner->services->replica), NULL);
+    const bool may_act = v->is_ready && !is_damaged && !egress_refusal(EGRESS_ACT);
     const bool is_waiting = may_act && (v->state->run || (next_us > 0 && next_us <= now_us));
     if (!is_waiting || v->state->version != slot->seen_version) {
         slot->seen_version = v->state->version;

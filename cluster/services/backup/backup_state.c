@@ -131,6 +131,21 @@ size_t backup_state_backups(const struct statedb_view *view, const Admin__Backup
     return catalog->n_backups;
 }
 
+size_t backup_state_damaged(const struct statedb_view *view, const Admin__BackupState *state,
+                            struct arena *arena, char ***ret_names, bool *ret_is_newest)
+{
+    Admin__BackupSummary **backups = NULL;
+    const size_t count = backup_state_backups(view, state, arena, &backups);
+    size_t damaged = 0;
+    *ret_names = arena_zeroed(arena, (count + 1) * sizeof(char *));
+    for (size_t i = 0; i < count; i++)
+        if (backups[i]->damage[0])
+            (*ret_names)[damaged++] = backups[i]->name;
+    if (ret_is_newest)
+        *ret_is_newest = count > 0 && backups[count - 1]->damage[0];
+    return damaged;
+}
+
 void backup_state_put_backups(struct object_batch *batch, const Admin__BackupState *state,
                               Admin__BackupSummary *const *backups, size_t count)
 {
@@ -146,6 +161,10 @@ void backup_state_put_backups(struct object_batch *batch, const Admin__BackupSta
         brief->reference.len = 0;
         if (brief->error[0])
             brief->error = arena_text(&arena, SPAN("its summary is damaged"));
+        if (brief->damage[0])
+            brief->damage = arena_text(
+                &arena,
+                SPAN("it failed verification, or shares a file with a backup that did"));
         catalog.backups[catalog.n_backups++] = brief;
     }
     (void)object_batch_put(batch, &kinds_backup_catalog, &catalog, OBJECT_BATCH_PUT);

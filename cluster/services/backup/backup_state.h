@@ -40,3 +40,7 @@ size_t backup_state_backups(const struct statedb_view *view, const Admin__Backup
                             struct arena *arena, Admin__BackupSummary ***ret_backups);
 void backup_state_put_backups(struct object_batch *batch, const Admin__BackupState *state,
                               Admin__BackupSummary *const *backups, size_t count);
+
+/* The names of those that are marked as damaged, and whether the newest is (may be NULL). */
+size_t backup_state_damaged(const struct statedb_view *view, const Admin__BackupState *state,
+                            struct arena *arena, char ***ret_names, bool *ret_is_newest);

@@ -42,6 +42,7 @@ struct backup_work {
     /* Results. */
     int rc;
     bool has_key, has_catalog; /* repository.key and catalog are the target's */
+    bool is_state_damaged;     /* this node's, so another node should take the backup */
     struct strbuf warning;
     Admin__BackupSummary summary; /* of the backup taken or verified */
 

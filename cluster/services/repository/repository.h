@@ -4,6 +4,7 @@
  *
  *   keys/NAME             the repository key, encrypted with the passphrase (repository_key.h)
  *   backups/NAME          a backup's summary (repository_catalog.h), written last
+ *   backups/NAME.damaged  why that backup failed verification
  *   database/ab/abcd...   objects: database files, and each backup's index (repository_index.h)
  *   uploads/ab/abcd...    objects: uploaded files
  *

@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/utc_time.h"
+#include "base/util/utf8.h"
 #include "proto/rpc/rpc_message.h"
 
 #define CATALOG_NAME_FORMAT "%Y%m%d-%H%M%S" /* UTC_TIME_NAME */
@@ -63,15 +64,52 @@ static int catalog_read_one(struct repository *r, const char *name,
     return 0;
 }
 
+/* A mark that cannot be read still counts. */
+static void catalog_read_mark(struct repository *r, const struct repository_listing *files,
+                              struct repository_catalog *catalog)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0}, text = {0};
+    Admin__BackupSummary *summary = catalog->backups[catalog->count - 1];
+    strbuf_printf(&path, REPOSITORY_BACKUPS "/%s" REPOSITORY_DAMAGED, summary->name);
+    if (!repository_find(files, strchr(path.data, '/') + 1))
+        return;
+    const bool is_read = repository_get_bytes(r, path.data, true, &text) == 0 && text.size > 0;
+    summary->damage = arena_text(&catalog->arena,
+                                 is_read ? strbuf_span(&text) : SPAN("it failed verification"));
+    utf8_repair(summary->damage);
+}
+
+int repository_catalog_mark(struct repository *r, struct repository_catalog *catalog,
+                            Admin__BackupSummary *summary, const char *damage)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0};
+    int rc = r->fence ? r->fence(r->arg) : 0;
+    strbuf_printf(&path, REPOSITORY_BACKUPS "/%s" REPOSITORY_DAMAGED, summary->name);
+    if (damage[0] && summary->damage[0])
+        return rc;
+    if (rc == 0)
+        rc = damage[0] ? repository_put_bytes(r, path.data, span_text(damage))
+                       : repository_remove(r, REPOSITORY_BACKUPS, strchr(path.data, '/') + 1);
+    if (rc == 0 || damage[0]) {
+        summary->damage = arena_text(&catalog->arena, span_text(damage));
+        utf8_repair(summary->damage);
+    }
+    return rc;
+}
+
 int repository_catalog_read(struct repository *r, struct repository_catalog *catalog)
 {
     CLEANUP(repository_listing_done) struct repository_listing files = {0};
     repository_catalog_done(catalog);
     int rc = repository_list(r, REPOSITORY_BACKUPS, &files);
     catalog->backups = arena_zeroed(&catalog->arena, files.count * sizeof(void *));
-    for (size_t i = 0; rc == 0 && i < files.count; i++)
-        if (repository_catalog_time(files.names[i].name) > 0)
-            rc = catalog_read_one(r, files.names[i].name, catalog);
+    for (size_t i = 0; rc == 0 && i < files.count; i++) {
+        if (repository_catalog_time(files.names[i].name) == 0)
+            continue;
+        rc = catalog_read_one(r, files.names[i].name, catalog);
+        if (rc == 0)
+            catalog_read_mark(r, &files, catalog);
+    }
     return rc;
 }
 

@@ -30,3 +30,7 @@ int repository_catalog_find(struct repository *r, const struct repository_catalo
 
 /* Stores a summary, after passing the fence. */
 int repository_catalog_add(struct repository *r, const Admin__BackupSummary *summary);
+
+/* Sets the damage of one of the catalog's summaries, also in the target. "" clears it. */
+int repository_catalog_mark(struct repository *r, struct repository_catalog *catalog,
+                            Admin__BackupSummary *summary, const char *damage);

@@ -11,6 +11,11 @@ enum { FILTER_BITS = 1 << 27, FILTER_HASHES = 4 };
 
 /* ---- Backups ----------------------------------------------------------------------------- */
 
+static bool prune_is_usable(const Admin__BackupSummary *backup)
+{
+    return !backup->error[0] && !backup->damage[0];
+}
+
 bool repository_prune_keeps(const struct repository_catalog *catalog, size_t n,
                             const struct repository_prune_policy *policy)
 {
@@ -19,14 +24,15 @@ bool repository_prune_keeps(const struct repository_catalog *catalog, size_t n,
     bool has_newer_complete = false;
     for (size_t i = n + 1; i < catalog->count; i++) {
         const Admin__BackupSummary *other = catalog->backups[i];
-        newer += !other->error[0];
-        has_newer_complete = has_newer_complete || (!other->error[0] && !other->warning[0]);
+        newer += prune_is_usable(other);
+        has_newer_complete =
+            has_newer_complete || (prune_is_usable(other) && !other->warning[0]);
         if (newer >= policy->count && has_newer_complete)
             break;
     }
     return newer < policy->count || backup->taken_us > policy->since_us ||
            strcmp(backup->name, policy->latest) == 0 ||
-           (!has_newer_complete && !backup->error[0] && !backup->warning[0]);
+           (!has_newer_complete && prune_is_usable(backup) && !backup->warning[0]);
 }
 
 int repository_prune_backups(struct repository *r, struct repository_catalog *catalog,
@@ -37,6 +43,8 @@ int repository_prune_backups(struct repository *r, struct repository_catalog *ca
     for (size_t i = 0; i < catalog->count; i++) {
         if (rc == 0 && !repository_prune_keeps(catalog, i, policy)) {
             rc = repository_remove(r, REPOSITORY_BACKUPS, catalog->backups[i]->name);
+            if (rc == 0 && catalog->backups[i]->damage[0])
+                (void)repository_catalog_mark(r, catalog, catalog->backups[i], "");
             if (rc == 0)
                 continue;
         }

@@ -23,12 +23,13 @@ function stateOf({ run, lastBackup, enabled, isOverdue, lastSuccessUs }: BackupS
   return Number(lastSuccessUs) ? "ok" : "waiting";
 }
 
-function details({ run, lastBackup, lastVerification }: BackupScheduleStatus) {
+function details({ run, lastBackup, lastVerification, damagedBackups }: BackupScheduleStatus) {
   if (run) return run.node && t("{0}, {1} % on {2}; {3} sent", translate(run.phase), run.percent, run.node, formatSize(run.sentSize));
   return (
     <>
       {lastBackup && <div>{lastBackup.error || lastBackup.warning}<div class="muted">{lastBackup.hint}</div></div>}
       {lastVerification && <div>{t("Last verification: {0}", lastVerification.error || translate("passed"))}</div>}
+      {damagedBackups.length > 0 && <div>{t("Damaged backups: {0}", damagedBackups.join(", "))}</div>}
     </>
   );
 }
@@ -67,7 +68,7 @@ export function Backups() {
           <Table rows={[...backups].sort((a, b) => Number(b.takenUs) - Number(a.takenUs))} actions={backupActions}
                  rowKey={({ schedule, name }) => `${schedule}/${name}`} empty={t("There is none. With a schedule, Back up now takes the first.")}
                  columns={["name", "schedule", "takenUs", "node", "users", "uploads", [t("Total"), (b) => formatSize(b.totalSize), "totalSize"],
-                           [t("Sent"), (b) => formatSize(b.sentSize), "sentSize"], [t("Details"), (b) => b.error || b.warning]]} />
+                           [t("Sent"), (b) => formatSize(b.sentSize), "sentSize"], [t("Details"), (b) => b.error || b.damage || b.warning]]} />
         )}</Loaded>
       </Section>
     </>
