@@ -17,6 +17,7 @@
 #include "cluster/ha/node_view.h"
 #include "cluster/ha/observed_state.h"
 #include "cluster/ha/report_poll.h"
+#include "cluster/ha/state_repair.h"
 #include "cluster/ha/voters.h"
 #include "cluster/join/cert_renewal.h"
 #include "cluster/join/join_client.h"
@@ -182,12 +183,16 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
     }
     cluster_look_at_self(c, report); /* first, so the view covers its applied index */
     node_view_read(&c->view, replica_view(c->replica), &c->group);
+    const bool is_stale = state_repair_look(&c->repair, &c->view, &c->group, c->replica, report,
+                                            loop_now_ms(c->loop));
+    c->group.is_leader &= !is_stale;
     c->commit_index = report->commit_index;
     leases_report(&c->leases, &c->view, c->links, &c->group, report, loop_now_ms(c->loop));
     node_view_report(&c->view, c->config.node_id, report, 0, loop_now_ms(c->loop));
     links_set_epoch(c->links, report->epoch);
     cert_renewal_look(&c->identity, node_view_find(&c->view, c->config.node_id),
-                      node_view_known_index(&c->view), c->group.is_leader, c->links);
+                      node_view_known_index(&c->view),
+                      c->group.is_leader && !c->repair.is_damaged, c->links);
     member_cache_apply_view(&c->book, &c->view, report->applied_index, c->links);
     cluster_set_live_nodes(c);
     voters_look(&c->voters, &c->view, &c->group, c->replica, loop_now_ms(c->loop));
@@ -197,8 +202,10 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
                          loop_now_ms(c->loop), monoclock_wall_us());
     if (c->config.read_limits && c->view.row_count > 1)
         c->config.read_limits(&c->service.limits, c->config.arg);
-    log_retention_look(&c->retention, &c->view, c->replica, c->service.limits.log_retention_ms,
-                       loop_now_ms(c->loop), monoclock_wall_us());
+    if (!is_stale)
+        log_retention_look(&c->retention, &c->view, c->replica,
+                           c->service.limits.log_retention_ms, loop_now_ms(c->loop),
+                           monoclock_wall_us());
     report_poll_look(&c->view, c->links, loop_now_ms(c->loop));
     cluster_notify_others(c);
     cluster_publish(c);

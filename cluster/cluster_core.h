@@ -6,6 +6,7 @@
 #include "cluster/ha/failover_driver.h"
 #include "cluster/ha/leases.h"
 #include "cluster/ha/member_cache.h"
+#include "cluster/ha/state_repair.h"
 #include "cluster/join/cert_renewal.h"
 #include "cluster/link/link_context.h"
 #include "cluster/link/link_forward.h"
@@ -44,6 +45,7 @@ struct cluster {
     uint64_t commit_index;       /* as of the last check */
     struct join_client *joining; /* NULL: no join in progress */
     struct checkpoint_pull pull;
+    struct state_repair repair;
     struct log_retention retention;
     struct wheel_timer look, look_overdue, leave_end;
     uint64_t judged_index; /* of the last divergence logged */

@@ -57,6 +57,12 @@ static void recovery_print(const struct node_config *config,
         "Empty their data_dir and join them as new nodes.\n\n",
         report->lost_count ? "" : " none", config->name, report->last_index, report->last_term,
         time);
+    if (report->dropped_count > 0)
+        (void)fprintf(stderr,
+                      "WHAT IS DROPPED: entry %" PRIu64
+                      " and all later ones, although they may have been\nacknowledged. Copy "
+                      "data_dir first. They are, starting with that entry's kind:\n%s\n",
+                      report->last_index + 1, report->dropped);
 }
 
 /* Whether the operator confirmed with the domain, as an argument or at the prompt. If not,
@@ -90,23 +96,28 @@ static int recovery_become_owner(const char *data_dir, struct strbuf *why)
     return rc;
 }
 
-int node_recovery_run(const struct node_config *config, const char *domain)
+int node_recovery_begin(const struct node_config *config, uint64_t *ret_node_id,
+                        struct strbuf *why)
+{
+    CLEANUP(strbuf_done) struct strbuf log_path = {0};
+    strbuf_printf(&log_path, "%s/raftdb", config->data_dir);
+    if (access(log_path.data, F_OK) != 0) {
+        strbuf_printf(why, "there is no %s", log_path.data);
+        return ERR_NOT_FOUND;
+    }
+    const int rc = recovery_become_owner(config->data_dir, why);
+    return rc < 0 ? rc : node_identity_load(config->data_dir, ret_node_id, why);
+}
+
+int node_recovery_run(const struct node_config *config, const char *domain, uint64_t before)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    CLEANUP(strbuf_done) struct strbuf log_path = {0};
     CLEANUP(node_recovery_free) struct recovery *recovery = NULL;
     struct replica_config replica = {.data_dir = config->data_dir, .node_name = config->name};
     struct recovery_report report;
-    strbuf_printf(&log_path, "%s/raftdb", config->data_dir);
-    if (access(log_path.data, F_OK) != 0) {
-        strbuf_printf(&why, "there is no %s", log_path.data);
-        return recovery_failed(config, ERR_NOT_FOUND, &why);
-    }
-    int rc = recovery_become_owner(config->data_dir, &why);
+    int rc = node_recovery_begin(config, &replica.node_id, &why);
     if (rc == 0)
-        rc = node_identity_load(config->data_dir, &replica.node_id, &why);
-    if (rc == 0)
-        rc = recovery_open(&replica, &recovery, &why);
+        rc = recovery_open(&replica, before, &recovery, &why);
     if (rc < 0)
         return recovery_failed(config, rc, &why);
     recovery_describe(recovery, &report);

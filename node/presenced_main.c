@@ -14,20 +14,25 @@
 #include "base/sys/log_output.h"
 #include "base/util/allocator.h"
 #include "base/util/cleanup.h"
+#include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "cluster/services/config/node_config.h"
 #include "node/node_preflight.h"
 #include "node/node_recovery.h"
+#include "node/node_salvage.h"
 #include "node/presence_node.h"
+#include "replication/applying.h"
 
-enum main_verb { MAIN_RUN, MAIN_CHECK, MAIN_PRINT, MAIN_RECOVER };
+enum main_verb { MAIN_RUN, MAIN_CHECK, MAIN_PRINT, MAIN_RECOVER, MAIN_SALVAGE, MAIN_VERIFY };
 
 static const char usage[] =
     "usage: presenced --config FILE          run the node\n"
     "       presenced --check-config FILE    check a configuration and exit\n"
     "       presenced --print-config FILE    print the effective configuration and exit\n"
-    "       presenced --recover-lost-majority FILE [--confirm DOMAIN]\n"
+    "       presenced --recover-lost-majority FILE [--before ENTRY] [--confirm DOMAIN]\n"
     "                                        continue alone after the quorum is lost\n"
+    "       presenced --salvage FILE         keep the readable rows of a damaged last copy\n"
+    "       presenced --verify-table TABLE   verify the checksums of one .sst file\n"
     "       presenced --version | --help\n\n"
     "exit status: 0 stopped, 1 cannot start (port, permission), 2 configuration,\n"
     "3 store damaged or of another node (do not restart), 4 store write failed (restart)\n";
@@ -75,7 +80,8 @@ static int main_check(const struct node_config *config)
 }
 
 /* confirmed: the domain that --confirm names, or NULL. */
-static int read_and_run(enum main_verb verb, const char *file, const char *confirmed)
+static int read_and_run(enum main_verb verb, const char *file, const char *confirmed,
+                        uint64_t before)
 {
     CLEANUP(free_config) struct node_config *config = NULL;
     CLEANUP(strbuf_done) struct strbuf text = {0};
@@ -93,8 +99,11 @@ static int read_and_run(enum main_verb verb, const char *file, const char *confi
         (void)fputs(strbuf_span(&text).ptr, stdout);
         return PRESENCE_NODE_EXIT_STOPPED;
     }
+    applying_report_crashes();
     if (verb == MAIN_RECOVER)
-        return node_recovery_run(config, confirmed);
+        return node_recovery_run(config, confirmed, before);
+    if (verb == MAIN_SALVAGE)
+        return node_salvage_run(config);
     if (!node_preflight_files(config, &text)) {
         (void)fputs(text.data, stderr);
         return PRESENCE_NODE_EXIT_CONFIG;
@@ -118,13 +127,17 @@ int main(int argc, char **argv)
         {"check-config", required_argument, NULL, 't'},
         {"print-config", required_argument, NULL, 'p'},
         {"recover-lost-majority", required_argument, NULL, 'R'},
+        {"salvage", required_argument, NULL, 'S'},
+        {"verify-table", required_argument, NULL, 'T'},
+        {"before", required_argument, NULL, 'B'},
         {"confirm", required_argument, NULL, 'C'},
         {"version", no_argument, NULL, 'V'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0}};
-    static const char letters[] = "ctpR"; /* in the order of enum main_verb */
+    static const char letters[] = "ctpRST"; /* in the order of enum main_verb */
     const char *file = NULL, *confirmed = NULL;
     enum main_verb verb = MAIN_RUN;
+    uint64_t before = 0;
 
     for (int opt; (opt = getopt_long(argc, argv, "c:t:p:Vh", options, NULL)) != -1;) {
         switch (opt) {
@@ -132,9 +145,16 @@ int main(int argc, char **argv)
         case 't':
         case 'p':
         case 'R':
+        case 'S':
+        case 'T':
             verb = (enum main_verb)(strchr(letters, opt) - letters);
             file = optarg;
             break;
+        case 'B':
+            if (decimal_u64(span_text(optarg), &before) == 0 && before > 0)
+                break;
+            (void)fputs("presenced: --before needs the index of a log entry\n", stderr);
+            return PRESENCE_NODE_EXIT_CONFIG;
         case 'C':
             confirmed = optarg;
             break;
@@ -149,9 +169,10 @@ int main(int argc, char **argv)
             return PRESENCE_NODE_EXIT_CONFIG;
         }
     }
-    if (!file || optind != argc || (confirmed && verb != MAIN_RECOVER)) {
+    if (!file || optind != argc || ((confirmed || before) && verb != MAIN_RECOVER)) {
         (void)fputs(usage, stderr);
         return PRESENCE_NODE_EXIT_CONFIG;
     }
-    return read_and_run(verb, file, confirmed);
+    return verb == MAIN_VERIFY ? node_salvage_verify_table(file)
+                               : read_and_run(verb, file, confirmed, before);
 }

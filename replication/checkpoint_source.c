@@ -11,6 +11,7 @@
 #include "replication/snapshot/checkpoint.h"
 #include "replication/snapshot/checkpoint_reader.h"
 #include "replication/state/state_writer.h"
+#include "replication/state/statedb_damage.h"
 #include "replication/state/statedb_dir.h"
 #include "replication/state/statedb_disk.h"
 
@@ -207,6 +208,7 @@ static void describe_files(struct pool_job *job)
     f->id = checkpoint_id(manifest);
     f->reference_id = checkpoint_id(strbuf_span(&f->reference));
     f->reader = checkpoint_reader_new(f->path.data, f->checkpoint, manifest);
+    checkpoint_reader_verify(f->reader, f->source->config.state);
 }
 
 static void files_kept(struct message *self)
@@ -268,7 +270,10 @@ static void files_looked(struct wheel_timer *timer, void *arg)
     (void)timer;
     struct checkpoint_source_files *f = arg;
     const uint64_t idle_ms = loop_now_ms(f->source->config.loop) - f->used_ms;
-    if (f->stage == CHECKPOINT_SOURCE_WAITING)
+    if (f->stage == CHECKPOINT_SOURCE_WAITING &&
+        statedb_damage_is_found(f->source->config.state, NULL))
+        end_files(f, ERR_CORRUPT);
+    else if (f->stage == CHECKPOINT_SOURCE_WAITING)
         copy_state(f);
     else if (f->stage == CHECKPOINT_SOURCE_UNUSED || idle_ms >= CHECKPOINT_SOURCE_KEPT_MS)
         drop_files(f);
@@ -328,6 +333,8 @@ static struct checkpoint_source_files *find_usable(const struct checkpoint_sourc
     const bool is_hashed = q->form == CHECKPOINT_SOURCE_HASHED;
     for (size_t i = 0; i < CHECKPOINT_SOURCE_COUNT_MAX && !q->copy_to; i++) {
         struct checkpoint_source_files *f = d->all[i];
+        if (f && f->stage == CHECKPOINT_SOURCE_READY && checkpoint_reader_is_damaged(f->reader))
+            continue;
         if (f && f->stage != CHECKPOINT_SOURCE_UNUSED && !f->is_private &&
             f->is_hashed == is_hashed && f->is_for_witness == q->is_for_witness &&
             (f->stage == CHECKPOINT_SOURCE_WAITING ||
@@ -404,6 +411,8 @@ void checkpoint_source_ask(struct checkpoint_source *d, struct checkpoint_source
         checkpoint_source_answer(q, ERR_CLOSED);
     else if (q->id)
         ask_chunk(d, q);
+    else if (statedb_damage_is_found(d->config.state, NULL))
+        checkpoint_source_answer(q, ERR_CORRUPT);
     else
         ask_manifest(d, q);
 }

@@ -8,6 +8,7 @@
  * the next start removes what a crash leaves (statedb_dir.h). A checkpoint does not hold the
  * log: see replica_retain().
  *
+ * Each table file is verified before it is first read. A damaged state gives no checkpoint.
  * Files are read on a single-thread pool, so a removal runs after all earlier reads.
  *
  * Threads: the replication thread; requests arrive through replica_give(). */
@@ -21,6 +22,7 @@
 struct checkpoint_source;
 struct replicator;
 struct state_writer;
+struct statedb_view;
 
 enum {
     CHECKPOINT_SOURCE_KEPT_MS = 60000, /* without a request */
@@ -58,7 +60,7 @@ struct checkpoint_source_request {
     size_t size_max; /* of a chunk or a hashed manifest; 0: the limit of checkpoint.h */
 
     /* 0; ERR_NOT_FOUND: index not reached, or the checkpoint is gone; ERR_FULL: retry later;
-     * ERR_INVALID, ERR_CLOSED, ERR_STORAGE. */
+     * ERR_CORRUPT: the state is damaged; ERR_INVALID, ERR_CLOSED, ERR_STORAGE. */
     int rc;
     struct strbuf bytes; /* manifest or chunk; the caller releases it */
     uint32_t crc;        /* of a chunk */
@@ -74,6 +76,7 @@ struct checkpoint_source_config {
     struct pool *pool;
     struct state_writer *writer;
     struct replicator *replicator;
+    const struct statedb_view *state;
 };
 
 struct checkpoint_source *checkpoint_source_new(const struct checkpoint_source_config *config);

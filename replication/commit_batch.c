@@ -3,9 +3,11 @@
 
 #include "base/util/err.h"
 #include "replication/apply/applier.h"
+#include "replication/applying.h"
 #include "replication/log/raftdb.h"
 #include "replication/raft/command.h"
 #include "replication/state/statedb.h"
+#include "replication/state/statedb_damage.h"
 
 /* Reads ahead when entries are asked for in order, but only committed ones: those never
  * change. */
@@ -52,9 +54,16 @@ static int apply_command(struct commit_batch *a, struct statedb_batch *batch, ui
     commit_watch_note(&a->news, command);
     if (a->is_witness && (!command || !applier_concerns_cluster(command)))
         return 0;
-    const int rc = applier_apply(batch, index, &header, command, &a->arena, &result);
-    if (rc < 0)
+    applying_begin(index, command);
+    int rc = applier_apply(batch, index, &header, command, &a->arena, &result);
+    applying_end();
+    if (rc == 0)
+        rc = statedb_damage_read_error(statedb_batch_view(batch));
+    if (rc < 0) {
+        a->failed_index = index;
+        a->failed_kind = applying_kind(command);
         return rc;
+    }
     if (command && command->body_case == STORE__COMMAND__BODY_STATE_VERDICT &&
         state_check_compare(&a->check, command->state_verdict->index,
                             command->state_verdict->hash) < 0) {
@@ -83,6 +92,7 @@ int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposal
     uint64_t term = 0;
     bool has_change = false;
     int rc = 0;
+    a->failed_index = 0;
     a->news.is_chat_only = true;
     a->news.user_count = 0;
     while (rc == 0 && !has_change && index < apply_to &&

@@ -33,6 +33,8 @@ struct commit_batch {
     struct commit_news news; /* users affected by the last batch */
     struct state_check check;
     uint64_t diverged_index;     /* index at which the state diverged; 0: none */
+    uint64_t failed_index;       /* of the entry that could not be applied; 0: none */
+    const char *failed_kind;     /* its applying_kind() */
     uint64_t stamp_us;           /* highest timestamp in the log */
     struct strbuf configuration; /* of the last CHANGE applied */
     uint64_t configuration_index;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/recovery.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/util/arena.h"
@@ -8,6 +9,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/apply/applier.h"
+#include "replication/applying.h"
 #include "replication/log/raftdb.h"
 #include "replication/raft/command.h"
 #include "replication/raft/consensus_boot.h"
@@ -17,14 +19,18 @@
 #include "replication/replica.h"
 #include "replication/startup_image.h"
 #include "replication/state/statedb.h"
+#include "replication/state/statedb_damage.h"
 #include "replication/state/statedb_dir.h"
 
-enum { RECOVERY_STEP = 1000 }; /* entries per batch */
+enum { RECOVERY_STEP = 1000 };     /* entries per batch */
+enum { RECOVERY_KINDS_MAX = 128 }; /* more than there are kinds of commands */
 
 enum { RECOVERY_LOADED_MAX = 200000 }; /* the state has the older entries */
 
 struct recovery {
     uint64_t node_id;
+    uint64_t end;     /* the entries from this index on are dropped */
+    const char *kind; /* of the last entry that was replayed */
     struct raftdb *raftdb;
     struct statedb *statedb;
     struct startup_image image;
@@ -51,7 +57,11 @@ static int recovery_apply(struct recovery *r, struct statedb_batch *batch, uint6
         return 0;
     if (command_parse(record.payload, &arena, &header, &command) < 0)
         (void)command_parse_header(record.payload, &header);
-    return applier_apply(batch, index, &header, command, &arena, &result);
+    r->kind = applying_kind(command);
+    applying_begin(index, command);
+    const int applied = applier_apply(batch, index, &header, command, &arena, &result);
+    applying_end();
+    return applied < 0 ? applied : statedb_damage_read_error(statedb_batch_view(batch));
 }
 
 /* Replays the log as the next start will, but only in memory. The state on disk may be much
@@ -59,7 +69,7 @@ static int recovery_apply(struct recovery *r, struct statedb_batch *batch, uint6
 static int recovery_replay(struct recovery *r, struct strbuf *why)
 {
     CLEANUP(strbuf_done) struct strbuf buffer = {0};
-    const uint64_t end = r->image.boot.start_index + r->image.boot.entry_count;
+    const uint64_t end = r->end;
     uint64_t index = statedb_get_applied(r->statedb)->index + 1, term = 0;
     int rc = 0;
     while (rc == 0 && index < end) {
@@ -72,8 +82,65 @@ static int recovery_replay(struct recovery *r, struct strbuf *why)
             statedb_batch_abandon(batch);
     }
     if (rc < 0)
-        strbuf_printf(why, "the log cannot be replayed: %s", err_name(rc));
+        strbuf_printf(why,
+                      "the log cannot be replayed at entry %" PRIu64
+                      " (%s): %s\nhint: %s--before %" PRIu64 " drops it and all later entries",
+                      index - 1, r->kind, err_name(rc),
+                      statedb_damage_is_found(statedb_view(r->statedb), NULL)
+                          ? "the state is damaged, so run presenced --salvage first; or "
+                          : "",
+                      index - 1);
     return rc;
+}
+
+/* ---- Dropping entries -------------------------------------------------------------------- */
+
+static const char *recovery_kind_at(const struct recovery *r, uint64_t index)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf buffer = {0};
+    struct log_record record;
+    struct command_header header;
+    Store__Command *command = NULL;
+    if (raftdb_read(r->raftdb, index, &buffer, &record) < 0)
+        return applying_kind(NULL);
+    if (record.type != CONSENSUS_COMMAND)
+        return "election or membership change";
+    (void)command_parse(record.payload, &arena, &header, &command);
+    return applying_kind(command);
+}
+
+static int recovery_choose_end(struct recovery *r, uint64_t before, struct strbuf *why)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    struct {
+        const char *name;
+        uint64_t count;
+    } kinds[RECOVERY_KINDS_MAX] = {0};
+    const uint64_t applied = statedb_get_applied(r->statedb)->index;
+    const uint64_t end = r->image.boot.start_index + r->image.boot.entry_count;
+    if (before > 0 && (before <= MAX(applied, 1) || before >= end)) {
+        strbuf_printf(why,
+                      "entry %" PRIu64
+                      " cannot be dropped: the state has the entries up to %" PRIu64
+                      ", and the log ends at %" PRIu64,
+                      before, applied, end - 1);
+        return ERR_INVALID;
+    }
+    r->end = before ? before : end;
+    for (uint64_t index = r->end; index < end; index++) {
+        const char *name = recovery_kind_at(r, index);
+        size_t at = 0;
+        while (at + 1 < COUNT_OF(kinds) && kinds[at].name && strcmp(kinds[at].name, name) != 0)
+            at++;
+        kinds[at].name = name;
+        kinds[at].count++;
+    }
+    for (size_t at = 0; at < COUNT_OF(kinds) && kinds[at].name; at++)
+        strbuf_printf(&text, "%8" PRIu64 " %s\n", kinds[at].count, kinds[at].name);
+    r->report.dropped_count = end - r->end;
+    r->report.dropped = arena_text(&r->arena, strbuf_span(&text));
+    return 0;
 }
 
 /* ---- Building the report ----------------------------------------------------------------- */
@@ -122,11 +189,12 @@ static int recovery_read_log(struct recovery *r, struct strbuf *why)
     size_t committed = 0;
     consensus_boot_membership(boot, &members, &committed);
     r->report.stamp_us = r->image.stamp_us;
-    r->report.last_index = boot->start_index + boot->entry_count - 1;
-    r->report.last_term =
-        boot->entry_count > 0 ? boot->entries[boot->entry_count - 1].term : boot->snapshot.term;
+    const uint64_t kept = r->end - boot->start_index;
+    r->report.last_index = r->end - 1;
+    r->report.last_term = kept > 0 ? boot->entries[kept - 1].term : boot->snapshot.term;
     const struct membership_member *self = membership_find(&members, r->node_id);
-    if (members.count > 1 || !self || self->role != MEMBERSHIP_VOTER)
+    if (r->report.dropped_count > 0 || members.count > 1 || !self ||
+        self->role != MEMBERSHIP_VOTER)
         return 0;
     strbuf_add_text(why, "this node is already the only voter: start it");
     return ERR_INVALID;
@@ -158,12 +226,15 @@ static void free_recovery(struct recovery **r)
     recovery_close(*r);
 }
 
-int recovery_open(const struct replica_config *config, struct recovery **ret_recovery,
-                  struct strbuf *why)
+int recovery_open(const struct replica_config *config, uint64_t before,
+                  struct recovery **ret_recovery, struct strbuf *why)
 {
     CLEANUP(free_recovery) struct recovery *r = mem_zeroed(1, sizeof(*r));
     r->node_id = config->node_id;
+    r->kind = applying_kind(NULL);
     int rc = recovery_open_databases(r, config, why);
+    if (rc == 0)
+        rc = recovery_choose_end(r, before, why);
     if (rc == 0)
         rc = recovery_replay(r, why);
     if (rc == 0)
@@ -216,6 +287,8 @@ int recovery_commit(struct recovery *r, uint64_t now_us, struct strbuf *why)
     membership_format(&self, &members);
 
     int rc = raftdb_write_vote(r->raftdb, &(struct log_record_vote){.term = term});
+    if (r->report.dropped_count > 0)
+        raftdb_batch_truncate(r->raftdb, r->end);
     raftdb_batch_put(r->raftdb, r->report.last_index + 1,
                      &(struct log_record){.term = term,
                                           .type = CONSENSUS_COMMAND,

@@ -2,7 +2,8 @@
 /* Forced recovery: one node continues alone after a majority of voters is permanently lost.
  * Runs offline, on the data directory of a stopped node.
  *
- * No entry is removed, because an acknowledged write may exist only on this disk. Two entries
+ * No entry is removed, because an acknowledged write may exist only on this disk, unless the
+ * operator names one that stops every node: it is dropped with all later ones. Two entries
  * are appended in a new, higher term: the other nodes are lost (ClusterRecover), and this node
  * is the only voter. At the next start it becomes leader and commits them with all earlier
  * entries.
@@ -27,12 +28,15 @@ struct recovery_report {
     size_t lost_count;
     uint64_t last_index, last_term; /* of the log */
     uint64_t stamp_us;              /* highest timestamp in the log */
+    uint64_t dropped_count;         /* entries after last_index */
+    const char *dropped;            /* one line for each kind of them: "3 message_put" */
 };
 
 /* Opens the store in config's data_dir, with its node id and name. On failure a sentence is
- * added to why. Errors as replica_open(), and ERR_INVALID if there is nothing to recover. */
-int recovery_open(const struct replica_config *config, struct recovery **ret_recovery,
-                  struct strbuf *why);
+ * added to why. Errors as replica_open(), and ERR_INVALID if there is nothing to recover.
+ * before: the first entry to drop; 0: none. */
+int recovery_open(const struct replica_config *config, uint64_t before,
+                  struct recovery **ret_recovery, struct strbuf *why);
 void recovery_close(struct recovery *r); /* NULL is fine */
 
 void recovery_describe(const struct recovery *r, struct recovery_report *ret_report);

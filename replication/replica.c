@@ -78,9 +78,7 @@ static int check_role(const struct replica *r, struct strbuf *why)
 static int open_databases(struct replica *r, struct strbuf *why)
 {
     CLEANUP(strbuf_done) struct strbuf log_path = {0};
-    CLEANUP(strbuf_done) struct strbuf state_path = {0};
     strbuf_printf(&log_path, "%s/raftdb", r->data_dir);
-    strbuf_printf(&state_path, "%s/statedb", r->data_dir);
     if (access(r->data_dir, R_OK | W_OK | X_OK) != 0) {
         const int rc = -errno;
         strbuf_printf(why, "%s: %s", r->data_dir, err_name(rc));
@@ -97,10 +95,7 @@ static int open_databases(struct replica *r, struct strbuf *why)
         r->events.log_lost(why->data, r->events.arg);
     if (rc < 0)
         return rc;
-    rc = statedb_dir_settle(r->data_dir, r->raftdb, why);
-    if (rc < 0)
-        return rc;
-    rc = statedb_open(state_path.data, true, &r->statedb, why);
+    rc = statedb_dir_open(r->data_dir, r->raftdb, &r->statedb, why);
     if (rc < 0)
         return rc;
     /* A state without a log belongs to another store, or its log was lost. */
@@ -174,6 +169,7 @@ static int open_replicator(struct replica *r, struct strbuf *why)
                                                                  .loop = r->loop,
                                                                  .pool = r->files,
                                                                  .writer = r->flusher,
+                                                                 .state = replica_view(r),
                                                                  .replicator = r->replicator});
     return 0;
 }

@@ -12,6 +12,7 @@
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_flush.h"
+#include <inttypes.h>
 
 enum {
     HELD_SIZE_MAX = 64 << 20, /* log bytes cached in memory for followers */
@@ -68,7 +69,9 @@ static void share(struct replicator *r)
     const struct membership_member *self = membership_find(all, r->config->node_id);
     const uint64_t leader = r->progress.is_stuck ? 0 : consensus_leader(r->consensus);
     atomic_cell_set(&s->is_leader, leader && consensus_role(r->consensus) == CONSENSUS_LEADER);
-    atomic_cell_set(&s->is_ready, r->is_up && !r->is_failed && leader != 0);
+    const bool is_halted = replicator_repair_is_halted(r);
+    atomic_cell_set(&s->is_halted, is_halted);
+    atomic_cell_set(&s->is_ready, r->is_up && !r->is_failed && !is_halted && leader != 0);
     atomic_cell_set(&s->is_stuck, leader != consensus_leader(r->consensus));
     atomic_cell_set(&s->is_needed,
                     self && self->role == MEMBERSHIP_VOTER && membership_voter_count(all) <= 2);
@@ -101,6 +104,7 @@ void replicator_carry_out(struct replicator *r, const struct consensus_update *u
         replicator_install_log(r, u);
     if (u->has_wanted && !r->is_up)
         r->progress.commit_wait_ms = 0;
+    r->repair.is_log_behind |= u->has_wanted && r->repair.is_staged;
     if (u->has_wanted && r->install.stage == INSTALL_NONE && !r->is_closing)
         r->io.fetch(u->wanted.index, u->wanted_from, r->io.arg);
     replicator_peer_send(r, u);
@@ -146,7 +150,8 @@ static void finish_run(struct replicator *r, struct proposal_queue *done)
 static bool can_apply(const struct replicator *r)
 {
     return !r->is_failed && r->run.applied < replicator_log_apply_to(r) &&
-           !replicator_compact_is_behind(r) && !replicator_install_is_under_way(r);
+           !replicator_compact_is_behind(r) && !replicator_install_is_under_way(r) &&
+           !replicator_repair_is_halted(r);
 }
 
 static const char *apply_fault(int rc)
@@ -161,8 +166,14 @@ static const char *apply_fault(int rc)
  * rows undetected. */
 static void apply_failed(struct replicator *r, int rc)
 {
+    CLEANUP(strbuf_done) struct strbuf why = {0};
     if (r->run.diverged_index == 0) {
-        replicator_fail(r, rc, apply_fault(rc));
+        if (r->run.failed_index > 0)
+            strbuf_printf(&why,
+                          "log entry %" PRIu64 " (%s) cannot be applied: ", r->run.failed_index,
+                          r->run.failed_kind);
+        strbuf_add_text(&why, apply_fault(rc));
+        replicator_repair_or_fail(r, rc, why.data);
         return;
     }
     (void)raftdb_mark_diverged(r->raftdb, r->run.diverged_index);
@@ -197,7 +208,8 @@ static void apply_ready(struct replicator *r)
 static void wake_in_time(struct replicator *r)
 {
     const uint64_t times_ms[] = {consensus_wake_at_ms(r->consensus),
-                                 replicator_submit_wake_ms(r),
+                                 replicator_repair_is_halted(r) ? UINT64_MAX
+                                                                : replicator_submit_wake_ms(r),
                                  replicator_peer_wake_ms(r),
                                  replicator_log_wake_ms(r),
                                  replicator_group_wake_ms(r),
@@ -231,10 +243,14 @@ static void settle(struct replicator *r)
     if (!r->is_failed) {
         replicator_install_turn(r);
         apply_ready(r);
-        replicator_compact_turn(r);
+        if (!replicator_repair_is_halted(r))
+            replicator_compact_turn(r);
         replicator_log_turn(r);
         const bool is_news = replicator_progress_turn(r);
-        replicator_submit_turn(r);
+        if (replicator_repair_is_halted(r))
+            replicator_repair_turn(r);
+        else
+            replicator_submit_turn(r);
         replicator_group_turn(r);
         replicator_peer_turn(r);
         wake_in_time(r);
@@ -280,7 +296,7 @@ void replicator_written(struct replicator *r, int rc, uint64_t generation, uint6
 void replicator_flushed(struct replicator *r, int rc)
 {
     if (rc < 0)
-        replicator_fail(r, rc, "cannot write to the state database");
+        replicator_repair_or_fail(r, rc, "cannot write to the state database");
     replicator_compact_compact(r);
     settle(r);
 }
@@ -512,7 +528,9 @@ int replicator_new(const struct replica_config *config, const struct replicator_
     r->run.statedb = statedb;
     r->run.own = &r->own;
     r->run.is_witness = config->is_witness;
-    const int rc = replicator_boot(r, why);
+    int rc = replicator_boot(r, why);
+    if (rc == 0)
+        rc = replicator_repair_start(r, why);
     if (rc < 0)
         return rc;
     r->leader_seen_ms = io->now_ms(io->arg);

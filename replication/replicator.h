@@ -32,6 +32,7 @@ struct statedb;
 /* For any thread to read; see struct replica_status. */
 struct replicator_shared {
     struct atomic_cell is_leader, is_ready, is_failed, is_closing, is_needed, is_stuck;
+    struct atomic_cell is_halted;
     struct atomic_cell epoch, leader_id, term, first_index, last_index, commit_index;
     struct atomic_cell check_index, check_hash;
     struct atomic_cell in_flight_count, in_flight_size, disk_free, disk_size;
@@ -106,6 +107,9 @@ void replicator_flushed(struct replicator *r, int rc);
  * Takes ownership. */
 void replicator_fetched(struct replicator *r, Store__Checkpoint *about,
                         struct statedb_disk *base);
+
+/* See replica_repair(). */
+void replicator_repair(struct replicator *r, uint64_t source);
 
 /* Delivers the initial state of a restored single-node cluster; takes ownership. Does nothing
  * if a log exists. */

@@ -56,7 +56,7 @@ void replicator_compact_compact(struct replicator *r)
 {
     const struct statedb_applied *flushed = statedb_get_flushed(r->statedb);
     const uint64_t first = first_to_keep(r, flushed->index);
-    if (r->is_failed || replicator_install_is_under_way(r) ||
+    if (r->is_failed || replicator_install_is_under_way(r) || replicator_repair_is_halted(r) ||
         !is_compaction_due(r, flushed->index, first) ||
         flushed->configuration_index != r->run.configuration_index)
         return;
@@ -77,8 +77,11 @@ void replicator_compact_compact(struct replicator *r)
                                                  .stamp_us = r->run.stamp_us,
                                                  .configuration = event.snapshot.configuration};
     int rc = statedb_flush_sync(r->statedb);
-    if (rc == 0)
-        rc = raftdb_compact(r->raftdb, &snapshot);
+    if (rc < 0) {
+        replicator_repair_or_fail(r, rc, "cannot write a snapshot");
+        return;
+    }
+    rc = raftdb_compact(r->raftdb, &snapshot);
     if (rc < 0) {
         replicator_fail(r, rc, "cannot write a snapshot");
         return;

@@ -19,6 +19,16 @@ struct replicator_install {
     uint64_t generation; /* of the log that starts after the snapshot */
 };
 
+/* replicator_repair.c */
+struct replicator_repair {
+    uint64_t source;      /* the member to fetch from; 0: none */
+    bool is_blocked;      /* applying cannot go on with this state */
+    bool is_staged;       /* the new state waits for the log to reach it */
+    bool is_log_behind;   /* the leader has compacted entries that this log lacks */
+    uint64_t since_ms;    /* when it was blocked, or last had a source */
+    uint64_t handover_ms; /* next attempt to transfer leadership */
+};
+
 /* replicator_log.c */
 struct replicator_unwritten {
     struct log_writer_request *request; /* deferred entries; NULL: none */
@@ -57,6 +67,7 @@ struct replicator {
     uint64_t apply_to, first_index;
     uint64_t pinned_index; /* UINT64_MAX: none */
     struct replicator_install install;
+    struct replicator_repair repair;
     struct replicator_unwritten unwritten;
 
     struct replicator_progress progress;
@@ -173,6 +184,18 @@ void replicator_install_logged(struct replicator *r, uint64_t generation);
 void replicator_install_turn(struct replicator *r);
 /* While true, the current log has nothing to apply. */
 bool replicator_install_is_under_way(const struct replicator *r);
+
+/* ---- replicator_repair.c: replacing a damaged state -------------------------------------- */
+
+/* After the core has started. ERR_CORRUPT if there is neither a state nor another member. */
+int replicator_repair_start(struct replicator *r, struct strbuf *why);
+/* After an error of the state database: halts applying if a repair may help, else fails. */
+void replicator_repair_or_fail(struct replicator *r, int rc, const char *what);
+bool replicator_repair_is_needed(const struct replicator *r);
+/* While true, nothing is applied, flushed, compacted or submitted. */
+bool replicator_repair_is_halted(const struct replicator *r);
+/* Runs instead of those. */
+void replicator_repair_turn(struct replicator *r);
 
 /* ---- replicator_compact.c: flushes and compaction ---------------------------------------- */
 

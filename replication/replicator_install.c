@@ -9,6 +9,7 @@
  * before the log write leaves the old state and the old log. A crash after it leaves an empty
  * log that starts after the new state, which the next start moves into place
  * (statedb_dir.h). */
+#include "base/sys/log.h"
 #include "base/util/err.h"
 #include "replication/log/log_writer.h"
 #include "replication/replicator_core.h"
@@ -39,6 +40,7 @@ static void install_end(struct replicator *r, struct statedb_disk *retired)
 {
     checkpoint_free(r->install.about);
     r->install = (struct replicator_install){.stage = INSTALL_NONE};
+    r->repair.is_staged = r->repair.is_log_behind = false;
     r->io.retire(retired, r->io.arg);
 }
 
@@ -110,26 +112,36 @@ static void install_answer_own(struct replicator *r)
         r->io.answer(p, r->io.arg);
     }
     if (rc < 0)
-        replicator_fail(r, rc, "cannot read the state database");
+        replicator_repair_or_fail(r, rc, "cannot read the state database");
     strbuf_done(&key);
     strbuf_done(&value);
 }
 
-static void install_exchange(struct replicator *r)
+/* is_log_kept: the log has the snapshot's entries, so the core needs only its membership. */
+static void install_exchange(struct replicator *r, bool is_log_kept)
 {
     const Store__Checkpoint *about = r->install.about;
-    const struct consensus_event event = {.type = CONSENSUS_INSTALLED,
+    const struct consensus_event event = {.type = is_log_kept ? CONSENSUS_CHANGED
+                                                              : CONSENSUS_INSTALLED,
                                           .now_ms = r->io.now_ms(r->io.arg),
+                                          .index = about->configuration_index,
+                                          .payload = install_configuration(about),
                                           .snapshot = install_snapshot(about)};
+    const bool has_news = !is_log_kept || about->configuration_index > r->run.applied;
+    if (replicator_repair_is_needed(r))
+        log_info("store: the damaged state is replaced", LOG_U64("index", about->index));
+    r->repair = (struct replicator_repair){0};
     struct statedb_disk *const former = statedb_exchange(r->statedb, r->install.base);
     r->install.base = NULL;
-    r->run.applied = r->apply_to = about->index;
+    r->run.applied = about->index;
+    r->apply_to = MAX(r->apply_to, about->index);
     r->run.check = (struct state_check){0}; /* the recorded hashes belong to the old state */
-    r->first_index = about->index + 1;
+    if (!is_log_kept)
+        r->first_index = about->index + 1;
     if (about->stamp_us > r->run.stamp_us)
         r->run.stamp_us = about->stamp_us;
     commit_batch_note(&r->run, about->configuration_index, install_configuration(about));
-    const int rc = replicator_step(r, &event);
+    const int rc = has_news ? replicator_step(r, &event) : 0;
     install_end(r, former);
     if (rc < 0) {
         replicator_fail(r, ERR_CORRUPT, "the consensus core refused the snapshot it requested");
@@ -140,10 +152,36 @@ static void install_exchange(struct replicator *r)
     replicator_submit_look_up(r);
 }
 
+/* Replaces a damaged state (replicator_repair.c). The log is emptied only if the leader can no
+ * longer bring it up to date. */
+static void install_repair(struct replicator *r)
+{
+    const uint64_t index = r->install.about->index;
+    const struct consensus_event event = {.type = CONSENSUS_PULLED,
+                                          .now_ms = r->io.now_ms(r->io.arg),
+                                          .snapshot = install_snapshot(r->install.about)};
+    r->repair.is_staged = true;
+    if (index < r->run.applied) {
+        install_end(r, r->install.base);
+    } else if (index > r->apply_to && r->repair.is_log_behind) {
+        r->repair.is_log_behind = false;
+        (void)replicator_step(r, &event);
+    } else if (index <= MIN(r->apply_to, consensus_durable(r->consensus)) &&
+               !statedb_flush_is_busy(r->statedb)) {
+        const int rc = raftdb_set_aside(r->raftdb, index);
+        if (rc < 0)
+            replicator_fail(r, rc, "cannot write to the log database");
+        else
+            install_exchange(r, true);
+    }
+}
+
 void replicator_install_turn(struct replicator *r)
 {
-    if (r->install.stage == INSTALL_READY)
+    if (r->install.stage == INSTALL_READY && replicator_repair_is_needed(r))
+        install_repair(r);
+    else if (r->install.stage == INSTALL_READY)
         install_offer(r);
     if (r->install.stage == INSTALL_LOGGED && !statedb_flush_is_busy(r->statedb))
-        install_exchange(r);
+        install_exchange(r, false);
 }

@@ -205,8 +205,9 @@ uint64_t replicator_peer_wake_ms(const struct replicator *r)
 
 static void peer_consensus(struct replicator *r, uint64_t from, struct consensus_message *m)
 {
-    /* The leader sends them again, as after a lost message. */
-    if (m->type == CONSENSUS_APPEND && m->entry_count > 0 &&
+    /* The leader sends them again, as after a lost message. During a repair it may need this
+     * node for its quorum. */
+    if (m->type == CONSENSUS_APPEND && m->entry_count > 0 && !replicator_repair_is_halted(r) &&
         consensus_commit(r->consensus) > r->run.applied + r->config->unapplied_max)
         return;
     m->from = from;

@@ -9,6 +9,7 @@
 #include "replication/log/raftdb.h"
 #include "replication/raft/command.h"
 #include "replication/state/statedb.h"
+#include "replication/state/statedb_damage.h"
 
 static void add_entry(uint64_t index, const struct log_record *r, void *arg)
 {
@@ -113,9 +114,12 @@ int startup_image_load(struct raftdb *raftdb, const struct statedb *statedb,
 {
     const struct statedb_applied *applied = statedb_get_applied(statedb);
     struct raftdb_boot log;
+    const bool is_placeholder = statedb_damage_is_total(statedb_view(statedb));
     image->boot.applied = applied->index;
     int rc = raftdb_load(raftdb, add_entry, image, &log, why);
-    if (rc == 0)
+    if (rc == 0 && is_placeholder) /* nothing is applied until it is replaced */
+        image->boot.applied = log.snapshot.index;
+    else if (rc == 0)
         rc = check_against_state(raftdb, image, &log, applied, why);
     if (rc == 0)
         rc = add_older(raftdb, &log, image, why);

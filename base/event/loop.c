@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/event/loop_notify.h"
+#include "base/sys/failed_read.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -159,6 +160,7 @@ static void loop_finish_turn(struct loop *loop)
 static void loop_before_poll(uv_prepare_t *prepare)
 {
     loop_finish_turn(prepare->data);
+    failed_read_clear();
     loop_notify_make_rings();
 }
 

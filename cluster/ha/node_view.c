@@ -60,10 +60,20 @@ static bool node_view_take_group(const Store__GroupRow *row, void *arg)
 void node_view_read(struct node_view *v, const struct statedb_view *view,
                     const struct replica_group *group)
 {
-    struct node_view_reading reading = {.view = v, .group = group};
-    node_view_forget_rows(v);
-    (void)read_node_table(view, node_view_take_row, &reading);
-    (void)read_group_table(view, node_view_take_group, v);
+    struct node_view *fresh = mem_zeroed(1, sizeof(*fresh));
+    struct node_view_reading reading = {.view = fresh, .group = group};
+    fresh->self = v->self;
+    if (read_node_table(view, node_view_take_row, &reading) < 0 ||
+        read_group_table(view, node_view_take_group, fresh) < 0) {
+        node_view_forget_rows(fresh); /* a partial table would drop links and voters */
+    } else {
+        node_view_forget_rows(v);
+        memcpy(v->rows, fresh->rows, sizeof(v->rows));
+        memcpy(v->groups, fresh->groups, sizeof(v->groups));
+        v->row_count = fresh->row_count;
+        v->group_count = fresh->group_count;
+    }
+    free(fresh);
 }
 
 const Store__NodeRow *node_view_find(const struct node_view *v, uint64_t id)

@@ -20,6 +20,7 @@
 #include "replication/replica.h"
 #include "replication/snapshot/checkpoint.h"
 #include "replication/snapshot/checkpoint_install.h"
+#include "replication/state/statedb_damage.h"
 
 /* The functions below run in this order. "ask" sends a request to the source node, and "give"
  * passes the response to the replica.
@@ -238,6 +239,13 @@ static void pull_give(struct checkpoint_pull *p, const struct checkpoint_install
 
 /* ---- Requests to the source -------------------------------------------------------------- */
 
+static void pull_leave_damaged(struct checkpoint_pull *p)
+{
+    p->abandoned = p->source;
+    p->kept = 0;
+    pull_again(p, "its state is damaged", true);
+}
+
 static void pull_offered(const struct node_call_answer *answer, void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -248,7 +256,10 @@ static void pull_offered(const struct node_call_answer *answer, void *arg)
     if (answer->status != RPC_STATUS_OK ||
         rpc_message_unpack_large(&link__checkpoint_offer__descriptor, answer->body,
                                  NODE_CALL_ANSWER_MAX, &arena, &message) < 0) {
-        pull_again(p, "no checkpoint", answer->status == RPC_STATUS_NOT_FOUND);
+        if (answer->status == RPC_STATUS_DATA_LOSS)
+            pull_leave_damaged(p);
+        else
+            pull_again(p, "no checkpoint", answer->status == RPC_STATUS_NOT_FOUND);
         return;
     }
     const Link__CheckpointOffer *offer = (const Link__CheckpointOffer *)message;
@@ -270,7 +281,10 @@ static void pull_got(const struct node_call_answer *answer, void *arg)
                                  &arena, &message) < 0) {
         if (answer->status == RPC_STATUS_NOT_FOUND)
             p->id = 0; /* the checkpoint is gone */
-        pull_again(p, "no chunk", false);
+        if (answer->status == RPC_STATUS_DATA_LOSS)
+            pull_leave_damaged(p);
+        else
+            pull_again(p, "no chunk", false);
         return;
     }
     const Link__Chunk *chunk = (const Link__Chunk *)message;
@@ -332,8 +346,9 @@ void checkpoint_pull_want(struct checkpoint_pull *p, uint64_t index, uint64_t fr
         p->index = index; /* applies at the next open */
     if (p->is_active || loop_now_ms(p->loop) < p->not_before_ms)
         return;
-    log_info("cluster: required Raft entries were compacted, fetching a snapshot",
-             LOG_U64("index", index));
+    if (!statedb_damage_is_found(replica_view(p->replica), NULL))
+        log_info("cluster: required Raft entries were compacted, fetching a snapshot",
+                 LOG_U64("index", index));
     p->is_active = true;
     p->index = index;
     p->source = from;
@@ -369,6 +384,7 @@ void checkpoint_pull_report(const struct checkpoint_pull *p, struct cluster_repo
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     const char *hint = "wait: the node serves its users when the transfer is complete";
+    char file[DAMAGE_NAME_SIZE];
     const uint64_t missing = p->is_active ? p->missing : 0;
     const uint64_t remaining_s = missing / p->speed + (missing > 0);
     metric_set(p->remaining_bytes, (double)missing);
@@ -388,6 +404,9 @@ void checkpoint_pull_report(const struct checkpoint_pull *p, struct cluster_repo
             strbuf_add_text(&text, "waiting for the source node");
         else
             pull_describe(&report->snapshot, &text);
+        if (statedb_damage_is_found(replica_view(p->replica), file))
+            strbuf_printf(&text, "; it replaces a damaged state%s%s", file[0] ? ": " : "",
+                          file);
     } else {
         return;
     }

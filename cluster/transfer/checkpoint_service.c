@@ -26,6 +26,8 @@ static enum rpc_status status_of(int rc)
     switch (rc) {
     case ERR_NOT_FOUND:
         return RPC_STATUS_NOT_FOUND;
+    case ERR_CORRUPT:
+        return RPC_STATUS_DATA_LOSS;
     case ERR_INVALID:
         return RPC_STATUS_INVALID_ARGUMENT;
     default:

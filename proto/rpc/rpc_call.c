@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"
@@ -372,8 +373,23 @@ static void call_end(struct rpc_call *call, enum rpc_status status, const char *
         call_free(call);
 }
 
+/* Whether the answer may be wrong because a read has failed. Diagnosis must go on, and so must
+ * what has nothing to do with the state. */
+static bool call_is_doubtful(const struct rpc_call *call)
+{
+    const char *path = call->method->path;
+    return failed_read_is_noted() &&
+           span_has_prefix(span_text(path), SPAN("/presenced.admin.")) &&
+           !strstr(path, ".ClusterService/") && !strstr(path, ".CheckService/") &&
+           !strstr(path, ".DiagService/");
+}
+
 void rpc_call_finish(struct rpc_call *call, const ProtobufCMessage *message)
 {
+    if (call_is_doubtful(call)) {
+        call_end(call, RPC_STATUS_DATA_LOSS, FAILED_READ_TEXT, "presencectl cluster status");
+        return;
+    }
     if (message)
         rpc_call_send(call, message);
     call_end(call, RPC_STATUS_OK, NULL, NULL);
@@ -388,7 +404,10 @@ void rpc_call_fail(struct rpc_call *call, enum rpc_status status, const char *hi
     (void)vsnprintf(text, sizeof(text), format, args);
     va_end(args);
     utf8_repair(text);
-    call_end(call, status, text, hint);
+    if (call_is_doubtful(call))
+        call_end(call, RPC_STATUS_DATA_LOSS, FAILED_READ_TEXT, "presencectl cluster status");
+    else
+        call_end(call, status, text, hint);
 }
 
 char *rpc_call_text(struct rpc_call *call, const char *text)

@@ -60,7 +60,7 @@ static int raftdb_get_meta(const struct raftdb *db, char what, struct strbuf *ke
     char *found = rocksdb_get_cf(db->rocks.db, db->reading, db->rocks.families[FAMILY_META],
                                  key->data, key->size, &size, &error);
     if (error)
-        return raftdb_result(db, rocks_error(error, NULL));
+        return raftdb_result(db, rocks_error(&db->rocks, error, NULL));
     strbuf_clear(value);
     if (!found)
         return 0;
@@ -82,7 +82,7 @@ static int raftdb_write_synced(const struct raftdb *db, rocksdb_writebatch_t *ba
         return ERR_STORAGE;
     char *error = NULL;
     rocksdb_write(db->rocks.db, db->synced, batch, &error);
-    return raftdb_result(db, rocks_error(error, NULL));
+    return raftdb_result(db, rocks_error(&db->rocks, error, NULL));
 }
 
 static void raftdb_add_vote(const struct raftdb *db, rocksdb_writebatch_t *batch,
@@ -170,12 +170,17 @@ int raftdb_mark_diverged(struct raftdb *db, uint64_t index)
     return rc;
 }
 
-int raftdb_clear_aside(struct raftdb *db)
+int raftdb_set_aside(struct raftdb *db, uint64_t index)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0};
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     log_record_meta_key(&key, db->group, 'a');
+    log_record_format_place(&value, strbuf_span(&key), index);
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
-    rocksdb_writebatch_delete_cf(batch, db->rocks.families[FAMILY_META], key.data, key.size);
+    if (index > 0)
+        raftdb_put_meta(db, batch, &key, &value);
+    else
+        rocksdb_writebatch_delete_cf(batch, db->rocks.families[FAMILY_META], key.data,
+                                     key.size);
     const int rc = raftdb_write_synced(db, batch);
     rocksdb_writebatch_destroy(batch);
     return rc;
@@ -243,7 +248,7 @@ int raftdb_read(const struct raftdb *db, uint64_t index, struct strbuf *buffer,
     rocksdb_pinnableslice_t *found = rocksdb_get_pinned_cf(
         db->rocks.db, db->reading, db->rocks.families[FAMILY_LOG], key, sizeof(key), &error);
     if (!found)
-        return raftdb_result(db, error ? rocks_error(error, NULL) : ERR_CORRUPT);
+        return raftdb_result(db, error ? rocks_error(&db->rocks, error, NULL) : ERR_CORRUPT);
     size_t size = 0;
     const char *value = rocksdb_pinnableslice_value(found, &size);
     strbuf_clear(buffer);
@@ -286,7 +291,7 @@ int raftdb_read_run(const struct raftdb *db, uint64_t from, uint64_t to, struct 
     char *error = NULL;
     rocksdb_iter_get_error(it, &error);
     rocksdb_iter_destroy(it);
-    const int rc = rocks_error(error, NULL);
+    const int rc = rocks_error(&db->rocks, error, NULL);
     return raftdb_result(db, rc == 0 && run->count == 0 ? ERR_CORRUPT : rc);
 }
 
@@ -330,6 +335,14 @@ static int raftdb_load_meta(struct raftdb *db, struct raftdb_boot *boot, struct 
     if (rc < 0)
         strbuf_add_text(why, "the log's term, vote or snapshot record is damaged");
     return raftdb_result(db, rc);
+}
+
+int raftdb_get_snapshot_index(struct raftdb *db, uint64_t *ret_index, struct strbuf *why)
+{
+    struct raftdb_boot boot = {0};
+    const int rc = raftdb_load_meta(db, &boot, why);
+    *ret_index = boot.snapshot.index;
+    return rc;
 }
 
 struct log_walk {
@@ -384,7 +397,7 @@ static int raftdb_walk(struct raftdb *db,
     rocksdb_iter_get_error(it, &error);
     rocksdb_iter_destroy(it);
     if (rc == 0)
-        rc = rocks_error(error, why);
+        rc = rocks_error(&db->rocks, error, why);
     else if (error)
         rocksdb_free(error);
     boot->last_index = walk.next - 1;
@@ -557,6 +570,11 @@ void raftdb_cool(const struct raftdb *db)
     rocks_cool(&db->rocks);
 }
 
+struct damage *raftdb_damage(const struct raftdb *db)
+{
+    return db->rocks.damage;
+}
+
 uint64_t raftdb_size(const struct raftdb *db)
 {
     uint64_t size = 0;
@@ -576,7 +594,7 @@ uint64_t raftdb_size_from(const struct raftdb *db, uint64_t index)
     rocksdb_approximate_sizes_cf(db->rocks.db, db->rocks.families[FAMILY_LOG], 1,
                                  (const char *[]){lower}, &key_size, (const char *[]){upper},
                                  &key_size, &size, &error);
-    return rocks_error(error, NULL) < 0 ? raftdb_size(db) : size;
+    return rocks_error(&db->rocks, error, NULL) < 0 ? raftdb_size(db) : size;
 }
 
 /* No dropped entry can reappear: the last raftdb_compact() covers them all, and its file
@@ -589,5 +607,5 @@ void raftdb_free_space(const struct raftdb *db, uint64_t first_index)
     log_record_key(upper, db->group, first_index - 1);
     rocksdb_delete_file_in_range_cf(db->rocks.db, db->rocks.families[FAMILY_LOG], lower,
                                     sizeof(lower), upper, sizeof(upper), &error);
-    (void)rocks_error(error, NULL); /* the next write reports a failed database */
+    (void)rocks_error(&db->rocks, error, NULL); /* the next write reports a failed database */
 }

@@ -18,6 +18,7 @@
 #include "base/util/strbuf.h"
 #include "replication/log/log_record.h"
 
+struct damage;
 struct raftdb;
 
 struct raftdb_config {
@@ -71,8 +72,11 @@ int raftdb_compact(struct raftdb *db, const struct log_record_snapshot *snapshot
 
 /* Location of the state (statedb_dir.h): 0 for statedb/, else the index of the staged state. */
 int raftdb_get_aside(const struct raftdb *db, uint64_t *ret_index);
-/* Records that the state is in statedb/; synced. */
-int raftdb_clear_aside(struct raftdb *db);
+/* Records that location; synced. */
+int raftdb_set_aside(struct raftdb *db, uint64_t index);
+
+/* The index of the log's snapshot; 0: none. A state that ends before it cannot be replayed. */
+int raftdb_get_snapshot_index(struct raftdb *db, uint64_t *ret_index, struct strbuf *why);
 
 /* Records that the state diverged at this entry; raftdb_load() fails from then on. Synced. */
 int raftdb_mark_diverged(struct raftdb *db, uint64_t index);
@@ -119,6 +123,9 @@ int raftdb_batch_commit(struct raftdb *db);
 
 /* Releases cache memory. Any thread; blocks. */
 void raftdb_cool(const struct raftdb *db);
+
+/* The record of damaged files (damage.h). Any thread. */
+struct damage *raftdb_damage(const struct raftdb *db);
 
 /* Bytes on disk, an estimate. Any thread. */
 uint64_t raftdb_size(const struct raftdb *db);

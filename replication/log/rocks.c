@@ -2,11 +2,13 @@
 #include "replication/log/rocks.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #include "base/event/thread_nice.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/log/table_checksum.h"
 
 enum {
     READ_CACHE_MIN = 16 << 20,
@@ -25,6 +27,7 @@ enum {
     INFO_LOGS_KEPT = 2,
     WARN_LEVEL = 2,
     BLOOM_BITS = 10,
+    TABLE_DIGITS_MIN = 6,
     COOL_CACHE_SIZE = 256 << 10,  /* cache size left by rocks_cool() */
     COOL_MEMTABLES_MAX = 1 << 20, /* smaller memtables are not worth flushing */
 };
@@ -75,16 +78,68 @@ static void rocks_start_threads(void)
     rocksdb_env_destroy(env);
 }
 
-int rocks_error(char *error, struct strbuf *why)
+int rocks_error(const struct rocks *r, char *error, struct strbuf *why)
 {
     if (!error)
         return 0;
-    const int rc =
-        strncmp(error, "Corruption", strlen("Corruption")) == 0 ? ERR_CORRUPT : ERR_STORAGE;
+    const int rc = damage_is_reported(error) ? ERR_CORRUPT : ERR_STORAGE;
+    if (r && rc == ERR_CORRUPT)
+        damage_note(r->damage, error);
     if (why)
         strbuf_add_text(why, error);
     rocksdb_free(error);
     return rc;
+}
+
+/* Only a write returns the text of a background error. */
+void rocks_poll_errors(const struct rocks *r)
+{
+    uint64_t count = 0;
+    char *error = NULL;
+    (void)rocksdb_property_int_cf(r->db, r->families[0], "rocksdb.background-errors", &count);
+    if (count == 0)
+        return;
+    rocksdb_writeoptions_t *options = rocksdb_writeoptions_create();
+    rocksdb_writebatch_t *empty = rocksdb_writebatch_create();
+    rocksdb_write(r->db, options, empty, &error);
+    rocksdb_writebatch_destroy(empty);
+    rocksdb_writeoptions_destroy(options);
+    (void)rocks_error(r, error, NULL);
+}
+
+bool rocks_is_table(const char *name)
+{
+    const size_t digits = strspn(name, "0123456789");
+    return digits >= TABLE_DIGITS_MIN && strcmp(name + digits, ".sst") == 0;
+}
+
+int rocks_verify_file(const char *path, struct strbuf *why)
+{
+    return rocks_error(NULL, table_checksum_verify(path), why);
+}
+
+int rocks_verify_table(const struct rocks *r, const char *name)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0}, why = {0};
+    strbuf_printf(&path, "%s/%s", r->path, name);
+    const int rc = rocks_verify_file(path.data, &why);
+    if (rc == 0 || access(path.data, F_OK) != 0)
+        return 0;
+    if (damage_file_in(why.data).size == 0)
+        strbuf_printf(&why, " in %s", path.data);
+    if (rc == ERR_CORRUPT)
+        damage_note(r->damage, why.data);
+    return rc;
+}
+
+int rocks_verify_manifest(const struct rocks *r, const char *directory)
+{
+    size_t count = 0;
+    char *error = NULL;
+    char **names =
+        rocksdb_list_column_families(r->options[ROCKS_PLAIN], directory, &count, &error);
+    rocksdb_list_column_families_destroy(names, count);
+    return rocks_error(r, error, NULL);
 }
 
 /* Uses one shard: with many, the filter of a large table would fit in none. */
@@ -116,8 +171,9 @@ static int rocks_make_options(const struct rocks_config *config, struct rocks *r
                                     o, &error);
     rocksdb_options_destroy(plain);
     if (error)
-        return rocks_error(error, why);
+        return rocks_error(NULL, error, why);
 
+    rocksdb_options_set_paranoid_checks(o, !config->is_salvage);
     rocksdb_options_set_create_if_missing(o, config->may_create);
     rocksdb_options_set_create_missing_column_families(o, 1);
     rocksdb_options_set_write_buffer_size(o, config->write_buffer_size);
@@ -154,7 +210,7 @@ static int rocks_make_options(const struct rocks_config *config, struct rocks *r
     rocksdb_block_based_options_destroy(table);
     for (size_t i = ROCKS_PLAIN + 1; config->layouts && !error && i < ROCKS_LAYOUT_COUNT; i++)
         rocksdb_get_options_from_string(o, layout_options[i], r->options[i], &error);
-    return rocks_error(error, why);
+    return rocks_error(NULL, error, why);
 }
 
 static enum rocks_layout rocks_layout_of(const struct rocks *r, size_t family)
@@ -227,7 +283,7 @@ static int rocks_check_families(const struct rocks_config *config, const struct 
             break;
         }
     }
-    if (rc == 0 && has_retired)
+    if (rc == 0 && has_retired && !config->is_salvage)
         rocks_drop_retired(config, r, names, count);
     rocksdb_list_column_families_destroy(names, count);
     return rc;
@@ -236,7 +292,7 @@ static int rocks_check_families(const struct rocks_config *config, const struct 
 static int rocks_explain(const struct rocks_config *config, char *error, struct strbuf *why)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
-    const int rc = rocks_error(error, &text);
+    const int rc = rocks_error(NULL, error, &text);
     if (rc != ERR_CORRUPT && strstr(strbuf_span(&text).ptr, "/LOCK: ") &&
         !strstr(text.data, "While open")) { /* locked, rather than unable to open LOCK */
         strbuf_printf(why, "%s is open in another process (%s)", config->path, text.data);
@@ -266,8 +322,12 @@ int rocks_open(const struct rocks_config *config, struct rocks *ret_rocks, struc
     for (size_t i = 0; i < count; i++)
         options[i] = r.options[rocks_layout_of(&r, i)];
     char *error = NULL;
-    r.db = rocksdb_open_column_families(r.options[ROCKS_PLAIN], config->path, (int)count,
-                                        config->families, options, r.families, &error);
+    r.db = config->is_salvage
+               ? rocksdb_open_for_read_only_column_families(
+                     r.options[ROCKS_PLAIN], config->path, (int)count, config->families,
+                     options, r.families, false, &error)
+               : rocksdb_open_column_families(r.options[ROCKS_PLAIN], config->path, (int)count,
+                                              config->families, options, r.families, &error);
     free(options);
     if (error) {
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): rocks_close() frees the array */
@@ -275,6 +335,11 @@ int rocks_open(const struct rocks_config *config, struct rocks *ret_rocks, struc
     }
     atomic_cell_set(&r.family_count, count);
     rocks_fit_cache(&r);
+    r.path = mem_text(config->path, strlen(config->path));
+    r.damage = damage_new(config->path);
+    char file[DAMAGE_NAME_SIZE];
+    if (!config->is_salvage && damage_take_earlier(r.damage, file) && rocks_is_table(file))
+        (void)rocks_verify_table(&r, file);
     *ret_rocks = r;
     r = (struct rocks){0};
     return 0;
@@ -287,7 +352,7 @@ int rocks_add_family(struct rocks *r, const char *name)
     rocksdb_column_family_handle_t *family = rocksdb_create_column_family(
         r->db, r->options[rocks_layout_of(r, count)], name, &error);
     if (error)
-        return rocks_error(error, NULL);
+        return rocks_error(r, error, NULL);
     r->families[count] = family;
     atomic_cell_set(&r->family_count, count + 1);
     return 0;
@@ -304,6 +369,8 @@ void rocks_close(struct rocks *r)
         rocksdb_options_destroy(r->options[i]);
     if (r->cache)
         rocksdb_cache_destroy(r->cache);
+    damage_free(r->damage);
+    free(r->path);
     *r = (struct rocks){0};
 }
 
@@ -362,7 +429,7 @@ void rocks_cool(const struct rocks *r)
     for (size_t i = 0; i < rocks_family_count(r); i++) {
         char *error = NULL;
         rocksdb_flush_cf(r->db, options, r->families[i], &error);
-        (void)rocks_error(error, NULL);
+        (void)rocks_error(r, error, NULL);
     }
     rocksdb_flushoptions_destroy(options);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* RocksDB helpers for both databases: opening with options tuned for a small node, and error
- * translation. Threads: any; no state. */
+ * translation, which notices all damage (damage.h). Threads: any. */
 #pragma once
 
 #include <rocksdb/c.h>
@@ -9,6 +9,7 @@
 
 #include "base/event/atomic_cell.h"
 #include "base/util/strbuf.h"
+#include "replication/log/damage.h"
 
 enum { ROCKS_TABLE_FORMAT = 5 };
 
@@ -23,6 +24,8 @@ enum rocks_layout {
 
 struct rocks {
     rocksdb_t *db;
+    char *path;
+    struct damage *damage;
     rocksdb_options_t *options[ROCKS_LAYOUT_COUNT];
     rocksdb_cache_t *cache;
     rocksdb_column_family_handle_t **families; /* in the order of rocks_config.families */
@@ -41,6 +44,7 @@ struct rocks_config {
      * not know it can open the database and its checkpoints. */
     bool is_last_optional;
     bool may_create;
+    bool is_salvage;     /* read-only, and opens even if table files are damaged or missing */
     bool has_read_cache; /* for lookups by key: adds a block cache and filters */
     size_t write_buffer_size, db_write_buffer_size; /* bytes */
 };
@@ -75,5 +79,23 @@ void rocks_fit_cache(const struct rocks *r);
  * at the next write. Any thread; blocks. */
 void rocks_cool(const struct rocks *r);
 
-/* Translates and frees an error text: 0 for NULL. why may be NULL. */
-int rocks_error(char *error, struct strbuf *why);
+/* Translates and frees an error text: 0 for NULL. Damage is ERR_CORRUPT, and is recorded for
+ * the database that returned it. r and why may be NULL. */
+int rocks_error(const struct rocks *r, char *error, struct strbuf *why);
+
+/* Records the damage that a background flush or compaction has met. Blocks. */
+void rocks_poll_errors(const struct rocks *r);
+
+/* Whether RocksDB gives this name to table files. */
+bool rocks_is_table(const char *name);
+
+/* Verifies the checksums of a table file that belongs to no open database. Returns 0;
+ * ERR_CORRUPT or ERR_STORAGE, and adds to why, which may be NULL. Blocks. */
+int rocks_verify_file(const char *path, struct strbuf *why);
+
+/* The same for one of the database's files, by name; records damage. A file that has been
+ * deleted passes. */
+int rocks_verify_table(const struct rocks *r, const char *name);
+
+/* The same for the MANIFEST in a directory: the database's own, or a checkpoint's. */
+int rocks_verify_manifest(const struct rocks *r, const char *directory);

@@ -2,7 +2,6 @@
 #include "replication/snapshot/checkpoint_install.h"
 
 #include "base/event/loop.h"
-#include "base/sys/dir_tree.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
@@ -161,10 +160,7 @@ static void remove_base(struct pool_job *job)
 {
     struct checkpoint_install_retired *former =
         CONTAINER_OF(job, struct checkpoint_install_retired, job);
-    CLEANUP(strbuf_done) struct strbuf path = {0};
-    strbuf_add_text(&path, former->base->path);
-    statedb_disk_close(STEAL(former->base));
-    (void)dir_tree_remove(path.data); /* best effort: the next start removes leftovers */
+    statedb_disk_remove(STEAL(former->base));
 }
 
 static void base_removed(struct message *self, void *owner)

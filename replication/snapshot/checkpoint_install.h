@@ -35,7 +35,8 @@ struct checkpoint_install_piece {
     struct strbuf founding;
 
     /* 0; ERR_CORRUPT: checksum mismatch, send it again. Fatal: ERR_NO_SPACE, ERR_PROTOCOL,
-     * ERR_STORAGE, ERR_CLOSED, ERR_EXISTS (a state of that index is still in use). */
+     * ERR_STORAGE, ERR_CLOSED, ERR_EXISTS (a state of that index is still in use), -EBADMSG
+     * (the source's own copy of a table file is damaged). */
     int rc;
     bool is_over;  /* with rc 0: the replicator now owns the state */
     uint32_t file; /* position of the next chunk to send */

@@ -9,7 +9,9 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/log/rocks.h"
 #include "replication/snapshot/checkpoint.h"
+#include "replication/state/statedb_damage.h"
 
 enum {
     READER_DIGESTS = 8, /* clients that can read at once without rehashing */
@@ -32,6 +34,9 @@ struct checkpoint_reader {
     uint64_t *starts; /* offset of each file in the stream, and then the stream's size */
     struct reader_digest digests[READER_DIGESTS];
     uint64_t use_count;
+    const struct statedb_view *state; /* NULL: tables are not verified */
+    bool *is_verified;                /* for each file */
+    struct atomic_cell is_damaged;
 };
 
 struct checkpoint_reader *checkpoint_reader_new(const char *dir, const Store__Checkpoint *c,
@@ -55,7 +60,36 @@ void checkpoint_reader_free(struct checkpoint_reader *r)
     for (size_t i = 0; i < READER_DIGESTS; i++)
         EVP_MD_CTX_free(r->digests[i].context);
     free(r->starts);
+    free(r->is_verified);
     free(r);
+}
+
+void checkpoint_reader_verify(struct checkpoint_reader *r, const struct statedb_view *state)
+{
+    r->state = state;
+    r->is_verified = mem_zeroed(r->checkpoint->n_files, sizeof(*r->is_verified));
+}
+
+bool checkpoint_reader_is_damaged(const struct checkpoint_reader *r)
+{
+    return atomic_cell_get(&r->is_damaged);
+}
+
+/* The file is then in the page cache, so the disk is read only once. */
+static int reader_verify(struct checkpoint_reader *r, uint32_t file, const char *path)
+{
+    const char *name = r->checkpoint->files[file]->name;
+    if (checkpoint_reader_is_damaged(r))
+        return ERR_CORRUPT;
+    if (!r->state || r->is_verified[file] || !rocks_is_table(name))
+        return 0;
+    const int rc = rocks_verify_file(path, NULL);
+    r->is_verified[file] = rc == 0;
+    if (rc == ERR_CORRUPT) {
+        atomic_cell_set(&r->is_damaged, true);
+        (void)statedb_damage_verify(r->state, name);
+    }
+    return rc;
 }
 
 static int reader_pread(int fd, char *to, size_t size, uint64_t offset)
@@ -139,6 +173,9 @@ static int reader_add(struct checkpoint_reader *r, uint32_t file, uint64_t offse
     CLEANUP(cleanup_close) const int fd = open(path.data, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return errno == ENOENT ? ERR_NOT_FOUND : ERR_STORAGE;
+    const int rc = reader_verify(r, file, path.data);
+    if (rc < 0)
+        return rc;
     char *to = strbuf_reserve(bytes, size);
     if (reader_pread(fd, to, content, from) < 0)
         return ERR_STORAGE;

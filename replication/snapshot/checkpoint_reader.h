@@ -12,11 +12,17 @@
 #include "presenced/store/v1/checkpoint.pb-c.h"
 
 struct checkpoint_reader;
+struct statedb_view;
 
 /* c is the parsed manifest. All arguments are borrowed until the reader is freed. */
 struct checkpoint_reader *checkpoint_reader_new(const char *dir, const Store__Checkpoint *c,
                                                 struct span manifest);
 void checkpoint_reader_free(struct checkpoint_reader *r); /* NULL is fine */
+
+/* Makes the reader verify each table file before its first byte is read. After damage, which is
+ * recorded in this state if it still has the file, all reads return ERR_CORRUPT. */
+void checkpoint_reader_verify(struct checkpoint_reader *r, const struct statedb_view *state);
+bool checkpoint_reader_is_damaged(const struct checkpoint_reader *r); /* at any time */
 
 /* Reads 1 to size_max bytes of a file, replacing the content of ret_bytes. ERR_INVALID if the
  * file or offset is out of range, ERR_NOT_FOUND if the checkpoint was removed, ERR_STORAGE. */

@@ -10,6 +10,7 @@
 
 #include "base/sys/dir_tree.h"
 #include "base/sys/faults.h"
+#include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -84,7 +85,7 @@ static int end_part(struct checkpoint_receive *in)
 {
     const Store__CheckpointFile *f = in->checkpoint->files[in->file];
     CLEANUP(strbuf_done) struct strbuf part = {0};
-    CLEANUP(strbuf_done) struct strbuf path = {0};
+    CLEANUP(strbuf_done) struct strbuf path = {0}, why = {0};
     uint8_t hash[EVP_MAX_MD_SIZE];
     checkpoint_staging_part_path(in->data_dir, f->name, &part);
     checkpoint_staging_file_path(in->data_dir, f->name, &path);
@@ -94,6 +95,12 @@ static int end_part(struct checkpoint_receive *in)
         in->missing += in->offset;
         const int rc = begin_part(in);
         return rc < 0 ? rc : ERR_CORRUPT;
+    }
+    const int rc = rocks_is_table(f->name) ? rocks_verify_file(part.data, &why) : 0;
+    if (rc < 0) {
+        log_error("store: a received table file fails verification", LOG_STR("file", f->name),
+                  LOG_STR("why", why.data));
+        return rc == ERR_CORRUPT ? -EBADMSG : rc;
     }
     if (FAULT("arrival.sync") || fsync(in->fd) != 0 || rename(part.data, path.data) != 0)
         return ERR_STORAGE;

@@ -40,7 +40,8 @@ bool checkpoint_receive_next(const struct checkpoint_receive *in, uint32_t *ret_
                              uint64_t *ret_offset);
 
 /* Stores that chunk. ERR_CORRUPT if the chunk or its file fails its checksum: request again
- * what checkpoint_receive_next() returns. ERR_PROTOCOL: wrong size. ERR_STORAGE. The chunk
+ * what checkpoint_receive_next() returns. -EBADMSG: a table file arrived intact, but fails
+ * its block checksums. ERR_PROTOCOL: wrong size. ERR_STORAGE. The chunk
  * that completes the manifest of a reference has the errors of checkpoint_receive_open(). */
 int checkpoint_receive_take(struct checkpoint_receive *in, struct span bytes, uint32_t crc);
 

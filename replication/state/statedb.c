@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "base/sys/failed_read.h"
 #include "base/sys/faults.h"
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
@@ -90,6 +91,7 @@ struct statedb_disk *statedb_exchange(struct statedb *db, struct statedb_disk *b
         db->observer->exchanged(db->observer);
     rwlock_leave(&db->lock);
     db->flushed = db->applied = base->applied;
+    db->is_failed = false;
     row_table_done(&rows);
     row_table_done(&sealed);
     deleted_range_clear(&db->batch.deleted);
@@ -121,9 +123,11 @@ const struct statedb_view *statedb_view(const struct statedb *db)
     return &db->view;
 }
 
-int statedb_core_error(const struct statedb_view *view, char *error)
+int statedb_core_error(const struct statedb_view *view, const struct statedb_disk *base,
+                       char *error)
 {
-    const int rc = rocks_error(error, NULL);
+    const int rc = rocks_error(&base->rocks, error, NULL);
+    failed_read_note();
     if (view->batch && view->batch->rc == 0)
         view->batch->rc = rc;
     return rc;
@@ -138,7 +142,7 @@ static int get_from_base(const struct statedb_view *view, const struct statedb_d
         rocksdb_get_pinned_cf(base->rocks.db, base->reading, statedb_disk_family(base, cf),
                               key.ptr, key.size, &error);
     if (error)
-        return statedb_core_error(view, error);
+        return statedb_core_error(view, base, error);
     if (!found)
         return 0;
     size_t size = 0;
@@ -404,10 +408,11 @@ static int make_checkpoint(const struct statedb_disk *base, const char *path)
     char *error = NULL;
     rocksdb_checkpoint_t *checkpoint = rocksdb_checkpoint_object_create(base->rocks.db, &error);
     if (error)
-        return rocks_error(error, NULL);
+        return rocks_error(&base->rocks, error, NULL);
     rocksdb_checkpoint_create(checkpoint, path, 0, &error);
     rocksdb_checkpoint_object_destroy(checkpoint);
-    return rocks_error(error, NULL);
+    return error ? rocks_error(&base->rocks, error, NULL)
+                 : rocks_verify_manifest(&base->rocks, path);
 }
 
 int statedb_checkpoint(const struct statedb *db, const char *path)

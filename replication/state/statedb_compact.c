@@ -56,7 +56,7 @@ static uint64_t compact_converted_from(const struct statedb_disk *base,
     if (value || error) {
         const uint64_t stored = keyspace_tail_u64(span_of(value, size), sizeof(uint64_t));
         rocksdb_free(value);
-        return rocks_error(error, NULL) < 0 ? 0 : stored;
+        return rocks_error(&base->rocks, error, NULL) < 0 ? 0 : stored;
     }
     uint64_t number = 0;
     for (int i = 0; i < rocksdb_livefiles_count(live); i++)
@@ -65,7 +65,7 @@ static uint64_t compact_converted_from(const struct statedb_disk *base,
     strbuf_add_u64be(&row, number);
     rocksdb_put(base->rocks.db, base->writing, COMPACT_CONVERTED_KEY,
                 strlen(COMPACT_CONVERTED_KEY), row.data, row.size, &error);
-    return rocks_error(error, NULL) < 0 ? 0 : number;
+    return rocks_error(&base->rocks, error, NULL) < 0 ? 0 : number;
 }
 
 /* Fills in the files of one family, and returns their count. */
@@ -114,6 +114,9 @@ static uint64_t compact_free_space(const struct statedb_disk *base)
 static void compact_work(struct pool_job *self)
 {
     struct compact_job *job = CONTAINER_OF(self, struct compact_job, job);
+    rocks_poll_errors(&job->base->rocks);
+    if (damage_is_found(job->base->rocks.damage, NULL))
+        return; /* a compaction that meets the damage would stop all writes */
     const rocksdb_livefiles_t *live = rocksdb_livefiles(job->base->rocks.db);
     const uint64_t converted_from = compact_converted_from(job->base, live);
     struct compaction_plan_file *files =

@@ -59,6 +59,7 @@ struct statedb {
     struct statedb_flush *flush;    /* in progress, or NULL */
     bool is_flush_forbidden, was_flush_refused;
     bool is_failed;
+    struct atomic_cell is_replaceable;
 };
 
 /* Whether the key is above all keys of its family on disk. Call it under the lock, or on the
@@ -70,8 +71,9 @@ static inline bool statedb_core_is_beyond(const struct statedb *db, enum keyspac
     return last.size == 0 || span_compare(key, last) > 0;
 }
 
-/* Converts a read error to a code, also stored in the view's batch. Frees the text. */
-int statedb_core_error(const struct statedb_view *view, char *error);
+/* Converts a read error of base to a code, also stored in the view's batch. Frees the text. */
+int statedb_core_error(const struct statedb_view *view, const struct statedb_disk *base,
+                       char *error);
 
 /* Returns the current database and registers a reader, which must leave it. Any thread. */
 struct statedb_disk *statedb_core_enter(const struct statedb *db);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/state/statedb_disk.h"
 
+#include "base/sys/dir_tree.h"
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
 #include "base/util/err.h"
@@ -24,9 +25,20 @@ static const bool is_kept_by_witness[KEYSPACE_CF_COUNT] = {[KEYSPACE_CLUSTER] = 
                                                            [KEYSPACE_PROPOSERS] = true,
                                                            [KEYSPACE_PROPOSALS] = true};
 
+/* Sorts after all keys, because they start with a group id. */
+static const char behind_all[] = "\xff\xff\xff\xff\xff";
+
 enum rocks_layout statedb_disk_layout(enum keyspace_cf cf)
 {
     return layouts[cf + 1];
+}
+
+void statedb_disk_format_applied(const struct statedb_applied *applied, struct strbuf *row)
+{
+    strbuf_add_u64be(row, applied->index);
+    strbuf_add_u64be(row, applied->term);
+    strbuf_add_u64be(row, applied->configuration_index);
+    strbuf_add_u64be(row, applied->hash);
 }
 
 static int load_applied(struct statedb_disk *base, struct strbuf *why)
@@ -37,7 +49,7 @@ static int load_applied(struct statedb_disk *base, struct strbuf *why)
                                  STATEDB_DISK_APPLIED_KEY, strlen(STATEDB_DISK_APPLIED_KEY),
                                  &size, &error);
     if (error)
-        return rocks_error(error, why);
+        return rocks_error(&base->rocks, error, why);
     if (!value)
         return 0;
     struct cursor c = cursor_of(value, size);
@@ -68,8 +80,13 @@ static int load_last_keys(struct statedb_disk *base, struct strbuf *why)
         char *error = NULL;
         rocksdb_iter_get_error(it, &error);
         rocksdb_iter_destroy(it);
-        if (error)
-            return rocks_error(error, why);
+        const int rc = rocks_error(&base->rocks, error, NULL);
+        if (rc == ERR_CORRUPT) { /* the other rows may be readable */
+            strbuf_add_text(&base->last_keys[cf], behind_all);
+        } else if (rc < 0) {
+            strbuf_printf(why, "%s cannot be read", base->path);
+            return rc;
+        }
     }
     return 0;
 }
@@ -79,8 +96,8 @@ static void free_statebase(struct statedb_disk **base)
     statedb_disk_close(*base);
 }
 
-int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **ret_base,
-                      struct strbuf *why)
+static int open_base(const char *path, bool may_create, bool is_salvage,
+                     struct statedb_disk **ret_base, struct strbuf *why)
 {
     const char *families[FAMILY_COUNT] = {"default"};
     for (int cf = 0; cf < KEYSPACE_CF_COUNT; cf++)
@@ -92,6 +109,7 @@ int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **r
                                         .retired = keyspace_retired(),
                                         .is_last_optional = true,
                                         .may_create = may_create,
+                                        .is_salvage = is_salvage,
                                         .has_read_cache = true,
                                         .write_buffer_size = WRITE_BUFFER_SIZE,
                                         .db_write_buffer_size = WRITE_BUFFERS_SIZE};
@@ -105,7 +123,7 @@ int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **r
     base->writing = rocksdb_writeoptions_create();
     base->reading = rocksdb_readoptions_create();
     rc = load_applied(base, why);
-    if (rc == 0)
+    if (rc == 0 && !is_salvage)
         rc = load_last_keys(base, why);
     if (rc < 0)
         return rc;
@@ -113,10 +131,20 @@ int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **r
     return 0;
 }
 
+int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **ret_base,
+                      struct strbuf *why)
+{
+    return open_base(path, may_create, false, ret_base, why);
+}
+
+int statedb_disk_open_damaged(const char *path, struct statedb_disk **ret_base,
+                              struct strbuf *why)
+{
+    return open_base(path, false, true, ret_base, why);
+}
+
 int statedb_disk_reduce(struct statedb_disk *base)
 {
-    /* Sorts after all keys, because they start with a group id. */
-    static const char behind_all[] = "\xff\xff\xff\xff\xff";
     char *error = NULL;
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
     for (int cf = 0; statedb_disk_has_family(base, (enum keyspace_cf)cf); cf++) {
@@ -131,7 +159,7 @@ int statedb_disk_reduce(struct statedb_disk *base)
     rocksdb_writebatch_destroy(batch);
     if (!error) /* sync, or a power cut would restore the rows permanently */
         rocksdb_flush_wal(base->rocks.db, 1, &error);
-    return rocks_error(error, NULL);
+    return rocks_error(&base->rocks, error, NULL);
 }
 
 /* Drops the other families. The next open creates them empty. */
@@ -165,5 +193,16 @@ void statedb_disk_close(struct statedb_disk *base)
     for (int cf = 0; cf < KEYSPACE_CF_COUNT; cf++)
         strbuf_done(&base->last_keys[cf]);
     free(base->path);
+    free(base->damaged_path);
     free(base);
+}
+
+/* Best effort: the next start removes leftovers. */
+void statedb_disk_remove(struct statedb_disk *base)
+{
+    CLEANUP(mem_release) char *path = STEAL(base->path);
+    if (base->damaged_path)
+        (void)dir_tree_remove(base->damaged_path);
+    statedb_disk_close(base);
+    (void)dir_tree_remove(path);
 }

@@ -23,6 +23,7 @@ struct statedb_disk {
     rocksdb_readoptions_t *reading;
     struct read_cache *cache; /* for reads through views */
     char *path;
+    char *damaged_path; /* of the database for which this is a placeholder, or NULL */
     struct statedb_applied applied;             /* when it was opened */
     struct strbuf last_keys[KEYSPACE_CF_COUNT]; /* highest key on disk */
     struct reader_count readers;                /* those that read without the statedb's lock */
@@ -32,6 +33,10 @@ struct statedb_disk {
 int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **ret_base,
                       struct strbuf *why);
 
+/* Opens a damaged database read-only (rocks_config.is_salvage). */
+int statedb_disk_open_damaged(const char *path, struct statedb_disk **ret_base,
+                              struct strbuf *why);
+
 /* Deletes the data that a witness does not keep (applier_concerns_cluster()). Call it before
  * the database is in use. */
 int statedb_disk_reduce(struct statedb_disk *base);
@@ -39,10 +44,16 @@ int statedb_disk_reduce(struct statedb_disk *base);
 /* The same for a checkpoint that is not open: removes the files of that data. */
 int statedb_disk_reduce_files(const char *path);
 
+/* Appends the value of the applied row. */
+void statedb_disk_format_applied(const struct statedb_applied *applied, struct strbuf *row);
+
 enum rocks_layout statedb_disk_layout(enum keyspace_cf cf);
 
 /* Call after the last reader has left. NULL is fine. */
 void statedb_disk_close(struct statedb_disk *base);
+
+/* Closes it and removes its files, and those at damaged_path. */
+void statedb_disk_remove(struct statedb_disk *base);
 
 /* KEYSPACE_COMPLIANCE does not exist until a flush has rows for it. */
 static inline bool statedb_disk_has_family(const struct statedb_disk *base, enum keyspace_cf cf)

@@ -145,10 +145,7 @@ static void note_last(const struct row_table_row **last, const struct row_table_
 static void add_applied(rocksdb_writebatch_t *batch, const struct statedb_flush *f)
 {
     CLEANUP(strbuf_done) struct strbuf row = {0};
-    strbuf_add_u64be(&row, f->applied.index);
-    strbuf_add_u64be(&row, f->applied.term);
-    strbuf_add_u64be(&row, f->applied.configuration_index);
-    strbuf_add_u64be(&row, f->applied.hash);
+    statedb_disk_format_applied(&f->applied, &row);
     rocksdb_writebatch_put_cf(batch, f->db->base->rocks.families[0], STATEDB_DISK_APPLIED_KEY,
                               strlen(STATEDB_DISK_APPLIED_KEY), row.data, row.size);
 }
@@ -195,7 +192,7 @@ void statedb_flush_write(struct statedb_flush *f)
     char *error = NULL;
     rocksdb_write(f->db->base->rocks.db, f->db->base->writing, batch, &error);
     rocksdb_writebatch_destroy(batch);
-    f->rc = rocks_error(error, NULL);
+    f->rc = rocks_error(&f->db->base->rocks, error, NULL);
     rocks_fit_cache(&f->db->base->rocks);
 }
 
@@ -239,7 +236,7 @@ int statedb_flush_sync(struct statedb *db)
         return ERR_STORAGE;
     char *error = NULL;
     rocksdb_flush_wal(db->base->rocks.db, 1, &error);
-    return rocks_error(error, NULL);
+    return rocks_error(&db->base->rocks, error, NULL);
 }
 
 void statedb_flush_forget(struct statedb *db)

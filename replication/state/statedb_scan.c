@@ -137,14 +137,20 @@ static void scan_copy(struct statedb_scan *s)
 
 /* ---- Chunks ------------------------------------------------------------------------------ */
 
+static void scan_check_iterator(struct statedb_scan *s)
+{
+    char *error = NULL;
+    if (s->rc == 0)
+        rocksdb_iter_get_error(s->it, &error);
+    if (error)
+        s->rc = statedb_core_error(s->view, s->base, error);
+}
+
 static void scan_leave_database(struct statedb_scan *s)
 {
     if (s->it) {
-        char *error = NULL;
-        rocksdb_iter_get_error(s->it, &error);
+        scan_check_iterator(s);
         rocksdb_iter_destroy(s->it);
-        if (error)
-            s->rc = statedb_core_error(s->view, error);
     }
     if (s->reading)
         rocksdb_readoptions_destroy(s->reading);
@@ -268,8 +274,10 @@ static struct span scan_database_key(struct statedb_scan *s)
     if (s->is_it_used && rocksdb_iter_valid(s->it))
         (s->is_reverse ? rocksdb_iter_prev : rocksdb_iter_next)(s->it);
     s->is_it_used = false;
-    if (!rocksdb_iter_valid(s->it))
+    if (!rocksdb_iter_valid(s->it)) {
+        scan_check_iterator(s); /* rows from memory must not follow a gap */
         return SPAN_NONE;
+    }
     struct span key;
     key.ptr = rocksdb_iter_key(s->it, &key.size);
     return key;
@@ -307,7 +315,7 @@ bool statedb_scan_next(struct statedb_scan *s, struct span *ret_key, struct span
     while (s->rc == 0) {
         const bool has_row = scan_has_row(s);
         const struct span theirs = scan_database_key(s);
-        if (!has_row && span_is_none(theirs))
+        if (s->rc < 0 || (!has_row && span_is_none(theirs)))
             return false;
         const struct scan_row *row = &s->rows[s->row_next];
         const struct span mine =

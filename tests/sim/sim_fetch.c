@@ -14,6 +14,7 @@
 #include "replication/snapshot/checkpoint_reader.h"
 #include "replication/snapshot/checkpoint_receive.h"
 #include "replication/state/statedb.h"
+#include "replication/state/statedb_damage.h"
 #include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_flush.h"
 
@@ -100,13 +101,16 @@ static int fetch_make_checkpoint(struct sim_fetch *f)
     if (rc < 0)
         return rc;
     f->reader = checkpoint_reader_new(f->path, f->checkpoint, strbuf_span(&f->manifest));
+    if (about.index % 2 == 0) /* otherwise like release 0.3, so that the receiver must verify */
+        checkpoint_reader_verify(f->reader, statedb_view(f->statedb));
     replicator_pin(f->replicator, about.index);
     return 0;
 }
 
 static void serve_open(struct sim_fetch *f, size_t to, uint64_t index, struct strbuf *answer)
 {
-    if (f->config.is_witness || statedb_index(f->statedb) < index) {
+    if (f->config.is_witness || statedb_index(f->statedb) < index ||
+        statedb_damage_is_found(statedb_view(f->statedb), NULL)) {
         strbuf_add_byte(answer, REPLY_GONE);
     } else if ((f->checkpoint && f->checkpoint->index >= index) ||
                fetch_make_checkpoint(f) == 0) {

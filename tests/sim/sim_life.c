@@ -249,6 +249,7 @@ static void life_begin(struct sim_life *l)
     sim_life_client_begin(l);
     sim_life_plan_begin(l);
     sim_life_fault_begin(l);
+    sim_life_damage_begin(l);
 }
 
 /* Advances the simulation. Returns false if an invariant was violated. */
@@ -267,7 +268,7 @@ static bool life_run(struct sim_life *l, uint64_t duration_us)
 static bool life_is_settled(const struct sim_life *l)
 {
     const size_t leader = sim_life_leader(l);
-    if (l->setup_done < SIM_LIFE_SETUPS || !sim_life_plan_is_settled(l))
+    if (l->setup_done < SIM_LIFE_SETUPS || l->has_damage || !sim_life_plan_is_settled(l))
         return false;
     const uint64_t last =
         atomic_cell_get(&sim_node_shared(l->machines[leader].node)->last_index);
@@ -332,6 +333,8 @@ static void life_end(struct sim_life *l)
 {
     if (l->history.violation.size == 0)
         sim_life_client_check(l);
+    if (l->history.violation.size == 0)
+        sim_life_damage_check(l);
     if (l->history.violation.size > 0) {
         SIM_LIFE_TRACE(l, "%s", l->history.violation.data);
         life_trace_nodes(l);

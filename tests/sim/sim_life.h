@@ -22,13 +22,15 @@ enum sim_life_fault {
     SIM_LIFE_SMALL_LOGS = 1 << 8, /* frequent log compaction */
     SIM_LIFE_FULL_DISKS = 1 << 9, /* no space for proposals, or for any write */
     SIM_LIFE_WITNESS = 1 << 10,   /* not a fault: one node has a log but no state */
-    SIM_LIFE_USUAL = ((1 << 11) - 1) & ~SIM_LIFE_SMALL_LOGS,
+    SIM_LIFE_DAMAGE = 1 << 11,    /* flipped bits and lost sectors in a state */
+    SIM_LIFE_USUAL = ((1 << 12) - 1) & ~SIM_LIFE_SMALL_LOGS,
 };
 
 struct sim_life_report {
     struct sim_trace trace;
     uint64_t committed, unknown, refused, reads, crashes;
-    uint64_t fetched; /* snapshots */
+    uint64_t fetched;  /* snapshots */
+    uint64_t repaired; /* damaged states */
 };
 
 /* Returns 0, or ERR_CORRUPT with a message in why. */

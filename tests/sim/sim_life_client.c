@@ -112,11 +112,10 @@ void sim_life_client_read_ready(struct read_index_read *read, void *arg)
 {
     struct sim_life *l = arg;
     struct sim_life_op *op = CONTAINER_OF(read, struct sim_life_op, read);
-    if (read->rc == 0) {
-        const struct statedb *state = sim_node_state(l->machines[op->machine].node);
-        const char name[] = {'r', (char)('0' + op->at), 0};
-        Store__SettingRow *row = NULL;
-        (void)read_setting(statedb_view(state), name, &row);
+    const struct statedb *state = sim_node_state(l->machines[op->machine].node);
+    const char name[] = {'r', (char)('0' + op->at), 0};
+    Store__SettingRow *row = NULL;
+    if (read->rc == 0 && read_setting(statedb_view(state), name, &row) >= 0) {
         const size_t value = row ? strtoull(row->value, NULL, 10) : 0;
         if (row)
             store__setting_row__free_unpacked(row, NULL);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/util/arena.h"
+#include "cluster/ha/state_repair.h"
 #include "cluster/ha/voter_plan.h"
 #include "tests/blackbox/judge.h"
 #include "tests/sim/sim_history.h"
@@ -59,7 +60,12 @@ struct sim_life {
     size_t message_count, setup_done;
 
     struct sim_clock_event nemesis, restart, rejoin;
-    size_t restarting; /* the machine that `restart` will restart */
+    struct sim_clock_event damage;
+    bool has_damage; /* on one machine at a time, so that an intact copy exists */
+    size_t damaged;
+    bool was_damage_found;
+    struct state_repair repair; /* of that machine */
+    size_t restarting;          /* the machine that `restart` will restart */
 
     /* The node table as an administrator keeps it, from which the leader plans membership
      * changes. */
@@ -105,6 +111,12 @@ void sim_life_client_check(struct sim_life *l);
 void sim_life_fault_begin(struct sim_life *l);
 /* Called when the machine's node enters a new term. */
 void sim_life_fault_elected(struct sim_life *l, size_t machine);
+
+/* ---- sim_life_damage.c ------------------------------------------------------------------ */
+
+void sim_life_damage_begin(struct sim_life *l);
+/* Checks that no state has damage. */
+void sim_life_damage_check(struct sim_life *l);
 
 /* ---- sim_life_plan.c -------------------------------------------------------------------- */
 

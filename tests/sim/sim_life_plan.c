@@ -165,7 +165,8 @@ void sim_life_plan_begin(struct sim_life *l)
 
 void sim_life_plan_remove(struct sim_life *l, size_t machine)
 {
-    if (l->setup_done < SIM_LIFE_SETUPS || l->table[machine].id != l->ids[machine])
+    if (l->has_damage || l->setup_done < SIM_LIFE_SETUPS ||
+        l->table[machine].id != l->ids[machine])
         return;
     for (size_t i = 0; i < l->machine_count; i++)
         if (l->table[i].is_removed)

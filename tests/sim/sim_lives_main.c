@@ -21,6 +21,7 @@ static int lives_run(const struct sim_config *config, struct sim_trace *ret_trac
     all.reads += one.reads;
     all.crashes += one.crashes;
     all.fetched += one.fetched;
+    all.repaired += one.repaired;
     return rc;
 }
 
@@ -28,9 +29,9 @@ static void lives_print_sum(void)
 {
     (void)printf("%" PRIu64 " steps, %" PRIu64 " committed, %" PRIu64 " reads, %" PRIu64
                  " refused, %" PRIu64 " unknown, %" PRIu64 " crashes, %" PRIu64
-                 " snapshots fetched",
+                 " snapshots fetched, %" PRIu64 " states repaired",
                  all.trace.steps, all.committed, all.reads, all.refused, all.unknown,
-                 all.crashes, all.fetched);
+                 all.crashes, all.fetched, all.repaired);
 }
 
 int main(int argc, char **argv)

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "base/sys/dir_tree.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/log/log_writer.h"
@@ -23,7 +22,7 @@ struct sim_node {
     struct sim_node_config config;
     struct sim_node_weather weather;
     struct replica_config replica;
-    char log_path[PATH_SIZE], state_path[PATH_SIZE];
+    char log_path[PATH_SIZE];
     struct raftdb *raftdb;
     struct statedb *statedb;
     struct replicator *replicator;
@@ -175,8 +174,7 @@ static void sim_fetch_state(uint64_t index, uint64_t from, void *arg)
 static void sim_retire(struct statedb_disk *base, void *arg)
 {
     (void)arg;
-    (void)dir_tree_remove(base->path);
-    statedb_disk_close(base);
+    statedb_disk_remove(base);
 }
 
 static void sim_send(uint64_t to, struct span message, void *arg)
@@ -232,7 +230,6 @@ struct sim_node *sim_node_new(const struct sim_node_config *config)
     n->weather = (struct sim_node_weather){
         .sync_max_us = 300, .flush_max_us = 5000, .clock_rate = SIM_NET_ALWAYS};
     (void)snprintf(n->log_path, PATH_SIZE, "%s/raftdb", config->dir);
-    (void)snprintf(n->state_path, PATH_SIZE, "%s/statedb", config->dir);
     (void)mkdir(config->dir, 0700);
     n->turn = (struct sim_clock_event){.happens = turn_happens, .arg = n};
     n->tick = (struct sim_clock_event){.happens = tick_happens, .arg = n};
@@ -257,9 +254,7 @@ static int sim_open(struct sim_node *n, struct strbuf *why)
                                       .may_create = true,
                                       .loaded_max = n->config.keep_entries / 2};
     int rc = raftdb_open(&log, &n->raftdb, why);
-    if (rc == 0)
-        rc = statedb_dir_settle(n->config.dir, n->raftdb, why);
-    return rc < 0 ? rc : statedb_open(n->state_path, true, &n->statedb, why);
+    return rc < 0 ? rc : statedb_dir_open(n->config.dir, n->raftdb, &n->statedb, why);
 }
 
 static void sim_close(struct sim_node *n)

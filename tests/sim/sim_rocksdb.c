@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/util/mem.h"
+#include "replication/log/table_checksum.h"
 #include "tests/sim/sim_rocksdb_core.h"
 
 enum { MARKER_SIZE_MAX = 64 };
@@ -256,6 +257,20 @@ rocksdb_t *rocksdb_open_column_families(const rocksdb_options_t *options, const 
     return db;
 }
 
+/* Only the salvage needs it, which is tested on real files. */
+rocksdb_t *rocksdb_open_for_read_only_column_families(
+    const rocksdb_options_t *options, const char *name, int num_column_families,
+    const char *const *column_family_names,
+    const rocksdb_options_t *const *column_family_options,
+    rocksdb_column_family_handle_t **column_family_handles,
+    unsigned char error_if_wal_file_exist, char **errptr)
+{
+    (void)options, (void)name, (void)num_column_families, (void)column_family_names;
+    (void)column_family_options, (void)column_family_handles, (void)error_if_wal_file_exist;
+    sim_rocksdb_core_error(errptr, "Not implemented: a read-only database");
+    return NULL;
+}
+
 void rocksdb_close(rocksdb_t *db)
 {
     SIM_ROCKSDB_LOCKED;
@@ -340,6 +355,28 @@ void rocksdb_checkpoint_object_destroy(rocksdb_checkpoint_t *checkpoint)
     free(checkpoint);
 }
 
+/* A checkpoint has a table file only if one of its rows is damaged. */
+static void write_damaged_table(const struct sim_store *s, const char *directory)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0};
+    bool is_damaged = false;
+    for (uint32_t i = 0; i < s->family_count; i++)
+        for (size_t k = 0; k < s->families[i].rows->count; k++)
+            is_damaged |= s->families[i].rows->rows[k]->is_damaged;
+    strbuf_printf(&path, "%s/000001.sst", directory);
+    if (is_damaged)
+        (void)close(open(path.data, O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
+}
+
+char *table_checksum_verify(const char *path)
+{
+    char *error = NULL;
+    sim_rocksdb_core_error(&error, access(path, F_OK) == 0
+                                       ? "Corruption: block checksum mismatch"
+                                       : "IO error: No such file or directory");
+    return error;
+}
+
 /* If log_size_for_flush is 0, it first flushes the tables, which syncs. Otherwise it copies the
  * write-ahead log as it is. */
 void rocksdb_checkpoint_create(rocksdb_checkpoint_t *checkpoint, const char *checkpoint_dir,
@@ -359,6 +396,7 @@ void rocksdb_checkpoint_create(rocksdb_checkpoint_t *checkpoint, const char *che
     sim_rocksdb_core_error(errptr, error);
     if (error)
         return;
+    write_damaged_table(&d->store, checkpoint_dir);
     disk.checkpoints =
         mem_resized(disk.checkpoints, disk.checkpoint_count + 1, sizeof(*disk.checkpoints));
     sim_store_copy(&d->store, &disk.checkpoints[disk.checkpoint_count++]);

@@ -278,3 +278,8 @@ void rocksdb_free(void *ptr)
 {
     free(ptr);
 }
+
+void rocksdb_options_set_paranoid_checks(rocksdb_options_t *options, unsigned char value)
+{
+    (void)options, (void)value;
+}

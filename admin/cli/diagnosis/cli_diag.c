@@ -86,6 +86,45 @@ static int diag_log(struct cli_command *command)
     return diag_report_silent(list->silent_nodes, list->n_silent_nodes);
 }
 
+static void diag_print_scrubs(const Admin__ScrubList *list)
+{
+    static const char *const headers[] = {"NODE", "SCRUB", "LAST FINISHED", "DAMAGE"};
+    struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
+
+    for (size_t i = 0; i < list->n_scrubs; i++) {
+        const Admin__Scrub *s = list->scrubs[i];
+        CLEANUP(strbuf_done) struct strbuf state = {0};
+        char cells[3][CLI_OUTPUT_CELL];
+        strbuf_add_text(&state, s->is_running ? "running" : "idle");
+        if (s->is_running && s->verified_size > 0)
+            strbuf_printf(&state, ", %s of %s", cli_output_bytes(cells[0], s->verified_size),
+                          cli_output_bytes(cells[1], s->size));
+        cli_output_row(table, (const char *[]){s->node, state.data,
+                                               s->finished_us
+                                                   ? cli_output_time(cells[2], s->finished_us)
+                                                   : "never",
+                                               s->damaged_file[0] ? s->damaged_file : "none"});
+    }
+    cli_output_print(table);
+}
+
+static int diag_scrub(struct cli_command *command)
+{
+    Admin__ScrubRequest request = ADMIN__SCRUB_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+
+    if (command->arg_count > 0)
+        request.node = UNCONST(command->args[0]);
+    CLEANUP(cli_command_release)
+    Admin__ScrubList *list = cli_command_call(command, command->verb->data, &request.base,
+                                              &admin__scrub_list__descriptor, &exit_code);
+    if (!list)
+        return exit_code;
+    if (!cli_command_print(command, list))
+        diag_print_scrubs(list);
+    return diag_report_silent(list->silent_nodes, list->n_silent_nodes);
+}
+
 static const struct cli_flag diag_log_flags[] = {
     {"level", "LEVEL", "The least severe level to list: error, warn, info or debug.", NULL},
     {"only", "NODE", "List only this node's lines.", NULL},
@@ -99,6 +138,10 @@ static const struct cli_verb diag_verb_rows[] = {
      .run = cli_bundle_run},
     {"diag", "expiry", "", "List the certificates and credentials that expire.", 0, 0, 0,
      .run = diag_expiry},
+    {"diag", "scrub", "[NODE]", "Start verifying the stored data of all nodes, or of one.", 0,
+     0, 1, .run = diag_scrub, .data = SERVICE "StartScrub"},
+    {"diag", "scrubs", "[NODE]", "Show the progress of that, and any damaged file.", 0, 0, 1,
+     .run = diag_scrub, .data = SERVICE "ListScrubs"},
     {"log", "list", "[TEXT]", "List the recent log lines of all nodes.", 0, 0, 1,
      .run = diag_log, .flags = diag_log_flags},
 };

@@ -10,6 +10,7 @@
 #include "base/net/cidr.h"
 #include "base/net/listener.h"
 #include "base/net/proxy_reader.h"
+#include "base/sys/failed_read.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -322,6 +323,11 @@ void httpd_reply(struct httpd_request *request, int status, const char *content_
         status = 500;
         content_type = "text/plain";
         body = SPAN("The reply has an invalid header or is too large\n");
+    } else if (failed_read_is_noted()) {
+        call->header_count = 0;
+        status = 503;
+        content_type = "text/plain";
+        body = SPAN(FAILED_READ_TEXT "\n");
     }
     metric_add(call->service->requests[status < 300   ? 0
                                        : status < 500 ? status / 100 - 2

@@ -132,7 +132,7 @@ static void hub_send_transient(struct hub_send_call *c, struct im_worker *w)
 {
     const struct packet *p = c->packet;
     assert(p->has_no_content); /* this path passes the compliance record by */
-    if (read_is_blocked(im_view(w->im), im_bare(p->from), p->to) == 1) {
+    if (read_is_blocked(im_view(w->im), im_bare(p->from), p->to) != 0) {
         hub_send_finish(c, ERR_DENIED, "blocked");
         return;
     }

@@ -32,14 +32,14 @@ const char *spool_send_refusal(const struct im_worker *w, const struct packet *p
 
     if (span_equal(sender, recipient))
         return NULL;
-    if (read_is_blocked(view, sender, p->to) == 1)
+    if (read_is_blocked(view, sender, p->to) != 0)
         return "blocked";
     const enum routing realm = im_realm(w->im, p->to);
     if (realm != ROUTING_OURS)
         return realm == ROUTING_ELSEWHERE ? "remote-server-not-found" : NULL;
     const bool exists = read_user(view, recipient, &user) == 1;
     store__user_row__free_unpacked(user, NULL);
-    return exists && read_is_blocked(view, recipient, p->from) != 1 ? NULL
+    return exists && read_is_blocked(view, recipient, p->from) == 0 ? NULL
                                                                     : "service-unavailable";
 }
 

@@ -11,6 +11,7 @@
 #include "node/im/presence/pep_notify.h"
 #include "node/im/session/session_teardown.h"
 #include "replication/read/read.h"
+#include "replication/state/statedb_damage.h"
 
 enum { SESSION_OUTPUT_ENVELOPE_USUAL = 200 }; /* typical bytes around a body */
 
@@ -200,9 +201,8 @@ static void session_output_write(struct session *s, struct outbound_queue_item *
 }
 
 /* Whether to skip the message at the head of the backlog: it was already delivered, or was
- * erased. Loads its packet if necessary. */
-static bool session_output_is_obsolete(struct session *s,
-                                       const struct outbound_queue_item *item)
+ * erased. Loads its packet if necessary. Returns 1, 0, or the error of that read. */
+static int session_output_is_obsolete(struct session *s, const struct outbound_queue_item *item)
 {
     if (!item->message)
         return false;
@@ -212,8 +212,9 @@ static bool session_output_is_obsolete(struct session *s,
     if (item->packet)
         return false;
     Store__MessageRow *message = NULL;
-    if (read_message(im_view(s->worker->im), item->stored, &message) < 1)
-        return true;
+    const int rc = read_message(im_view(s->worker->im), item->stored, &message);
+    if (rc < 1)
+        return rc < 0 ? rc : true;
     struct packet *p = packet_of_row(message, item->stored);
     store__message_row__free_unpacked(message, NULL);
     const bool was_early = !item->bounce && early_delivery_stored(s, p);
@@ -221,12 +222,15 @@ static bool session_output_is_obsolete(struct session *s,
     return was_early;
 }
 
-static void session_output_skim(struct session *s)
+/* Returns false if the queue must wait at an unreadable message: the client is about to be sent
+ * to a node that has it. Without such a node the message is skipped, and stays in the inbox. */
+static bool session_output_skim(struct session *s)
 {
     for (;;) {
         struct outbound_queue_item *item = outbound_queue_candidate(&s->outbound);
-        if (!item || !session_output_is_obsolete(s, item))
-            return;
+        const int rc = item ? session_output_is_obsolete(s, item) : 0;
+        if (rc == 0 || (rc < 0 && statedb_damage_is_replaceable(im_view(s->worker->im))))
+            return rc == 0;
         user_row_drop(s->user, item->message);
         outbound_queue_discard(&s->outbound);
         if (s->confirmed_count)
@@ -242,7 +246,8 @@ void session_output_pump(struct session *s)
     enum outbound_queue_action action = OUTBOUND_QUEUE_NOTHING;
     do {
         struct outbound_queue_item *item = NULL;
-        session_output_skim(s);
+        if (!session_output_skim(s))
+            break;
         action = outbound_queue_step(&s->outbound, &item);
         if (action == OUTBOUND_QUEUE_MARK)
             send_marks_add(&s->worker->marks, s, item->seq, item->message);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/core/sip_incoming.h"
 
+#include "base/sys/failed_read.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/hex.h"
@@ -65,6 +66,10 @@ void sip_incoming_reply_status(struct sip_incoming *request, unsigned status,
                                const char *warning)
 {
     CLEANUP(strbuf_done) struct strbuf header = {0};
+    if (status >= 400 && failed_read_is_noted()) {
+        status = 503;
+        warning = FAILED_READ_TEXT;
+    }
     if (status == 503)
         sip_text_add_number(&header, "Retry-After", INCOMING_RETRY_S);
     sip_incoming_reply(

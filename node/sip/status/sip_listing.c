@@ -50,7 +50,7 @@ static bool listing_is_active(const struct sip_context *context,
         span_equal(dialog->subscriber, dialog->presentity) ||
         (dialog->package == SIP_DIALOG_LINE &&
          sip_lamp_is_approved(context, dialog->subscriber, dialog->presentity)) ||
-        read_is_blocked(view, dialog->presentity, dialog->subscriber) == 1)
+        read_is_blocked(view, dialog->presentity, dialog->subscriber) != 0)
         return true;
     if (read_roster_item(view, dialog->presentity, dialog->subscriber, &row) < 1)
         return false;

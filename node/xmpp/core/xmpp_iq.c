@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/sys/failed_read.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
@@ -67,6 +68,9 @@ void xmpp_iq_write(const struct xmpp_iq *iq, const struct xml_node *stanza)
 /* Sends the reply and completes the request. */
 static void iq_end(const struct xmpp_iq *iq, struct xml_node *answer)
 {
+    if (failed_read_is_noted())
+        answer =
+            stanza_error_reply(iq->arena, iq->stanza, STANZA_ERROR_INTERNAL_SERVER_ERROR, NULL);
     xmpp_iq_write(iq, answer);
     if (iq->xmpp)
         session_handled(iq->xmpp->session, iq->n);

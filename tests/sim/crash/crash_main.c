@@ -41,6 +41,12 @@ void sim_rocksdb_wipe(const char *path)
     (void)dir_tree_remove(path);
 }
 
+bool sim_rocksdb_damage(const char *path, const char *family, struct span key, bool is_noticed)
+{
+    (void)path, (void)family, (void)key, (void)is_noticed;
+    return false;
+}
+
 void sim_rocksdb_limit_space(const char *path, uint64_t size)
 {
     (void)path, (void)size;

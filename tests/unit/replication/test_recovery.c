@@ -96,7 +96,7 @@ static int recover(const struct world *w, struct recovery_report *ret_report,
                    struct strbuf *why)
 {
     struct recovery *r = NULL;
-    int rc = recovery_open(&w->config, &r, why);
+    int rc = recovery_open(&w->config, 0, &r, why);
     if (rc < 0)
         return rc;
     recovery_describe(r, ret_report);
@@ -155,7 +155,7 @@ static void the_survivor_leads_with_its_whole_log(void **state)
         replica_free(r);
     }
     struct recovery *again = NULL;
-    assert_int_equal(recovery_open(&w.config, &again, &why), ERR_INVALID);
+    assert_int_equal(recovery_open(&w.config, 0, &again, &why), ERR_INVALID);
     assert_non_null(strstr(why.data, "already the only voter"));
     strbuf_done(&why);
     tempdir_remove(&w.dir);
@@ -170,7 +170,7 @@ static void inspecting_changes_nothing(void **state)
     struct recovery_report report;
     world_open(&w, 1, false);
     for (int i = 0; i < 2; i++) {
-        assert_int_equal(recovery_open(&w.config, &r, &why), 0);
+        assert_int_equal(recovery_open(&w.config, 0, &r, &why), 0);
         recovery_describe(r, &report);
         assert_int_equal(report.last_index, w.last_index);
         recovery_close(r);
@@ -186,12 +186,12 @@ static void needless_or_impossible_recovery_is_refused(void **state)
     struct strbuf why = {0};
     struct recovery *r = NULL;
     world_open(&w, 1, true);
-    assert_int_equal(recovery_open(&w.config, &r, &why), ERR_INVALID);
+    assert_int_equal(recovery_open(&w.config, 0, &r, &why), ERR_INVALID);
     assert_non_null(strstr(why.data, "already the only voter"));
     w.config.node_id = 7;
-    assert_int_equal(recovery_open(&w.config, &r, &why), ERR_FOREIGN);
+    assert_int_equal(recovery_open(&w.config, 0, &r, &why), ERR_FOREIGN);
     w.config.data_dir = "/nonexistent";
-    assert_true(recovery_open(&w.config, &r, &why) < 0);
+    assert_true(recovery_open(&w.config, 0, &r, &why) < 0);
     strbuf_done(&why);
     tempdir_remove(&w.dir);
 }

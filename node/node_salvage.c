@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/node_salvage.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "base/sys/dir_tree.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/utc_time.h"
+#include "cluster/services/config/node_config.h"
+#include "node/node_identity.h"
+#include "node/node_recovery.h"
+#include "node/presence_node.h"
+#include "replication/log/raftdb.h"
+#include "replication/log/rocks.h"
+#include "replication/state/salvage.h"
+#include "replication/state/statedb_dir.h"
+
+struct node_salvage {
+    struct raftdb *raftdb; /* its lock keeps the node from running */
+    struct strbuf state, draft, original, why;
+    struct salvage_report report;
+    bool is_log_whole;
+};
+
+static void node_salvage_done(struct node_salvage *s)
+{
+    raftdb_close(s->raftdb);
+    strbuf_done(&s->state);
+    strbuf_done(&s->draft);
+    strbuf_done(&s->original);
+    strbuf_done(&s->why);
+    strbuf_done(&s->report.gaps);
+}
+
+static void node_salvage_skip(uint64_t index, const struct log_record *record, void *arg)
+{
+    (void)index, (void)record, (void)arg;
+}
+
+static int node_salvage_open(struct node_salvage *s, const struct node_config *config)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0}, log_fault = {0};
+    struct raftdb_boot boot;
+    uint64_t snapshot_index = 0;
+    strbuf_printf(&path, "%s/raftdb", config->data_dir);
+    struct raftdb_config log = {.path = path.data, .node_name = config->name};
+    int rc = node_recovery_begin(config, &log.node_id, &s->why);
+    if (rc == 0)
+        rc = raftdb_open(&log, &s->raftdb, &s->why);
+    if (rc == 0)
+        rc = raftdb_get_snapshot_index(s->raftdb, &snapshot_index, &s->why);
+    s->is_log_whole = rc == 0 && snapshot_index == 0 &&
+                      raftdb_load(s->raftdb, node_salvage_skip, NULL, &boot, &log_fault) == 0;
+    return rc < 0 ? rc : statedb_dir_settle(config->data_dir, s->raftdb, &s->why);
+}
+
+/* The exchange is atomic, so a crash leaves one of the two states in place. */
+static int node_salvage_exchange(struct node_salvage *s, const char *data_dir)
+{
+    if ((s->is_log_whole && mkdir(s->draft.data, 0700) != 0) ||
+        rename(s->draft.data, s->original.data) != 0 ||
+        renameat2(AT_FDCWD, s->original.data, AT_FDCWD, s->state.data, RENAME_EXCHANGE) != 0) {
+        strbuf_printf(&s->why, "%s cannot be replaced: %s", s->state.data, strerror(errno));
+        return ERR_STORAGE;
+    }
+    return dir_tree_sync(data_dir);
+}
+
+static void node_salvage_print(const struct node_salvage *s)
+{
+    if (s->is_log_whole)
+        (void)printf("Nothing is lost: the next start rebuilds the state from the log.\n");
+    else if (s->report.gap_count == 0)
+        (void)printf("Copied all %" PRIu64 " rows; nothing is lost.\n", s->report.row_count);
+    else
+        (void)printf("Copied %" PRIu64 " rows. Some or all of the following are lost:\n\n%s\n",
+                     s->report.row_count, s->report.gaps.data);
+    (void)printf("The original is kept in %s; delete it when you no longer need it.\n"
+                 "Start this node. Other nodes with a damaged state then copy it from here.\n",
+                 s->original.data);
+}
+
+int node_salvage_run(const struct node_config *config)
+{
+    CLEANUP(node_salvage_done) struct node_salvage s = {0};
+    char time[UTC_TIME_SIZE];
+    strbuf_printf(&s.state, "%s/statedb", config->data_dir);
+    strbuf_printf(&s.draft, "%s/statedb-salvage", config->data_dir);
+    strbuf_printf(&s.original, "%s/damaged-%s", config->data_dir,
+                  utc_time_format(monoclock_wall_us(), UTC_TIME_NAME, time));
+    int rc = node_salvage_open(&s, config);
+    if (rc == 0 && !s.is_log_whole)
+        rc = salvage_copy(s.state.data, s.draft.data, &s.report, &s.why);
+    if (rc == 0)
+        rc = node_salvage_exchange(&s, config->data_dir);
+    if (rc == 0) {
+        node_salvage_print(&s);
+        return PRESENCE_NODE_EXIT_STOPPED;
+    }
+    if (s.raftdb)
+        (void)dir_tree_remove(s.draft.data);
+    (void)fprintf(stderr, "presenced: %s cannot be salvaged: %s\n%s", config->name,
+                  s.why.size ? s.why.data : err_name(rc),
+                  rc == ERR_CORRUPT ? "hint: restore a backup\n" : "");
+    return rc == ERR_CORRUPT ? PRESENCE_NODE_EXIT_STORE_DAMAGED
+                             : PRESENCE_NODE_EXIT_CANNOT_START;
+}
+
+int node_salvage_verify_table(const char *path)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    const int rc = rocks_verify_file(path, &why);
+    if (rc == 0)
+        return PRESENCE_NODE_EXIT_STOPPED;
+    (void)fprintf(stderr, "presenced: %s\n", why.data);
+    return rc == ERR_CORRUPT ? PRESENCE_NODE_EXIT_STORE_DAMAGED
+                             : PRESENCE_NODE_EXIT_CANNOT_START;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Salvage: the last resort for a damaged state of which no other copy exists. Copies the
+ * readable rows to a new database, seeks past each error, and describes the gaps. RocksDB's own
+ * repair would drop a whole table file for one bad block, and bring back deleted rows.
+ *
+ * Threads: any; blocks on the disk. */
+#pragma once
+
+#include <stdint.h>
+
+#include "base/util/strbuf.h"
+
+struct salvage_report {
+    uint64_t row_count, gap_count;
+    struct strbuf gaps; /* one line for each; the caller releases it */
+};
+
+/* Reads the database at `from` without changing it, and creates one at `to`, synced. On failure
+ * a sentence is added to why: ERR_CORRUPT (it cannot be opened at all), ERR_STORAGE. */
+int salvage_copy(const char *from, const char *to, struct salvage_report *report,
+                 struct strbuf *why);
