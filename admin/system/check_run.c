@@ -19,6 +19,7 @@
 #include "admin/system/check_dns.h"
 #include "admin/system/cluster_health.h"
 #include "admin/system/expiry_list.h"
+#include "admin/system/scrub_module.h"
 #include "base/event/pool.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
@@ -248,6 +249,11 @@ static void check_disk(struct check_report *c)
                      (unsigned long long)status.disk_free >> 20,
                      (unsigned long long)status.free_space_min >> 20);
 
+    if (status.health.reason == IMPAIRMENT_DISK_HUNG) { /* a write would hang this check too */
+        check_report_add(c, "disk.write", FAIL, impairment_text(IMPAIRMENT_DISK_HUNG)->hint,
+                         "a synced write to %s does not complete", directory);
+        return;
+    }
     const int64_t took_ms = synced_write_ms(directory);
     if (took_ms < 0)
         check_report_add(c, "disk.write", FAIL, "check the owner and mode of data_dir",
@@ -325,6 +331,7 @@ static void check_raft(struct check_report *c)
                      "presencectl cluster init --domain DOMAIN", "%s%s",
                      run->domain ? "the cluster serves " : "the cluster is not initialised",
                      run->domain ? run->domain : "");
+    scrub_module_check(c);
     check_quorum(c);
     check_spool(c);
 }
@@ -370,6 +377,13 @@ static void check_node(struct check_report *c)
         if (failover_is_taken_out(node->state))
             check_report_add(c, "node.drained", WARN, fix, "%s is drained: it serves no users",
                              node->name);
+        if (node->is_self && node->report.impairment)
+            check_report_add(c, "node.impaired", FAIL, node->report.hint, "%s: %s", node->name,
+                             node->report.trouble);
+        if (node->report.duplicate[0] && node->silent_ms <= CLUSTER_HEALTH_SILENT_MS)
+            check_report_add(c, "node.duplicate", FAIL, "stop the copy, and empty its data_dir",
+                             "%s refuses a duplicate of %s", node->name,
+                             node->report.duplicate);
     }
     if (run->health.ungrouped.text[0])
         check_report_add(c, "node.groups", WARN, run->health.ungrouped.hint, "%s",

@@ -6,6 +6,7 @@
 #include "cluster/ha/failover.h"
 #include "cluster/ha/liveness.h"
 #include "cluster/link/cluster_types.h"
+#include "replication/impairment.h"
 
 /* The snapshot that a node is receiving. */
 struct cluster_snapshot {
@@ -17,6 +18,14 @@ struct cluster_snapshot {
 
 /* Starts the report's trouble meanwhile. Release 0.2 reports only this text. */
 #define CLUSTER_STATUS_RECEIVING "receiving a snapshot"
+
+/* Of a node's state database. The numbers are those of NodeReport.integrity in link.proto. */
+enum cluster_integrity {
+    CLUSTER_INTEGRITY_UNKNOWN, /* release 0.3 and older */
+    CLUSTER_INTEGRITY_INTACT,
+    CLUSTER_INTEGRITY_DAMAGED,
+    CLUSTER_INTEGRITY_REPAIRING,
+};
 
 /* A node's health report, sent to the others twice a second. It renews the lease
  * (liveness.h). */
@@ -32,7 +41,13 @@ struct cluster_report {
     uint64_t stall_ms;                /* longest stall of a critical thread */
     uint64_t gone[LIVENESS_GONE_MAX]; /* nodes that it considers dead */
     size_t gone_count;
-    bool is_leaving; /* orderly shutdown: its last report */
+    bool is_leaving;            /* orderly shutdown: its last report */
+    enum impairment impairment; /* self_check.h */
+    bool is_releasing;
+    bool is_serving;                   /* its front ends are open, with or without a quorum */
+    bool is_polled;                    /* the receiver had to ask for it (report_poll.h) */
+    char duplicate[CLUSTER_TEXT_SIZE]; /* "NAME at ADDRESS", which it has just refused; or "" */
+    enum cluster_integrity integrity;
     struct cluster_snapshot snapshot;
     char version[CLUSTER_NAME_SIZE];
     char trouble[CLUSTER_TEXT_SIZE], hint[CLUSTER_TEXT_SIZE]; /* "": healthy */

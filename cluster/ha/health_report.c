@@ -23,7 +23,9 @@ void health_report_fill(const struct replica_status *status, const char *version
                                           .disk_free = status->disk_free,
                                           .disk_size = status->disk_size,
                                           .check_index = status->check_index,
-                                          .check_hash = status->check_hash};
+                                          .check_hash = status->check_hash,
+                                          .impairment = status->health.reason,
+                                          .is_releasing = status->health.is_releasing};
     (void)snprintf(ret_report->version, sizeof(ret_report->version), "%.63s", version);
 }
 
@@ -61,7 +63,12 @@ void health_report_pack(const struct cluster_report *report, uint64_t now_us,
     wire.stalled_ms = report->stall_ms;
     wire.gone = UNCONST(report->gone);
     wire.n_gone = report->gone_count;
+    wire.integrity = report->integrity;
     wire.is_leaving = report->is_leaving;
+    wire.impairment = report->impairment;
+    wire.is_releasing = report->is_releasing;
+    wire.is_serving = report->is_serving;
+    wire.duplicate = UNCONST(report->duplicate);
     live.body_case = LINK__LIVE__BODY_REPORT;
     live.report = &wire;
     rpc_message_pack(&live.base, out);
@@ -94,7 +101,15 @@ int health_report_unpack(struct span message, struct cluster_report *ret_report,
                                           .check_index = wire->check_index,
                                           .check_hash = wire->check_hash,
                                           .stall_ms = wire->stalled_ms,
-                                          .is_leaving = wire->is_leaving};
+                                          .is_leaving = wire->is_leaving,
+                                          .is_releasing = wire->is_releasing,
+                                          .is_serving = wire->is_serving};
+    /* A reason of a later version counts as the most general one. */
+    ret_report->impairment =
+        (enum impairment)MIN(wire->impairment, (uint32_t)IMPAIRMENT_NO_PROGRESS);
+    (void)snprintf(ret_report->duplicate, sizeof(ret_report->duplicate), "%s", wire->duplicate);
+    ret_report->integrity =
+        (enum cluster_integrity)MIN(wire->integrity, CLUSTER_INTEGRITY_REPAIRING);
     ret_report->snapshot.is_active =
         span_has_prefix(span_text(wire->trouble), SPAN(CLUSTER_STATUS_RECEIVING));
     if (wire->snapshot)
