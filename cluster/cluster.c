@@ -112,7 +112,7 @@ static void cluster_notify_others(struct cluster *c)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     c->own.reached_count = node_view_reached(&c->view, c->own.reached);
-    health_report_pack(&c->own, monoclock_wall_us(), &bytes);
+    health_report_pack(&c->own, monoclock_system_us(), &bytes);
     /* To every linked node: a new node has no node table until its snapshot has arrived. */
     for (size_t i = 0; i < c->own.reached_count; i++)
         (void)links_send(c->links, c->own.reached[i], LINK_ORDINARY, LINK_BATCH_LIVE,
@@ -135,7 +135,7 @@ static void cluster_message_received(struct cluster *c, uint64_t from, struct sp
     if (c->commit_index > report.applied_index)
         report.behind = c->commit_index - report.applied_index;
     node_view_report(&c->view, from, &report,
-                     ((int64_t)now_us - (int64_t)monoclock_wall_us()) / 1000,
+                     ((int64_t)now_us - (int64_t)monoclock_system_us()) / 1000,
                      loop_now_ms(c->loop));
     live_mesh_heard_reached(live_link_mesh(&c->live), from, report.reached,
                             report.reached_count, loop_now_ms(c->loop));

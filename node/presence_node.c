@@ -370,6 +370,7 @@ static int node_open_replica(struct presence_node *node, struct strbuf *why)
                                           .node_name = node->config->name,
                                           .node_id = node_id,
                                           .may_create = true,
+                                          .keeps_time = true,
                                           .is_witness =
                                               node->config->role == NODE_CONFIG_WITNESS,
                                           .is_log_retained = node->cluster != NULL,

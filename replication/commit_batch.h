@@ -35,7 +35,8 @@ struct commit_batch {
     uint64_t diverged_index;     /* index at which the state diverged; 0: none */
     uint64_t failed_index;       /* of the entry that could not be applied; 0: none */
     const char *failed_kind;     /* its applying_kind() */
-    uint64_t stamp_us;           /* highest timestamp in the log */
+    uint64_t stamp_us;           /* timestamp of the last entry */
+    bool has_new_time;           /* the TimeRow may have changed; its reader clears this */
     struct strbuf configuration; /* of the last CHANGE applied */
     uint64_t configuration_index;
     struct arena arena;    /* command and result of one entry */

@@ -52,7 +52,7 @@ static void fill_defaults(struct replica_config *c)
     if (!c->heartbeat_timeout_ms)
         c->heartbeat_timeout_ms = 100;
     if (!c->now_us)
-        c->now_us = monoclock_wall_us;
+        c->now_us = monoclock_system_us;
 }
 
 /* Refuses a change of role. A witness lacks the full state, and the cluster relies on a full

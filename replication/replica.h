@@ -45,6 +45,7 @@ struct replica_config {
     bool is_witness;       /* log and vote only: see applier_concerns_cluster() */
     bool is_founder;       /* bootstrap if empty: replica_found() */
     bool is_log_retained;  /* compact nothing before the first replica_retain() */
+    bool keeps_time;       /* checks the clock and sets the process's time: replica_time.h */
     uint32_t seed;         /* for the election timers; not 0 */
 
     /* In the fields below, 0 selects the default that the comment gives. */
@@ -58,7 +59,7 @@ struct replica_config {
     uint64_t unapplied_max;        /* committed entries; a start loads them all: 200,000 */
     uint32_t election_timeout_ms;  /* 500 */
     uint32_t heartbeat_timeout_ms; /* 100 */
-    uint64_t (*now_us)(void);      /* clock for entry timestamps: wallclock_us() */
+    uint64_t (*now_us)(void);      /* the wall clock: monoclock_system_us() */
 };
 
 /* Filled in by the owner; called on the replication thread, which they must not block. */

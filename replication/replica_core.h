@@ -8,7 +8,14 @@
 #include "replication/commit_watch.h"
 #include "replication/log/store_metrics.h"
 #include "replication/replica.h"
+#include "replication/replica_time.h"
 #include "replication/replicator.h"
+
+/* A struct replica_time for any thread to read. */
+struct replica_time_cells {
+    struct atomic_cell log_us, basis, has_majority;
+    int64_t offset_us; /* replication thread only */
+};
 
 struct replica {
     struct replica_config config;
@@ -24,6 +31,7 @@ struct replica {
     struct checkpoint_install *taker;
     struct atomic_cell mail_size; /* bytes of queued messages from other nodes */
     struct atomic_cell impairments[IMPAIRMENTS], health, is_measured, store_size;
+    struct replica_time_cells time;
     struct metric *received_bytes, *applied_entries;
 
     /* Owned by the replication thread. */
@@ -45,6 +53,9 @@ struct replicator_io replica_io_callbacks(struct replica *r);
 
 /* Calls events.log_lost if the store has failed because of its log. */
 void replica_io_report_log(const struct replica *r, const char *why);
+
+/* For replicator_io.timed. */
+void replica_time_updated(const struct replica_time *time, void *arg);
 
 /* Returns a read to its originating loop with its rc. Any thread. */
 void replica_io_answer_read(struct read_index_read *read, void *arg);

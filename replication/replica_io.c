@@ -28,6 +28,12 @@ static uint64_t replica_io_now_us(void *arg)
     return ((struct replica *)arg)->config.now_us();
 }
 
+static uint64_t replica_io_steady_us(void *arg)
+{
+    (void)arg;
+    return monoclock_us();
+}
+
 static void turn_due(struct message *self, void *owner)
 {
     (void)self;
@@ -198,6 +204,9 @@ struct replicator_io replica_io_callbacks(struct replica *r)
     r->notify_all = (struct wheel_timer){.expired = notify_all_due, .arg = r};
     return (struct replicator_io){.now_ms = replica_io_now_ms,
                                   .now_us = replica_io_now_us,
+                                  .steady_us =
+                                      r->config.keeps_time ? replica_io_steady_us : NULL,
+                                  .timed = replica_time_updated,
                                   .turn = replica_io_turn,
                                   .wake = replica_io_wake,
                                   .append = replica_io_append,

@@ -213,6 +213,7 @@ static void wake_in_time(struct replicator *r)
                                  replicator_peer_wake_ms(r),
                                  replicator_log_wake_ms(r),
                                  replicator_group_wake_ms(r),
+                                 replicator_time_wake_ms(r),
                                  r->is_closing ? r->close_by_ms : UINT64_MAX,
                                  can_apply(r) ? r->io.now_ms(r->io.arg) : UINT64_MAX};
     uint64_t due_ms = UINT64_MAX;
@@ -250,7 +251,8 @@ static void settle(struct replicator *r)
         if (replicator_repair_is_halted(r))
             replicator_repair_turn(r);
         else
-            replicator_submit_turn(r);
+            replicator_time_turn(r);
+        replicator_submit_turn(r);
         replicator_group_turn(r);
         replicator_peer_turn(r);
         wake_in_time(r);
@@ -535,6 +537,7 @@ int replicator_new(const struct replica_config *config, const struct replicator_
         return rc;
     r->leader_seen_ms = io->now_ms(io->arg);
     (void)io->check_space(io->arg); /* the status needs it before the first proposal */
+    replicator_time_open(r);
     r->is_open = true;
     *ret_replicator = STEAL(r);
     return 0;

@@ -26,6 +26,7 @@ struct log_writer_request;
 struct statedb_disk;
 struct raftdb;
 struct read_index_read;
+struct replica_time;
 struct replicator;
 struct statedb;
 
@@ -40,7 +41,11 @@ struct replicator_shared {
 
 struct replicator_io {
     uint64_t (*now_ms)(void *arg); /* monotonic */
-    uint64_t (*now_us)(void *arg); /* wall clock, for entry timestamps */
+    uint64_t (*now_us)(void *arg); /* the system's wall clock */
+    /* The monotonic clock, read now. NULL: entries are stamped by now_us(), unchecked. */
+    uint64_t (*steady_us)(void *arg);
+    /* The trusted time was updated. May be NULL. */
+    void (*timed)(const struct replica_time *time, void *arg);
     /* Requests replicator_turn() after all pending input is processed. */
     void (*turn)(void *arg);
     /* Schedules replicator_tick() for this time, replacing the previous deadline. */
@@ -132,6 +137,8 @@ void replicator_pin(struct replicator *r, uint64_t index);
 
 /* ---- Requests -------------------------------------------------------------------------- */
 
+/* See replica_time_confirm(). */
+void replicator_time_confirm(struct replicator *r);
 void replicator_propose(struct replicator *r, struct proposal *p);
 void replicator_read(struct replicator *r, struct read_index_read *read);
 /* Appends an entry without a proposer if this node is the leader: see replica_append(). */

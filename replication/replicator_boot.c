@@ -17,6 +17,7 @@ static int boot_start(struct replicator *r, struct strbuf *why)
     if (rc < 0)
         return rc;
     r->run.stamp_us = image.stamp_us;
+    r->run.has_new_time = true;
     r->first_index = image.boot.older_index;
     r->run.applied = r->apply_to = image.boot.applied;
     commit_batch_note(&r->run, image.configuration_index, image.configuration);

@@ -7,6 +7,7 @@
 #include "replication/raft/proposal_dedupe.h"
 #include "replication/raft/proposer.h"
 #include "replication/raft/read_index.h"
+#include "replication/raft/trusted_time.h"
 #include "replication/replicator.h"
 
 /* replicator_install.c */
@@ -55,6 +56,27 @@ struct replicator_group {
     uint64_t due_ms; /* they wait no longer for a running commit */
 };
 
+/* replicator_time.c */
+struct replicator_time {
+    struct trusted_time trusted;
+    uint64_t doubt_us; /* of the TimeRow */
+    bool is_recorded;  /* that row exists */
+    uint64_t due_ms, ask_ms;
+    uint64_t leader;  /* at the last update */
+    bool was_up;      /* the same */
+    bool is_decided;  /* most clocks have been heard since the start, or waited for */
+    uint64_t wait_ms; /* until then; 0: the wait has not begun */
+    uint64_t transfer_ms;
+    bool is_confirming; /* an operator has confirmed the clock since the last update */
+    /* The end of the leader's own log, which may not be applied yet. */
+    struct replicator_time_end {
+        uint64_t term, stamp_us, doubt_us;
+        bool is_recorded;
+    } end;
+};
+
+struct raft_rpc_clock;
+
 struct replicator {
     const struct replica_config *config;
     struct replicator_io io;
@@ -77,6 +99,7 @@ struct replicator {
     struct proposer own;
     struct proposal_dedupe filter;
     struct replicator_group group;
+    struct replicator_time time;
     struct read_index reads;
     uint64_t boot_id;     /* of this incarnation; NodeUp stores it in the state */
     bool is_up;           /* the state has this boot_id */
@@ -140,6 +163,8 @@ uint64_t replicator_log_wake_ms(const struct replicator *r);
 void replicator_submit_turn(struct replicator *r);
 /* Next deadline of replicator_submit_turn(); UINT64_MAX: none. */
 uint64_t replicator_submit_wake_ms(const struct replicator *r);
+/* Whether this node is a leader that accepts proposals. */
+bool replicator_submit_can_take(const struct replicator *r);
 /* Accepts another node's proposals for the log, if this node is the leader. */
 void replicator_submit_take(struct replicator *r, uint64_t from, const struct span *entries,
                             size_t count);
@@ -161,6 +186,20 @@ void replicator_group_add(struct replicator *r, struct span entry);
 void replicator_group_turn(struct replicator *r);
 uint64_t replicator_group_wake_ms(const struct replicator *r);
 void replicator_group_done(struct replicator *r);
+
+/* ---- replicator_time.c: the trusted time, and the timestamps of entries ------------------ */
+
+/* Decides the time at the start, without sending anything. */
+void replicator_time_open(struct replicator *r);
+/* Updates the time when that is due. A leader records it, or hands over for its clock. */
+void replicator_time_turn(struct replicator *r);
+uint64_t replicator_time_wake_ms(const struct replicator *r);
+void replicator_time_received(struct replicator *r, uint64_t from,
+                              const struct raft_rpc_clock *m);
+/* Whether the leader must not append yet, because it waits for the other nodes' clocks. */
+bool replicator_time_is_awaited(const struct replicator *r);
+/* The timestamp for the leader's next entries. */
+uint64_t replicator_time_stamp(struct replicator *r);
 
 /* ---- replicator_peer.c: messages, reads ------------------------------------------------- */
 

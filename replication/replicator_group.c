@@ -46,15 +46,14 @@ void replicator_group_turn(struct replicator *r)
     const uint64_t now_ms = r->io.now_ms(r->io.arg);
     if (g->term != consensus_term(r->consensus))
         group_clear(g); /* the proposers resend them to the new leader */
-    if (g->count == 0 || (now_ms < g->due_ms && group_is_committing(r)))
+    if (g->count == 0 || (now_ms < g->due_ms && group_is_committing(r)) ||
+        replicator_time_is_awaited(r))
         return;
-    const uint64_t now_us = r->io.now_us(r->io.arg);
-    if (now_us > r->run.stamp_us)
-        r->run.stamp_us = now_us; /* timestamps never decrease, even if the clock does */
+    const uint64_t stamp_us = replicator_time_stamp(r);
     char *block = consensus_block_new(g->bytes.size), *at = block;
     memcpy(block, g->bytes.data, g->bytes.size);
     for (size_t i = 0; i < g->count; i++) {
-        command_stamp(at, r->run.stamp_us);
+        command_stamp(at, stamp_us);
         g->entries[i].ptr = at;
         at += g->entries[i].size;
     }
@@ -70,7 +69,7 @@ void replicator_group_turn(struct replicator *r)
 
 uint64_t replicator_group_wake_ms(const struct replicator *r)
 {
-    return r->group.count ? r->group.due_ms : UINT64_MAX;
+    return r->group.count && !replicator_time_is_awaited(r) ? r->group.due_ms : UINT64_MAX;
 }
 
 void replicator_group_done(struct replicator *r)

@@ -138,8 +138,8 @@ static void install_exchange(struct replicator *r, bool is_log_kept)
     r->run.check = (struct state_check){0}; /* the recorded hashes belong to the old state */
     if (!is_log_kept)
         r->first_index = about->index + 1;
-    if (about->stamp_us > r->run.stamp_us)
-        r->run.stamp_us = about->stamp_us;
+    r->run.stamp_us = about->stamp_us;
+    r->run.has_new_time = true;
     commit_batch_note(&r->run, about->configuration_index, install_configuration(about));
     const int rc = has_news ? replicator_step(r, &event) : 0;
     install_end(r, former);

@@ -276,6 +276,9 @@ void replicator_peer_received(struct replicator *r, uint64_t from, struct span m
         peer_send(r, from, &answer);
         break;
     }
+    case RAFT_RPC_CLOCK:
+        replicator_time_received(r, from, &m.clock);
+        break;
     case RAFT_RPC_TERM_ANSWER:
         peer_agreed(r, from, m.round, m.term);
         break;

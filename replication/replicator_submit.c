@@ -19,9 +19,9 @@ enum {
 /* ---- Accepting proposals on the leader --------------------------------------------------- */
 
 /* A leader accepts proposals once it has applied the first entry of its term, because it then
- * knows the highest timestamp in the log. A witness accepts none: it is leader only until a
+ * knows the last timestamp in the log. A witness accepts none: it is leader only until a
  * full node has caught up. */
-static bool submit_can_take(const struct replicator *r)
+bool replicator_submit_can_take(const struct replicator *r)
 {
     const uint64_t own = consensus_own_index(r->consensus);
     return own > 0 && r->run.applied >= own && !r->config->is_witness;
@@ -53,7 +53,7 @@ static bool submit_hand_over(struct replicator *r)
 void replicator_submit_take(struct replicator *r, uint64_t from, const struct span *entries,
                             size_t count)
 {
-    if (!submit_can_take(r) || count == 0 ||
+    if (!replicator_submit_can_take(r) || count == 0 ||
         (from != r->config->node_id && submit_hand_over(r)))
         return; /* the proposer resends them */
     for (size_t i = 0; i < count; i++)
@@ -180,7 +180,7 @@ void replicator_submit_turn(struct replicator *r)
         replicator_answer_all(r, &r->own.waiting, ERR_NOT_LEADER);
         replicator_peer_refuse_reads(r, ERR_NOT_LEADER);
     }
-    if (leader == r->config->node_id && !submit_can_take(r))
+    if (leader == r->config->node_id && !replicator_submit_can_take(r))
         return;
     if (!r->is_up) {
         submit_up(r, leader, now_ms);
@@ -208,7 +208,7 @@ uint64_t replicator_submit_wake_ms(const struct replicator *r)
     if (leader == 0)
         return r->own.waiting.head || r->reads.first ? r->leader_seen_ms + SUBMIT_LEADERLESS_MS
                                                      : UINT64_MAX;
-    if (leader == r->config->node_id && !submit_can_take(r))
+    if (leader == r->config->node_id && !replicator_submit_can_take(r))
         return UINT64_MAX; /* until the next apply */
     if (!r->is_up)
         return submit_can_go_up(r) ? r->up_asked_ms + SUBMIT_UP_MS : UINT64_MAX;

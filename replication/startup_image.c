@@ -24,7 +24,7 @@ static void add_entry(uint64_t index, const struct log_record *r, void *arg)
         }
     } else if (e.type == CONSENSUS_COMMAND) {
         struct command_header header;
-        if (command_parse_header(r->payload, &header) == 0 && header.stamp_us > image->stamp_us)
+        if (command_parse_header(r->payload, &header) == 0 && header.stamp_us)
             image->stamp_us = header.stamp_us;
     }
     if (index == image->boot.applied)
@@ -138,7 +138,7 @@ int startup_image_load(struct raftdb *raftdb, const struct statedb *statedb,
             .term = log.snapshot.term,
             .configuration_index = log.snapshot.configuration_index,
             .configuration = arena_copy(&image->arena, log.snapshot.configuration)};
-        if (log.snapshot.stamp_us > image->stamp_us)
+        if (image->stamp_us == 0)
             image->stamp_us = log.snapshot.stamp_us;
         if (log.snapshot.configuration_index > image->configuration_index) {
             image->configuration = image->boot.snapshot.configuration;

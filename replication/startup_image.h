@@ -15,7 +15,7 @@ struct statedb;
 
 struct startup_image {
     struct consensus_boot boot;
-    uint64_t stamp_us;            /* highest timestamp in the log */
+    uint64_t stamp_us;            /* timestamp of the last entry */
     struct span configuration;    /* of the last membership applied; may be empty */
     uint64_t configuration_index; /* 0: none was applied */
 

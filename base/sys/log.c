@@ -164,7 +164,7 @@ static void log_keep_recent(enum log_level level, const char *sentence,
         line_add_key(&text, LOG_LOGFMT, f->key, f->unit ? f->unit : "");
         line_add_value(&text, LOG_LOGFMT, f);
     }
-    log_ring_add(wallclock_us(), level, strbuf_span(&text));
+    log_ring_add(monoclock_system_us(), level, strbuf_span(&text));
 }
 
 /* sd-daemon(3). The caller holds the lock. */
@@ -183,12 +183,13 @@ void log_line(enum log_level level, const char *sentence, const struct log_field
     const uint64_t lost = journal.sink ? 0 : log_output_take_lost();
     if (lost > 0) {
         line_add_priority(&line, LOG_LEVEL_WARN);
-        log_write(&line, journal.format, wallclock_us(), journal.node, LOG_LEVEL_WARN,
+        log_write(&line, journal.format, monoclock_system_us(), journal.node, LOG_LEVEL_WARN,
                   "log: lines were dropped because their reader was too slow",
                   (const struct log_field[]){LOG_U64("count", lost), LOG_END});
     }
     line_add_priority(&line, level);
-    log_write(&line, journal.format, wallclock_us(), journal.node, level, sentence, fields);
+    log_write(&line, journal.format, monoclock_system_us(), journal.node, level, sentence,
+              fields);
     if (journal.sink)
         journal.sink(strbuf_span(&line), journal.sink_arg);
     else

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/sys/monoclock.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <time.h>
+
+static _Atomic int64_t wall_offset_us, wall_earliest_offset_us; /* 0: not set */
+static atomic_bool is_expiry_paused;
 
 static uint64_t clock_us(clockid_t clock)
 {
@@ -22,7 +26,36 @@ uint64_t monoclock_ms(void)
     return clock_us(CLOCK_BOOTTIME) / 1000;
 }
 
-uint64_t monoclock_wall_us(void)
+uint64_t monoclock_system_us(void)
 {
     return clock_us(CLOCK_REALTIME);
+}
+
+static uint64_t clock_with_offset(int64_t offset_us)
+{
+    return offset_us ? monoclock_us() + (uint64_t)offset_us : monoclock_system_us();
+}
+
+uint64_t monoclock_wall_us(void)
+{
+    return clock_with_offset(atomic_load(&wall_offset_us));
+}
+
+uint64_t monoclock_earliest_us(void)
+{
+    return clock_with_offset(atomic_load(&wall_earliest_offset_us));
+}
+
+bool monoclock_may_expire(void)
+{
+    return !atomic_load(&is_expiry_paused);
+}
+
+void monoclock_set_wall(int64_t offset_us, int64_t earliest_offset_us, bool may_expire)
+{
+    if (!may_expire)
+        atomic_store(&is_expiry_paused, true);
+    atomic_store(&wall_offset_us, offset_us);
+    atomic_store(&wall_earliest_offset_us, earliest_offset_us);
+    atomic_store(&is_expiry_paused, !may_expire);
 }

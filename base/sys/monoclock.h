@@ -3,15 +3,30 @@
  * callers get here. Threads: any. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* CLOCK_BOOTTIME: monotonic, counts suspended time, and is not comparable between machines. */
 uint64_t monoclock_ms(void);
 uint64_t monoclock_us(void);
 
-/* Wall clock, microseconds since 1970. It may jump: use it for timestamps, never for
- * deadlines. */
+/* The system's wall clock, microseconds since 1970. Only for judging that clock, and for the
+ * log. */
+uint64_t monoclock_system_us(void);
+
+/* The time, microseconds since 1970. In a node it is the trusted time (trusted_time.h), and
+ * otherwise the system's. It may jump: use it for timestamps, never for deadlines. */
 uint64_t monoclock_wall_us(void);
+
+/* The earliest that the time can be. It differs from the time only while that is a guess. */
+uint64_t monoclock_earliest_us(void);
+
+/* Whether the time is certain enough to delete anything by its age. */
+bool monoclock_may_expire(void);
+
+/* From now on the time and the earliest time are monoclock_us() plus these offsets. One thread
+ * calls it. */
+void monoclock_set_wall(int64_t offset_us, int64_t earliest_offset_us, bool may_expire);
 
 static inline uint64_t wallclock_us(void)
 {

@@ -10,6 +10,7 @@
 #include "replication/apply/apply_probe.h"
 #include "replication/apply/apply_setting.h"
 #include "replication/apply/apply_ticket.h"
+#include "replication/apply/apply_time.h"
 #include "replication/apply/apply_trim.h"
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_groupchat.h"
@@ -238,6 +239,8 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     case STORE__COMMAND__BODY_PEER_CHANGE:
     case STORE__COMMAND__BODY_COMPLIANCE_TRIM:
     case STORE__COMMAND__BODY_COMPLIANCE_DOWNLOAD:
+    case STORE__COMMAND__BODY_TIME_SET:
+    case STORE__COMMAND__BODY_TIME_REPAIR:
     case _STORE__COMMAND__BODY__CASE_IS_INT_SIZE:
         break;
     }
@@ -374,6 +377,12 @@ static void applier_dispatch_cluster(struct apply *a, const Store__Command *c)
     case STORE__COMMAND__BODY_PEER_CHANGE:
         apply_peer_change(a, c->peer_change);
         return;
+    case STORE__COMMAND__BODY_TIME_SET:
+        apply_time_set(a, c->time_set);
+        return;
+    case STORE__COMMAND__BODY_TIME_REPAIR:
+        apply_time_repair(a, c->time_repair);
+        return;
     case STORE__COMMAND__BODY_STATE_VERDICT: /* handled in commit_batch.c */
         return;
     default:
@@ -466,6 +475,7 @@ bool applier_concerns_cluster(const Store__Command *command)
     case STORE__COMMAND__BODY_NODE_ORDER:
     case STORE__COMMAND__BODY_NODE_STATES:
     case STORE__COMMAND__BODY_SETTING_SET:
+    case STORE__COMMAND__BODY_TIME_SET:
         return true;
     default:
         return false;

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_time.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_rename.h"
@@ -297,7 +298,7 @@ static void object_purge(struct apply *a, size_t max)
     CLEANUP(strbuf_done) struct strbuf upper = {0};
 
     read_object_key_begin(&upper, a->group, READ_OBJECT_EXPIRY);
-    strbuf_add_u64be(&upper, a->stamp_us);
+    strbuf_add_u64be(&upper, apply_time_earliest_us(a));
     read_object_key_begin(&a->key, a->group, READ_OBJECT_EXPIRY);
     const struct apply_list due =
         apply_list_range(a, KEYSPACE_MENTIONS, strbuf_span(&upper), max);

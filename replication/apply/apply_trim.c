@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_time.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/apply_session.h"
@@ -114,9 +115,13 @@ static void trim_ended(struct apply *a)
 
 void apply_trim(struct apply *a)
 {
+    const uint64_t stamp_us = a->stamp_us;
+
+    a->stamp_us = apply_time_earliest_us(a);
     trim_feed(a);
     trim_origin_ids(a);
     trim_ended(a);
     apply_token_trim(a);
     apply_room_row_trim(a);
+    a->stamp_us = stamp_us;
 }

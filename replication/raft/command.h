@@ -29,7 +29,7 @@ enum {
     COMMAND_FORMAT = 1,
     /* The highest level that this version supports. Raise it in each release that adds a
      * command or a field, or changes a command's effect (command_level.h). */
-    COMMAND_LEVEL = 2,
+    COMMAND_LEVEL = 3,
     COMMAND_SIZE_MAX = 1 << 20, /* bytes of a packed command, without the header */
     /* Memory limit of an unpacked command. An import of 1,000 users takes about 1 MB; only
      * crafted input needs more than the limit. */
@@ -46,7 +46,7 @@ enum {
 struct command_header {
     uint8_t level;
     uint32_t group;
-    uint64_t stamp_us; /* set by the leader; never decreases along the log */
+    uint64_t stamp_us; /* set by the leader; decreases only at a TimeSet */
     uint64_t proposer_node;
     uint64_t proposer_epoch;
     uint64_t sequence;          /* per proposer, from 1 */

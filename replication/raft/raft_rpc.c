@@ -135,6 +135,21 @@ static void format_propose(const struct raft_rpc *m, Raft__Message wire, struct 
     arena_done(&arena);
 }
 
+static void format_clock(const struct raft_rpc_clock *c, Raft__Message wire, struct strbuf *out)
+{
+    Raft__Clock clock = RAFT__CLOCK__INIT;
+    clock.ask_us = c->ask_us;
+    clock.echo_us = c->echo_us;
+    clock.clock_us = c->clock_us;
+    clock.time_us = c->time_us;
+    clock.basis = c->basis;
+    clock.decision = c->decision;
+    clock.is_witness = c->is_witness;
+    wire.body_case = RAFT__MESSAGE__BODY_CLOCK;
+    wire.clock = &clock;
+    rpc_message_pack(&wire.base, out);
+}
+
 void raft_rpc_format(const struct raft_rpc *m, struct strbuf *out)
 {
     Raft__Message wire = RAFT__MESSAGE__INIT;
@@ -151,6 +166,9 @@ void raft_rpc_format(const struct raft_rpc *m, struct strbuf *out)
         return;
     case RAFT_RPC_PROPOSE:
         format_propose(m, wire, out);
+        return;
+    case RAFT_RPC_CLOCK:
+        format_clock(&m->clock, wire, out);
         return;
     case RAFT_RPC_READ_ASK:
         read_ask.round = m->round;
@@ -205,6 +223,17 @@ void raft_rpc_add_position(const struct positions_report *position, struct strbu
 }
 
 /* ---- Decoding ---------------------------------------------------------------------------- */
+
+static struct raft_rpc_clock parse_clock(const Raft__Clock *c)
+{
+    return (struct raft_rpc_clock){.ask_us = c->ask_us,
+                                   .echo_us = c->echo_us,
+                                   .clock_us = c->clock_us,
+                                   .time_us = c->time_us,
+                                   .decision = c->decision,
+                                   .basis = c->basis,
+                                   .is_witness = c->is_witness};
+}
 
 static void parse_append(const Raft__Append *append, struct arena *arena,
                          struct consensus_message *ret)
@@ -305,6 +334,10 @@ static int parse_other(const Raft__Message *wire, struct arena *arena, struct ra
     case RAFT__MESSAGE__BODY_TERM_ANSWER:
         ret->kind = RAFT_RPC_TERM_ANSWER;
         ret->round = wire->term_answer->round;
+        return 0;
+    case RAFT__MESSAGE__BODY_CLOCK:
+        ret->kind = RAFT_RPC_CLOCK;
+        ret->clock = parse_clock(wire->clock);
         return 0;
     default:
         ret->kind = RAFT_RPC_POSITION;

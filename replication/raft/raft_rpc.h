@@ -16,12 +16,20 @@ enum raft_rpc_kind {
     RAFT_RPC_READ_ANSWER, /* round, index */
     RAFT_RPC_TERM_ASK,    /* round, term */
     RAFT_RPC_TERM_ANSWER, /* round, term */
+    RAFT_RPC_CLOCK,       /* clock */
     RAFT_RPC_POSITION,    /* nothing but the position */
 };
 
 enum {
     RAFT_RPC_SIZE_MAX = 4 << 20,        /* bytes; fits a full batch plus a 1 MiB entry */
     RAFT_RPC_PROPOSE_SIZE_MAX = 1 << 20 /* a batch of entries ends at this size */
+};
+
+/* See Clock in raft.proto. */
+struct raft_rpc_clock {
+    uint64_t ask_us, echo_us, clock_us, time_us, decision;
+    uint32_t basis;
+    bool is_witness;
 };
 
 struct raft_rpc {
@@ -31,6 +39,7 @@ struct raft_rpc {
     const struct span *entries;
     size_t entry_count;
     uint64_t round, index, term;
+    struct raft_rpc_clock clock;
     struct positions_report position; /* only parsed; start.boot_id 0: there is none */
 };
 

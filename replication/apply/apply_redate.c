@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/apply_redate.h"
+
+#include "base/util/cleanup.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_session.h"
+
+enum { REDATE_PROBE_ROWS = 16 };
+
+/* The rows of a family that is keyed by log index, after an index and within the period. */
+static struct apply_list redate_list(struct apply *a, enum keyspace_cf cf,
+                                     const Store__WrongPeriod *p, uint64_t after, size_t max)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+
+    keyspace_number(&upper, a->group, p->last_index + 1);
+    keyspace_number(&a->key, a->group, after + 1);
+    return apply_list_range(a, cf, strbuf_span(&upper), max);
+}
+
+static bool redate_is_wrong(const struct apply *a, const Store__WrongPeriod *p, uint64_t us)
+{
+    return us > p->above_us && (!p->is_doubtful || us > a->stamp_us);
+}
+
+/* The right timestamp of the next row. */
+static uint64_t redate_next(const struct apply *a, Store__WrongPeriod *p, uint64_t us)
+{
+    if (redate_is_wrong(a, p, us))
+        us = MIN(MAX(us - MIN(us, p->shift_us), p->floor_us), p->end_us);
+    p->floor_us = MAX(p->floor_us, us);
+    return us;
+}
+
+/* Whether no wrong message comes before these. Imported messages say nothing about that, and
+ * spooled ones may be right among wrong ones, so it reads several. */
+static bool redate_is_before(struct apply *a, const Store__WrongPeriod *p, uint64_t after)
+{
+    const struct apply_list found =
+        redate_list(a, KEYSPACE_MESSAGES, p, after, REDATE_PROBE_ROWS);
+    bool has_right = false;
+
+    for (size_t i = 0; i < found.count; i++) {
+        const Store__MessageRow *m =
+            apply_unpack(a, &store__message_row__descriptor, found.rows[i].value);
+        if (!m || redate_is_wrong(a, p, m->stamp_us))
+            return false;
+        has_right |= !m->is_past;
+    }
+    return has_right;
+}
+
+/* A binary search, which spares reading the whole archive. */
+static void redate_search(struct apply *a, Store__WrongPeriod *p)
+{
+    for (uint64_t last = p->last_index; last - p->after_index > 1;) {
+        const uint64_t middle = p->after_index + (last - p->after_index) / 2;
+        if (redate_is_before(a, p, middle))
+            p->after_index = middle;
+        else
+            last = middle;
+    }
+}
+
+static void redate_number(struct apply *a, enum keyspace_cf cf, uint64_t us)
+{
+    if (apply_has(a, cf))
+        apply_put_number(a, cf, us);
+}
+
+static void redate_archive(struct apply *a, struct span user, uint64_t index, uint64_t us)
+{
+    keyspace_user_number(&a->key, a->group, user, index);
+    Store__ArchiveRow *row = apply_get(a, KEYSPACE_ARCHIVE, &store__archive_row__descriptor);
+    if (!row)
+        return;
+    row->stamp_us = us;
+    apply_put(a, KEYSPACE_ARCHIVE, &row->base);
+    keyspace_archive_both(&a->key, a->group, user, span_text(row->with), index);
+    redate_number(a, KEYSPACE_ARCHIVE_BOTH, us);
+    keyspace_archive_with(&a->key, a->group, user, span_text(row->with), index);
+    redate_number(a, KEYSPACE_ARCHIVE_WITH, us);
+}
+
+static void redate_message(struct apply *a, Store__WrongPeriod *p, struct span value)
+{
+    Store__MessageRow *m = apply_unpack(a, &store__message_row__descriptor, value);
+    const uint64_t us = m ? redate_next(a, p, m->stamp_us) : 0;
+
+    if (!m || us == m->stamp_us)
+        return;
+    m->stamp_us = us;
+    keyspace_number(&a->key, a->group, p->done_index);
+    apply_put(a, KEYSPACE_MESSAGES, &m->base);
+    redate_archive(a, apply_bare(span_text(m->from)), p->done_index, us);
+    redate_archive(a, apply_bare(span_text(m->to)), p->done_index, us);
+}
+
+static void redate_record(struct apply *a, Store__WrongPeriod *p, struct span value)
+{
+    Store__ComplianceRow *row = apply_unpack(a, &store__compliance_row__descriptor, value);
+    const uint64_t us = row ? redate_next(a, p, row->stamp_us) : 0;
+
+    if (!row || us == row->stamp_us)
+        return;
+    if (redate_is_wrong(a, p, row->sent_us))
+        row->sent_us = us - MIN(row->stamp_us - row->sent_us, us);
+    row->stamp_us = us;
+    keyspace_number(&a->key, a->group, p->done_index);
+    apply_put(a, KEYSPACE_COMPLIANCE, &row->base);
+}
+
+/* Returns whether the family is done. */
+static bool redate_rows(struct apply *a, Store__WrongPeriod *p, enum keyspace_cf cf, size_t max)
+{
+    const struct apply_list found = redate_list(a, cf, p, p->done_index, max);
+
+    for (size_t i = 0; i < found.count; i++) {
+        p->done_index = keyspace_head_u64(found.rows[i].key);
+        (cf == KEYSPACE_MESSAGES ? redate_message : redate_record)(a, p, found.rows[i].value);
+    }
+    return found.count < max;
+}
+
+/* Sessions that ended in the future would be kept until then. Returns whether none is left. */
+static bool redate_sessions(struct apply *a, size_t max)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+
+    keyspace_number(&upper, a->group, UINT64_MAX);
+    keyspace_number(&a->key, a->group, a->stamp_us + 1);
+    const struct apply_list found =
+        apply_list_range(a, KEYSPACE_ENDED, strbuf_span(&upper), max);
+    for (size_t i = 0; i < found.count; i++) {
+        const Store__SessionRow *row =
+            apply_session_find(a, keyspace_tail(found.rows[i].key, KEYSPACE_SESSION_SIZE));
+        if (row && row->ended_us)
+            apply_session_erase(a, row);
+        apply_delete_key(a, KEYSPACE_ENDED, found.rows[i].key);
+    }
+    return found.count < max;
+}
+
+bool apply_redate_step(struct apply *a, Store__WrongPeriod *p, size_t max)
+{
+    switch (p->stage) {
+    case STORE__WRONG_PERIOD__STAGE__SEARCH:
+        redate_search(a, p);
+        p->stage = STORE__WRONG_PERIOD__STAGE__MESSAGES;
+        break;
+    case STORE__WRONG_PERIOD__STAGE__MESSAGES:
+        if (!redate_rows(a, p, KEYSPACE_MESSAGES, max))
+            return false;
+        p->stage = STORE__WRONG_PERIOD__STAGE__RECORD;
+        break;
+    case STORE__WRONG_PERIOD__STAGE__RECORD:
+        if (redate_rows(a, p, KEYSPACE_COMPLIANCE, max))
+            p->stage = STORE__WRONG_PERIOD__STAGE__SESSIONS;
+        return false;
+    default:
+        return redate_sessions(a, max);
+    }
+    p->done_index = p->after_index;
+    p->floor_us = 0;
+    return false;
+}

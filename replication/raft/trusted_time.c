@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/raft/trusted_time.h"
+
+#include <stdlib.h>
+
+#include "base/util/macros.h"
+
+bool trusted_time_agree(int64_t one_us, int64_t other_us)
+{
+    return llabs(one_us - other_us) <= TRUSTED_TIME_TOLERANCE_US;
+}
+
+void trusted_time_hear(struct trusted_time *t, const struct trusted_time_sample *sample)
+{
+    size_t at = 0;
+    while (at < t->sample_count && t->samples[at].node != sample->node)
+        at++;
+    if (at == COUNT_OF(t->samples))
+        return;
+    t->samples[at] = *sample;
+    t->sample_count = MAX(t->sample_count, at + 1);
+}
+
+static int64_t trusted_clock_offset(const struct trusted_time_sample *s)
+{
+    return s->clock_us - s->steady_us;
+}
+
+static void trusted_forget_samples(struct trusted_time *t, const struct trusted_time_facts *f)
+{
+    size_t left = 0;
+    for (size_t i = 0; i < t->sample_count; i++)
+        if (f->steady_us - t->samples[i].steady_us <= TRUSTED_TIME_SAMPLE_LIFE_US &&
+            membership_find(f->members, t->samples[i].node))
+            t->samples[left++] = t->samples[i];
+    t->sample_count = left;
+}
+
+static void trusted_raise_floor(struct trusted_time *t, const struct trusted_time_facts *f)
+{
+    const int64_t floor_us = f->log_us - f->doubt_us - f->steady_us;
+    if (t->basis != TRUSTED_TIME_CONFIRMED && (!t->is_started || f->doubt_us != t->doubt_us)) {
+        t->floor_us = floor_us; /* the state may have been older than the log */
+        t->basis = TRUSTED_TIME_GUESSED;
+    } else if (f->is_recorded || t->basis == TRUSTED_TIME_RESUMED) {
+        t->floor_us = MAX(t->floor_us, floor_us); /* an unrecorded guess must not raise it */
+    }
+    t->is_started = true;
+    t->doubt_us = f->doubt_us;
+}
+
+/* Rule 1. clocks: the offsets of all known clocks, ours first. */
+static bool trusted_take_majority(struct trusted_time *t, const int64_t *clocks, size_t count,
+                                  size_t member_count)
+{
+    for (size_t i = 0; i < count; i++) {
+        size_t agreeing = 0;
+        for (size_t k = 0; k < count; k++)
+            agreeing += trusted_time_agree(clocks[i], clocks[k]);
+        if (agreeing < 2 || agreeing * 2 <= member_count)
+            continue;
+        t->decision +=
+            t->basis == TRUSTED_TIME_CONFIRMED && !trusted_time_agree(t->offset_us, clocks[i]);
+        for (size_t k = 0; k < t->sample_count; k++)
+            t->decision = MAX(t->decision, t->samples[k].decision);
+        t->offset_us = clocks[i];
+        t->basis = TRUSTED_TIME_CONFIRMED;
+        t->accepted_error_us = 0;
+        return true;
+    }
+    return false;
+}
+
+/* Rule 2. Of two nodes that both restarted after a short gap, the earlier one is right. */
+static void trusted_take_better(struct trusted_time *t, int64_t own_us)
+{
+    for (size_t i = 0; i < t->sample_count; i++) {
+        const struct trusted_time_sample *s = &t->samples[i];
+        const int64_t offset_us = s->time_us - s->steady_us;
+        if (s->basis == TRUSTED_TIME_CONFIRMED &&
+            (t->basis != TRUSTED_TIME_CONFIRMED || s->decision > t->decision)) {
+            t->accepted_error_us = t->basis == TRUSTED_TIME_CONFIRMED ? own_us - offset_us : 0;
+            t->basis = TRUSTED_TIME_CONFIRMED;
+            t->decision = s->decision;
+            t->offset_us = offset_us;
+        } else if (s->basis == TRUSTED_TIME_RESUMED && t->basis != TRUSTED_TIME_CONFIRMED &&
+                   offset_us >= t->floor_us - TRUSTED_TIME_TOLERANCE_US &&
+                   (t->basis == TRUSTED_TIME_ESTIMATED ||
+                    offset_us < t->offset_us - TRUSTED_TIME_TOLERANCE_US)) {
+            t->basis = TRUSTED_TIME_RESUMED;
+            t->offset_us = offset_us;
+        }
+    }
+}
+
+/* Rule 4. */
+static void trusted_take_earliest(struct trusted_time *t, const struct trusted_time_facts *f,
+                                  const int64_t *clocks, size_t count)
+{
+    const int64_t *best = NULL;
+    for (size_t i = 0; i < count; i++)
+        if (clocks[i] >= t->floor_us - TRUSTED_TIME_TOLERANCE_US &&
+            (!best || clocks[i] < *best - TRUSTED_TIME_TOLERANCE_US))
+            best = &clocks[i];
+    if (!best) { /* without a record, the log's time may be one wrong clock's as well */
+        t->basis = TRUSTED_TIME_ESTIMATED;
+        t->offset_us = f->is_recorded ? t->floor_us + f->doubt_us : clocks[0];
+        return;
+    }
+    const int64_t gap_us =
+        f->is_recorded ? TRUSTED_TIME_GAP_US : TRUSTED_TIME_UNRECORDED_GAP_US;
+    t->basis = *best - t->floor_us <= gap_us ? TRUSTED_TIME_RESUMED : TRUSTED_TIME_GUESSED;
+    t->offset_us = *best;
+}
+
+static bool trusted_may_expire(const struct trusted_time *t)
+{
+    if (t->has_majority)
+        return true;
+    if (t->basis == TRUSTED_TIME_CONFIRMED)
+        return trusted_time_agree(t->error_us, 0) ||
+               trusted_time_agree(t->error_us, t->accepted_error_us);
+    for (size_t i = 0; i < t->sample_count; i++)
+        if (!trusted_time_agree(trusted_clock_offset(&t->samples[i]), t->offset_us))
+            return false;
+    return t->basis == TRUSTED_TIME_RESUMED && trusted_time_agree(t->error_us, 0);
+}
+
+void trusted_time_update(struct trusted_time *t, const struct trusted_time_facts *f)
+{
+    int64_t clocks[1 + MEMBERSHIP_MAX] = {f->clock_us - f->steady_us};
+    trusted_forget_samples(t, f);
+    for (size_t i = 0; i < t->sample_count; i++)
+        clocks[1 + i] = trusted_clock_offset(&t->samples[i]);
+    const size_t count = 1 + t->sample_count;
+
+    trusted_raise_floor(t, f);
+    if (f->log_us == 0 && t->basis != TRUSTED_TIME_CONFIRMED) {
+        t->basis = TRUSTED_TIME_RESUMED;
+        t->offset_us = t->floor_us = clocks[0];
+    }
+    t->has_heard = count * 2 > f->members->count;
+    t->has_majority = trusted_take_majority(t, clocks, count, f->members->count);
+    if (!t->has_majority) {
+        if (t->basis < TRUSTED_TIME_RESUMED ||
+            (t->basis == TRUSTED_TIME_RESUMED &&
+             t->offset_us < t->floor_us - TRUSTED_TIME_TOLERANCE_US))
+            trusted_take_earliest(t, f, clocks, count);
+        trusted_take_better(t, clocks[0]);
+        if (t->basis >= TRUSTED_TIME_RESUMED && trusted_time_agree(clocks[0], t->offset_us))
+            t->offset_us = clocks[0]; /* rule 3 */
+    }
+    if (t->basis == TRUSTED_TIME_CONFIRMED)
+        t->floor_us = t->offset_us;
+    t->error_us = clocks[0] - t->offset_us;
+    t->may_expire = trusted_may_expire(t);
+}
+
+void trusted_time_confirm(struct trusted_time *t, const struct trusted_time_facts *f)
+{
+    for (size_t i = 0; i < t->sample_count; i++)
+        t->decision = MAX(t->decision, t->samples[i].decision);
+    t->decision++;
+    t->basis = TRUSTED_TIME_CONFIRMED;
+    t->offset_us = f->clock_us - f->steady_us;
+    t->accepted_error_us = 0;
+    trusted_time_update(t, f);
+}
+
+bool trusted_time_may_lead(const struct trusted_time *t, const struct trusted_time_sample *s)
+{
+    return !s->is_witness && trusted_time_agree(trusted_clock_offset(s), t->offset_us);
+}

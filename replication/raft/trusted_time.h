@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decides which time a node trusts, so that one wrong clock neither dates nor deletes anything.
+ * The time is the monotonic clock plus an offset. The first rule that applies sets it:
+ *
+ *  1. Where most members' clocks agree, and these are at least two, it is theirs.
+ *  2. A time that a majority or an operator has confirmed is taken from any member that has it.
+ *  3. A running node follows its clock in small steps, and ignores a jump.
+ *  4. After a start, the log gives the earliest possible time, the floor. The node takes the
+ *     earliest clock above the floor: as the time if the gap is short, and otherwise as a
+ *     guess. If all clocks are below the floor, it counts on from the log's time.
+ *
+ * Times are microseconds. Pure: plain data of one thread; zeroed is ready. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "replication/raft/membership.h"
+
+#define TRUSTED_TIME_SECOND_US INT64_C(1000000)
+/* Clocks that differ by no more than this agree, and a smaller step is no jump. */
+#define TRUSTED_TIME_TOLERANCE_US (5 * TRUSTED_TIME_SECOND_US)
+/* The leader records the time at least this often. */
+#define TRUSTED_TIME_RECORD_US (600 * TRUSTED_TIME_SECOND_US)
+/* The longest short gap. Below command level 3 the log may be idle for much longer. */
+#define TRUSTED_TIME_GAP_US            (3600 * TRUSTED_TIME_SECOND_US)
+#define TRUSTED_TIME_UNRECORDED_GAP_US (48 * TRUSTED_TIME_GAP_US)
+#define TRUSTED_TIME_SAMPLE_LIFE_US    (12 * TRUSTED_TIME_SECOND_US)
+
+enum trusted_time_basis {                         /* the numbers are sent to other nodes */
+                          TRUSTED_TIME_ESTIMATED, /* the clock is behind the log */
+                          TRUSTED_TIME_GUESSED,   /* the clock, after a long gap */
+                          TRUSTED_TIME_RESUMED,   /* the clock, after a short gap */
+                          TRUSTED_TIME_CONFIRMED,
+};
+
+/* What another member reported. */
+struct trusted_time_sample {
+    uint64_t node;
+    int64_t steady_us; /* our monotonic clock when it read its clocks */
+    int64_t clock_us, time_us;
+    enum trusted_time_basis basis;
+    uint64_t decision;
+    bool is_witness;
+};
+
+struct trusted_time_facts {
+    int64_t steady_us, clock_us; /* this node's monotonic and system clocks */
+    int64_t log_us;              /* timestamp of the last entry; 0: none */
+    int64_t doubt_us;            /* how far that may be ahead (TimeRow) */
+    bool is_recorded;            /* there is a TimeRow */
+    const struct membership *members;
+};
+
+struct trusted_time {
+    /* The outcome of the last update. */
+    int64_t offset_us; /* the time minus the monotonic clock */
+    int64_t floor_us;  /* the same for the floor */
+    int64_t error_us;  /* the system clock minus the time */
+    enum trusted_time_basis basis;
+    uint64_t decision; /* counts the confirmed changes of the time; the highest wins */
+    bool has_majority; /* rule 1 applied */
+    bool has_heard;    /* most members' clocks are known */
+    bool may_expire;
+
+    bool is_started;
+    int64_t doubt_us;          /* as last seen */
+    int64_t accepted_error_us; /* error_us when an operator overruled this clock */
+    struct trusted_time_sample samples[MEMBERSHIP_MAX];
+    size_t sample_count;
+};
+
+bool trusted_time_agree(int64_t one_us, int64_t other_us);
+
+/* Stores a sample for the next update. Samples beyond MEMBERSHIP_MAX nodes are ignored. */
+void trusted_time_hear(struct trusted_time *t, const struct trusted_time_sample *sample);
+
+void trusted_time_update(struct trusted_time *t, const struct trusted_time_facts *facts);
+
+/* An operator declares this node's clock right. A majority still overrules it at the next
+ * update. */
+void trusted_time_confirm(struct trusted_time *t, const struct trusted_time_facts *facts);
+
+/* Whether the sample is of a full node whose clock agrees with the time. */
+bool trusted_time_may_lead(const struct trusted_time *t, const struct trusted_time_sample *s);

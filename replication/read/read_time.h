@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The record of the log's time (apply_time.h). Ownership, threads and errors as in read.h. */
+#pragma once
+
+#include "presenced/store/v1/store.pb-c.h"
+
+struct statedb_view;
+
+enum {
+    READ_TIME_LEVEL = 3, /* the command level that has the record */
+    READ_TIME_KEY = 'T', /* in the cluster family */
+};
+
+int read_time(const struct statedb_view *view, Store__TimeRow **ret_row);
+void read_time_done(Store__TimeRow **row); /* for CLEANUP() */

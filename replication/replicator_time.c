@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps the trusted time (trusted_time.h): exchanges clock readings with the other members, and
+ * on the leader stamps the entries and records changes of the time in the log. */
+#include "base/util/cleanup.h"
+#include "replication/raft/command.h"
+#include "replication/raft/raft_rpc.h"
+#include "replication/read/read_node.h"
+#include "replication/read/read_time.h"
+#include "replication/replica_time.h"
+#include "replication/replicator_core.h"
+#include "replication/state/statedb.h"
+
+enum {
+    TIME_UPDATE_MS = 500,
+    TIME_ASK_MS = 5000,
+    TIME_ASK_SOON_MS = 1000,      /* without a majority */
+    TIME_ASK_NOW_MS = 100,        /* while the leader waits */
+    TIME_WAIT_MS = 1000,          /* nodes of command level 2 never answer */
+    TIME_TRANSFER_MS = 5000,      /* between attempts */
+    TIME_ROUND_TRIP_US = 2000000, /* a slower answer says too little */
+};
+#define TIME_MAX_US (UINT64_C(1) << 60) /* keeps sums of times from overflowing */
+
+static struct trusted_time_facts time_facts(const struct replicator *r)
+{
+    return (struct trusted_time_facts){.steady_us = (int64_t)r->io.steady_us(r->io.arg),
+                                       .clock_us = (int64_t)r->io.now_us(r->io.arg),
+                                       .log_us = (int64_t)MIN(r->run.stamp_us, TIME_MAX_US),
+                                       .doubt_us = (int64_t)MIN(r->time.doubt_us, TIME_MAX_US),
+                                       .is_recorded = r->time.is_recorded,
+                                       .members = consensus_membership(r->consensus)};
+}
+
+static uint64_t time_now_us(const struct replicator *r)
+{
+    return r->io.steady_us ? r->io.steady_us(r->io.arg) + (uint64_t)r->time.trusted.offset_us
+                           : r->io.now_us(r->io.arg);
+}
+
+static void time_read_row(struct replicator *r)
+{
+    CLEANUP(read_time_done) Store__TimeRow *row = NULL;
+    if (!r->run.has_new_time || read_time(statedb_view(r->statedb), &row) < 0)
+        return;
+    r->run.has_new_time = false;
+    r->time.is_recorded = row != NULL;
+    r->time.doubt_us = row ? row->doubt_us : 0;
+}
+
+static void time_update(struct replicator *r)
+{
+    struct trusted_time *t = &r->time.trusted;
+    time_read_row(r);
+    const struct trusted_time_facts facts = time_facts(r);
+    trusted_time_update(t, &facts);
+    r->time.is_decided |= t->has_heard && facts.log_us > 0;
+    /* Until this node is up, its state may lack a doubt that its log has. */
+    const struct replica_time time = {
+        .offset_us = t->offset_us,
+        .earliest_offset_us = t->basis == TRUSTED_TIME_GUESSED ? t->floor_us : t->offset_us,
+        .log_us = r->run.stamp_us,
+        .basis = t->basis,
+        .has_majority = t->has_majority,
+        .may_expire = t->may_expire && (r->is_up || t->basis == TRUSTED_TIME_CONFIRMED)};
+    if (r->io.timed)
+        r->io.timed(&time, r->io.arg);
+}
+
+void replicator_time_open(struct replicator *r)
+{
+    if (r->io.steady_us)
+        time_update(r);
+}
+
+/* ---- Comparing clocks -------------------------------------------------------------------- */
+
+static void time_send(struct replicator *r, uint64_t to, uint64_t echo_us, bool is_asking)
+{
+    const struct raft_rpc m = {.kind = RAFT_RPC_CLOCK,
+                               .group = r->config->group,
+                               .clock = {.ask_us = is_asking ? r->io.steady_us(r->io.arg) : 0,
+                                         .echo_us = echo_us,
+                                         .clock_us = r->io.now_us(r->io.arg),
+                                         .time_us = time_now_us(r),
+                                         .decision = r->time.trusted.decision,
+                                         .basis = r->time.trusted.basis,
+                                         .is_witness = r->config->is_witness}};
+    strbuf_clear(&r->wire);
+    raft_rpc_format(&m, &r->wire);
+    r->io.send(to, strbuf_span(&r->wire), r->io.arg);
+}
+
+static void time_ask_all(struct replicator *r, uint64_t now_ms)
+{
+    const struct membership *all = consensus_membership(r->consensus);
+    for (size_t i = 0; i < all->count; i++)
+        if (all->members[i].id != r->config->node_id)
+            time_send(r, all->members[i].id, 0, true);
+    r->time.ask_ms = now_ms + (replicator_time_is_awaited(r)  ? TIME_ASK_NOW_MS
+                               : r->time.trusted.has_majority ? TIME_ASK_MS
+                                                              : TIME_ASK_SOON_MS);
+}
+
+/* A question, an answer that asks back, and its answer give both nodes a sample. */
+void replicator_time_received(struct replicator *r, uint64_t from,
+                              const struct raft_rpc_clock *m)
+{
+    if (!r->io.steady_us || m->clock_us > TIME_MAX_US || m->time_us > TIME_MAX_US ||
+        m->basis > TRUSTED_TIME_CONFIRMED)
+        return;
+    const uint64_t steady_us = r->io.steady_us(r->io.arg);
+    if (m->ask_us)
+        time_send(r, from, m->ask_us, m->echo_us == 0);
+    if (m->echo_us == 0 || m->echo_us > steady_us ||
+        steady_us - m->echo_us > TIME_ROUND_TRIP_US)
+        return;
+    trusted_time_hear(&r->time.trusted,
+                      &(struct trusted_time_sample){
+                          .node = from,
+                          .steady_us = (int64_t)(m->echo_us + (steady_us - m->echo_us) / 2),
+                          .clock_us = (int64_t)m->clock_us,
+                          .time_us = (int64_t)m->time_us,
+                          .basis = (enum trusted_time_basis)m->basis,
+                          .decision = m->decision,
+                          .is_witness = m->is_witness});
+    r->time.due_ms = 0;
+}
+
+void replicator_time_confirm(struct replicator *r)
+{
+    if (!r->io.steady_us || r->is_failed)
+        return;
+    r->time.is_confirming = true;
+    r->time.due_ms = r->time.ask_ms = 0;
+    replicator_ask_turn(r);
+}
+
+/* ---- The leader -------------------------------------------------------------------------- */
+
+bool replicator_time_is_awaited(const struct replicator *r)
+{
+    return r->time.wait_ms && !r->time.is_decided;
+}
+
+static struct replicator_time_end *time_end(struct replicator *r)
+{
+    if (r->time.end.term != consensus_term(r->consensus))
+        r->time.end = (struct replicator_time_end){.term = consensus_term(r->consensus),
+                                                   .stamp_us = r->run.stamp_us,
+                                                   .doubt_us = r->time.doubt_us,
+                                                   .is_recorded = r->time.is_recorded};
+    return &r->time.end;
+}
+
+uint64_t replicator_time_stamp(struct replicator *r)
+{
+    struct replicator_time_end *end = time_end(r);
+    const uint64_t now_us = time_now_us(r);
+    return end->stamp_us = MAX(end->stamp_us, now_us);
+}
+
+static bool time_append(struct replicator *r, Store__TimeSet *set, uint64_t stamp_us)
+{
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+    const struct command_header header = {
+        .level = READ_TIME_LEVEL, .group = r->config->group, .stamp_us = stamp_us};
+    (void)command_format(&bytes, &header, STORE_COMMAND(TIME_SET, time_set, set));
+    char *block = consensus_block_new(bytes.size);
+    memcpy(block, bytes.data, bytes.size);
+    const struct span entry = span_of(block, bytes.size);
+    const struct consensus_event event = {.type = CONSENSUS_PROPOSED,
+                                          .now_ms = r->io.now_ms(r->io.arg),
+                                          .block = block,
+                                          .payloads = &entry,
+                                          .payload_count = 1};
+    return replicator_step(r, &event) == 0;
+}
+
+/* Appends a TimeSet if the time has gone back, has become a guess or stopped being one, or has
+ * not been in the log for long. */
+static void time_record(struct replicator *r)
+{
+    const struct trusted_time *t = &r->time.trusted;
+    struct replicator_time_end *end = time_end(r);
+    const uint64_t now_us = time_now_us(r);
+    const int64_t passed_us = (int64_t)(now_us - end->stamp_us);
+    const bool is_back = passed_us < -TRUSTED_TIME_TOLERANCE_US;
+    Store__TimeSet set = STORE__TIME_SET__INIT;
+
+    set.previous_us = end->stamp_us;
+    set.doubt_us = t->basis == TRUSTED_TIME_GUESSED     ? (uint64_t)(t->offset_us - t->floor_us)
+                   : t->basis == TRUSTED_TIME_ESTIMATED ? end->doubt_us
+                                                        : 0;
+    if (is_back && t->basis == TRUSTED_TIME_ESTIMATED)
+        return;
+    if (end->is_recorded && !is_back && passed_us < TRUSTED_TIME_RECORD_US &&
+        trusted_time_agree((int64_t)set.doubt_us, (int64_t)end->doubt_us))
+        return;
+    const uint64_t stamp_us = is_back ? now_us : MAX(now_us, end->stamp_us);
+    if (read_node_has_level(statedb_view(r->statedb), READ_TIME_LEVEL) &&
+        time_append(r, &set, stamp_us))
+        *end = (struct replicator_time_end){end->term, stamp_us, set.doubt_us, true};
+}
+
+static void time_hand_over(struct replicator *r, uint64_t now_ms)
+{
+    const struct trusted_time *t = &r->time.trusted;
+    if (!t->has_majority || trusted_time_agree(t->error_us, 0) || now_ms < r->time.transfer_ms)
+        return;
+    for (size_t i = 0; i < t->sample_count; i++) {
+        const uint64_t node = t->samples[i].node;
+        const struct membership_member *m =
+            membership_find(consensus_membership(r->consensus), node);
+        if (m && m->role == MEMBERSHIP_VOTER && trusted_time_may_lead(t, &t->samples[i]) &&
+            consensus_match(r->consensus, node) >= consensus_commit(r->consensus)) {
+            r->time.transfer_ms = now_ms + TIME_TRANSFER_MS;
+            replicator_change(r, CONSENSUS_TRANSFER, node, MEMBERSHIP_VOTER);
+            return;
+        }
+    }
+}
+
+void replicator_time_turn(struct replicator *r)
+{
+    struct replicator_time *t = &r->time;
+    const uint64_t now_ms = r->io.now_ms(r->io.arg);
+    const uint64_t leader = consensus_leader(r->consensus);
+    const bool is_leading = replicator_submit_can_take(r) && !r->is_closing;
+    const bool is_new_term = is_leading && t->end.term != consensus_term(r->consensus);
+    if (!r->io.steady_us || (now_ms < t->due_ms && leader == t->leader && !is_new_term &&
+                             r->is_up == t->was_up && !r->run.has_new_time))
+        return;
+
+    const struct trusted_time before = t->trusted;
+    if (t->is_confirming) {
+        const struct trusted_time_facts facts = time_facts(r);
+        trusted_time_confirm(&t->trusted, &facts);
+    }
+    time_update(r);
+    if (!is_leading)
+        t->wait_ms = 0;
+    else if (!t->is_decided && !t->wait_ms && r->run.stamp_us)
+        t->wait_ms = (t->ask_ms = now_ms) + TIME_WAIT_MS;
+    t->is_decided |= t->wait_ms && now_ms >= t->wait_ms;
+    if (now_ms >= t->ask_ms || leader != t->leader || t->trusted.decision != before.decision ||
+        !trusted_time_agree(t->trusted.error_us, before.error_us))
+        time_ask_all(r, now_ms);
+    t->due_ms = MIN(now_ms + TIME_UPDATE_MS, t->ask_ms);
+    t->leader = leader;
+    t->was_up = r->is_up;
+    t->is_confirming = false;
+    if (is_leading && !replicator_time_is_awaited(r)) {
+        time_record(r);
+        time_hand_over(r, now_ms);
+    }
+}
+
+uint64_t replicator_time_wake_ms(const struct replicator *r)
+{
+    return r->io.steady_us ? r->time.due_ms : UINT64_MAX;
+}
