@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/cluster.h"
 
+#include <stdio.h>
+
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
@@ -106,6 +108,7 @@ static void cluster_look_at_self(const struct cluster *c, struct cluster_report 
     health_report_fill(&status, c->config.version, ret);
     c->config.look(ret, c->config.arg);
     checkpoint_pull_report(&c->pull, ret);
+    (void)snprintf(ret->duplicate, sizeof(ret->duplicate), "%s", links_duplicate(c->links));
 }
 
 static void cluster_notify_others(struct cluster *c)
@@ -190,6 +193,8 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
     leases_report(&c->leases, &c->view, c->links, &c->group, report, loop_now_ms(c->loop));
     node_view_report(&c->view, c->config.node_id, report, 0, loop_now_ms(c->loop));
     links_set_epoch(c->links, report->epoch);
+    if (c->is_duplicate)
+        links_set_duplicate(c->links);
     cert_renewal_look(&c->identity, node_view_find(&c->view, c->config.node_id),
                       node_view_known_index(&c->view),
                       c->group.is_leader && !c->repair.is_damaged, c->links);
@@ -257,6 +262,14 @@ static void cluster_link_changed(uint64_t peer, bool is_up, int rc, const char *
     const bool is_news = node_view_link(&c->view, peer, is_up, why);
     if (rc == ERR_FOREIGN)
         replica_exclude(c->replica);
+    if (rc == ERR_CORRUPT && c->config.replaced)
+        c->config.replaced("data_dir is from before this node last joined again",
+                           c->config.arg);
+    if (rc == ERR_EXISTS) {
+        c->is_duplicate = true;
+        replica_impair(c->replica, IMPAIRMENT_DUPLICATE, true);
+        cluster_hurry(c);
+    }
     if (is_up)
         log_info("cluster: link is up", LOG_STR("peer", name));
     else if (is_news)
@@ -281,6 +294,12 @@ static bool cluster_is_lost(uint64_t node_id, void *arg)
     return node_view_is_lost(replica_view(c->replica), node_id);
 }
 
+static bool cluster_is_replaced(uint64_t node_id, void *arg)
+{
+    const struct cluster *c = arg;
+    return node_view_replaced_by(replica_view(c->replica), node_id) != 0;
+}
+
 static void cluster_links_closed(void *arg)
 {
     struct cluster *c = arg;
@@ -293,6 +312,7 @@ static const struct links_events cluster_links_events = {.received = cluster_rec
                                                          .changed = cluster_link_changed,
                                                          .is_removed = cluster_is_removed,
                                                          .is_lost = cluster_is_lost,
+                                                         .is_replaced = cluster_is_replaced,
                                                          .closed = cluster_links_closed};
 
 /* ---- Live messages ---------------------------------------------------------------------- */
@@ -371,7 +391,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
                                        .replica = replica,
                                        .files = &c->files,
                                        .forward = &c->forward,
-                                       .links = &c->links,
+                                       .group = &c->group,
                                        .report = &c->own,
                                        .kind = config->kind};
     const struct links_config links = {.loop = c->loop,

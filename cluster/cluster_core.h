@@ -50,6 +50,7 @@ struct cluster {
     struct wheel_timer look, look_overdue, leave_end;
     uint64_t judged_index; /* of the last divergence logged */
     bool is_closing;
+    bool is_duplicate; /* a member has refused this node as one */
     uint64_t opened_ms;
     uint64_t leaving_ms; /* when shutdown began; 0: not yet */
 };

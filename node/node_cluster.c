@@ -32,6 +32,7 @@ int node_cluster_new(const struct node_config *node, uint64_t node_id, const cha
         .version = version,
         .look = events->look,
         .read_limits = events->read_limits,
+        .replaced = events->replaced,
         .closed = events->closed,
         .arg = events->arg};
     return cluster_new(&config, ret_cluster);

@@ -12,6 +12,7 @@ struct node_config;
 struct node_cluster_events {
     void (*look)(struct cluster_report *report, void *arg); /* as in struct cluster_config */
     void (*read_limits)(struct cluster_limits *ret_limits, void *arg);
+    void (*replaced)(const char *why, void *arg);
     void (*closed)(void *arg);
     void *arg;
 };

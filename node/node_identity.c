@@ -52,6 +52,21 @@ static int identity_write(const char *data_dir, const char *path, uint64_t id,
     return 0;
 }
 
+uint64_t node_identity_make(void)
+{
+    uint64_t id = 0;
+    while (id == 0)
+        entropy_fill(&id, sizeof(id));
+    return id;
+}
+
+int node_identity_save(const char *data_dir, uint64_t node_id, struct strbuf *why)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0};
+    strbuf_printf(&path, "%s/node-id", data_dir);
+    return identity_write(data_dir, path.data, node_id, why);
+}
+
 int node_identity_load(const char *data_dir, uint64_t *ret_node_id, struct strbuf *why)
 {
     CLEANUP(strbuf_done) struct strbuf path = {0};
@@ -63,9 +78,7 @@ int node_identity_load(const char *data_dir, uint64_t *ret_node_id, struct strbu
     if (rc <= 0)
         return rc;
 
-    uint64_t id = 0;
-    while (id == 0)
-        entropy_fill(&id, sizeof(id));
+    const uint64_t id = node_identity_make();
     rc = identity_write(data_dir, path.data, id, why);
     if (rc < 0)
         return rc;

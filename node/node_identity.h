@@ -12,3 +12,9 @@
  * a message to why and returns ERR_CORRUPT (no valid id in the file) or the system error.
  * Blocks on the disk. */
 int node_identity_load(const char *data_dir, uint64_t *ret_node_id, struct strbuf *why);
+
+/* A new random id. */
+uint64_t node_identity_make(void);
+
+/* Replaces the stored id, atomically. Errors as above. */
+int node_identity_save(const char *data_dir, uint64_t node_id, struct strbuf *why);

@@ -15,6 +15,7 @@
 #include "base/util/utc_time.h"
 #include "cluster/services/config/node_config.h"
 #include "node/node_identity.h"
+#include "node/node_rejoin.h"
 #include "node/presence_node.h"
 #include "replication/recovery.h"
 #include "replication/replica.h"
@@ -127,6 +128,7 @@ int node_recovery_run(const struct node_config *config, const char *domain, uint
     rc = recovery_commit(recovery, monoclock_wall_us(), &why);
     if (rc < 0)
         return recovery_failed(config, rc, &why);
+    node_rejoin_cancel(config, replica.node_id);
     (void)printf("%s is now the only node of the cluster %s. Start it, then join new nodes:\n"
                  "    presencectl node token\n",
                  config->name, report.domain);

@@ -31,6 +31,7 @@
 #include "node/node_jobs.h"
 #include "node/node_monitor.h"
 #include "node/node_ports.h"
+#include "node/node_rejoin.h"
 #include "node/node_reload.h"
 #include "node/node_report.h"
 #include "node/node_store.h"
@@ -112,6 +113,9 @@ static void node_try_serving(void *arg)
 
     node_notify(node);
     replica_status(node->replica, &status);
+    if (status.is_ready && !node->was_ready)
+        node_rejoin_finish(node->config, status.node_id, node->pool, node->main);
+    node->was_ready |= status.is_ready;
     if (node_phase_of(node) != NODE_WAITING ||
         !(status.is_ready || node_may_serve_alone(node, &status)))
         return;
@@ -347,11 +351,18 @@ static void node_read_limits(struct cluster_limits *ret_limits, void *arg)
                                           .log_retention_ms = settings.log_retention_ms};
 }
 
+static void node_log_lost(const char *why, void *arg)
+{
+    const struct presence_node *node = arg;
+    node_rejoin_begin(node->config, why);
+}
+
 static int node_open_replica(struct presence_node *node, struct strbuf *why)
 {
     uint64_t node_id = 0;
     const struct node_cluster_events links = {.look = node_look,
                                               .read_limits = node_read_limits,
+                                              .replaced = node_log_lost,
                                               .closed = node_cluster_gone,
                                               .arg = node};
     int rc = node_identity_load(node->config->data_dir, &node_id, why);
@@ -361,6 +372,7 @@ static int node_open_replica(struct presence_node *node, struct strbuf *why)
         return rc;
 
     const struct replica_events events = {.failed = node_store_failed,
+                                          .log_lost = node_log_lost,
                                           .changed = node_replica_changed,
                                           .send = node_send,
                                           .wanted = node_want_state,
@@ -561,6 +573,9 @@ int presence_node_run(const struct node_config *config, const char *version)
     log_set_node(config->name);
     node_report_configure_log(config, NULL);
 
+    const int failure = node_rejoin_run(config, version);
+    if (failure)
+        return failure;
     const int rc = node_open(&node, &why);
     if (rc < 0) {
         log_error("node: cannot start", LOG_STR("why", strbuf_span(&why).ptr), LOG_RC(rc));

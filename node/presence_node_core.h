@@ -23,6 +23,7 @@ struct presence_node {
     struct atomic_cell stall_ms; /* set by the monitor, read by the cluster thread */
     enum presence_node_exit exit;
     bool is_waiting_logged; /* the wait for `cluster init` was logged */
+    bool was_ready;         /* the replica has caught up once */
     struct node_report report;
     uint64_t started_ms;
 

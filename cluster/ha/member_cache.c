@@ -57,7 +57,8 @@ void member_cache_format(const struct links_peer *peers, size_t count, struct st
 void member_cache_open(struct member_cache *b, const char *data_dir, uint64_t last_index)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    *b = (struct member_cache){.data_dir = data_dir, .until = last_index};
+    /* A node without a log may have lost it, and then needs the addresses most. */
+    *b = (struct member_cache){.data_dir = data_dir, .until = MAX(last_index, 1)};
     if (node_file_read(data_dir, "peers", &b->text, &why) < 0)
         log_warn("cluster: cannot read the cached node addresses", LOG_STR("why", why.data));
     b->count = member_cache_parse(strbuf_span(&b->text), &b->arena, b->peers);

@@ -102,6 +102,14 @@ bool node_view_is_lost(const struct statedb_view *view, uint64_t id)
     return is_lost;
 }
 
+uint64_t node_view_replaced_by(const struct statedb_view *view, uint64_t id)
+{
+    Store__NodeRow *row = NULL;
+    const uint64_t successor = read_node(view, id, &row) == 1 ? row->replaced_by : 0;
+    store__node_row__free_unpacked(row, NULL);
+    return successor;
+}
+
 const Store__GroupRow *node_view_group(const struct node_view *v, uint64_t node_id)
 {
     for (size_t i = 0; i < v->group_count; i++)

@@ -68,6 +68,9 @@ uint64_t node_view_commit_index(const struct node_view *v, uint64_t id);
 /* Whether the node was declared lost (ClusterRecover). */
 bool node_view_is_lost(const struct statedb_view *view, uint64_t id);
 
+/* The id under which the node has joined again (NodeJoin.former_id), or 0. */
+uint64_t node_view_replaced_by(const struct statedb_view *view, uint64_t id);
+
 /* The nodes to connect to, including removed ones still in the Raft group, whose votes may be
  * needed. Returns the count; borrowed from the view. */
 size_t node_view_peers(const struct node_view *v,

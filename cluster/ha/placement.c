@@ -26,6 +26,7 @@ static bool placement_take_node(const Store__NodeRow *row, void *arg)
     if (!row->is_removed && row->epoch > 0 && row->role == STORE__NODE_ROLE__NODE_FULL)
         p->nodes[p->count++] = (struct placement_node){
             .id = row->node_id,
+            .first_id = row->first_id,
             .name = placement_hash(span_text(row->name), 0),
             .state = row->is_down ? FAILOVER_DOWN : (enum failover_state)row->condition};
     return p->count < PLACEMENT_NODES_MAX;
@@ -63,6 +64,11 @@ int placement_read(const struct statedb_view *view, struct placement *ret_placem
 
 /* ---- Placing a user ---------------------------------------------------------------------- */
 
+static uint64_t placement_key(const struct placement_node *node)
+{
+    return node->first_id ? node->first_id : node->id;
+}
+
 /* Rendezvous hashing: the node with the highest hash of user and node id wins, so removing a
  * node moves only its own users. An active node always wins over its standby. */
 static const struct placement_node *placement_best(const struct placement *p, struct span user,
@@ -74,7 +80,7 @@ static const struct placement_node *placement_best(const struct placement *p, st
         const struct placement_node *node = &p->nodes[i];
         const uint64_t hash = node->is_active_standby && node->is_first
                                   ? UINT64_MAX
-                                  : placement_hash(user, node->id) >> 1;
+                                  : placement_hash(user, placement_key(node)) >> 1;
         if (node->group == group && node->id != other_than && (!best || hash > best_hash)) {
             best = node;
             best_hash = hash;
@@ -91,7 +97,7 @@ static uint64_t placement_group(const struct placement *p, struct span user, boo
     *ret_found = !p->has_groups;
     for (size_t i = 0; p->has_groups && i < p->count; i++) {
         const struct placement_node *node = &p->nodes[i];
-        const uint64_t hash = placement_hash(user, node->group + node->id);
+        const uint64_t hash = placement_hash(user, node->group + placement_key(node));
         if (node->group == 0 || node->is_by_hand ||
             (node->is_active_standby && !node->is_first) || (*ret_found && hash <= best_hash))
             continue;

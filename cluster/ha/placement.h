@@ -24,7 +24,8 @@ enum { PLACEMENT_NODES_MAX = 64 };
 
 struct placement_node {
     uint64_t id;
-    uint64_t name; /* hash of the node's name */
+    uint64_t first_id; /* its id before it joined again, which is the one hashed; or 0 */
+    uint64_t name;     /* hash of the node's name */
     enum failover_state state;
     uint64_t group;         /* hash of its name; 0: in none */
     bool is_first;          /* first in its group: the active node */

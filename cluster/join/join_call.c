@@ -48,7 +48,7 @@ int join_call_start(const struct join_call_config *config, node_call_done_fn don
     static const struct node_client_events events = {.opened = join_call_opened,
                                                      .closed = join_call_closed};
     const struct tls_pem pem = {.ca_fingerprint = config->fingerprint};
-    const struct tls_context_config tls = {.pem = &pem,
+    const struct tls_context_config tls = {.pem = config->pem ? config->pem : &pem,
                                            .alpn = {"h2"},
                                            .session_id_context = "presenced-link",
                                            .is_tls13_only = true,

@@ -20,7 +20,8 @@ struct join_call_config {
     size_t address_count;
     uint16_t port;
     uint8_t fingerprint[TLS_PEM_FINGERPRINT_SIZE];
-    const char *path; /* static text */
+    const struct tls_pem *pem; /* instead, the credentials of a former member; may be NULL */
+    const char *path;          /* static text */
     const ProtobufCMessage *request;
     uint32_t deadline_ms; /* for the answer, once the node is reached */
 };

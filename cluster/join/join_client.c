@@ -47,6 +47,7 @@ static void join_client_answered(const struct node_call_answer *answer, void *ar
     struct join_client *j = arg;
     CLEANUP(arena_done) struct arena arena = {0};
     ProtobufCMessage *message = NULL;
+    j->join->status = (int)answer->status;
     if (answer->status == RPC_STATUS_UNAVAILABLE && span_is_none(answer->hint)) {
         strbuf_printf(&j->join->why, "cannot join through %s port %u: %.*s",
                       j->join->addresses[0], (unsigned)j->join->port, (int)answer->message.size,
@@ -111,9 +112,15 @@ void join_client_start(const struct join_client_self *self, struct cluster_join 
                                       .path = JOIN_SERVER_PATH,
                                       .request = &ask.base,
                                       .deadline_ms = JOIN_CLIENT_ANSWER_MS};
+    const struct tls_pem former =
+        join->former ? node_cert_pem(join->former) : (struct tls_pem){0};
+    if (join->former) {
+        config.pem = &former;
+        config.path = JOIN_SERVER_REJOIN_PATH;
+    }
     memcpy(config.fingerprint, join->token.fingerprint, sizeof(config.fingerprint));
     const int rc = join_call_start(&config, join_client_answered, j, &j->call);
-    assert(rc == 0); /* the caller has validated the address count */
+    assert(rc == 0); /* the caller has validated the address count and the credentials */
     (void)rc;
     *ret_joining = j;
 }

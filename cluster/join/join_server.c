@@ -9,9 +9,11 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/ha/node_view.h"
 #include "cluster/join/cert_renewal.h"
 #include "cluster/link/link_context.h"
 #include "cluster/link/link_hello.h"
+#include "cluster/link/link_server.h"
 #include "cluster/pki/cluster_ca.h"
 #include "cluster/pki/join_token.h"
 #include "presenced/link/v1/link.pb-c.h"
@@ -27,6 +29,7 @@ struct join_server {
     struct proposal proposal;
     struct rpc_call *call;
     const Link__JoinRequest *request; /* valid until the call ends */
+    bool is_rejoin;
 };
 
 static const char new_token[] = "create a new token: presencectl node token";
@@ -116,6 +119,10 @@ static void join_server_answered(struct proposal *p, void *owner)
                       "the cluster cannot accept changes now: %s", err_name(p->rc));
     else if (p->result->outcome == STORE__RESULT__OUTCOME__DONE)
         join_server_welcome(a->call, a->request);
+    else if (p->result->outcome == STORE__RESULT__OUTCOME__REFUSED && a->is_rejoin)
+        rpc_call_fail(a->call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
+                      "the cluster has not yet found that this node is down (%s)",
+                      p->result->reason);
     else if (p->result->outcome == STORE__RESULT__OUTCOME__REFUSED)
         join_server_refuse(a->call, p->result->reason);
     else
@@ -190,20 +197,15 @@ static bool join_server_check(struct rpc_call *call, const Link__JoinRequest *re
     return true;
 }
 
-void join_server_join(struct rpc_call *call, const ProtobufCMessage *message)
+/* join: with its token or its former id. */
+static void join_server_propose(struct rpc_call *call, const Link__JoinRequest *request,
+                                Store__NodeJoin join)
 {
-    const Link__JoinRequest *request = (const Link__JoinRequest *)message;
-    uint8_t hash[JOIN_TOKEN_HASH_SIZE];
-    if (!join_server_check(call, request, hash))
-        return;
-
     Store__NodeData data = STORE__NODE_DATA__INIT;
-    Store__NodeJoin join = STORE__NODE_JOIN__INIT;
     data.addresses = request->addresses;
     data.n_addresses = request->n_addresses;
     data.port = request->port;
     data.version = request->product;
-    join.token_hash = (ProtobufCBinaryData){.len = sizeof(hash), .data = hash};
     join.node_id = request->node_id;
     join.node_name = request->node_name;
     join.role =
@@ -213,6 +215,7 @@ void join_server_join(struct rpc_call *call, const ProtobufCMessage *message)
     struct join_server *a = mem_zeroed(1, sizeof(*a));
     a->call = call;
     a->request = request;
+    a->is_rejoin = join.former_id != 0;
     a->proposal.home = link_context_of(call)->loop;
     a->proposal.answered = join_server_answered;
     proposal_fill(&a->proposal, STORE_COMMAND(NODE_JOIN, node_join, &join));
@@ -221,4 +224,78 @@ void join_server_join(struct rpc_call *call, const ProtobufCMessage *message)
         a->proposal.rc = rc;
         join_server_answered(&a->proposal, NULL);
     }
+}
+
+void join_server_join(struct rpc_call *call, const ProtobufCMessage *message)
+{
+    const Link__JoinRequest *request = (const Link__JoinRequest *)message;
+    uint8_t hash[JOIN_TOKEN_HASH_SIZE];
+    Store__NodeJoin join = STORE__NODE_JOIN__INIT;
+    join.token_hash = (ProtobufCBinaryData){.len = sizeof(hash), .data = hash};
+    if (join_server_check(call, request, hash))
+        join_server_propose(call, request, join);
+}
+
+/* ---- Joining again ----------------------------------------------------------------------- */
+
+static bool join_server_is_needed(const struct replica_group *group, uint64_t id)
+{
+    const struct replica_member *member = replica_group_member(group, id);
+    size_t voter_count = 0;
+    for (size_t i = 0; i < group->member_count; i++)
+        voter_count += group->members[i].role == MEMBERSHIP_VOTER;
+    return member && member->role == MEMBERSHIP_VOTER && voter_count <= 2;
+}
+
+/* Whether the cluster can replace that id. If not, the call has failed. */
+static bool join_server_may_replace(struct rpc_call *call, const Link__JoinRequest *request,
+                                    uint64_t id)
+{
+    const struct link_context *context = link_context_of(call);
+    const struct statedb_view *view = replica_view(context->replica);
+    Store__NodeRow *row = NULL;
+    const bool is_known = read_node(view, id, &row) == 1,
+               is_removed = is_known && row->is_removed;
+    store__node_row__free_unpacked(row, NULL);
+    if (!is_known)
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
+                      "that member is still catching up");
+    else if (is_removed)
+        rpc_call_fail(call, RPC_STATUS_ABORTED, NULL, "this node was removed from the cluster");
+    else if (link_server_refuse_duplicate(call, id, request->addresses[0]))
+        return false;
+    else if (join_server_is_needed(context->group, id))
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, JOIN_SERVER_RECOVER_HINT,
+                      "the other voter has no quorum without this node");
+    else if (!read_node_has_level(view, 3))
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, JOIN_SERVER_REMOVE_HINT,
+                      "not all nodes are upgraded");
+    else
+        return true;
+    return false;
+}
+
+void join_server_rejoin(struct rpc_call *call, const ProtobufCMessage *message)
+{
+    const Link__JoinRequest *request = (const Link__JoinRequest *)message;
+    const struct statedb_view *view = replica_view(link_context_of(call)->replica);
+    const struct cluster_ca_node node = join_server_node(request);
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    Store__NodeJoin join = STORE__NODE_JOIN__INIT;
+    if (request->n_addresses == 0 || strcmp(request->node_name, call->caller.name) != 0 ||
+        cluster_ca_check_node(&node, &why) < 0 ||
+        cluster_ca_check_request(span_text(request->request), &why) < 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s",
+                      why.size ? why.data
+                               : "the request needs an address, and the certificate's name");
+        return;
+    }
+    /* The certificate may be from before earlier rejoins, or from an attempt that broke off. */
+    join.former_id = call->caller.node_id;
+    uint64_t next = 0;
+    while ((next = node_view_replaced_by(view, join.former_id)) != 0 &&
+           next != request->node_id)
+        join.former_id = next;
+    if (next || join_server_may_replace(call, request, join.former_id))
+        join_server_propose(call, request, join);
 }

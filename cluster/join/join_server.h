@@ -17,3 +17,18 @@ enum { JOIN_SERVER_CLOCK_MS = 60 * 1000 };
 
 /* A handler of link_methods.h. */
 void join_server_join(struct rpc_call *call, const ProtobufCMessage *message);
+
+/* The same for a node that has lost its log, and proves who it is by its certificate. Refusals:
+ * ABORTED: it was removed. ALREADY_EXISTS: it is a copy of a running node. FAILED_PRECONDITION:
+ * an administrator must act, as the hint says. Others: try again. */
+#define JOIN_SERVER_REJOIN_PATH "/presenced.link.v1.JoinService/Rejoin"
+void join_server_rejoin(struct rpc_call *call, const ProtobufCMessage *message);
+
+#define JOIN_SERVER_JOIN_HINT                                                                  \
+    "start this node again, and join it: `presencectl node token` on a member, `presencectl "  \
+    "node join` here"
+#define JOIN_SERVER_REMOVE_HINT                                                                \
+    "run `presencectl node remove NAME` on another node; then " JOIN_SERVER_JOIN_HINT
+#define JOIN_SERVER_RECOVER_HINT                                                               \
+    "stop the intact node, run `presenced --recover-lost-majority NODE.yaml` there and start " \
+    "it; then " JOIN_SERVER_JOIN_HINT

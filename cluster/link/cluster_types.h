@@ -15,6 +15,7 @@
 
 struct cluster_report;
 struct loop;
+struct node_cert;
 
 enum {
     CLUSTER_NODES_MAX = 64, /* including removed nodes */
@@ -57,6 +58,9 @@ struct cluster_config {
     void (*look)(struct cluster_report *report, void *arg);
     /* Reads the current settings; on the cluster thread. May be NULL: all are 0. */
     void (*read_limits)(struct cluster_limits *ret_limits, void *arg);
+    /* This node's id was replaced, so its data is an old copy; on the cluster thread. May be
+     * NULL. */
+    void (*replaced)(const char *why, void *arg);
     void (*closed)(void *arg); /* after cluster_close() */
     void *arg;
 };
@@ -97,9 +101,11 @@ struct cluster_join {
     size_t address_count;
     uint16_t port;
     struct join_token token;
+    const struct node_cert *former; /* instead of the token: see cluster/join/rejoin.h */
     /* Called on home: rc 0 and the domain; or an error with a human-readable why and hint. */
     void (*joined)(struct cluster_join *join, void *owner);
 
     int rc;
+    int status;                      /* the member's enum rpc_status */
     struct strbuf domain, why, hint; /* released by cluster_join_done() */
 };

@@ -152,7 +152,7 @@ static void link_set_pause(struct link *l, int rc)
     l->up_since_ms = 0;
     l->pause_ms = backoff_next(l->pause_ms, LINK_PAUSE_MIN_MS, LINK_PAUSE_MAX_MS);
     /* A denial is unlikely to end soon. */
-    if (rc == ERR_DENIED)
+    if (rc == ERR_DENIED || rc == ERR_EXISTS)
         l->pause_ms = LINK_PAUSE_MAX_MS;
     const uint64_t half_ms = l->pause_ms / 2;
     wheel_set(loop_wheel(l->home->loop), &l->pause,
@@ -229,8 +229,10 @@ static void link_hello_answered(const struct node_call_answer *answer, void *arg
                             answer->status == RPC_STATUS_PERMISSION_DENIED ||
                             answer->status == RPC_STATUS_UNAUTHENTICATED;
     const int rc = answer->status == RPC_STATUS_ABORTED ? ERR_FOREIGN /* link_server.h */
-                   : is_refused                         ? ERR_DENIED
-                                                        : ERR_CLOSED;
+                   : answer->status == RPC_STATUS_ALREADY_EXISTS ? ERR_EXISTS
+                   : answer->status == RPC_STATUS_DATA_LOSS      ? ERR_CORRUPT
+                   : is_refused                                  ? ERR_DENIED
+                                                                 : ERR_CLOSED;
     node_client_close(l->client, rc, why);
 }
 

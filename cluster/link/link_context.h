@@ -10,9 +10,9 @@
 struct cluster_report;
 struct file_service;
 struct link_forward;
-struct links;
 struct loop;
 struct replica;
+struct replica_group;
 
 /* All borrowed. */
 struct link_context {
@@ -20,7 +20,7 @@ struct link_context {
     struct replica *replica;
     struct file_service *files;
     struct link_forward *forward;
-    struct links *const *links;          /* points to NULL once they are closed */
+    const struct replica_group *group;   /* as of the last check */
     const struct cluster_report *report; /* this node's latest */
     const char *kind;                    /* of this node; may be NULL */
     struct cluster_limits limits;

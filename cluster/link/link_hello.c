@@ -23,6 +23,7 @@ void link_hello_fill(const struct link_hello_self *self, Link__Hello *ret_hello)
     ret_hello->addresses = UNCONST(self->addresses);
     ret_hello->n_addresses = self->address_count;
     ret_hello->port = self->port;
+    ret_hello->is_duplicate = self->is_duplicate;
 }
 
 int link_hello_check(const struct link_hello_self *self, const struct node_subject *name,
@@ -41,6 +42,10 @@ int link_hello_check(const struct link_hello_self *self, const struct node_subje
     }
     if (hello->node_id == self->name.node_id) {
         strbuf_printf(ret_why, "%s has the same id as %s", name->name, self->name.name);
+        return ERR_DENIED;
+    }
+    if (self->is_duplicate) {
+        strbuf_printf(ret_why, "this %s is a duplicate", self->name.name);
         return ERR_DENIED;
     }
     if (!link_hello_kinds_match(self->kind, hello->kind)) {

@@ -26,6 +26,7 @@ struct link_hello_self {
     const char *const *addresses; /* where others reach us */
     size_t address_count;
     uint16_t port;
+    bool is_duplicate; /* a member has refused it as one */
 };
 
 /* Whether nodes of these kinds may be in one cluster. A kind that is NULL or empty fits any. */

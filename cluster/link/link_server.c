@@ -9,14 +9,12 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
+#include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/link/node_client.h"
 #include "cluster/link/rpc_conn.h"
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_message.h"
-
-/* A caller with a node certificate that has not sent Hello yet. It may call only Greet. */
-enum { ROLE_UNGREETED = RPC_ROLE_VIEWER };
 
 struct link_server {
     struct link_server_config config;
@@ -30,12 +28,16 @@ struct link_server {
     size_t call_count;
     bool is_closing;
     struct message end;
+    char duplicate[NODE_SUBJECT_NAME_SIZE + 64];
+    uint64_t duplicate_ms; /* when it was last refused */
 };
 
 struct link_server_conn {
     struct rpc_conn rpc; /* caller.node_id is 0 without a node certificate */
     struct node_subject name;
     uint64_t epoch;
+    uint64_t place; /* hash of where it runs: its source address, and those in its Hello */
+    uint64_t received_ms;  /* of the last input */
     uint32_t ping_count;   /* ping intervals since the connection was accepted */
     uint32_t missed_count; /* ping intervals since the last input */
     bool is_joiner, is_carrying;
@@ -70,7 +72,53 @@ static const struct {
 } refusals[] = {
     [LINK_SERVER_REMOVED] = {RPC_STATUS_PERMISSION_DENIED, "was removed from the cluster"},
     [LINK_SERVER_LOST] = {RPC_STATUS_ABORTED, "was removed by a lost-majority recovery"},
+    [LINK_SERVER_REPLACED] = {RPC_STATUS_DATA_LOSS, "has joined again under another id"},
 };
+
+static void caller_refuse_duplicate(struct rpc_call *call, const char *address)
+{
+    const struct link_server_conn *c = call->caller.line;
+    struct link_server *s = caller_server(c);
+    if (!link_server_duplicate(s)[0])
+        log_error("cluster: refused a duplicate of a running node",
+                  LOG_STR("peer", c->name.name), LOG_STR("address", address));
+    (void)snprintf(s->duplicate, sizeof(s->duplicate), "%s at %.45s", c->name.name, address);
+    s->duplicate_ms = loop_now_ms(s->config.loop);
+    rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL,
+                  "%s is already running at another address", c->name.name);
+}
+
+static bool caller_is_running(const struct link_server_conn *c)
+{
+    return c &&
+           loop_now_ms(caller_server(c)->config.loop) - c->received_ms < LINK_SERVER_RUNNING_MS;
+}
+
+bool link_server_refuse_duplicate(struct rpc_call *call, uint64_t node_id, const char *address)
+{
+    const struct link_server_conn *c = call->caller.line;
+    const bool is_duplicate =
+        caller_is_running(caller_of_node(caller_server(c), node_id, &c->rpc));
+    if (is_duplicate)
+        caller_refuse_duplicate(call, address);
+    return is_duplicate;
+}
+
+const char *link_server_duplicate(const struct link_server *s)
+{
+    return loop_now_ms(s->config.loop) - s->duplicate_ms < LINK_SERVER_DUPLICATE_MS
+               ? s->duplicate
+               : "";
+}
+
+/* Two processes cannot listen at one place, so a caller from the same place has restarted. */
+static uint64_t caller_place(const struct link_server_conn *c, const Link__Hello *hello)
+{
+    uint64_t place = hashmap_hash(span_text(c->rpc.caller.address)) + hello->port;
+    for (size_t i = 0; i < hello->n_addresses; i++)
+        place += hashmap_hash(span_text(hello->addresses[i]));
+    return place;
+}
 
 /* Whether to accept the node's Hello. If not, the call has failed. */
 static bool caller_admits(struct link_server_conn *c, struct rpc_call *call,
@@ -83,12 +131,17 @@ static bool caller_admits(struct link_server_conn *c, struct rpc_call *call,
         version > 0 ? config->events->judge(hello->node_id, config->arg) : LINK_SERVER_WELCOME;
     const struct link_server_conn *other =
         caller_of_node(caller_server(c), hello->node_id, &c->rpc);
+    /* A connection's epoch is 0 if its node had just started, so the first one wins a tie. */
+    const bool is_second =
+        other && other->epoch >= hello->epoch && other->place != caller_place(c, hello);
     if (version < 0)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL, "%s", why.data);
     else if (verdict != LINK_SERVER_WELCOME)
         rpc_call_fail(call, refusals[verdict].status, NULL, "%s %s", c->name.name,
                       refusals[verdict].why);
-    else if (other && other->epoch > hello->epoch &&
+    else if (hello->is_duplicate || (is_second && caller_is_running(other)))
+        caller_refuse_duplicate(call, hello->n_addresses ? hello->addresses[0] : "");
+    else if (other && (is_second || other->epoch > hello->epoch) &&
              other->missed_count < LINK_SERVER_DOUBTFUL_PINGS)
         rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL,
                       "%s is already connected with a newer epoch", c->name.name);
@@ -109,6 +162,7 @@ static void method_hello(struct rpc_call *call, const ProtobufCMessage *request)
     if (other)
         rpc_conn_abort(&other->rpc);
     c->epoch = hello->epoch;
+    c->place = caller_place(c, hello);
     c->rpc.caller.role = (enum rpc_role)LINK_SERVER_ROLE_NODE;
     Link__Welcome welcome = LINK__WELCOME__INIT;
     welcome.version = (uint32_t)version;
@@ -161,7 +215,7 @@ static const struct rpc_method own_methods[] = {
     {.path = "/presenced.link.v1.LinkService/Greet",
      .in = &link__hello__descriptor,
      .out = &link__welcome__descriptor,
-     .role = (enum rpc_role)ROLE_UNGREETED,
+     .role = (enum rpc_role)LINK_SERVER_ROLE_UNGREETED,
      .handle = method_hello},
     {.path = "/presenced.link.v1.LinkService/Carry",
      .in = &link__batch__descriptor,
@@ -228,7 +282,7 @@ static size_t caller_identify(struct rpc_conn *rpc)
     X509_free(certificate);
     rpc->caller.role = (enum rpc_role)LINK_SERVER_ROLE_JOINER;
     if (!c->is_joiner) {
-        rpc->caller.role = (enum rpc_role)ROLE_UNGREETED;
+        rpc->caller.role = (enum rpc_role)LINK_SERVER_ROLE_UNGREETED;
         rpc->caller.node_id = c->name.node_id;
     }
     (void)snprintf(rpc->caller.name, sizeof(rpc->caller.name), "%s",
@@ -240,7 +294,9 @@ static size_t caller_identify(struct rpc_conn *rpc)
 
 static void caller_received(struct rpc_conn *rpc)
 {
-    CONTAINER_OF(rpc, struct link_server_conn, rpc)->missed_count = 0;
+    struct link_server_conn *c = CONTAINER_OF(rpc, struct link_server_conn, rpc);
+    c->missed_count = 0;
+    c->received_ms = loop_now_ms(caller_server(c)->config.loop);
 }
 
 static void caller_ping_interval_passed(struct rpc_conn *rpc)
@@ -273,13 +329,14 @@ static void link_server_accepted(int fd, const struct sockaddr_storage *peer, vo
 {
     struct link_server *s = arg;
     struct rpc_conn *c = NULL;
-    (void)peer;
     const int rc = rpc_conn_accept(&s->conns, fd, s->config.ping_ms, &c);
     if (rc < 0) {
         log_debug("link: cannot open a connection", LOG_RC(rc));
         listener_release(s->listener);
         return;
     }
+    (void)uv_ip_name((const struct sockaddr *)peer, c->caller.address,
+                     sizeof(c->caller.address));
     /* A flood never evicts a node. The oldest goes: it has had the most time to authenticate.
      */
     rpc_conn_limit(c, LINK_SERVER_UNAUTHENTICATED_MAX, caller_is_unauthenticated);

@@ -27,7 +27,9 @@ struct link_server; /* opaque */
 enum link_server_verdict {
     LINK_SERVER_WELCOME,
     LINK_SERVER_REMOVED,
-    LINK_SERVER_LOST, /* declared lost by a recovery: ABORTED makes it stop */
+    LINK_SERVER_LOST,     /* declared lost by a recovery: ABORTED makes it stop */
+    LINK_SERVER_REPLACED, /* it has joined again since: DATA_LOSS makes this old copy do so too
+                           */
 };
 struct tls_context;
 
@@ -39,11 +41,18 @@ enum {
     LINK_SERVER_JOINER_BODY_MAX = 16384,   /* request size without a certificate */
     LINK_SERVER_SILENT_PINGS = 8,          /* pings that a caller may miss */
     LINK_SERVER_DOUBTFUL_PINGS = 3,        /* missed: its host may have restarted */
-    LINK_SERVER_JOINER_PINGS = 30,         /* lifetime without a certificate: a minute */
+    LINK_SERVER_RUNNING_MS = 1500,    /* a node that sent something this recently is running */
+    LINK_SERVER_DUPLICATE_MS = 12000, /* a refused duplicate calls again within this time */
+    LINK_SERVER_JOINER_PINGS = 30,    /* lifetime without a certificate: a minute */
 };
 
 /* The meaning of a method's role on this port. */
-enum { LINK_SERVER_ROLE_JOINER = RPC_ROLE_ANYONE, LINK_SERVER_ROLE_NODE = RPC_ROLE_OPERATOR };
+enum {
+    LINK_SERVER_ROLE_JOINER = RPC_ROLE_ANYONE,
+    LINK_SERVER_ROLE_UNGREETED =
+        RPC_ROLE_VIEWER, /* a node certificate, but no accepted Hello */
+    LINK_SERVER_ROLE_NODE = RPC_ROLE_OPERATOR,
+};
 
 /* All required. */
 struct link_server_events {
@@ -78,6 +87,13 @@ uint16_t link_server_port(const struct link_server *s);
 
 /* Whether the node has an accepted connection to us. */
 bool link_server_is_called_by(const struct link_server *s, uint64_t node_id);
+
+/* If that node is running and connected to us, the caller is its duplicate: fails the call with
+ * ALREADY_EXISTS and returns true. address: the caller's own. */
+bool link_server_refuse_duplicate(struct rpc_call *call, uint64_t node_id, const char *address);
+
+/* "NAME at ADDRESS" of a duplicate that was refused and may still run; or "". */
+const char *link_server_duplicate(const struct link_server *s);
 
 /* Closes the connections of nodes that are no longer accepted. */
 void link_server_review(struct link_server *s);

@@ -50,6 +50,8 @@ static enum link_server_verdict links_judge(uint64_t node_id, void *arg)
     const struct links_events *events = l->config.events;
     if (!events->is_removed || !events->is_removed(node_id, l->config.arg))
         return LINK_SERVER_WELCOME;
+    if (events->is_replaced && events->is_replaced(node_id, l->config.arg))
+        return LINK_SERVER_REPLACED;
     return events->is_lost && events->is_lost(node_id, l->config.arg) ? LINK_SERVER_LOST
                                                                       : LINK_SERVER_REMOVED;
 }
@@ -218,6 +220,21 @@ int links_set_credentials(struct links *l, const struct tls_pem *pem, struct str
 void links_cut_callers(struct links *l)
 {
     link_server_cut(l->server);
+}
+
+void links_set_duplicate(struct links *l)
+{
+    if (l->self.is_duplicate)
+        return;
+    l->self.is_duplicate = true;
+    link_server_cut(l->server);
+    while (l->member_count > 0) /* links_set_peers() dials them again */
+        link_close(l->members[--l->member_count].link);
+}
+
+const char *links_duplicate(const struct links *l)
+{
+    return link_server_duplicate(l->server);
 }
 
 void links_set_epoch(struct links *l, uint64_t epoch)

@@ -28,20 +28,23 @@ struct links; /* opaque */
 
 enum { LINKS_PEERS_MAX = 64 };
 
-/* Only is_removed and is_lost may be called from inside links_*(). */
+/* Only is_removed, is_lost and is_replaced may be called from inside links_*(). */
 struct links_events {
     /* One message of another node; borrowed for the call. */
     void (*received)(uint64_t from, enum link_batch_channel channel, struct span message,
                      void *arg);
     /* Our link to a node came up, went down, or failed to connect (reported for each attempt).
      * Down: sent messages may be lost. rc is UV_ECONNREFUSED only if the host refused the
-     * connection, and ERR_FOREIGN only if the cluster was recovered without us. why is a
-     * human-readable phrase. */
+     * connection, ERR_FOREIGN only if the cluster was recovered without us, ERR_EXISTS only if
+     * we are a duplicate, and ERR_CORRUPT only if our id was replaced. why is a human-readable
+     * phrase. */
     void (*changed)(uint64_t peer, bool is_up, int rc, const char *why, void *arg);
     /* Whether the node was removed, so that its id is refused. May be NULL. */
     bool (*is_removed)(uint64_t node_id, void *arg);
     /* Whether such a node was declared lost by a recovery and must stop. May be NULL. */
     bool (*is_lost)(uint64_t node_id, void *arg);
+    /* Whether such a node has joined again under another id. May be NULL. */
+    bool (*is_replaced)(uint64_t node_id, void *arg);
     void (*closed)(void *arg); /* after links_close(); may be NULL */
 };
 
@@ -84,6 +87,13 @@ int links_set_credentials(struct links *l, const struct tls_pem *pem, struct str
 
 /* Closes all incoming connections; authorized nodes reconnect at once. */
 void links_cut_callers(struct links *l);
+
+/* This node is a duplicate. Ends its links, and has every member refuse it from now on, so that
+ * it cannot take the original's place while that restarts. Not from inside an event. */
+void links_set_duplicate(struct links *l);
+
+/* See link_server_duplicate(). */
+const char *links_duplicate(const struct links *l);
 
 /* Sets this node's epoch, once known, for new connections. */
 void links_set_epoch(struct links *l, uint64_t epoch);

@@ -142,6 +142,17 @@ static void group_remove(struct apply *a, const Store__GroupRemove *c)
     group_reset(a, row);
 }
 
+void apply_group_replace(struct apply *a, uint64_t former_id, uint64_t node_id)
+{
+    Store__GroupRow *row = group_of(a, former_id);
+    if (!row)
+        return;
+    for (size_t i = 0; i < row->n_node_ids; i++)
+        if (row->node_ids[i] == former_id)
+            row->node_ids[i] = node_id;
+    group_put(a, row);
+}
+
 void apply_group_forget(struct apply *a, uint64_t node_id)
 {
     Store__GroupRow *row = group_of(a, node_id);

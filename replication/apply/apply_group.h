@@ -17,5 +17,8 @@ enum {
 /* Applies GroupPut, GroupRemove, NodeOrder or NodeStates. */
 void apply_group_command(struct apply *a, const Store__Command *c);
 
+/* Puts a node in the place of another one in its group. */
+void apply_group_replace(struct apply *a, uint64_t former_id, uint64_t node_id);
+
 /* Removes a node that left the cluster from its group; deletes the group if it is empty. */
 void apply_group_forget(struct apply *a, uint64_t node_id);

@@ -390,6 +390,45 @@ static void node_join(struct apply *a, const Store__NodeJoin *c)
     (void)node_trim_tokens(a);
 }
 
+/* A node that has lost its log takes its own place under a new id. It must be down, so that a
+ * copy of a running node cannot replace it. */
+static void node_rejoin(struct apply *a, const Store__NodeJoin *c)
+{
+    if (c->node_id == 0 || !node_is_good_data(c->node)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    Store__NodeRow *former = apply_node_get(a, c->former_id);
+    const Store__NodeRow *known = apply_node_get(a, c->node_id);
+    if (former && former->replaced_by == c->node_id && known && !known->is_removed &&
+        known->epoch == 0)
+        return; /* a retry */
+    const char *fault = !former || former->is_removed           ? "node-removed"
+                        : known                                 ? "node-known"
+                        : former->epoch > 0 && !former->is_down ? "node-running"
+                                                                : NULL;
+    if (fault) {
+        apply_refuse(a, fault);
+        return;
+    }
+    Store__NodeRow row = STORE__NODE_ROW__INIT;
+    row.node_id = c->node_id;
+    row.first_id = former->first_id ? former->first_id : former->node_id;
+    row.name = former->name;
+    row.role = former->role;
+    row.joined_us = a->stamp_us;
+    row.order = former->order;
+    row.order_us = former->order_us;
+    row.order_by = former->order_by;
+    node_fill(&row, c->node);
+    row.group = former->group;
+    former->is_removed = true;
+    former->replaced_by = c->node_id;
+    apply_node_change(a, former);
+    apply_node_change(a, &row);
+    apply_group_replace(a, c->former_id, c->node_id);
+}
+
 /* Whether no other full node remains. */
 static bool node_is_last(const struct node_table *table, const Store__NodeRow *row)
 {
@@ -507,6 +546,8 @@ void apply_node_command(struct apply *a, const Store__Command *c)
         node_put_data(a, c->node_put);
     else if (c->body_case == STORE__COMMAND__BODY_JOIN_TOKEN_PUT)
         node_add_token(a, c->join_token_put);
+    else if (c->body_case == STORE__COMMAND__BODY_NODE_JOIN && c->node_join->former_id)
+        node_rejoin(a, c->node_join);
     else if (c->body_case == STORE__COMMAND__BODY_NODE_JOIN)
         node_join(a, c->node_join);
     else if (c->body_case == STORE__COMMAND__BODY_NODE_REMOVE)

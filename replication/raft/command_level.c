@@ -44,6 +44,7 @@ static const struct command_level_rule level_rules[] = {
      "contact_group_change", 2},
     {STORE__COMMAND__BODY_ROSTER_SET, &store__roster_set__descriptor, "contact_group", 2},
     {STORE__COMMAND__BODY_ROSTER_REMOVE, &store__roster_remove__descriptor, "contact_group", 2},
+    {STORE__COMMAND__BODY_NODE_JOIN, &store__node_join__descriptor, "former_id", 3},
     {STORE__COMMAND__BODY_TIME_SET, &store__command__descriptor, "time_set", 3},
     {STORE__COMMAND__BODY_TIME_REPAIR, &store__command__descriptor, "time_repair", 3},
 };

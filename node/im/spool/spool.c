@@ -15,6 +15,7 @@
 #include "node/im/core/packet.h"
 #include "node/im/spool/spool_core.h"
 #include "replication/raft/command.h"
+#include "replication/read/read.h"
 #include "replication/read/read_spool.h"
 #include "replication/replica.h"
 #include "replication/state/keyspace.h"
@@ -46,7 +47,8 @@ static void spool_add_entry(struct spool *spool, const Store__MessagePut *put, u
         spool->entries = mem_resized(spool->entries, spool->capacity, sizeof(*spool->entries));
     }
     spool->entries[spool->count++] =
-        (struct spool_entry){.sequence = put->spooled->sequence,
+        (struct spool_entry){.node_id = put->spooled->node_id,
+                             .sequence = put->spooled->sequence,
                              .offset = offset,
                              .session_hash = spool_session_hash(put),
                              .size = (uint32_t)size};
@@ -300,7 +302,8 @@ static void spool_replay_arrived(struct message *message, void *owner)
 
     for (size_t i = spool->committed_count; i < spool->synced_count; i++) {
         const struct spool_entry *entry = &spool->entries[i];
-        Store__MessagePut *put = entry->is_delivered ? NULL : spool_read(spool, entry);
+        const bool is_due = !entry->is_delivered && entry->node_id == spool->node_id;
+        Store__MessagePut *put = is_due ? spool_read(spool, entry) : NULL;
         if (put)
             call->each(spool_packet_of(put), call->arg);
         store__message_put__free_unpacked(put, NULL);
@@ -333,14 +336,26 @@ bool spool_is_catching_up(const struct spool *spool)
 
 /* ---- Opening and closing ---------------------------------------------------------------- */
 
+/* A file that was copied from a running node would collide with that node's numbers. */
+static bool spool_may_commit_for(const struct spool *spool, uint64_t node_id)
+{
+    Store__NodeRow *row = NULL;
+    if (node_id == spool->node_id ||
+        (spool->count && spool->entries[spool->count - 1].node_id == node_id))
+        return true;
+    const bool is_removed =
+        read_node(replica_view(spool->replica), node_id, &row) == 1 && row->is_removed;
+    store__node_row__free_unpacked(row, NULL);
+    return is_removed;
+}
+
 static void spool_load_record(const struct spool_file_record *record, void *arg)
 {
     struct spool *spool = arg;
 
     if (record->type == SPOOL_FILE_MESSAGE) {
         Store__MessagePut *put = spool_unpack(record->payload);
-        /* A file that was copied from another node would collide with that node's numbers. */
-        if (put && put->spooled->node_id == spool->node_id &&
+        if (put && spool_may_commit_for(spool, put->spooled->node_id) &&
             put->spooled->sequence > spool->last_sequence) {
             spool_add_entry(spool, put, record->offset, record->payload.size);
             spool_index_entry(spool, put);
@@ -373,9 +388,9 @@ static int spool_load(struct spool *spool, const char *data_dir, struct strbuf *
         atomic_cell_set(&spool->outage_sequence, spool->last_sequence);
     }
     spool_drain_advance(spool);
-    /* Without the file, the clock keeps new numbers above those that the store may have. */
-    if (spool->last_sequence == 0)
-        spool->last_sequence = wallclock_us();
+    /* If the file was lost or set back, the clock keeps new numbers above the used ones. */
+    const uint64_t now_us = wallclock_us();
+    spool->last_sequence = MAX(spool->last_sequence, now_us);
     if (spool->last_sequence < spool_committed(spool))
         spool->last_sequence = spool_committed(spool);
     return 0;

@@ -7,6 +7,8 @@
  * for each node (apply_spool.h). A message is therefore committed once, also if the node
  * restarts meanwhile. The file (spool_file.h) is emptied when all of it is committed.
  *
+ * A node that has joined again under a new id commits its older messages under the old one.
+ *
  * Threads: the spool has its own. The functions may be called from any, unless noted. */
 #pragma once
 

@@ -12,6 +12,7 @@ struct metric;
 struct proposal;
 
 struct spool_entry {
+    uint64_t node_id; /* under which it was accepted */
     uint64_t sequence;
     uint64_t offset;
     uint64_t session_hash;

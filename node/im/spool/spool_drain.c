@@ -41,12 +41,22 @@ static void spool_drain_finish(struct spool *spool)
 
 void spool_drain_advance(struct spool *spool)
 {
-    uint64_t committed = 0;
+    const struct statedb_view *view = replica_view(spool->replica);
+    uint64_t committed = 0, node_id = spool->node_id;
 
-    (void)read_spool_committed(replica_view(spool->replica), spool->node_id, &committed);
-    while (spool->committed_count < spool->synced_count &&
-           spool->entries[spool->committed_count].sequence <= committed)
-        spool->committed_count++;
+    (void)read_spool_committed(view, node_id, &committed);
+    for (uint64_t of_node = committed; spool->committed_count < spool->synced_count;
+         spool->committed_count++) {
+        const struct spool_entry *entry = &spool->entries[spool->committed_count];
+        if (entry->node_id != node_id) {
+            node_id = entry->node_id;
+            of_node = 0;
+            (void)read_spool_committed(view, node_id, &of_node);
+        }
+        if (entry->sequence > of_node)
+            break;
+        committed = MAX(committed, entry->sequence);
+    }
     if (committed > atomic_cell_get(&spool->committed))
         atomic_cell_set(&spool->committed, committed);
     if (spool->count > 0 && spool->committed_count == spool->count && spool->flight_count == 0)
@@ -92,7 +102,8 @@ static bool spool_drain_propose(struct spool *spool, size_t number, struct propo
     command = *STORE_COMMAND(MESSAGE_PUT, message_put, spool_read(spool, entry));
     if (!command.message_put)
         return false;
-    command.message_put->spooled->previous = number ? entry[-1].sequence : 0;
+    command.message_put->spooled->previous =
+        number && entry[-1].node_id == entry->node_id ? entry[-1].sequence : 0;
     command.message_put->spooled->is_delivered = entry->is_delivered;
     proposal_fill(p, &command);
     store__message_put__free_unpacked(command.message_put, NULL);

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/join/rejoin.h"
+
+#include <stdio.h>
+
+#include "base/event/loop.h"
+#include "base/net/tls_context.h"
+#include "base/util/err.h"
+#include "cluster/cluster.h"
+#include "cluster/ha/member_cache.h"
+#include "cluster/join/join_server.h"
+
+enum {
+    REJOIN_PAUSE_MS = 500,
+    REJOIN_DUPLICATE_ANSWERS = 3, /* the first may come before our last connection has closed */
+};
+
+struct rejoin {
+    struct join_client_self self;
+    struct member_cache members;
+    struct node_cert former;
+    struct cluster_join join;
+    struct wheel_timer pause;
+    void (*waiting)(const char *why);
+    size_t attempt_count, duplicate_count;
+    uint64_t until_ms;
+    int rc;
+    struct strbuf *why, *hint;
+};
+
+bool rejoin_has_members(const char *data_dir)
+{
+    struct member_cache members;
+    member_cache_open(&members, data_dir, 0);
+    const bool has_members = members.count > 0;
+    member_cache_done(&members);
+    return has_members;
+}
+
+/* Returns the final result, or ERR_TIMEOUT if another attempt may succeed. */
+static int rejoin_judge(struct rejoin *r, const struct cluster_join *join)
+{
+    const char *hint =
+        "start the other nodes, then this one. If no quorum is left: " JOIN_SERVER_RECOVER_HINT;
+    int rc = ERR_TIMEOUT;
+    if (join->status == RPC_STATUS_ABORTED) {
+        rc = ERR_FOREIGN;
+    } else if (join->status == RPC_STATUS_FAILED_PRECONDITION) {
+        hint = strbuf_span(&join->hint).ptr;
+        rc = ERR_DENIED;
+    } else if (join->status == RPC_STATUS_UNIMPLEMENTED ||
+               join->status == RPC_STATUS_INVALID_ARGUMENT) {
+        hint = JOIN_SERVER_REMOVE_HINT;
+        rc = ERR_DENIED;
+    } else if (join->status == RPC_STATUS_ALREADY_EXISTS &&
+               ++r->duplicate_count == REJOIN_DUPLICATE_ANSWERS) {
+        hint = "this is a duplicate: empty its data_dir";
+        rc = ERR_DENIED;
+    }
+    strbuf_clear(r->why);
+    strbuf_clear(r->hint);
+    strbuf_add(r->why, strbuf_span(&join->why));
+    strbuf_add_text(r->hint, hint);
+    return join->rc == 0 ? 0 : rc;
+}
+
+static void rejoin_answered(struct cluster_join *join, struct node_cert *cert, void *arg)
+{
+    struct rejoin *r = arg;
+    (void)cert;
+    r->rc = rejoin_judge(r, join);
+    cluster_join_done(join);
+    if (r->rc != ERR_TIMEOUT || loop_now_ms(r->self.loop) >= r->until_ms) {
+        loop_stop(r->self.loop);
+        return;
+    }
+    r->waiting(strbuf_span(r->why).ptr);
+    loop_timer_after(r->self.loop, &r->pause, REJOIN_PAUSE_MS);
+}
+
+static void rejoin_ask(struct wheel_timer *timer, void *arg)
+{
+    struct rejoin *r = arg;
+    const struct links_peer *member = &r->members.peers[r->attempt_count++ % r->members.count];
+    struct join_client *client = NULL;
+    (void)timer;
+    if (r->until_ms == 0)
+        r->until_ms = loop_now_ms(r->self.loop) + REJOIN_PATIENCE_MS;
+    r->join = (struct cluster_join){.address_count =
+                                        MIN(member->address_count, CLUSTER_ADDRESSES_MAX),
+                                    .port = member->port,
+                                    .former = &r->former};
+    for (size_t i = 0; i < r->join.address_count; i++)
+        (void)snprintf(r->join.addresses[i], CLUSTER_ADDRESS_SIZE, "%s", member->addresses[i]);
+    join_client_start(&r->self, &r->join, rejoin_answered, r, &client);
+}
+
+static bool rejoin_load(struct rejoin *r, const char *data_dir)
+{
+    struct tls_context *tls = NULL;
+    member_cache_open(&r->members, data_dir, 0);
+    if (r->members.count == 0 || node_cert_load(data_dir, &r->former, r->why) != 1)
+        return false;
+    const struct tls_pem pem = node_cert_pem(&r->former);
+    const int rc = tls_context_new(
+        &(struct tls_context_config){.pem = &pem, .side = TLS_CONTEXT_CLIENT}, &tls, r->why);
+    tls_context_free(tls);
+    return rc == 0;
+}
+
+int rejoin_run(const char *data_dir, struct join_client_self self,
+               void (*waiting)(const char *why), struct strbuf *why, struct strbuf *hint)
+{
+    struct rejoin r = {
+        .self = self, .waiting = waiting, .why = why, .hint = hint, .rc = ERR_DENIED};
+    r.pause = (struct wheel_timer){.expired = rejoin_ask, .arg = &r};
+    if (!rejoin_load(&r, data_dir)) {
+        strbuf_printf(why, "%sthe node's certificate or the members' addresses are lost too",
+                      why->size ? ": " : "");
+        strbuf_add_text(hint, "run `presencectl node remove NAME` on another node, empty "
+                              "data_dir, and join again");
+    } else if ((r.rc = loop_new("rejoin", 1, &r.self.loop)) == 0) {
+        loop_timer_after(r.self.loop, &r.pause, 0);
+        loop_run(r.self.loop);
+        loop_free(r.self.loop);
+    }
+    node_cert_done(&r.former);
+    member_cache_done(&r.members);
+    return r.rc;
+}

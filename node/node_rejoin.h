@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A node whose log is damaged or was set back has forgotten votes and entries, so it must never
+ * run under its id again. It records that, restarts, and joins under a new id before it opens
+ * its store. DATA_DIR/former-ID/ holds the progress, so a crash at any step repeats only that
+ * step:
+ *
+ *   1. cluster/reason   the log of this id is lost
+ *   2. cluster/node.pem a quorum has replaced the id (cluster/join/rejoin.h)
+ *   3. node-id          the new id; if the node was removed, without step 2
+ *   4. raftdb, statedb  moved here from data_dir
+ *   5. The credentials and then the id are copied to data_dir.
+ *
+ * The directory is deleted once the node has caught up. The spool and the uploads stay in
+ * place. All functions block on the disk. */
+#pragma once
+
+#include <stdint.h>
+
+struct loop;
+struct node_config;
+struct pool;
+
+/* Step 1. Any thread. Returns only if the node cannot join again, and has then logged what to
+ * do. */
+void node_rejoin_begin(const struct node_config *config, const char *why);
+
+/* The other steps, if they are due; call before the store is opened. Returns 0, or the exit
+ * status after logging what to do. */
+int node_rejoin_run(const struct node_config *config, const char *version);
+
+/* Deletes the old files, on the pool. */
+void node_rejoin_finish(const struct node_config *config, uint64_t node_id, struct pool *pool,
+                        struct loop *home);
+
+/* Undoes step 1, after a recovery has made this node's log the cluster's. */
+void node_rejoin_cancel(const struct node_config *config, uint64_t node_id);
