@@ -34,6 +34,8 @@
 #include "admin/system/diag_module.h"
 #include "admin/system/disk_monitor.h"
 #include "admin/system/restore_module.h"
+#include "admin/system/scrub_module.h"
+#include "admin/system/time_module.h"
 #include "admin/users/admin_announcement.h"
 #include "admin/users/admin_archive.h"
 #include "admin/users/admin_import.h"
@@ -250,6 +252,7 @@ static const struct services_module *const modules[] = {
     &user_purge_module,
     &capacity_alarm_module,
     &restore_module,
+    &time_module,
     &disk_monitor_module,
     &backup_module,
     &upload_restore_module,
@@ -260,6 +263,7 @@ static const struct services_module *const modules[] = {
     &admin_message_module,
     &admin_migration_module,
     &diag_module,
+    &scrub_module,
     &pgfeed_module,
     &check_monitor_module,
     &compliance_work_module,

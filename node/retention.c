@@ -3,6 +3,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
@@ -19,6 +20,7 @@
 
 enum {
     RETENTION_ROUND_MS = 3600000, /* between rounds */
+    RETENTION_PAUSED_MS = 5000,   /* while the time is in doubt */
     RETENTION_STEP_MS = 50,       /* between steps that only skip users */
     RETENTION_STEP_ROWS = 4,      /* messages per step; users' commands wait behind it */
     RETENTION_STEP_USERS = 100,   /* users without expired messages that one step skips */
@@ -183,7 +185,8 @@ static void retention_after_archives(struct retention *r, uint64_t record_days)
     r->is_in_record = retention_trim_record(r, record_days);
     metric_set(r->running, r->is_in_record);
     if (!r->is_in_record)
-        loop_timer_after(r->config.loop, &r->timer, RETENTION_ROUND_MS);
+        loop_timer_after(r->config.loop, &r->timer,
+                         monoclock_may_expire() ? RETENTION_ROUND_MS : RETENTION_PAUSED_MS);
 }
 
 static void retention_due(struct wheel_timer *timer, void *arg)
@@ -195,7 +198,7 @@ static void retention_due(struct wheel_timer *timer, void *arg)
 
     replica_status(r->config.replica, &status);
     const int rc = cluster_settings_load(&settings, replica_view(r->config.replica));
-    bool has_next = rc == 0 && status.is_leader;
+    bool has_next = rc == 0 && status.is_leader && monoclock_may_expire();
     const uint64_t record_days = has_next ? settings.compliance_days : 0;
     if (r->is_in_record) {
         retention_after_archives(r, r->has_more ? record_days : 0);

@@ -3,7 +3,8 @@
  * handles users and rooms with a different policy, and then the compliance record. It works in
  * bounded steps so that chat continues.
  *
- * Only the leader proposes. A refused step is retried in the next run.
+ * Only the leader proposes. A refused step is retried in the next run. The job pauses while
+ * the time is in doubt (monoclock_may_expire()).
  *
  * Threads: the loop it is opened on. */
 #pragma once

@@ -6,6 +6,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
+#include "base/sys/monoclock.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -14,7 +15,7 @@
 #include "replication/read/read_compliance.h"
 #include "replication/replica.h"
 
-enum { UPLOAD_EXPIRY_ROUND_MS = 3600000 };
+enum { UPLOAD_EXPIRY_ROUND_MS = 3600000, UPLOAD_EXPIRY_PAUSED_MS = 5000 };
 #define UPLOAD_EXPIRY_DAY_US (UINT64_C(86400) * 1000000)
 
 struct upload_expiry {
@@ -73,6 +74,10 @@ static void upload_expiry_due(struct wheel_timer *timer, void *arg)
     struct cluster_settings settings;
     const uint64_t now_us = f->config.now_us();
     (void)timer;
+    if (!monoclock_may_expire()) {
+        loop_timer_after(f->config.loop, &f->timer, UPLOAD_EXPIRY_PAUSED_MS);
+        return;
+    }
     if (cluster_settings_load(&settings, replica_view(f->config.replica)) < 0) {
         loop_timer_after(f->config.loop, &f->timer, UPLOAD_EXPIRY_ROUND_MS);
         return;

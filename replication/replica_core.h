@@ -14,7 +14,8 @@
 /* A struct replica_time for any thread to read. */
 struct replica_time_cells {
     struct atomic_cell log_us, basis, has_majority;
-    int64_t offset_us; /* replication thread only */
+    int64_t offset_us; /* replication thread only, like the next */
+    bool is_doubted;
 };
 
 struct replica {

@@ -11,6 +11,21 @@
 
 enum { REPLICA_TIME_JITTER_US = 1000 }; /* between two readings of the clocks */
 
+static void replica_time_warn(struct replica *r, const struct replica_time *time)
+{
+    const int64_t error_us =
+        (int64_t)(monoclock_system_us() - monoclock_us()) - time->offset_us;
+    const bool is_doubted =
+        time->basis < TRUSTED_TIME_RESUMED || !trusted_time_agree(error_us, 0);
+    if (is_doubted && !r->time.is_doubted)
+        log_warn("time: this node's clock is not trusted; see presencectl cluster time",
+                 LOG_INT("clock_ahead_s", error_us / 1000000),
+                 LOG_BOOL("is_expiry_paused", !time->may_expire));
+    else if (!is_doubted && r->time.is_doubted)
+        log_info("time: this node's clock is trusted again");
+    r->time.is_doubted = is_doubted;
+}
+
 void replica_time_updated(const struct replica_time *time, void *arg)
 {
     struct replica *r = arg;
@@ -20,6 +35,7 @@ void replica_time_updated(const struct replica_time *time, void *arg)
         r->time.offset_us = time->offset_us;
     if (!trusted_time_agree(moved_us, 0))
         log_warn("time: the trusted time has changed", LOG_INT("by_s", moved_us / 1000000));
+    replica_time_warn(r, time);
     monoclock_set_wall(r->time.offset_us, time->earliest_offset_us, time->may_expire);
     atomic_cell_set(&r->time.basis, time->basis);
     atomic_cell_set(&r->time.has_majority, time->has_majority);

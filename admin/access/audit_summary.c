@@ -169,6 +169,8 @@ static const struct summary_row summary_rows[] = {
     {"TelephonyClusterService/ExportTokenKeys", NULL, "export", "exported", " the token keys"},
     {"TelephonyClusterService/Sync", NULL, "sync", "synced",
      " with the telephony cluster[ {name}]"},
+    {"TimeService/Confirm", NULL, "confirm", "confirmed", " the time"},
+    {"TimeService/Get", NULL, "read", "read", " the time"},
     {"UserService/Create", NULL, "add", "added", " the user[ {@user}]"},
     {"UserService/Export", "isArchiveOnly", "export", "exported", " the archive[ of {@user}]"},
     {"UserService/Export", NULL, "export", "exported", " the data[ of {@user}]"},

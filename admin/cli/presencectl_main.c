@@ -10,6 +10,7 @@
 #include "admin/cli/chat/cli_compliance.h"
 #include "admin/cli/cli_verbs.h"
 #include "admin/cli/cluster/cli_backup.h"
+#include "admin/cli/cluster/cli_clock.h"
 #include "admin/cli/cluster/cli_cluster.h"
 #include "admin/cli/cluster/cli_restored.h"
 #include "admin/cli/cluster/cli_schedule.h"
@@ -190,12 +191,12 @@ static void verbs_insert(struct cli_verb *all, size_t *count, const struct cli_v
 static struct cli_verb_table verbs_collect(struct arena *arena)
 {
     const struct cli_verb_table tables[] = {
-        CLI_VERBS(verbs),    cli_room_verbs,       cli_message_verbs,   cli_bulk_verbs,
-        cli_ldap_verbs,      cli_oauth_verbs,      cli_peer_verbs,      cli_sip_verbs,
-        cli_telephony_verbs, cli_access_verbs,     cli_config_verbs,    cli_completion_verbs,
-        cli_sso_verbs,       cli_federation_verbs, cli_push_verbs,      cli_calendar_verbs,
-        cli_ils_verbs,       cli_pws_verbs,        cli_restored_verbs,  cli_schedule_verbs,
-        cli_diag_verbs,      cli_setup_verbs,      cli_compliance_verbs};
+        CLI_VERBS(verbs),    cli_room_verbs,       cli_message_verbs,    cli_bulk_verbs,
+        cli_ldap_verbs,      cli_oauth_verbs,      cli_peer_verbs,       cli_sip_verbs,
+        cli_telephony_verbs, cli_access_verbs,     cli_config_verbs,     cli_completion_verbs,
+        cli_sso_verbs,       cli_federation_verbs, cli_push_verbs,       cli_calendar_verbs,
+        cli_ils_verbs,       cli_pws_verbs,        cli_restored_verbs,   cli_schedule_verbs,
+        cli_diag_verbs,      cli_setup_verbs,      cli_compliance_verbs, cli_clock_verbs};
     const size_t table_count = COUNT_OF(tables);
     size_t max = 0, count = 0;
 

@@ -40,7 +40,7 @@
 enum {
     CONNECT_MS = 1000,   /* timeout for connecting to our own ports */
     FSYNC_SLOW_MS = 100, /* threshold for a synced write, which every commit needs */
-    CLOCK_WARN_MS = 500, /* jump of the wall clock since the start */
+    CLOCK_WARN_MS = 500, /* between the clocks of two nodes */
     CLOCK_FAIL_MS = 2000,
     FILES_MIN = 4096, /* recommended minimum for the open files limit */
 };
@@ -189,17 +189,6 @@ static void check_ports(struct check_report *c)
 static void check_clock(struct check_report *c)
 {
     const struct check_run *run = check_run_of(c);
-    const int64_t wall_ms = (int64_t)(wallclock_us() - c->services->started_us) / 1000;
-    const int64_t boot_ms = (int64_t)(monoclock_ms() - c->services->started_ms);
-    const int64_t jump_ms = wall_ms > boot_ms ? wall_ms - boot_ms : boot_ms - wall_ms;
-    check_report_add(c, "clock.jump",
-                     jump_ms > CLOCK_FAIL_MS   ? FAIL
-                     : jump_ms > CLOCK_WARN_MS ? WARN
-                                               : PASS,
-                     "run a time service such as chrony",
-                     "the clock has jumped by %lld ms since the node started",
-                     (long long)jump_ms);
-
     const struct cluster_node *worst = &run->all.nodes[0];
     for (size_t i = 1; i < run->all.count; i++)
         if (llabs(run->all.nodes[i].clock_ahead_ms) > llabs(worst->clock_ahead_ms))

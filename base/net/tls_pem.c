@@ -11,8 +11,10 @@
 #include <unistd.h>
 
 #include "base/net/tls_context.h"
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/macros.h"
 
 static pthread_once_t pem_once = PTHREAD_ONCE_INIT;
 static int pem_index; /* SSL_CTX ex_data index of the fingerprint; written once */
@@ -91,6 +93,17 @@ static int pem_check_fingerprint(X509_STORE_CTX *store, void *arg)
     const int is_good = X509_verify_cert(store);
     sk_X509_free(trusted);
     return is_good > 0;
+}
+
+static int pem_check_at_earliest(X509_STORE_CTX *store, void *arg)
+{
+    time_t at_s = (time_t)(monoclock_earliest_us() / 1000000);
+    struct tm from;
+    (void)arg;
+    if (ASN1_TIME_to_tm(X509_get0_notBefore(X509_STORE_CTX_get0_cert(store)), &from) == 1)
+        at_s = MAX(at_s, timegm(&from) + 1);
+    X509_STORE_CTX_set_time(store, 0, at_s);
+    return X509_verify_cert(store) > 0;
 }
 
 /* Rejects encrypted keys, for which OpenSSL would prompt on the terminal. arg: a flag to set,
@@ -278,6 +291,8 @@ int tls_pem_load(const struct tls_pem *pem, bool is_client, SSL_CTX *ctx,
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
     else if (!span_is_none(pem->ca))
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, tls_pem_client_checked);
+    if (pem->is_clock_doubted)
+        SSL_CTX_set_cert_verify_callback(ctx, pem_check_at_earliest, NULL);
     if (is_client && pem->ca_fingerprint) {
         uint8_t *copy = OPENSSL_memdup(pem->ca_fingerprint, TLS_PEM_FINGERPRINT_SIZE);
         if (!copy || !SSL_CTX_set_ex_data(ctx, pem_index, copy))

@@ -21,6 +21,9 @@ struct tls_pem {
     /* For a client that has no CA yet: trust the CA in the server's chain that has this
      * fingerprint. That CA must have issued the server's certificate. NULL: use ca. */
     const uint8_t *ca_fingerprint;
+    /* For links over which the nodes compare their clocks. A certificate may be from the
+     * future, and has expired only if it has at monoclock_earliest_us(). */
+    bool is_clock_doubted;
 };
 
 /* Loads the credentials into a context. A server with a ca requests a client certificate but

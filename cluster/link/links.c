@@ -178,7 +178,9 @@ static int links_identify(struct tls_context *tls, struct node_subject *ret_name
 static int links_make_tls(enum tls_context_side side, const struct tls_pem *pem,
                           struct tls_context **ret_tls, struct strbuf *ret_why)
 {
-    const struct tls_context_config config = {.pem = pem,
+    struct tls_pem doubting = *pem;
+    doubting.is_clock_doubted = true;
+    const struct tls_context_config config = {.pem = &doubting,
                                               .alpn = {"h2"},
                                               .session_id_context = "presenced-link",
                                               .is_alpn_required = true,

@@ -376,7 +376,7 @@ static void peering_link_trim(struct peering_link *l)
     change.position = l->acked;
     change.queue_max = c->queue_max;
     if (!l->gate && queue->count > 0) {
-        change.expire_before_us = monoclock_wall_us() - c->expiry_ms * 1000;
+        change.expire_before_us = monoclock_earliest_us() - c->expiry_ms * 1000;
         read_peer_outbox(c->view, l->outbound.peer, MAX(queue->expired, l->acked), &arena,
                          peering_link_note_first, &first);
     }

@@ -31,7 +31,7 @@ static inline const struct check_family *check_family_at(size_t n)
          CHECK_FAMILY_LOCAL_S},
         {"ports", "The listeners", false, CHECK_FAMILY_REMOTE_S},
         {"dns", "The SRV records for clients", true, CHECK_FAMILY_REMOTE_S},
-        {"clock", "Jumps, and offsets between nodes", false, CHECK_FAMILY_LOCAL_S},
+        {"clock", "Jumps, offsets between nodes, the log's time", false, CHECK_FAMILY_LOCAL_S},
         {"disk", "Free space, speed and forecast", false, CHECK_FAMILY_REMOTE_S},
         {"limits", "The limit on open files", false, CHECK_FAMILY_LOCAL_S},
         {"capacity", "Sessions against capacity", true, CHECK_FAMILY_LOCAL_S},

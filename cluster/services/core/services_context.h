@@ -34,7 +34,7 @@ struct services_context {
     struct loop *loop;               /* the admin loop */
     const char *version;
     uint64_t started_ms; /* monoclock */
-    uint64_t started_us; /* wall clock at start, to detect clock jumps */
+    uint64_t started_us; /* wall clock */
     uint16_t admin_port; /* as bound */
     uint64_t call_count; /* open calls; maintained by the server */
     uint64_t hold_count; /* services_context_hold() */

@@ -40,7 +40,7 @@ Admin__Job *job_store_new(const char *type, const char *subject, const char *sub
 
 bool job_store_is_expired(const Admin__Job *job)
 {
-    return job->finished_us && job_expiry_us(job) < wallclock_us();
+    return job->finished_us && job_expiry_us(job) < monoclock_earliest_us();
 }
 
 Admin__Job *job_store_read(const struct statedb_view *view, const char *id, struct arena *arena)

@@ -188,15 +188,17 @@ static void oidc_verify(struct sso_login *login, struct span keys)
 {
     struct oidc_flow *flow = login->state;
     struct sso_document *cache = &login->call->web->sso->keys;
-    flow->terms = (struct oidc_token_terms){.issuer = login->provider->issuer,
-                                            .client_id = login->provider->client_id,
-                                            .nonce = login->id,
-                                            .claim = sso_site_attribute(login->provider),
-                                            .now_s = (int64_t)(wallclock_us() / 1000000),
-                                            .skew_s = login->site.settings->clock_skew_seconds,
-                                            .email = oidc_email_rule(login->provider),
-                                            .domains = login->provider->hosted_domains,
-                                            .domain_count = login->provider->n_hosted_domains};
+    flow->terms =
+        (struct oidc_token_terms){.issuer = login->provider->issuer,
+                                  .client_id = login->provider->client_id,
+                                  .nonce = login->id,
+                                  .claim = sso_site_attribute(login->provider),
+                                  .now_s = (int64_t)(wallclock_us() / 1000000),
+                                  .clock_s = (int64_t)(monoclock_system_us() / 1000000),
+                                  .skew_s = login->site.settings->clock_skew_seconds,
+                                  .email = oidc_email_rule(login->provider),
+                                  .domains = login->provider->hosted_domains,
+                                  .domain_count = login->provider->n_hosted_domains};
     const int rc = oidc_token_verify(span_text(flow->id_token), keys, &flow->terms,
                                      login->call->arena, &flow->identity, &login->claims);
     if (rc == ERR_NOT_FOUND && flow->cache != cache) { /* the keys came from the cache */

@@ -77,6 +77,7 @@ static int saml_judge_response(struct saml_job *job, struct sso_claims *claims)
         return rc;
     }
     job->terms.now_s = (int64_t)(wallclock_us() / 1000000);
+    job->terms.clock_s = (int64_t)(monoclock_system_us() / 1000000);
     return saml_response_read_assertion(strbuf_span(&output), &job->terms, claims) ? 0
                                                                                    : ERR_DENIED;
 }

@@ -8,6 +8,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/macros.h"
 #include "base/util/mem.h"
 #include "proto/auth/jwt/jwt_key.h"
 
@@ -130,6 +131,7 @@ static bool oidc_check_payload(const json_t *payload, const struct oidc_token_te
                                struct sso_claims *claims)
 {
     const double now = (double)terms->now_s, skew = (double)terms->skew_s;
+    const double latest = (double)MAX(terms->now_s, terms->clock_s);
     const double expires = json_number_value(json_object_get(payload, "exp"));
     if (!oidc_is_issuer(oidc_member(payload, "iss"), terms->issuer))
         return sso_claims_refuse(claims, "wrong issuer: \"%.200s\" instead of \"%.200s\"",
@@ -139,8 +141,8 @@ static bool oidc_check_payload(const json_t *payload, const struct oidc_token_te
                                  terms->client_id);
     if (now - skew >= expires)
         return sso_claims_refuse(claims, "the ID token expired %.0f s ago", now - expires);
-    if (now + skew < json_number_value(json_object_get(payload, "iat")) ||
-        now + skew < json_number_value(json_object_get(payload, "nbf")))
+    if (latest + skew < json_number_value(json_object_get(payload, "iat")) ||
+        latest + skew < json_number_value(json_object_get(payload, "nbf")))
         return sso_claims_refuse(claims, "the ID token is not valid yet; check the clocks");
     if (strcmp(oidc_member(payload, "nonce"), terms->nonce) != 0)
         return sso_claims_refuse(claims, "the ID token has another nonce: it is replayed");

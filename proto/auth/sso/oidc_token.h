@@ -24,6 +24,7 @@ struct oidc_token_terms {
     const char *issuer, *client_id, *nonce;
     const char *claim; /* the claim that identifies the user */
     int64_t now_s, skew_s;
+    int64_t clock_s; /* the system clock, which may be right if it is later than now_s */
     enum oidc_token_email email;
     char *const *domains; /* if there are any, the ID token's hd must be one of them */
     size_t domain_count;

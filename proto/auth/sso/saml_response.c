@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/macros.h"
 #include "proto/auth/sso/saml_metadata.h"
 #include "proto/xml/xml_document.h"
 
@@ -162,7 +163,7 @@ static bool saml_check_times(const struct saml_reading *r, const struct xml_node
     if ((from[0] && !saml_metadata_parse_time(from, &from_s)) ||
         (until[0] && !saml_metadata_parse_time(until, &until_s)))
         return sso_claims_refuse(r->claims, "the assertion has a malformed time");
-    if (from[0] && now_s + r->terms->skew_s < from_s)
+    if (from[0] && MAX(now_s, r->terms->clock_s) + r->terms->skew_s < from_s)
         return sso_claims_refuse(
             r->claims, "the assertion is not valid for another %" PRId64 " s; check the clocks",
             from_s - now_s);

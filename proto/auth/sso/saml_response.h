@@ -26,6 +26,7 @@ struct saml_response_terms {
     const char *request_id;
     const char *attribute; /* Name or FriendlyName that identifies the user, or "NameID" */
     int64_t now_s, skew_s;
+    int64_t clock_s; /* the system clock, which may be right if it is later than now_s */
 };
 
 /* Checks the status, the addressing, that there is exactly one assertion, and that

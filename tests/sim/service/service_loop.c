@@ -63,6 +63,26 @@ uint64_t monoclock_wall_us(void)
     return world_us();
 }
 
+uint64_t monoclock_system_us(void)
+{
+    return world_us();
+}
+
+uint64_t monoclock_earliest_us(void)
+{
+    return world_us();
+}
+
+bool monoclock_may_expire(void)
+{
+    return true;
+}
+
+void monoclock_set_wall(int64_t offset_us, int64_t earliest_offset_us, bool may_expire)
+{
+    (void)offset_us, (void)earliest_offset_us, (void)may_expire;
+}
+
 ssize_t getrandom(void *buffer, size_t length, unsigned int flags)
 {
     char *bytes = buffer;

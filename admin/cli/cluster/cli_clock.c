@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/cluster/cli_clock.h"
+
+#include <stdio.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
+#include "presenced/admin/v1/time.pb-c.h"
+
+#define CLOCK_SERVICE "/presenced.admin.v1.TimeService/"
+
+static Admin__ClusterTime *clock_get(struct cli_command *command, int *ret_exit)
+{
+    const Admin__GetTimeRequest request = ADMIN__GET_TIME_REQUEST__INIT;
+    return cli_command_call(command, CLOCK_SERVICE "Get", &request.base,
+                            &admin__cluster_time__descriptor, ret_exit);
+}
+
+static int clock_print(const struct cli_command *command, const Admin__ClusterTime *t)
+{
+    char text[UTC_TIME_SIZE];
+
+    if (!cli_command_print(command, t)) {
+        cli_output_line("cluster's time:  %s UTC (%s%s)",
+                        utc_time_format(t->time_us, UTC_TIME_SQL, text), t->basis,
+                        t->has_majority ? " by most clocks" : "");
+        cli_output_line("system clock:    %s UTC (%s)",
+                        utc_time_format(t->clock_us, UTC_TIME_SQL, text), t->node_name);
+        if (t->log_us)
+            cli_output_line("last log entry:  %s UTC",
+                            utc_time_format(t->log_us, UTC_TIME_SQL, text));
+        cli_output_line("deletion by age: %s", t->is_expiry_paused ? "paused" : "on");
+        if (t->problem[0])
+            cli_output_error(t->hint, "%s", t->problem);
+    }
+    return t->problem[0] ? CLI_EXIT_DEGRADED : CLI_EXIT_OK;
+}
+
+static int clock_show(struct cli_command *command)
+{
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release) Admin__ClusterTime *t = clock_get(command, &exit_code);
+    return t ? clock_print(command, t) : exit_code;
+}
+
+static int clock_confirm(struct cli_command *command)
+{
+    const Admin__ConfirmTimeRequest request = ADMIN__CONFIRM_TIME_REQUEST__INIT;
+    CLEANUP(strbuf_done) struct strbuf what = {0};
+    char text[UTC_TIME_SIZE];
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release) Admin__ClusterTime *before = clock_get(command, &exit_code);
+
+    if (!before)
+        return exit_code;
+    strbuf_printf(&what, "dating and deleting messages by the time %s UTC of node",
+                  utc_time_format(before->clock_us, UTC_TIME_SQL, text));
+    exit_code = cli_command_confirm(command, what.data, before->node_name);
+    for (bool is_first = true; exit_code == CLI_EXIT_OK; is_first = false) {
+        CLEANUP(cli_command_release)
+        Admin__ClusterTime *t =
+            cli_command_call(command, CLOCK_SERVICE "Confirm", &request.base,
+                             &admin__cluster_time__descriptor, &exit_code);
+        if (t && !t->has_wrong_dates)
+            return clock_print(command, t);
+        if (t && is_first)
+            (void)fprintf(stderr, "dating messages back; if interrupted, repeat the command\n");
+    }
+    return exit_code;
+}
+
+static const struct cli_verb clock_verbs[] = {
+    {"cluster", "time", "", "Show the cluster's time, and whether it is trusted.", 0, 0, 0,
+     .run = clock_show},
+    {"cluster", "confirm-time", "[--yes]",
+     "Declare this node's clock right, and correct the dates of messages.", CLI_OPTION_YES, 0,
+     0, .run = clock_confirm},
+};
+
+const struct cli_verb_table cli_clock_verbs = CLI_VERBS(clock_verbs);

@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/time_module.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/sys/log.h"
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_wait.h"
+#include "presenced/admin/v1/time.pb-c.h"
+#include "replication/apply/apply_time.h"
+#include "replication/raft/command.h"
+#include "replication/read/read_node.h"
+#include "replication/read/read_time.h"
+#include "replication/replica.h"
+#include "replication/replica_time.h"
+
+enum {
+    TIME_REPAIR_MS = 5000,        /* of one call */
+    TIME_LOG_AHEAD_US = 10000000, /* twice the tolerance: the leader's clock may differ */
+};
+#define TIME_CONFIRM "presencectl cluster confirm-time"
+
+struct time_state {
+    struct replica_time time;
+    int64_t error_us, log_ahead_us; /* of the system clock and the log, against the time */
+    bool is_guess_logged, has_wrong_dates;
+};
+
+struct time_finding {
+    const char *id;
+    Admin__Finding__State state;
+    const char *text, *fix;
+};
+
+static struct time_state time_state_read(const struct services_context *services)
+{
+    CLEANUP(read_time_done) Store__TimeRow *row = NULL;
+    struct time_state s = {0};
+    replica_time_get(services->replica, &s.time);
+    const uint64_t now_us = wallclock_us();
+    s.error_us = (int64_t)(monoclock_system_us() - now_us);
+    s.log_ahead_us = (int64_t)(s.time.log_us - now_us);
+    if (read_time(replica_view(services->replica), &row) == 1) {
+        s.is_guess_logged = row->doubt_us > 0;
+        s.has_wrong_dates = row->n_periods > 0 && services->node->role == NODE_CONFIG_FULL;
+    }
+    return s;
+}
+
+/* ---- Findings --------------------------------------------------------------------------- */
+
+/* A sentence with a duration in it. */
+static const char *time_sentence(struct arena *arena, const char *before, int64_t us,
+                                 const char *after)
+{
+    static const struct {
+        int64_t seconds;
+        const char *name;
+    } units[] = {{86400, "days"}, {3600, "hours"}, {60, "minutes"}, {1, "s"}};
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const int64_t seconds = (llabs(us) + 500000) / 1000000;
+    size_t i = 0;
+    while (i + 1 < COUNT_OF(units) && seconds < 2 * units[i].seconds)
+        i++;
+    strbuf_printf(&text, "%s %" PRId64 " %s %s", before,
+                  (seconds + units[i].seconds / 2) / units[i].seconds, units[i].name, after);
+    return arena_text(arena, strbuf_span(&text));
+}
+
+static struct time_finding time_judge_clock(const struct time_state *s, struct arena *arena)
+{
+    if (trusted_time_agree(s->error_us, 0))
+        return (struct time_finding){"clock.jump", CHECK_REPORT_PASS,
+                                     "the clock agrees with the cluster's time", NULL};
+    return (struct time_finding){
+        "clock.jump", CHECK_REPORT_FAIL,
+        time_sentence(arena, "the clock is", s->error_us,
+                      s->error_us > 0 ? "ahead of the cluster's time, and is not used"
+                                      : "behind the cluster's time, and is not used"),
+        s->time.has_majority ? "set this node's clock, and run a time service such as chrony"
+                             : "set this node's clock; if it is right: " TIME_CONFIRM};
+}
+
+static struct time_finding time_judge_expiry(const struct time_state *s, struct arena *arena)
+{
+    const char *fix = "check the clocks; if this node's is right: " TIME_CONFIRM;
+    if (s->time.basis == TRUSTED_TIME_GUESSED)
+        return (struct time_finding){
+            "clock.confirmed", CHECK_REPORT_WARN,
+            time_sentence(arena, "deletion by age is paused: the clock is",
+                          s->time.offset_us - s->time.earliest_offset_us,
+                          "past the last trusted time, and no other clock confirms it"),
+            fix};
+    if (!s->time.may_expire)
+        return (struct time_finding){
+            "clock.confirmed", CHECK_REPORT_WARN,
+            "deletion by age is paused until a majority or an operator confirms the time", fix};
+    return (struct time_finding){"clock.confirmed", CHECK_REPORT_PASS,
+                                 s->time.has_majority
+                                     ? "most clocks agree on the time"
+                                     : "the time follows the last trusted time",
+                                 NULL};
+}
+
+static struct time_finding time_judge_log(const struct time_state *s, struct arena *arena)
+{
+    if (s->log_ahead_us > TIME_LOG_AHEAD_US)
+        return (struct time_finding){
+            "clock.log", CHECK_REPORT_FAIL,
+            time_sentence(arena, "the log's time is", s->log_ahead_us,
+                          "ahead of the clocks, and new messages get that time"),
+            "check the clocks; if this node's is right: " TIME_CONFIRM};
+    if (s->has_wrong_dates)
+        return (struct time_finding){
+            "clock.log", CHECK_REPORT_FAIL,
+            "the log's time was set back; messages from before that are dated too late",
+            "check the clocks, then date them back: " TIME_CONFIRM};
+    return (struct time_finding){"clock.log", CHECK_REPORT_PASS,
+                                 "the log's time is not ahead of the clocks", NULL};
+}
+
+static struct time_finding (*const time_judges[])(const struct time_state *, struct arena *) = {
+    time_judge_clock, time_judge_log, time_judge_expiry};
+
+static void time_check(struct check_report *report)
+{
+    const struct time_state s = time_state_read(report->services);
+    for (size_t i = 0; i < COUNT_OF(time_judges); i++) {
+        const struct time_finding f = time_judges[i](&s, &report->arena);
+        check_report_add(report, f.id, f.state, f.fix, "%s", f.text);
+    }
+}
+
+/* ---- The service ------------------------------------------------------------------------- */
+
+static void time_answer(struct rpc_call *call)
+{
+    static const char *const bases[] = {[TRUSTED_TIME_ESTIMATED] = "estimated",
+                                        [TRUSTED_TIME_GUESSED] = "guessed",
+                                        [TRUSTED_TIME_RESUMED] = "resumed",
+                                        [TRUSTED_TIME_CONFIRMED] = "confirmed"};
+    const struct services_context *services = services_context_of(call);
+    const struct time_state s = time_state_read(services);
+    Admin__ClusterTime answer = ADMIN__CLUSTER_TIME__INIT;
+
+    answer.node_name = UNCONST(services->node->name);
+    answer.clock_us = monoclock_system_us();
+    answer.time_us = wallclock_us();
+    answer.log_us = s.time.log_us;
+    answer.basis = UNCONST(bases[s.time.basis]);
+    answer.has_majority = s.time.has_majority;
+    answer.is_expiry_paused = !s.time.may_expire;
+    answer.has_wrong_dates = s.has_wrong_dates;
+    for (size_t i = 0; i < COUNT_OF(time_judges) && !answer.problem[0]; i++) {
+        const struct time_finding f = time_judges[i](&s, &call->arena);
+        if (f.state != CHECK_REPORT_PASS) {
+            answer.problem = UNCONST(f.text);
+            answer.hint = UNCONST(f.fix);
+        }
+    }
+    rpc_call_finish(call, &answer.base);
+}
+
+static void time_handle_get(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    time_answer(call);
+}
+
+static void time_repair(struct rpc_call *call, const Store__Result *result)
+{
+    const uint64_t *until_ms = call->user;
+    Store__TimeRepair step = STORE__TIME_REPAIR__INIT;
+
+    step.rows_max = APPLY_TIME_ROWS_MAX;
+    if (result && result->outcome != STORE__RESULT__OUTCOME__DONE)
+        rpc_call_fail(call, RPC_STATUS_ABORTED, "presencectl cluster time",
+                      "the leader does not trust the time any more");
+    else if (result && (!result->has_more || monoclock_ms() >= *until_ms))
+        time_answer(call);
+    else
+        services_propose(call, STORE_COMMAND(TIME_REPAIR, time_repair, &step), time_repair);
+}
+
+static bool time_is_outvoted(struct rpc_call *call, const struct time_state *s)
+{
+    if (!s->time.has_majority || trusted_time_agree(s->error_us, 0))
+        return false;
+    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                  "set the wrong clocks; the cluster follows the majority", "%s",
+                  time_sentence(&call->arena, "this node's clock is", s->error_us,
+                                "off from the clocks of most nodes"));
+    return true;
+}
+
+static bool time_has_level(struct rpc_call *call)
+{
+    return read_node_has_level(replica_view(services_context_of(call)->replica),
+                               READ_TIME_LEVEL);
+}
+
+/* Goes on once this node and the log have the confirmed time. */
+static bool time_is_taken(struct rpc_call *call)
+{
+    const struct time_state s = time_state_read(services_context_of(call));
+    if (time_is_outvoted(call, &s))
+        return true;
+    if (s.time.basis != TRUSTED_TIME_CONFIRMED || !trusted_time_agree(s.error_us, 0) ||
+        s.is_guess_logged || s.log_ahead_us > TIME_LOG_AHEAD_US)
+        return false;
+    if (!time_has_level(call)) {
+        time_answer(call);
+        return true;
+    }
+    /* A leader with an earlier time has not heard of the confirmation yet. */
+    if (-s.log_ahead_us > TRUSTED_TIME_RECORD_US + TIME_LOG_AHEAD_US)
+        return false;
+    uint64_t *until_ms = call->user = arena_zeroed(&call->arena, sizeof(*until_ms));
+    *until_ms = monoclock_ms() + TIME_REPAIR_MS;
+    time_repair(call, NULL);
+    return true;
+}
+
+static void time_handle_confirm(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const struct services_context *services = services_context_of(call);
+    const struct time_state s = time_state_read(services);
+    (void)request;
+
+    if (time_is_outvoted(call, &s) || !services_propose_has_quorum(call))
+        return;
+    if (services->node->role != NODE_CONFIG_FULL || s.time.log_us == 0) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
+                      "only a full node of a cluster can confirm the time");
+        return;
+    }
+    if (s.log_ahead_us - s.error_us > TIME_LOG_AHEAD_US && !time_has_level(call)) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "upgrade all nodes first",
+                      "a node's version cannot set the log's time back");
+        return;
+    }
+    log_info("time: an operator confirms this node's clock",
+             LOG_INT("clock_ahead_s", s.error_us / 1000000));
+    replica_time_confirm(services->replica);
+    services_wait_start(call, time_is_taken, "the leader has not taken this node's time");
+}
+
+/* ---- The module ------------------------------------------------------------------------- */
+
+static double time_metric_error(void *arg)
+{
+    (void)arg;
+    return (double)(int64_t)(monoclock_system_us() - wallclock_us()) / 1e6;
+}
+
+static double time_metric_paused(void *arg)
+{
+    (void)arg;
+    return !monoclock_may_expire();
+}
+
+static void *time_open(struct services_context *services)
+{
+    (void)services;
+    (void)metric_gauge_fn("clock_error_seconds",
+                          "How far the system clock is ahead of the time that the node trusts.",
+                          time_metric_error, NULL);
+    (void)metric_gauge_fn("clock_expiry_paused",
+                          "1 while nothing is deleted by age, because the time is in doubt.",
+                          time_metric_paused, NULL);
+    return NULL;
+}
+
+static const struct rpc_method time_methods[] = {
+    SERVICES_METHOD("TimeService", "Get", get_time_request, cluster_time, VIEWER,
+                    time_handle_get),
+    SERVICES_METHOD("TimeService", "Confirm", confirm_time_request, cluster_time, ADMIN,
+                    time_handle_confirm),
+};
+
+static const struct check_report_family time_checks[] = {{"clock", time_check, true}};
+
+const struct services_module time_module = {SERVICES_METHODS(time_methods),
+                                            SERVICES_CHECKS(time_checks), .open = time_open};
