@@ -25,6 +25,10 @@ enum {
     CONNECTION_IDLE_MARGIN_MS = 60000,
     CONNECTION_PROBE_S = 8,
     CONNECTION_SILENCE_MS = 32000,
+    /* An outgoing connection whose requests go unanswered takes no new ones after the first
+     * time, and ends after the second, when their transactions have timed out. */
+    CONNECTION_SUSPECT_MS = 8000,
+    CONNECTION_UNANSWERED_MS = 40000,
     CONNECTION_TRUNK_OUTPUT_MAX = 64 << 20, /* one trunk carries the dialogs of many phones */
 };
 
@@ -44,6 +48,7 @@ struct sip_connection {
 
     /* For outgoing connections. */
     struct dial *dial;
+    uint64_t asked_ms; /* of the first request since anything was received, or 0 */
     struct strbuf key, held;
     char *tls_name, *tls_ca;
 };
@@ -101,6 +106,8 @@ static uint64_t connection_deadline(const struct sip_connection *c)
         return c->opened_ms + timeout_ms;
     if (c->message_ms)
         return c->message_ms + timeout_ms;
+    if (c->asked_ms)
+        return c->asked_ms + CONNECTION_UNANSWERED_MS;
     return c->active_ms + context->settings->sip_expires_max_ms + CONNECTION_IDLE_MARGIN_MS;
 }
 
@@ -163,6 +170,7 @@ static void connection_received(struct span bytes, void *arg)
     struct sip_connection *c = arg;
     struct loop *loop = c->transport->context->loop;
     c->active_ms = loop_now_ms(loop);
+    c->asked_ms = 0;
     const bool is_inside =
         c->websocket ? connection_read_websocket(c, bytes) : connection_read_stream(c, bytes);
     if (is_inside && !c->message_ms) {
@@ -318,7 +326,9 @@ struct sip_connection *sip_connection_to(struct sip_transport *transport,
         strbuf_add_text(&key, peer->tls_name);
     }
     struct sip_connection *c = hashmap_find(&transport->outgoing, strbuf_span(&key));
-    if (connection_is_usable(c))
+    if (connection_is_usable(c) &&
+        (!c->asked_ms ||
+         loop_now_ms(transport->context->loop) - c->asked_ms < CONNECTION_SUSPECT_MS))
         return c;
     c = connection_new(transport, &hop);
     if (!c)
@@ -361,6 +371,12 @@ void sip_connection_write(struct sip_connection *connection, struct span bytes,
     if (!waiter)
         return;
     LIST_INSERT_HEAD(&connection->waiters, waiter, entry);
+    if (connection->key.size == 0 || connection->asked_ms)
+        return;
+    connection->asked_ms = connection->active_ms;
+    if (connection->stream)
+        wheel_set(loop_wheel(connection->transport->context->loop), &connection->timer,
+                  connection_deadline(connection));
 }
 
 void sip_connection_stop_waiting(struct sip_connection_waiter *waiter)

@@ -35,7 +35,7 @@ struct sip_connection *sip_connection_find(const struct sip_transport *transport
                                            const struct sip_hop *hop);
 
 /* An existing or new connection to the peer; NULL at the connection limit. Not for
- * WebSocket. */
+ * WebSocket. A connection that has gone silent is replaced. */
 struct sip_connection *sip_connection_to(struct sip_transport *transport,
                                          const struct sip_connection_peer *peer);
 
