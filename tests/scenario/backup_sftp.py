@@ -14,17 +14,20 @@ from cases import case, expect
 from server import Server
 
 started = contextlib.ExitStack()
+OLD_ALGORITHMS = """Ciphers aes128-cbc
+MACs hmac-sha1
+KexAlgorithms diffie-hellman-group14-sha1
+HostKeyAlgorithms ssh-rsa"""
 SERVERS = [
     ("Ciphers aes256-ctr\nMACs hmac-sha2-512-etm@openssh.com", ["ed25519"]),
     ("Ciphers aes128-gcm@openssh.com", ["ecdsa"]),
-    ("Ciphers chacha20-poly1305@openssh.com\nKexAlgorithms curve25519-sha256", ["ed25519"]),
+    (
+        "Ciphers chacha20-poly1305@openssh.com\nKexAlgorithms curve25519-sha256",
+        ["ed25519"],
+    ),
     ("HostKeyAlgorithms rsa-sha2-512", ["rsa"]),
     ("", ["rsa", "ecdsa", "ed25519"]),
-    (
-        "Ciphers aes128-cbc\nMACs hmac-sha1\nKexAlgorithms diffie-hellman-group14-sha1\n"
-        "HostKeyAlgorithms ssh-rsa",
-        ["rsa"],
-    ),
+    (OLD_ALGORITHMS, ["rsa"]),
 ]
 
 
@@ -39,7 +42,9 @@ def back_up(server, fingerprint, key=None):
     passphrase.write_text("a long passphrase")
     target = ("--target", server.url("/~"), "--host-key", fingerprint)
     secrets = ("--private-key-file", key or server.key, "--passphrase-file", passphrase)
-    node().ctl("backupschedule", "add", "remote", *target, *secrets, "--enabled", "false")
+    node().ctl(
+        "backupschedule", "add", "remote", *target, *secrets, "--enabled", "false"
+    )
     try:
         for verb in ("run", "verify"):
             if (done := node().ctl("backup", verb, may_fail=True)).returncode:
@@ -60,7 +65,9 @@ def hardened_and_old_servers_work_with_any_of_their_host_keys():
 
 @case
 def no_login_is_tried_unless_a_host_key_matches():
-    with contextlib.closing(sshd.Sshd("LogLevel DEBUG", ["ecdsa", "ed25519", "rsa"])) as server:
+    with contextlib.closing(
+        sshd.Sshd("LogLevel DEBUG", ["ecdsa", "ed25519", "rsa"])
+    ) as server:
         error = back_up(server, "SHA256:" + "A" * 43)
         expect(error and "has changed" in error and server.fingerprint in error, error)
         expect("userauth-request" not in (server.folder / "log").read_text())
@@ -78,11 +85,31 @@ def a_failed_negotiation_names_the_algorithms():
 @case
 def every_format_of_a_private_key_logs_in():
     with contextlib.closing(sshd.Sshd()) as server:
-        for kind, form in (("rsa", "RFC4716"), ("rsa", "PEM"), ("ecdsa", "PEM"), ("ecdsa", "PKCS8")):
+        for kind, form in (
+            ("rsa", "RFC4716"),
+            ("rsa", "PEM"),
+            ("ecdsa", "PEM"),
+            ("ecdsa", "PKCS8"),
+        ):
             key = server.folder / f"{kind}-{form}"
             size = "2048" if kind == "rsa" else "384"
-            sshd.run("ssh-keygen", "-q", "-t", kind, "-b", size, "-m", form, "-N", "", "-f", key)
-            server.key.with_suffix(".pub").write_text(key.with_suffix(".pub").read_text())
+            sshd.run(
+                "ssh-keygen",
+                "-q",
+                "-t",
+                kind,
+                "-b",
+                size,
+                "-m",
+                form,
+                "-N",
+                "",
+                "-f",
+                key,
+            )
+            server.key.with_suffix(".pub").write_text(
+                key.with_suffix(".pub").read_text()
+            )
             error = back_up(server, server.fingerprint, key)
             expect(error is None, kind, form, error)
 

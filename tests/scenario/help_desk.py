@@ -11,7 +11,6 @@ import io
 import json
 import pathlib
 import re
-import socket
 import subprocess
 import sys
 import time
@@ -24,8 +23,16 @@ import tokens
 from boshwire import BoshWire
 from cases import case, expect, wait_for
 from jobs import add_directory
-from provisioning import add_app_user, ctl_json, findings, login_of, uds_url, web_session
-from server import PASSWORD, Cluster, Server, free_address, make_certificate
+from provisioning import (
+    add_app_user,
+    ctl_json,
+    findings,
+    login_of,
+    uds_url,
+    web_session,
+)
+from rsyslog import Rsyslog
+from server import PASSWORD, Cluster, Server
 from slapd import Slapd, person, person_dn
 from webwire import WebWire
 from wire import SASL, Wire, can_sign_in, signed_in
@@ -447,59 +454,6 @@ def journal_lines_have_priorities():
             node.stop()
             lines = [line for line in node.log.read_text().splitlines() if '"level":"info"' in line]
             expect(lines and all(line.startswith(prefix + "{") for line in lines), lines)
-
-
-class Rsyslog:
-    """Takes only clients with a certificate of the test CA."""
-
-    def __init__(self, pki, folder):
-        self.address, self.folder, self.process = free_address(), folder, None
-        make_certificate(pki, "syslog", "/CN=syslog", f"subjectAltName=IP:{self.address}")
-        make_certificate(pki, "sender", "/CN=sender", "extendedKeyUsage=clientAuth")
-        (folder / "received").touch()
-        (folder / "rsyslog.conf").write_text(f"""
-            global(workDirectory="{folder}" defaultNetstreamDriverCAFile="{pki}/ca.pem"
-                   defaultNetstreamDriverCertFile="{pki}/syslog.pem"
-                   defaultNetstreamDriverKeyFile="{pki}/syslog.key")
-            module(load="imtcp" streamDriver.name="ossl" streamDriver.mode="1"
-                   streamDriver.authMode="x509/certvalid")
-            input(type="imtcp" address="{self.address}" port="6514" ruleset="audit")
-            template(name="fields" type="string"
-                     string="%protocol-version% %pri% %hostname% %app-name% %msgid% %msg%\\n")
-            ruleset(name="audit") {{
-                action(type="omfile" file="{folder}/received" template="fields")
-            }}
-            action(type="omfile" file="{folder}/rsyslog.log")
-            """)
-
-    def start(self):
-        self.process = subprocess.Popen(
-            [
-                "/usr/sbin/rsyslogd",
-                "-n",
-                "-f",
-                self.folder / "rsyslog.conf",
-                "-i",
-                self.folder / "rsyslog.pid",
-            ],
-            stderr=subprocess.DEVNULL,
-        )
-
-        def listens():
-            with socket.socket() as probe:
-                return probe.connect_ex((self.address, 6514)) == 0
-
-        wait_for("rsyslog", listens)
-
-    def received(self, text):
-        return [
-            line for line in (self.folder / "received").read_text().splitlines() if text in line
-        ]
-
-    def close(self):
-        if self.process:
-            self.process.kill()
-            self.process.wait()
 
 
 @case

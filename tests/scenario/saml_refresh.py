@@ -12,7 +12,13 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import tokens
 from cases import case, expect, wait_for
-from identity_provider import Login, OidcProvider, SamlProvider, instant, wait_for_provider
+from identity_provider import (
+    Login,
+    OidcProvider,
+    SamlProvider,
+    instant,
+    wait_for_provider,
+)
 from provisioning import ctl_json, findings
 from server import Cluster
 
@@ -71,7 +77,9 @@ def an_unknown_key_causes_one_refresh():
         fetches, end = len(web.requests), time.monotonic() + 3
         while time.monotonic() < end:
             expect(not logs_in(node, old), "the withdrawn key is still trusted")
-        expect(len(web.requests) <= fetches + 1, "refreshes are not limited", web.requests)
+        expect(
+            len(web.requests) <= fetches + 1, "refreshes are not limited", web.requests
+        )
 
 
 @case
@@ -88,7 +96,9 @@ def a_failed_refresh_keeps_the_metadata_and_is_reported():
             (good, ""),
         ]):  # fmt: skip
             web.saml_metadata = document
-            node.ctl("idp", "update", "corp", "--scopes", f"openid {number}")  # fetches it
+            node.ctl(
+                "idp", "update", "corp", "--scopes", f"openid {number}"
+            )  # fetches it
 
             def is_reported(words=words):
                 text = findings(node, "sso").get("sso.metadata", "")
