@@ -114,6 +114,8 @@ static bool foreign_forward_pong(const struct federation_input *in)
     struct federation_input pong = *in;
 
     if (in->stanza.kind != STANZA_IQ || stanza_may_answer(&in->stanza) ||
+        im_peer_of(in->context->im, in->stanza.to) ||
+        im_peer_of(in->context->im, in->stanza.from) != ROUTING_FEDERATION ||
         !span_is_none(in->to.local) || !span_has_prefix(in->stanza.id, prefix))
         return false;
     strbuf_add_text(&id, FEDERATION_ROUTE_PONG_ID);
@@ -281,12 +283,12 @@ void federation_input_take(struct federation_input *in)
     (void)delay_strip(in->stanza.node, foreign_is_our_domain, c);
     (void)stanza_id_strip(in->stanza.node, foreign_is_our_domain, c);
     (void)carbons_strip(in->stanza.node);
+    if (foreign_forward_pong(in))
+        return;
     /* A peer cluster accepts stanzas only from this cluster's own users. */
     if (im_peer_of(c->im, in->stanza.to) ||
         im_peer_of(c->im, in->stanza.from) != ROUTING_FEDERATION)
         federation_input_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
-    else if (foreign_forward_pong(in))
-        return;
     else if (rooms_is(c->im, in->stanza.to))
         federation_room_input_take(in);
     else if (span_is_none(in->to.local))

@@ -132,7 +132,8 @@ static int ssh_conn_exchange_keys(struct ssh_conn *c, const char *address, const
 static int ssh_conn_connect(struct ssh_conn *c)
 {
     const struct span server = c->target->location.server;
-    CLEANUP(mem_release) char *text = mem_text(server.ptr, server.size);
+    char text[TARGET_LOCATION_MAX + 1];
+    (void)snprintf(text, sizeof(text), "%.*s", SPAN_ARG(server));
     char *host = text + (text[0] == '[');
     char *end = host + strcspn(host, host == text ? ":" : "]");
     const char *port = strchr(end, ':') ? strchr(end, ':') + 1 : "22";
