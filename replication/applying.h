@@ -10,7 +10,6 @@
 /* The name of a command in store.proto, such as "message_put"; static. command may be NULL. */
 const char *applying_kind(const Store__Command *command);
 
-/* The command is borrowed until applying_end(). */
 void applying_begin(uint64_t index, const Store__Command *command);
 void applying_end(void);
 

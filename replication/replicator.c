@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/replicator.h"
 
+#include <inttypes.h>
+
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -12,7 +14,6 @@
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_flush.h"
-#include <inttypes.h>
 
 enum {
     HELD_SIZE_MAX = 64 << 20, /* log bytes cached in memory for followers */

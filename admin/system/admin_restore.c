@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/admin_restore.h"
 
+#include <errno.h>
+
 #include "admin/system/admin_cluster.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
@@ -19,8 +21,6 @@
 #include "replication/replica.h"
 #include "replication/snapshot/backup_restore.h"
 #include "replication/snapshot/checkpoint_install.h"
-#include <errno.h>
-
 enum { RESTORE_FORMAT = 1 + COMMAND_LEVEL }; /* highest supported format (backup.proto) */
 
 /* After the last chunk: waits for the restored cluster to start. */

@@ -12,6 +12,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/cluster.h"
+#include "cluster/ha/state_repair.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "presenced/admin/v1/admin.pb-c.h"
@@ -82,6 +83,8 @@ void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
     if (hooks->session_count)
         report->session_count = hooks->session_count(&report->client_count, hooks->arg);
     report_trouble(report, "", "");
+    if (!status.is_failed && state_repair_describe(replica, report))
+        return;
     report->impairment = status.health.reason;
     report->is_releasing = status.health.is_releasing;
     if (status.is_failed)

@@ -3,9 +3,10 @@
 
 #include "admin/core/admin_fanout.h"
 #include "base/event/loop.h"
-#include "base/sys/log.h"
+#include "base/event/pool.h"
 #include "base/sys/metric.h"
-#include "base/util/err.h"
+#include "base/sys/monoclock.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/ha/state_repair.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -16,13 +17,24 @@
 #include "replication/replica_repair.h"
 #include "replication/state/scrub.h"
 
-enum { SCRUB_POLL_MS = 500 };
+enum {
+    SCRUB_POLL_MS = 500,
+    SCRUB_FIRST_MS =
+        600000, /* no pass begins this soon after a start, unless it is asked for */
+};
+#define SCRUB_PERIOD_US                                                                        \
+    (UINT64_C(86400) * 1000000) /* between the starts of two passes, at least */
 
 struct scrub_service {
     struct services_context *services;
-    struct scrub *scrub; /* NULL: its thread could not start */
+    struct scrub *scrub; /* the pool's while is_working */
+    struct pool *pool;   /* one thread, from the first step on */
+    struct pool_job job;
+    bool is_working, is_starting, is_asked, is_closed;
+    uint64_t step_ms, step_size; /* when the last step began, and the bytes that it read */
+    struct scrub_status status;
     struct wheel_timer timer;
-    struct metric *state_damaged, *log_damaged, *remaining, *finished;
+    struct metric *state_damaged, *log_damaged, *read_bytes, *remaining, *finished;
 };
 
 void scrub_module_check(struct check_report *report)
@@ -41,16 +53,15 @@ void scrub_module_check(struct check_report *report)
 static Admin__Scrub *scrub_describe(struct rpc_call *call, const struct scrub_service *s)
 {
     Admin__Scrub *own = arena_zeroed(&call->arena, sizeof(*own));
-    struct scrub_status status;
     struct replica_repair_status damage;
-    scrub_get_status(s->scrub, &status);
+    const bool is_due = s->is_asked || s->is_starting;
     replica_repair_status(s->services->replica, &damage);
     admin__scrub__init(own);
     own->node = UNCONST(s->services->node->name);
-    own->is_running = status.is_running;
-    own->size = status.size;
-    own->verified_size = status.verified_size;
-    own->finished_us = status.finished_us;
+    own->is_running = is_due || s->status.is_running;
+    own->size = s->status.size;
+    own->verified_size = is_due ? 0 : s->status.verified_size;
+    own->finished_us = s->status.finished_us;
     if (damage.is_state_damaged)
         own->damaged_file =
             rpc_call_text(call, damage.state_file[0] ? damage.state_file : "statedb");
@@ -74,18 +85,13 @@ static void scrub_merge(struct rpc_call *call, struct admin_fanout_answers answe
 
 static void scrub_answer(struct rpc_call *call, const Admin__ScrubRequest *ask, bool starts)
 {
-    const struct scrub_service *s =
-        services_module_state(services_context_of(call), &scrub_module);
+    struct scrub_service *s = services_module_state(services_context_of(call), &scrub_module);
     bool is_here = false;
     if (!admin_fanout_select(call, ask->node, &is_here))
         return;
-    if (is_here && !s->scrub) {
-        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "check the node's log",
-                      "the scrub is not running");
-        return;
-    }
-    if (is_here && starts)
-        scrub_start(s->scrub);
+    s->is_asked |= is_here && starts;
+    if (s->is_asked && !s->is_closed)
+        loop_timer_after(s->services->loop, &s->timer, 0);
     call->user = is_here ? scrub_describe(call, s) : NULL;
     admin_fanout_ask(call, &(struct admin_fanout){
                                .node = ask->node, .with_witnesses = true, .done = scrub_merge});
@@ -103,30 +109,71 @@ static void scrub_api_start(struct rpc_call *call, const ProtobufCMessage *reque
 
 /* ---- The module -------------------------------------------------------------------------- */
 
-static uint64_t scrub_rate_of(const struct services_context *services)
+static void scrub_work(struct pool_job *job)
+{
+    struct scrub_service *s = CONTAINER_OF(job, struct scrub_service, job);
+    if (s->is_starting)
+        scrub_start(s->scrub);
+    s->step_size = scrub_step(s->scrub);
+}
+
+static void scrub_worked(struct message *self, void *owner)
+{
+    struct scrub_service *s = CONTAINER_OF(self, struct scrub_service, job.done);
+    (void)owner;
+    s->is_working = s->is_starting = false;
+    s->status = scrub_get_status(s->scrub);
+    metric_add(s->read_bytes, (int64_t)s->step_size);
+    if (!s->is_closed)
+        loop_timer_after(s->services->loop, &s->timer, 0);
+    services_context_release(s->services);
+}
+
+static void scrub_job_kept(struct message *self)
+{
+    (void)self; /* embedded in the service */
+}
+
+/* Starts the next step if it is due. Returns the time until the next look. */
+static uint64_t scrub_advance(struct scrub_service *s)
 {
     struct cluster_settings settings;
-    cluster_settings_get(&settings, replica_view(services->replica));
-    return settings.scrub_rate;
+    const uint64_t now_ms = monoclock_ms();
+    /* The difference wraps around if the clock has gone back. */
+    s->is_asked |= !s->status.is_running &&
+                   now_ms - s->services->started_ms >= SCRUB_FIRST_MS &&
+                   monoclock_wall_us() - s->status.began_us >= SCRUB_PERIOD_US;
+    if (!s->is_asked && !s->status.is_running)
+        return SCRUB_POLL_MS;
+    cluster_settings_get(&settings, replica_view(s->services->replica));
+    const uint64_t due_ms = s->step_ms + s->step_size * 1000 / settings.scrub_rate;
+    if (!s->is_asked && now_ms < due_ms)
+        return MIN(due_ms - now_ms, (uint64_t)SCRUB_POLL_MS);
+    if (!s->pool && pool_new(1, 1, &s->pool) < 0)
+        return SCRUB_POLL_MS;
+    s->job = (struct pool_job){.done = {.deliver = scrub_worked, .discard = scrub_job_kept},
+                               .work = scrub_work,
+                               .home = s->services->loop};
+    s->is_starting = s->is_asked;
+    s->step_ms = now_ms;
+    s->is_working = pool_submit(s->pool, &s->job) == 0;
+    s->is_asked &= !s->is_working;
+    if (s->is_working)
+        services_context_hold(s->services);
+    return SCRUB_POLL_MS;
 }
 
 static void scrub_poll(struct wheel_timer *timer, void *arg)
 {
-    const struct scrub_service *s = arg;
-    struct scrub_status status = {0};
+    struct scrub_service *s = arg;
     struct replica_repair_status damage;
-    if (s->scrub) {
-        scrub_set_rate(s->scrub, scrub_rate_of(s->services));
-        scrub_get_status(s->scrub, &status);
-    }
     replica_repair_status(s->services->replica, &damage);
     metric_set(s->state_damaged, damage.is_state_damaged);
     metric_set(s->log_damaged, damage.is_log_damaged);
-    metric_set(
-        s->remaining,
-        status.is_running ? (double)(status.size - MIN(status.size, status.verified_size)) : 0);
-    metric_set(s->finished, (double)status.finished_us / 1e6);
-    loop_timer_after(s->services->loop, timer, SCRUB_POLL_MS);
+    metric_set(s->remaining, (double)(s->status.size - s->status.verified_size));
+    metric_set(s->finished, (double)s->status.finished_us / 1e6);
+    loop_timer_after(s->services->loop, timer,
+                     s->is_working ? SCRUB_POLL_MS : scrub_advance(s));
 }
 
 static void *scrub_service_open(struct services_context *services)
@@ -141,10 +188,9 @@ static void *scrub_service_open(struct services_context *services)
         metric_gauge("scrub_remaining_bytes", "Bytes that the running scrub has yet to read.");
     s->finished = metric_gauge("scrub_finished_timestamp_seconds",
                                "When the last complete scrub ended; 0: never.");
-    const int rc = scrub_open(replica_view(services->replica), services->node->data_dir,
-                              scrub_rate_of(services), &s->scrub);
-    if (rc < 0)
-        log_error("store: the scrub cannot start", LOG_RC(rc));
+    s->read_bytes = metric_counter("scrub_read_bytes_total", "Bytes that the scrub has read.");
+    s->scrub = scrub_open(replica_view(services->replica), services->node->data_dir);
+    s->status = scrub_get_status(s->scrub);
     loop_timer_after(services->loop, &s->timer, 0);
     return s;
 }
@@ -152,13 +198,16 @@ static void *scrub_service_open(struct services_context *services)
 static void scrub_service_close(void *state)
 {
     struct scrub_service *s = state;
+    s->is_closed = true;
     wheel_cancel(loop_wheel(s->services->loop), &s->timer);
 }
 
 static void scrub_service_free(void *state)
 {
-    scrub_close(((struct scrub_service *)state)->scrub);
-    free(state);
+    struct scrub_service *s = state;
+    pool_free(s->pool);
+    scrub_close(s->scrub);
+    free(s);
 }
 
 static const struct rpc_method scrub_methods[] = {

@@ -67,7 +67,9 @@ void self_check_step(struct self_check *s, const struct self_check_input *in)
     /* A node that is still catching up would fail again at once. */
     const bool is_recovering = v->reason && s->behind_ms > 0;
     s->clear_ms = cause || is_recovering ? 0 : s->clear_ms + SELF_CHECK_STEP_MS;
-    if (cause || s->clear_ms >= s->hold_ms)
+    /* Unlike the other causes, damage does not come back by itself. */
+    if (cause || s->clear_ms >=
+                     (v->reason == IMPAIRMENT_STATE_DAMAGED ? SELF_CHECK_STEP_MS : s->hold_ms))
         v->reason = cause;
     v->is_releasing = v->reason == IMPAIRMENT_DUPLICATE || (v->reason && o.can_serve);
     v->has_quorum_elsewhere = o.has_quorum;

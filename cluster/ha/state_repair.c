@@ -5,6 +5,7 @@
 
 #include "base/sys/log.h"
 #include "cluster/ha/node_view.h"
+#include "cluster/ha/self_check.h"
 #include "replication/replica.h"
 #include "replication/replica_repair.h"
 #include "replication/state/statedb_damage.h"
@@ -42,8 +43,7 @@ void state_repair_plan(struct state_repair *r, uint64_t self,
         r->seen_ms = now_ms;
     if (must_wait)
         r->source = 0;
-    else if (source != 0 || is_source_damaged ||
-             now_ms - r->seen_ms >= STATE_REPAIR_PATIENCE_MS)
+    else if (source != 0 || is_source_damaged || now_ms - r->seen_ms >= STATE_REPAIR_TIMEOUT_MS)
         r->source = source;
 }
 
@@ -56,7 +56,7 @@ static size_t repair_others(const struct node_view *view, const struct replica_g
     for (size_t i = 0; i < group->member_count; i++) {
         const struct node_view_sighting *seen = node_view_sighting(view, group->members[i].id);
         if (!seen || seen->id == view->self || !seen->is_up || seen->heard_ms == 0 ||
-            now_ms - seen->heard_ms >= STATE_REPAIR_PATIENCE_MS)
+            now_ms - seen->heard_ms >= STATE_REPAIR_TIMEOUT_MS)
             continue;
         const Store__NodeRow *row = node_view_find(view, seen->id);
         const bool is_witness = row && row->role == STORE__NODE_ROLE__NODE_WITNESS;
@@ -80,9 +80,13 @@ bool state_repair_look(struct state_repair *r, const struct node_view *view,
     replica_repair_status(replica, &status);
     statedb_damage_set_replaceable(replica_view(replica),
                                    state_repair_source(others, count) != 0);
-    if (status.is_state_damaged != r->is_damaged)
-        replica_impair(replica, IMPAIRMENT_STATE_DAMAGED, status.is_state_damaged);
     r->is_damaged = status.is_state_damaged;
+    /* Even a quick repair must release the clients, whose sessions may have met the damage. */
+    if (r->is_damaged ? r->impaired_ms == 0
+                      : r->impaired_ms > 0 && now_ms - r->impaired_ms > SELF_CHECK_STEP_MS) {
+        replica_impair(replica, IMPAIRMENT_STATE_DAMAGED, r->is_damaged);
+        r->impaired_ms = r->is_damaged ? now_ms : 0;
+    }
     report->integrity = CLUSTER_INTEGRITY_INTACT;
     if (!r->is_damaged) {
         r->source = 0;

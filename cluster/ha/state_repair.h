@@ -12,7 +12,7 @@ struct node_view;
 struct replica;
 struct replica_group;
 
-enum { STATE_REPAIR_PATIENCE_MS = 5000 }; /* for a source or a report that is missing */
+enum { STATE_REPAIR_TIMEOUT_MS = 5000 }; /* for a source or a report that is missing */
 
 /* Another member that reports to this node. */
 struct state_repair_node {
@@ -25,6 +25,7 @@ struct state_repair {
     uint64_t source;  /* of the running repair; 0: none */
     uint64_t seen_ms; /* when that node was last usable */
     bool is_damaged;
+    uint64_t impaired_ms; /* when the node was taken out of service; 0: it is not */
 };
 
 /* The best source, or 0. Pure. */

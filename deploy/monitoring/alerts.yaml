@@ -32,6 +32,15 @@ groups:
         expr: resets(presenced_up_seconds[15m]) > 2
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} restarted more than twice in 15 minutes."}
+      - alert: PresencedStoreDamaged
+        expr: presenced_store_damaged == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "The {{ $labels.database }} database of {{ $labels.instance }} is damaged; run presencectl cluster status."}
+      - alert: PresencedDiskDamagesFiles
+        expr: increase(presenced_store_damaged_files_total[1d]) > 0
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has found a damaged file in the last day; check its disk."}
       - alert: PresencedDiskLow
         expr: presenced_store_disk_free_bytes < 2 * 1024 ^ 3
         for: 5m

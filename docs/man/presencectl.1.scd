@@ -285,6 +285,10 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 *diag expiry*
 	List the certificates and credentials of all nodes that expire, the earliest first.
 
+*diag scrub* [_NODE_], *diag scrubs* [_NODE_]
+	Start verifying the stored data of all nodes, or of one, from the beginning; and show the
+	progress and any damaged file. The setting _replication.scrub\_rate_ limits the speed.
+
 *diag bundle* [_FILE_]
 	Write a new tar file with the status, checks, configuration, node files, metrics and recent
 	log lines of all nodes. It has no secrets or message text. The exit status is 4 if a part

@@ -9,7 +9,9 @@ presenced - instant messaging and presence server
 *presenced* --config _FILE_++
 *presenced* --check-config _FILE_++
 *presenced* --print-config _FILE_++
-*presenced* --recover-lost-majority _FILE_ [--confirm _DOMAIN_]++
+*presenced* --recover-lost-majority _FILE_ [--before _ENTRY_] [--confirm _DOMAIN_]++
+*presenced* --salvage _FILE_++
+*presenced* --verify-table _TABLE_++
 *presenced* --version
 
 # DESCRIPTION
@@ -40,6 +42,17 @@ Everything that is not in the node file is a cluster setting; see *presencectl*(
 	and can be started. *Never start the other nodes with their data*: empty their data
 	directories and join them again, including other survivors. An old node that reaches the
 	recovered one exits with status 3 and does not start again.
+
+*--before* _ENTRY_
+	With *--recover-lost-majority*: drop this log entry, which stops every node, and all later
+	ones. It also works on a one-node cluster.
+
+*--salvage* _FILE_
+	Replace the damaged state of a stopped node with its readable rows, list what is lost, and
+	keep the original. Only for a state of which no node has an intact copy.
+
+*--verify-table* _TABLE_
+	Verify the checksums of one _.sst_ file. The exit status is 3 if it is damaged.
 
 *--confirm* _DOMAIN_
 	Confirm the recovery without a prompt.

@@ -9,6 +9,7 @@
 #include "base/event/atomic_cell.h"
 #include "base/event/rwlock.h"
 #include "base/sys/log.h"
+#include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
@@ -18,6 +19,7 @@ enum { DAMAGE_FILES_MAX = 32 }; /* further files are not logged */
 struct damage {
     struct strbuf directory, marker;
     struct atomic_cell is_found;
+    struct metric *found_files;
     struct rwlock lock; /* guards the rest */
     char files[DAMAGE_FILES_MAX][DAMAGE_NAME_SIZE];
     size_t count;
@@ -29,6 +31,8 @@ struct damage *damage_new(const char *directory)
     strbuf_add_text(&d->directory, directory);
     strbuf_printf(&d->marker, "%s/DAMAGED", directory);
     rwlock_init(&d->lock);
+    d->found_files = metric_counter("store_damaged_files_total",
+                                    "Damaged database files that this node has found.");
     return d;
 }
 
@@ -88,6 +92,7 @@ void damage_note(struct damage *d, const char *text)
     atomic_cell_set(&d->is_found, true);
     if (!is_new)
         return;
+    metric_add(d->found_files, 1);
     log_error("store: a database file is damaged", LOG_STR("database", d->directory.data),
               LOG_SPAN("file", file), LOG_STR("why", text));
     if (at == 0 && file.size > 0)

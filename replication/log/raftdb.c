@@ -88,8 +88,7 @@ static int raftdb_write_synced(const struct raftdb *db, rocksdb_writebatch_t *ba
 static void raftdb_add_vote(const struct raftdb *db, rocksdb_writebatch_t *batch,
                             const struct log_record_vote *vote)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    CLEANUP(strbuf_done) struct strbuf value = {0};
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     log_record_meta_key(&key, db->group, 'v');
     log_record_format_vote(&value, strbuf_span(&key), vote);
     raftdb_put_meta(db, batch, &key, &value);
@@ -108,8 +107,7 @@ int raftdb_write_vote(struct raftdb *db, const struct log_record_vote *vote)
 static void raftdb_add_snapshot(const struct raftdb *db, rocksdb_writebatch_t *batch,
                                 const struct log_record_snapshot *snapshot)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    CLEANUP(strbuf_done) struct strbuf value = {0};
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     log_record_meta_key(&key, db->group, 's');
     log_record_format_snapshot(&value, strbuf_span(&key), snapshot);
     raftdb_put_meta(db, batch, &key, &value);
@@ -117,8 +115,7 @@ static void raftdb_add_snapshot(const struct raftdb *db, rocksdb_writebatch_t *b
 
 int raftdb_compact(struct raftdb *db, const struct log_record_snapshot *snapshot)
 {
-    char from[LOG_RECORD_KEY_SIZE];
-    char to[LOG_RECORD_KEY_SIZE];
+    char from[LOG_RECORD_KEY_SIZE], to[LOG_RECORD_KEY_SIZE];
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
 
     raftdb_add_snapshot(db, batch, snapshot);
@@ -134,8 +131,7 @@ int raftdb_compact(struct raftdb *db, const struct log_record_snapshot *snapshot
 
 int raftdb_get_aside(const struct raftdb *db, uint64_t *ret_index)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    CLEANUP(strbuf_done) struct strbuf value = {0};
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     *ret_index = 0;
     const int rc = raftdb_get_meta(db, 'a', &key, &value);
     return raftdb_result(
@@ -157,23 +153,11 @@ void raftdb_batch_positions(struct raftdb *db, struct span bytes)
                               bytes.ptr, bytes.size);
 }
 
-int raftdb_mark_diverged(struct raftdb *db, uint64_t index)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    CLEANUP(strbuf_done) struct strbuf value = {0};
-    rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
-    log_record_meta_key(&key, db->group, 'c');
-    log_record_format_place(&value, strbuf_span(&key), index);
-    raftdb_put_meta(db, batch, &key, &value);
-    const int rc = raftdb_write_synced(db, batch);
-    rocksdb_writebatch_destroy(batch);
-    return rc;
-}
-
-int raftdb_set_aside(struct raftdb *db, uint64_t index)
+/* Writes a record that holds an index, synced; 0 deletes it. */
+static int raftdb_write_index(struct raftdb *db, char what, uint64_t index)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
-    log_record_meta_key(&key, db->group, 'a');
+    log_record_meta_key(&key, db->group, what);
     log_record_format_place(&value, strbuf_span(&key), index);
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
     if (index > 0)
@@ -184,6 +168,16 @@ int raftdb_set_aside(struct raftdb *db, uint64_t index)
     const int rc = raftdb_write_synced(db, batch);
     rocksdb_writebatch_destroy(batch);
     return rc;
+}
+
+int raftdb_mark_diverged(struct raftdb *db, uint64_t index)
+{
+    return raftdb_write_index(db, 'c', index);
+}
+
+int raftdb_set_aside(struct raftdb *db, uint64_t index)
+{
+    return raftdb_write_index(db, 'a', index);
 }
 
 /* ---- The log -------------------------------------------------------------------------- */
@@ -217,8 +211,7 @@ void raftdb_batch_truncate(struct raftdb *db, uint64_t from)
 static void raftdb_add_install(const struct raftdb *db, rocksdb_writebatch_t *batch,
                                const struct log_record_snapshot *snapshot)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    CLEANUP(strbuf_done) struct strbuf value = {0};
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     raftdb_add_snapshot(db, batch, snapshot);
     log_record_meta_key(&key, db->group, 'a');
     log_record_format_place(&value, strbuf_span(&key), snapshot->index);
@@ -299,8 +292,7 @@ int raftdb_read_run(const struct raftdb *db, uint64_t from, uint64_t to, struct 
 
 static int raftdb_check_diverged(const struct raftdb *db, struct strbuf *why)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    CLEANUP(strbuf_done) struct strbuf value = {0};
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     uint64_t index = 0;
     const int rc = raftdb_get_meta(db, 'c', &key, &value);
     if (rc <= 0)
@@ -321,8 +313,7 @@ static int raftdb_check_diverged(const struct raftdb *db, struct strbuf *why)
 
 static int raftdb_load_meta(struct raftdb *db, struct raftdb_boot *boot, struct strbuf *why)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    CLEANUP(strbuf_done) struct strbuf value = {0};
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     int rc = raftdb_get_meta(db, 'v', &key, &value);
     if (rc > 0)
         rc = log_record_parse_vote(strbuf_span(&value), strbuf_span(&key), &boot->vote);
@@ -384,8 +375,7 @@ static int raftdb_walk(struct raftdb *db,
         raftdb_seek(db, boot->loaded_index > boot->first_index ? boot->loaded_index : 0);
     int rc = 0;
     for (; rc == 0 && rocksdb_iter_valid(it); rocksdb_iter_next(it)) {
-        struct span key;
-        struct span value;
+        struct span key, value;
         struct log_record record;
         key.ptr = rocksdb_iter_key(it, &key.size);
         value.ptr = rocksdb_iter_value(it, &value.size);
@@ -434,8 +424,7 @@ int raftdb_load(struct raftdb *db,
 /* Writes this node's identity into a new log. */
 static int raftdb_claim(struct raftdb *db)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    CLEANUP(strbuf_done) struct strbuf value = {0};
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     const struct log_record_identity identity = {.node_id = db->node_id,
                                                  .node_name = span_text(db->node_name)};
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
@@ -451,8 +440,7 @@ static int raftdb_claim(struct raftdb *db)
 static int raftdb_check_identity(struct raftdb *db, const struct raftdb_config *config,
                                  struct strbuf *why)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    CLEANUP(strbuf_done) struct strbuf value = {0};
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     struct log_record_identity identity;
     int rc = raftdb_get_meta(db, 'i', &key, &value);
     if (rc == 0 && config->may_create) {

@@ -6,6 +6,7 @@
 #include <openssl/evp.h>
 #include <unistd.h>
 
+#include "base/sys/faults.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -81,7 +82,8 @@ static int reader_verify(struct checkpoint_reader *r, uint32_t file, const char 
     const char *name = r->checkpoint->files[file]->name;
     if (checkpoint_reader_is_damaged(r))
         return ERR_CORRUPT;
-    if (!r->state || r->is_verified[file] || !rocks_is_table(name))
+    if (!r->state || r->is_verified[file] || !rocks_is_table(name) ||
+        FAULT("backup.unverified"))
         return 0;
     const int rc = rocks_verify_file(path, NULL);
     r->is_verified[file] = rc == 0;

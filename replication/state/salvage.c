@@ -145,25 +145,43 @@ static void salvage_backward(struct salvage *s, struct span low, struct salvage_
     (void)salvage_has_failed(it);
 }
 
-/* Finds and copies a readable row above `low`. The nearest keys
- * are tried first: each higher value of the last byte, then of the byte before it, and so on.
- */
+/* Raises the key's last byte until a seek to it succeeds. False if none does. */
+static bool salvage_raise(rocksdb_iterator_t *it, uint8_t *key, size_t size)
+{
+    while (key[size - 1] < UINT8_MAX) {
+        char *error = NULL;
+        key[size - 1]++;
+        rocksdb_iter_seek(it, (const char *)key, size);
+        rocksdb_iter_get_error(it, &error);
+        if (rocks_error(NULL, error, NULL) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Finds and copies the first readable row after the damage that follows `low`. Tries ever
+ * shorter prefixes of that key until one leads past the damage, then ever longer keys to come
+ * closer. */
 static bool salvage_probe(struct salvage *s, struct span low, struct salvage_edge *ret_row)
 {
     uint8_t key[SALVAGE_KEY_MAX] = {0};
-    const size_t size = MIN(low.size, sizeof(key));
-    bool is_over = false;
+    size_t size = MIN(low.size, sizeof(key));
     memcpy(key, low.ptr, size);
     rocksdb_iterator_t *it = salvage_iterator(s);
-    for (size_t at = MAX(size, (size_t)SALVAGE_KEY_MIN); !is_over && at-- > 0;) {
-        while (!is_over && key[at]++ < UINT8_MAX) {
-            char *error = NULL;
-            rocksdb_iter_seek(it, (const char *)key, at + 1);
-            rocksdb_iter_get_error(it, &error);
-            is_over = rocks_error(NULL, error, NULL) == 0;
+    size = MAX(size, (size_t)SALVAGE_KEY_MIN);
+    while (size > 0 && !salvage_raise(it, key, size))
+        size--;
+    for (; size > 0 && size < sizeof(key); size++) {
+        key[size - 1]--;
+        key[size] = 0;
+        if (!salvage_raise(it, key, size + 1)) {
+            key[size - 1]++;
+            break;
         }
     }
-    const bool is_found = rocksdb_iter_valid(it);
+    if (size > 0)
+        rocksdb_iter_seek(it, (const char *)key, size);
+    const bool is_found = rocksdb_iter_valid(it) && span_compare(salvage_key(it), low) > 0;
     if (is_found)
         salvage_take(s, it, ret_row);
     rocksdb_iter_destroy(it);

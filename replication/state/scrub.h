@@ -2,11 +2,11 @@
 /* Scrub: rereads every table file of the state from the disk and verifies its checksums, so
  * that damage in rarely read data is found while an intact copy exists (statedb_damage.h).
  *
- * A pass reads the files in the order of their numbers, at a limited rate. It begins a day
- * after the previous one began, or as soon as that has ended. DATA_DIR/scrub records the
- * position, so a pass resumes after a restart.
+ * A pass reads the files in the order of their numbers, in steps that the caller paces. Files
+ * that are written meanwhile belong to the next pass. DATA_DIR/scrub records the position, so a
+ * pass resumes after a restart.
  *
- * Threads: it has its own; the functions are for one other thread. */
+ * Threads: any, one at a time; all calls but the last block on the disk. */
 #pragma once
 
 #include <stdbool.h>
@@ -17,15 +17,18 @@ struct statedb_view;
 
 struct scrub_status {
     bool is_running;
-    uint64_t size, verified_size; /* bytes of the running or last pass */
-    uint64_t finished_us;         /* end of the last complete pass; 0: none */
+    uint64_t size, verified_size;   /* bytes of the running or last pass */
+    uint64_t began_us, finished_us; /* of that pass; of the last complete one. 0: none */
 };
 
-/* Both arguments are borrowed. rate: bytes per second, above 0. */
-int scrub_open(const struct statedb_view *state, const char *data_dir, uint64_t rate,
-               struct scrub **ret_scrub);
-void scrub_close(struct scrub *s); /* waits for the thread; NULL is fine */
+/* state is borrowed. */
+struct scrub *scrub_open(const struct statedb_view *state, const char *data_dir);
+void scrub_close(struct scrub *s);
 
-void scrub_set_rate(struct scrub *s, uint64_t rate);
-void scrub_start(struct scrub *s); /* a new pass, now */
-void scrub_get_status(const struct scrub *s, struct scrub_status *ret_status);
+/* Starts a pass from the first file. */
+void scrub_start(struct scrub *s);
+
+/* Continues the running pass. Returns the bytes that it has read, at most 2 MiB. */
+uint64_t scrub_step(struct scrub *s);
+
+struct scrub_status scrub_get_status(const struct scrub *s);

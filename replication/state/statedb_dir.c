@@ -128,7 +128,10 @@ int statedb_dir_open(const char *data_dir, struct raftdb *raftdb, struct statedb
     rc = statedb_open(placeholder.data, true, ret_db, why);
     if (rc < 0)
         return rc;
-    damage_note((*ret_db)->base->rocks.damage, strbuf_span(&fault).ptr);
+    struct rocks *rocks = &(*ret_db)->base->rocks;
+    damage_free(rocks->damage); /* the record is about the damaged directory */
+    rocks->damage = damage_new(path.data);
+    damage_note(rocks->damage, strbuf_span(&fault).ptr);
     (*ret_db)->base->damaged_path = STEAL(path.data);
     return 0;
 }

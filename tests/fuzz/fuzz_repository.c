@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a backup target or its administrator supplies: a location, a line of an SFTP listing,
- * the name of a backup or an object, a time of day, an entry of an index, and a stored file. */
+ * the name of a backup or an object, a time of day, an entry of an index, a manifest, and a
+ * stored file. */
 #include <assert.h>
 #include <stdint.h>
 
@@ -10,6 +11,7 @@
 #include "cluster/services/backup/backup_plan.h"
 #include "cluster/services/repository/repository_catalog.h"
 #include "cluster/services/repository/repository_index.h"
+#include "cluster/services/repository/repository_tables.h"
 #include "cluster/services/repository/sftp_packet.h"
 #include "cluster/services/repository/target_sftp.h"
 
@@ -69,6 +71,22 @@ static void read_file(struct span bytes)
                    : rc == ERR_CORRUPT || rc == ERR_FOREIGN);
 }
 
+static int pass_table(int fd, struct strbuf *why)
+{
+    (void)fd, (void)why;
+    return 0;
+}
+
+/* The input serves as a checkpoint's manifest, and as its files. */
+static void read_tables(struct span bytes)
+{
+    CLEANUP(repository_tables_done)
+    struct repository_tables t = {.config = {.directory = "/tmp", .verify = pass_table}};
+    if (repository_tables_begin(&t, bytes) == 0)
+        (void)repository_tables_add(&t, bytes);
+    assert(!t.checkpoint || t.file <= t.checkpoint->n_files);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     char *text = mem_text(bytes, size);
@@ -82,6 +100,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         assert(name.size + listing.rest.size <= size);
     }
     read_entry(span_of(bytes, size));
+    read_tables(span_of(bytes, size));
     read_file(span_of(bytes, size));
     return 0;
 }

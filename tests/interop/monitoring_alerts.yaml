@@ -435,3 +435,22 @@ tests:
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
             exp_annotations: {summary: "The feed of presenced to PostgreSQL has stopped."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_store_damaged{job="presenced",instance="a",database="state"}', values: 0x90}
+      - {series: 'presenced_store_damaged{job="presenced",instance="b",database="state"}', values: 0x9 1x80}
+      - {series: 'presenced_store_damaged_files_total{job="presenced",instance="a"}', values: 0x90}
+      - {series: 'presenced_store_damaged_files_total{job="presenced",instance="b"}', values: 0x9 1x80}
+    alert_rule_test:
+      - {alertname: PresencedStoreDamaged, eval_time: 5m}
+      - alertname: PresencedStoreDamaged
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: b, database: state, severity: critical}
+            exp_annotations: {summary: "The state database of b is damaged; run presencectl cluster status."}
+      - {alertname: PresencedDiskDamagesFiles, eval_time: 5m}
+      - alertname: PresencedDiskDamagesFiles
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: b, severity: warning}
+            exp_annotations: {summary: "b has found a damaged file in the last day; check its disk."}

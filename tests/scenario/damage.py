@@ -22,7 +22,7 @@ from server import DOMAIN, Cluster
 from wire import CLIENT, Ended, signed_in
 
 SHORT_LOG = "limits:\n  log_entries: 1000\n"
-COUNT = 2000
+COUNT = 1600
 FOUND, REPAIRED = "a database file is damaged", "the damaged state is replaced"
 LIMIT_S = 90
 shared = []
@@ -207,8 +207,10 @@ def a_reader_in_a_pair_gets_no_gap():
             flip(node)
             node.start()
             made.wait_well()
-            seen = numbers(signed_in(node, "bob"))
-            expect(seen == list(range(1, len(seen) + 1)), "a gap in", len(seen), "messages")
+            bob = signed_in(node, "bob", has_presence=False)
+            bob.send("<presence/>")
+            seen = numbers(bob)
+            expect(seen == list(range(1, len(seen) + 1)) and len(seen) < COUNT, len(seen), "messages")
         expect(archived(node) == COUNT)
         node = made.leader()
         other = made.followers()[0]
@@ -274,6 +276,31 @@ def nodes_that_are_all_damaged_repair_from_a_salvaged_one():
             first.start()
         expect(COUNT - 20 < archived(second) < COUNT)
         second.ctl("user", "show", "dave")
+        for user in ("alice", "bob"):  # their archives refer to the lost messages
+            second.insist("user", "remove", user, "--erase", "--yes")
+        made.wait_well()
+
+
+@case
+def a_backup_that_holds_damage_neither_verifies_nor_restores():
+    """Release 0.3 made such backups."""
+    with own_cluster(1) as made:
+        node = made.nodes[0]
+        node.stop()
+        name = flip(node)
+        node.environment["PRESENCED_FAULTS"] = "backup.unverified=1+0"
+        node.start()
+        target = node.folder / "target"
+        target.mkdir()
+        node.ctl("backupschedule", "add", "old", "--target", target, *passphrase(made))
+        node.ctl("backup", "run")
+        says(backup(made, node, "old"), OK)
+        fresh = made.fresh().start_blank()
+        for source in ("old", "target"):
+            says(backup(made, node, source, "verify"), REFUSED, name, "already damaged")
+            says(backup(made, fresh, source, "restore"), REFUSED, "damaged table file")
+        says(node.ctl("backup", "verify", may_fail=True), REFUSED, name)
+        says(backup(made, fresh, "intact-n1", "restore"), OK)
 
 
 @case

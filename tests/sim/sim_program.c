@@ -157,10 +157,20 @@ static bool find_all_mutants(struct runner *l)
 
 /* ---- The program ------------------------------------------------------------------------ */
 
+/* Leaves out the store's reports of injected damage. */
+static void program_log(struct span line, void *arg)
+{
+    (void)arg;
+    if (!memmem(line.ptr, line.size, " component=store ", strlen(" component=store ")))
+        (void)fwrite(line.ptr, 1, line.size, stderr);
+}
+
 static int run(struct runner *l)
 {
     const clock_t began = clock();
     (void)log_set_level(NULL, l->config.is_traced ? LOG_LEVEL_DEBUG : LOG_LEVEL_ERROR);
+    if (!l->config.is_traced)
+        log_set_sink(program_log, NULL);
     if (l->are_mutants)
         return find_all_mutants(l) ? 0 : 1;
     if (l->mutant && !l->config.is_traced)

@@ -9,6 +9,7 @@
 #include "base/event/completion.h"
 #include "base/sys/dir_tree.h"
 #include "base/sys/entropy.h"
+#include "base/sys/faults.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
@@ -269,7 +270,9 @@ static int database_verify_file(struct database *d, const Store__CheckpointFile 
     CLEANUP(strbuf_done) struct strbuf path = {0}, why = {0};
     struct backup_work *w = d->work;
     strbuf_printf(&path, "%s/%s", d->directory.data, file->name);
-    const int rc = rocks_is_table(file->name) ? rocks_verify_file(path.data, &why) : 0;
+    const int rc = rocks_is_table(file->name) && !FAULT("backup.unverified")
+                       ? rocks_verify_file(path.data, &why)
+                       : 0;
     if (rc == ERR_CORRUPT) {
         (void)statedb_damage_verify(replica_view(w->services->replica), file->name);
         return database_is_damaged(w, file->name);
