@@ -14,6 +14,10 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.job }} has no leader and refuses changes."}
+      - alert: PresencedNodeImpaired
+        expr: presenced_node_impaired == 1
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} cannot serve ({{ $labels.reason }}); presencectl cluster status says what to do."}
       - alert: PresencedNodeNotNormal
         expr: max by (job, node, state) (presenced_cluster_node_state{state=~"Down|Failed Over.*|Running in Failed Mode|Failover Affected Services"}) == 1
         for: 10m
