@@ -4,6 +4,9 @@
  * lost, because Linux drops pages that it could not write. The time of the first failure, in ms
  * of the monotonic clock, is written to the file PRESENCED_SYNC_FAILED.
  *
+ * While the file PRESENCED_SYNCS_HANG exists, syncs wait (tests/support/disk_faults.py): those
+ * of the files whose path contains its text, and all if it is empty.
+ *
  * RocksDB syncs a log on one thread at a time, so no lock is needed. */
 #include <errno.h>
 #include <fcntl.h>
@@ -21,7 +24,7 @@ static struct {
     off_t size;
 } synced;
 
-static int is_log(int fd)
+static int path_has(int fd, const char *part)
 {
     char entry[64], target[512];
     (void)snprintf(entry, sizeof(entry), "/proc/self/fd/%d", fd);
@@ -29,7 +32,36 @@ static int is_log(int fd)
     if (size < 0)
         return 0;
     target[size] = '\0';
-    return strstr(target, "/raftdb/") && strstr(target, ".log");
+    return strstr(target, part) != NULL;
+}
+
+static int is_log(int fd)
+{
+    return path_has(fd, "/raftdb/") && path_has(fd, ".log");
+}
+
+static int is_hung(int fd)
+{
+    char part[128] = "";
+    const char *path = getenv("PRESENCED_SYNCS_HANG");
+    const int control = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    if (control < 0)
+        return 0;
+    const ssize_t size = read(control, part, sizeof(part) - 1);
+    (void)close(control);
+    return size >= 0 && path_has(fd, part);
+}
+
+static void wait_while_hung(int fd)
+{
+    while (is_hung(fd))
+        (void)nanosleep(&(struct timespec){.tv_nsec = 50000000}, NULL);
+}
+
+int fsync(int fd)
+{
+    wait_while_hung(fd);
+    return (int)syscall(SYS_fsync, fd);
 }
 
 static void tell_when(void)
@@ -49,6 +81,7 @@ int fdatasync(int fd)
 {
     struct stat st;
     const char *last = getenv("PRESENCED_SYNCS");
+    wait_while_hung(fd);
     if (!last || !is_log(fd) || fstat(fd, &st) != 0)
         return (int)syscall(SYS_fdatasync, fd);
     if (st.st_ino != synced.file)

@@ -28,7 +28,12 @@ libc = ctypes.CDLL(None, use_errno=True)
 # What comes from these addresses does not arrive.
 RULES = """table inet cuts {
     set from { type ipv4_addr; }
-    chain arriving { type filter hook input priority 0; ip saddr @from drop; }
+    set callers { type ipv4_addr; }
+    chain arriving {
+        type filter hook input priority 0
+        ip saddr @from drop
+        ip saddr @callers tcp dport 7500 drop
+    }
 }"""
 
 
@@ -138,6 +143,11 @@ class Network:
         self.at(self.places[target], "nft", "add", "element", "inet", "cuts", "from",
                 f"{{ {source} }}")
 
+    def block_link_port(self, source, target):
+        """source cannot reach the link port of target. Connections the other way still work."""
+        self.at(self.places[target], "nft", "add", "element", "inet", "cuts", "callers",
+                f"{{ {source} }}")
+
     def cut(self, one, other):
         self.cut_way(one, other)
         self.cut_way(other, one)
@@ -150,7 +160,7 @@ class Network:
     def heal(self):
         """Everybody reaches everybody."""
         for place in self.places.values():
-            self.at(place, "nft", "flush", "set", "inet", "cuts", "from")
+            self.at(place, "nft", "flush set inet cuts from; flush set inet cuts callers")
 
     def close(self):
         """Ends the namespaces and whatever still runs in them."""

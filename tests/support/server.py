@@ -80,6 +80,8 @@ class Server:
         self.log = self.folder / "log"
         self.process = None
         self.notices = None  # what it tells its service manager, sd_notify(3)
+        self.notified = []  # the notices that serves() has read
+        self.is_serving = False
         self.program = "presenced"
         self.is_formed = False
         self.environment = dict(SANITIZER_OPTIONS)
@@ -222,11 +224,11 @@ tls:
     def serves(self):
         """Whether it has said so: a worker may answer clients before all is there."""
         try:
-            while not self.is_serving:
-                self.is_serving = b"STATUS=serving" in self.notices.recv(4096)
-        except BlockingIOError:
-            pass
-        return self.is_serving
+            while True:
+                self.notified.append(self.notices.recv(4096).decode())
+                self.is_serving |= "STATUS=serving" in self.notified[-1]
+        except OSError:
+            return self.is_serving
 
     def answers(self):
         """Every worker opens its listeners for itself: one port may answer before another."""
@@ -246,6 +248,8 @@ tls:
 
     def ctl(self, *arguments, stdin="", may_fail=False):
         """presencectl over the admin socket."""
+        if self.is_serving:
+            self.serves()  # sd_notify() blocks once ten notices are unread
         done = subprocess.run(
             [str(self.build / "presencectl"), "--socket", f"{self.folder}/run/admin.sock",
              *map(str, arguments)], input=stdin, text=True, capture_output=True, timeout=120,

@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Hangs a node's disk (failing_sync.c), and sets its data directory back."""
+import shutil
+import signal
+import tempfile
+from pathlib import Path
+
+
+def prepare_hang(node):
+    """Call before the node starts, and after give_clock()."""
+    preloaded = [node.environment.get("LD_PRELOAD", ""), str(node.build / "libfailing_sync.so")]
+    node.environment.update(LD_PRELOAD=" ".join(preloaded).strip(),
+                            PRESENCED_SYNCS_HANG=str(node.folder / "hang"))
+    return node
+
+
+def hang(node, part=""):
+    """Syncs of the files whose path contains `part` wait until end_hang()."""
+    (node.folder / "hang.new").write_text(part)
+    (node.folder / "hang.new").rename(node.folder / "hang")
+
+
+def end_hang(node):
+    (node.folder / "hang").unlink(missing_ok=True)
+
+
+def copy_data(node):
+    """A copy of data_dir, like a snapshot of the disk. A running node pauses meanwhile."""
+    copy = Path(tempfile.mkdtemp(dir=node.folder)) / "data"
+    is_running = node.process.poll() is None
+    if is_running:
+        node.process.send_signal(signal.SIGSTOP)
+    try:
+        shutil.copytree(node.folder / "data", copy)
+    finally:
+        if is_running:
+            node.process.send_signal(signal.SIGCONT)
+    return copy
+
+
+def set_back(node, copy):
+    """Kills the node if it runs, and replaces its data by the copy. The caller starts it."""
+    if node.process and node.process.poll() is None:
+        node.kill()
+    (node.folder / "data").mkdir(exist_ok=True)
+    node.forget_all()
+    shutil.copytree(copy, node.folder / "data", dirs_exist_ok=True)
+
+
+def damage_log(node):
+    """Flips a bit among the synced entries of a node that does not run."""
+    log = max((node.folder / "data/raftdb").glob("*.log"), key=lambda path: int(path.stem))
+    data = bytearray(log.read_bytes())
+    data[len(data.rstrip(b"\0")) // 2] ^= 0x40
+    log.write_bytes(data)
