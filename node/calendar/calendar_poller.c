@@ -22,6 +22,7 @@ enum {
     POLLER_WINDOW_S = 8 * 3600, /* more than the largest stale_seconds */
     POLLER_PAST_S = 60,         /* for nodes whose clocks are behind */
     POLLER_TIMEOUT_MS = 60000,  /* Exchange waits for other forests within the request */
+    POLLER_SILENCE_MS = 30000,  /* longer than that wait usually lasts */
     POLLER_SLOW_MS = 5000,
     POLLER_FAILURES_MAX = 3,
     POLLER_BURST_MS = 200, /* burst size of the rate limit */
@@ -252,6 +253,7 @@ static void poller_send(struct calendar_poll *poll)
 
     request.keeps_connection = true;
     request.timeout_ms = POLLER_TIMEOUT_MS;
+    request.silence_ms = POLLER_SILENCE_MS;
     if (poll->freebusy.request_count >= source->protocol->requests_min)
         source->credit--;
     http_client_send(source->client, &request, poller_answered, poll);

@@ -466,7 +466,7 @@ ROWS = [
     (axl, 30, 1000),
     (uds, 10, 0),
     (openid_connect, 10, 0),
-    (calendar, 45, 0),
+    (calendar, 55, 0),
     (syslog, 45, 2500),
     (postgresql_feed, 90, 0),
     (sftp_write, 90, 3_000_000),

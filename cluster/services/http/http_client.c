@@ -128,10 +128,12 @@ static size_t http_client_on_header(const char *bytes, size_t one, size_t size, 
     return size;
 }
 
-static void http_client_keep_connection(struct http_client_transfer *t, uint32_t timeout_ms)
+static void http_client_keep_connection(struct http_client_transfer *t,
+                                        const struct http_client_request *request)
 {
     t->silence = (struct wheel_timer){.expired = http_client_on_silence, .arg = t};
-    t->silence_ms = timeout_ms / HTTP_CLIENT_SILENCE_SHARE;
+    t->silence_ms = request->silence_ms ? request->silence_ms
+                                        : request->timeout_ms / HTTP_CLIENT_SILENCE_SHARE;
     http_client_join_pool(t);
     (void)curl_easy_setopt(t->easy, CURLOPT_PREREQFUNCTION, http_client_on_connection);
     (void)curl_easy_setopt(t->easy, CURLOPT_PREREQDATA, t);
@@ -383,7 +385,7 @@ void http_client_send(struct http_client *client, const struct http_client_reque
     (void)curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, http_client_on_data);
     (void)curl_easy_setopt(easy, CURLOPT_WRITEDATA, t);
     if (request->keeps_connection)
-        http_client_keep_connection(t, request->timeout_ms);
+        http_client_keep_connection(t, request);
     if (request->networks) {
         strbuf_add_text(&t->networks, request->networks);
         (void)curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, http_client_open_socket);

@@ -5,9 +5,9 @@
  * certificate and name are always verified. Redirects are not followed, and proxy variables of
  * the environment are ignored. Every request has a deadline and a limit on the response's size.
  *
- * A kept connection may have gone silent. If no response begins on one within a third of the
- * timeout, the client gives up all its kept connections, and sends the request once more with a
- * new timeout. A request that times out ends the kept connections too.
+ * A kept connection may have gone silent. If no response begins on one within silence_ms, the
+ * client gives up all its kept connections, and sends the request once more with a new timeout.
+ * A request that times out ends the kept connections too.
  *
  * Threads: the loop's own thread. */
 #pragma once
@@ -57,6 +57,7 @@ struct http_client_request {
     bool keeps_connection;
     bool prefers_http2;  /* and shares a kept connection among concurrent requests */
     uint32_t timeout_ms; /* for the whole request, name resolution included */
+    uint32_t silence_ms; /* on a kept connection; 0: a third of the timeout */
     size_t response_max; /* bytes of the body */
 };
 
