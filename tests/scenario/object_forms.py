@@ -282,6 +282,7 @@ def both_states(s):
             {"name": "a", "metadata": SamlProvider().metadata()},
             {
                 "metadata": SamlProvider().metadata(),
+                "metadata_url": f"https://{s.central.address}:8443/metadata",
                 "user_attribute": "a",
                 "user_field": "mail",
                 "key_transport": "any",
