@@ -14,6 +14,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from clusterwork import REFUSED, UNREACHABLE, Writer, replace, says
+from disk_faults import damage_log
 from server import DOMAIN, Cluster, Server, make_certificate
 from wire import CLIENT, SM, SM_NS, signed_in
 
@@ -160,21 +161,10 @@ def damaged_log():
     for writer in [Writer(n, u, 1500) for n, u in zip(made.followers(), ("alice", "bob"))]:
         writer.finish()
     node.kill()
-    log = max((node.folder / "data/raftdb").glob("*.log"), key=lambda p: int(p.stem))
-    middle = log.stat().st_size // 2
-    expect(middle > 10_000, "a log of", middle, "bytes")
-    with open(log, "r+b") as file:
-        file.seek(middle)
-        byte = file.read(1)
-        file.seek(middle)
-        file.write(bytes([byte[0] ^ 0x40]))
-    for _ in range(2):  # another try does not help
-        node.spawn()
-        node.process.expect_end(DAMAGED)
-    expect(said(node, "synced writes are damaged on disk") == 2, node.tail())
-    other = made.living()[0]
-    wait_for("word of it", lambda: f"node remove {node.name}" in told(other), 20)
-    replace(made, node)
+    damage_log(node)
+    node.start()
+    made.wait_well()
+    expect(said(node, "synced writes are damaged on disk") == 1, node.tail())
     expect(said(node, COPY) > copies, "it had the log", node.tail())
     node.ctl("user", "show", "carol")
 

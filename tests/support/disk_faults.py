@@ -50,6 +50,8 @@ def set_back(node, copy):
 def damage_log(node):
     """Flips a bit among the synced entries of a node that does not run."""
     log = max((node.folder / "data/raftdb").glob("*.log"), key=lambda path: int(path.stem))
+    if log.stat().st_size < 4096:  # an idle node writes its entries to a table
+        log = max(log.parent.glob("*.sst"), key=lambda path: path.stat().st_size)
     data = bytearray(log.read_bytes())
     data[len(data.rstrip(b"\0")) // 2] ^= 0x40
     log.write_bytes(data)
