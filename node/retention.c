@@ -2,6 +2,7 @@
 #include "node/retention.h"
 
 #include "base/event/loop.h"
+#include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -43,6 +44,7 @@ struct retention {
     /* The record's rows up to here are on hold. Holds end, so each day starts over. */
     uint64_t record_after, record_began_us;
     uint64_t record_last; /* the last expired position */
+    bool is_paused;
     bool is_proposed;
     bool is_closing;
     void (*closed)(void *arg);
@@ -199,6 +201,9 @@ static void retention_due(struct wheel_timer *timer, void *arg)
     replica_status(r->config.replica, &status);
     const int rc = cluster_settings_load(&settings, replica_view(r->config.replica));
     bool has_next = rc == 0 && status.is_leader && monoclock_may_expire();
+    if (status.is_leader && !monoclock_may_expire() && !r->is_paused)
+        log_warn("retention: paused until the time is confirmed; see presencectl cluster time");
+    r->is_paused = status.is_leader && !monoclock_may_expire();
     const uint64_t record_days = has_next ? settings.compliance_days : 0;
     if (r->is_in_record) {
         retention_after_archives(r, r->has_more ? record_days : 0);

@@ -15,7 +15,8 @@ enum {
     TIME_ASK_MS = 5000,
     TIME_ASK_SOON_MS = 1000,      /* without a majority */
     TIME_ASK_NOW_MS = 100,        /* while the leader waits */
-    TIME_WAIT_MS = 1000,          /* nodes of command level 2 never answer */
+    TIME_WAIT_MS = 10000,         /* for the clocks of a quorum */
+    TIME_WAIT_MIXED_MS = 1000,    /* nodes of command level 2 never answer */
     TIME_TRANSFER_MS = 5000,      /* between attempts */
     TIME_ROUND_TRIP_US = 2000000, /* a slower answer says too little */
 };
@@ -240,7 +241,8 @@ void replicator_time_turn(struct replicator *r)
     if (!is_leading)
         t->wait_ms = 0;
     else if (!t->is_decided && !t->wait_ms && r->run.stamp_us)
-        t->wait_ms = (t->ask_ms = now_ms) + TIME_WAIT_MS;
+        t->wait_ms =
+            (t->ask_ms = now_ms) + (t->is_recorded ? TIME_WAIT_MS : TIME_WAIT_MIXED_MS);
     t->is_decided |= t->wait_ms && now_ms >= t->wait_ms;
     if (now_ms >= t->ask_ms || leader != t->leader || t->trusted.decision != before.decision ||
         !trusted_time_agree(t->trusted.error_us, before.error_us))

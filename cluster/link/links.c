@@ -178,9 +178,7 @@ static int links_identify(struct tls_context *tls, struct node_subject *ret_name
 static int links_make_tls(enum tls_context_side side, const struct tls_pem *pem,
                           struct tls_context **ret_tls, struct strbuf *ret_why)
 {
-    struct tls_pem doubting = *pem;
-    doubting.is_clock_doubted = true;
-    const struct tls_context_config config = {.pem = &doubting,
+    const struct tls_context_config config = {.pem = pem,
                                               .alpn = {"h2"},
                                               .session_id_context = "presenced-link",
                                               .is_alpn_required = true,
@@ -199,6 +197,9 @@ int links_set_credentials(struct links *l, const struct tls_pem *pem, struct str
     CLEANUP(links_free_tls) struct tls_context *server = NULL;
     CLEANUP(links_free_tls) struct tls_context *client = NULL;
     struct node_subject name;
+    struct tls_pem doubting = *pem;
+    doubting.is_clock_doubted = true;
+    pem = &doubting;
     int rc = links_make_tls(TLS_CONTEXT_SERVER, pem, &server, ret_why);
     if (rc == 0)
         rc = links_identify(server, &name, ret_why);

@@ -58,6 +58,13 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	Make a restored cluster replace the original permanently. Refused while the original runs,
 	unless *--force* is given.
 
+*cluster time*
+	Show the cluster's time, this node's clock, and whether deletion by age is paused.
+
+*cluster confirm-time* [--yes]
+	Declare this node's clock right. The cluster takes its time, deletion by age goes on, and
+	messages that a wrong clock put in the future are dated back.
+
 *node token* [--valid _1h_]
 	Print a token that admits one new node until it expires. A node receives all data, so treat
 	the token as a password. Needs the admin role.

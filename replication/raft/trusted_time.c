@@ -79,7 +79,7 @@ static void trusted_take_better(struct trusted_time *t, int64_t own_us)
         const int64_t offset_us = s->time_us - s->steady_us;
         if (s->basis == TRUSTED_TIME_CONFIRMED &&
             (t->basis != TRUSTED_TIME_CONFIRMED || s->decision > t->decision)) {
-            t->accepted_error_us = t->basis == TRUSTED_TIME_CONFIRMED ? own_us - offset_us : 0;
+            t->accepted_error_us = s->decision > t->decision ? own_us - offset_us : 0;
             t->basis = TRUSTED_TIME_CONFIRMED;
             t->decision = s->decision;
             t->offset_us = offset_us;
@@ -126,6 +126,14 @@ static bool trusted_may_expire(const struct trusted_time *t)
     return t->basis == TRUSTED_TIME_RESUMED && trusted_time_agree(t->error_us, 0);
 }
 
+static bool trusted_has_heard(const struct trusted_time *t, const struct trusted_time_facts *f)
+{
+    size_t voters = 1; /* only a voter leads */
+    for (size_t i = 0; i < t->sample_count; i++)
+        voters += membership_find(f->members, t->samples[i].node)->role == MEMBERSHIP_VOTER;
+    return voters * 2 > membership_voter_count(f->members);
+}
+
 void trusted_time_update(struct trusted_time *t, const struct trusted_time_facts *f)
 {
     int64_t clocks[1 + MEMBERSHIP_MAX] = {f->clock_us - f->steady_us};
@@ -137,9 +145,9 @@ void trusted_time_update(struct trusted_time *t, const struct trusted_time_facts
     trusted_raise_floor(t, f);
     if (f->log_us == 0 && t->basis != TRUSTED_TIME_CONFIRMED) {
         t->basis = TRUSTED_TIME_RESUMED;
-        t->offset_us = t->floor_us = clocks[0];
+        t->offset_us = clocks[0];
     }
-    t->has_heard = count * 2 > f->members->count;
+    t->has_heard = trusted_has_heard(t, f);
     t->has_majority = trusted_take_majority(t, clocks, count, f->members->count);
     if (!t->has_majority) {
         if (t->basis < TRUSTED_TIME_RESUMED ||

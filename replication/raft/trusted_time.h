@@ -61,7 +61,7 @@ struct trusted_time {
     enum trusted_time_basis basis;
     uint64_t decision; /* counts the confirmed changes of the time; the highest wins */
     bool has_majority; /* rule 1 applied */
-    bool has_heard;    /* most members' clocks are known */
+    bool has_heard;    /* the clocks of a quorum are known */
     bool may_expire;
 
     bool is_started;

@@ -23,6 +23,7 @@ import cases
 import occupant
 import uploads
 from cases import Skip, case, expect, wait_for
+from node_time import move_time
 from people import bare, fence
 from postgresql import PORT, ROLE, PostgreSQL, give_away
 from provisioning import ctl_json, findings
@@ -536,7 +537,7 @@ def retention_keeps_what_is_not_sent():
         unsent = say(node, 2)
         node.stop()
         node.turn_clock(30 * 3600)
-        node.start()
+        move_time(node.start(), 30 * 3600)
         wait_for("retention", lambda: time.sleep(1) or sent[-1] not in recorded(), 2 * LIMIT_S)
         expect(recorded() == unsent, recorded())
         database.sql("ALTER TABLE jm RENAME body TO body_text")

@@ -18,6 +18,7 @@ from cases import Skip, case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, USAGE, says
 from google.protobuf import descriptor_pb2, message_factory
 from jobs import add_directory, contacts, document, ended, kill_leader_during, report, user
+from node_time import move_time
 from server import DOMAIN, ROOT, Cluster, Server
 from slapd import Slapd, person
 from upgrade_site import admin_call
@@ -305,11 +306,11 @@ def an_upload_by_grpc_is_checked():
 def abandoned_uploads_fail_and_old_jobs_expire():
     with contextlib.closing(Server(has_clock=True)) as alone:
         job = insert_users(alone.start(), more=True, columns=["name"], rows=[{"cells": ["left"]}])
-        alone.turn_clock(3600)
+        move_time(alone, 3600)
         expect("not completed" in ended(document(alone, "job", "wait", job.name),
                                         "failed")["message"])
         says(alone.ctl("check", "jobs", may_fail=True), DEGRADED, job.name, "not completed")
-        alone.turn_clock(31 * 86400)
+        move_time(alone, 31 * 86400)
         wait_for("expiry", lambda: not document(alone, "job", "list")["objects"], 60)
 
 

@@ -16,6 +16,7 @@ import occupant
 import uploads
 from cases import case, expect, wait_for
 from compliance_traffic import CHAT_STATE, HELD, Site, expect_recorded, receive
+from node_time import move_time
 from peers import wait_drained
 from people import condition
 from provisioning import ctl_json
@@ -228,7 +229,7 @@ def a_kept_file_expires_for_users():
         url = uploads.upload(node, signed_in(node, "held"), b"contents")
         node.ctl("setting", "set", "upload.keep_days", "1")
         uploads.expect_downloads(node, {url: b"contents"})
-        node.turn_clock(25 * 3600)
+        move_time(node, 25 * 3600)
         wait_for("404", lambda: uploads.transfer(node, "GET", url)[0] == 404)
         expect(export(node)[1] == [b"contents"])
         for event in ("slot requested", "file stored", "file downloaded"):

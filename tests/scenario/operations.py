@@ -23,6 +23,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import Skip, case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, UNREACHABLE, USAGE, close, cluster, replace, says
+from node_time import move_time
 from provisioning import ctl_json
 from server import ADMIN_PORT, DOMAIN, PASSWORD, Cluster, Server, free_address, make_certificate
 from wire import CLIENT, STREAM, Wire, signed_in
@@ -163,7 +164,7 @@ def a_credential_is_reported_before_it_expires():
     with contextlib.closing(Server(has_clock=True)) as node:
         node.start().ctl("apitoken", "add", "deploy", "--role", "viewer")
         says(node.ctl("check", "credentials"), OK)
-        node.turn_clock(80 * 86400)
+        move_time(node, 80 * 86400)
         wait_for("finding", lambda: problems(node, "credentials"))
         said = node.ctl("check", "credentials", may_fail=True)
         says(said, DEGRADED, "WARN", "the API token of deploy", "expires in 9 days")

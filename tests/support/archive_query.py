@@ -3,6 +3,7 @@
 
 import types
 import uuid
+from datetime import datetime
 
 from wire import CLIENT, MAM
 
@@ -12,7 +13,7 @@ RSM = "http://jabber.org/protocol/rsm"
 
 def query(wire, to=None, fields=None, paging=""):
     """to: a room. fields: values are XML. paging: the children of <set/>."""
-    number, messages = uuid.uuid4().hex[:12], []
+    number, messages, dates = uuid.uuid4().hex[:12], [], {}
     form = "".join(
         f"<field var='{name}'><value>{value}</value></field>"
         for name, value in {"FORM_TYPE": "urn:xmpp:mam:2", **(fields or {})}.items()
@@ -28,12 +29,15 @@ def query(wire, to=None, fields=None, paging=""):
         result = element.find(MAM + "result")
         if result is not None and result.get("queryid") == number:
             messages.append(result.find(".//" + CLIENT + "message"))
+            stamp = result.find(".//{urn:xmpp:delay}delay").get("stamp")
+            dates[messages[-1].findtext(CLIENT + "body")] = datetime.fromisoformat(stamp).timestamp()
         return element.get("id") == number
 
     reply = wire.until(is_reply)
     return types.SimpleNamespace(
         reply=reply,
         messages=messages,
+        dates=dates,  # seconds since 1970, by text
         is_complete=reply.find(MAM + "fin[@complete='true']") is not None,
         first=reply.findtext(f".//{{{RSM}}}first"),
         last=reply.findtext(f".//{{{RSM}}}last"),

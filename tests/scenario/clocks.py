@@ -1,0 +1,219 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""One wrong clock dates nothing, deletes nothing and stops nobody, and one command repairs a
+cluster whose time is in the future."""
+import contextlib
+import json
+import pathlib
+import sys
+import time
+from datetime import datetime, timezone
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+import uploads
+from archive_query import query, texts
+from cases import case, expect, wait_for
+from clusterwork import DEGRADED, OK, REFUSED, USAGE, says
+from node_time import step_clock, time_of
+from people import bare
+from released import RELEASE_0_3_0, released_build
+from server import Cluster, Server
+from wire import signed_in
+
+DAY = 86400
+YEAR = 366 * DAY
+LIMIT_S = 60
+ERROR_S = 10  # by which a date may be off
+
+
+class Chat:
+    """Remembers when each message was really sent."""
+
+    def __init__(self, node):
+        node.add_users("alice", "bob")
+        self.sent = {}
+
+    def say(self, node):
+        alice, bob = signed_in(node, "alice"), signed_in(node, "bob")
+        text, began = f"m{len(self.sent)}", time.time()
+        alice.message(bob.jid, text)
+        bob.wait_message(text)
+        self.sent[text] = (began, time.time())
+        alice.leave()
+        bob.leave()
+        return text
+
+    def misdated(self, node, late_s=ERROR_S):
+        reader = signed_in(node, "alice", has_presence=False)
+        dates = query(reader).dates
+        reader.leave()
+        expect(list(dates) == list(self.sent), dates)
+        return [text for text, (began, ended) in self.sent.items()
+                if not began - ERROR_S <= dates[text] <= ended + late_s]
+
+    def expect_found_today(self, node):
+        start, end = (f"{datetime.fromtimestamp(time.time() + s, timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
+                      for s in (-3600, 3600))
+        reader = signed_in(node, "bob", has_presence=False)
+        for more in ({}, {"with": bare("alice")}):
+            found = texts(query(reader, fields={"start": start, "end": end, **more}))
+            expect(found == list(self.sent), more, found)
+        reader.leave()
+        rows = json.loads(node.ctl("compliance", "search", "--user", "alice", "--since", start,
+                                   "--until", end, "-o", "json").stdout)["messages"]
+        expect(sorted(row["text"] for row in rows) == sorted(self.sent), rows)
+
+
+def findings(node):
+    """The IDs of the clock's checks that do not pass on this node."""
+    report = json.loads(node.ctl("check", "clock", "-o", "json", may_fail=True).stdout)
+    return {f["id"] for f in report["findings"] if f["state"] != "PASS"}
+
+
+def restart(node, clock_s):
+    node.kill()
+    node.turn_clock(clock_s)
+    node.start()
+
+
+@case
+def a_leader_whose_clock_jumps_hands_over():
+    with contextlib.closing(Cluster(3, has_clock=True)) as cluster:
+        chat = Chat(cluster.nodes[0])
+        cluster.wait_well()
+        for step in (YEAR, -YEAR):
+            wrong = cluster.leader()
+            step_clock(wrong, step)
+            chat.say(wrong)
+            wait_for("another leader", lambda wrong=wrong: cluster.leader() is not wrong, LIMIT_S)
+            expect("clock.jump" in findings(wrong))
+            says(wrong.ctl("cluster", "confirm-time", "--yes", may_fail=True), REFUSED,
+                 "most nodes")
+            restart(wrong, step)  # its links need certificates that its clock rejects
+            wait_for("majority", lambda wrong=wrong: time_of(wrong).get("hasMajority"), LIMIT_S)
+            chat.say(wrong)
+            wrong.turn_clock(0)
+            cluster.wait_well()
+        expect(not chat.misdated(cluster.nodes[0]))
+        wait_for("passing checks", lambda: not findings(wrong), LIMIT_S)
+        wrong.insist("node", "token")
+        expect("UserService" in wrong.ctl("audit", "-o", "json").stdout)
+
+
+@case
+def a_pair_keeps_its_time_until_the_operator_decides():
+    with contextlib.closing(Cluster(2, has_clock=True)) as cluster:
+        chat = Chat(cluster.nodes[0])
+        cluster.wait_well()
+        wrong, other = cluster.leader(), cluster.followers()[0]
+        step_clock(wrong, DAY)
+        wait_for("pause", lambda: time_of(wrong).get("isExpiryPaused"), LIMIT_S)
+        chat.say(wrong)
+        for node in cluster.nodes:
+            node.kill()
+        for node in cluster.nodes:
+            node.spawn()
+        for node in cluster.nodes:
+            node.wait_clients()
+        wait_for("quorum", lambda: wrong.ctl("user", "list", "--consistent",
+                                             may_fail=True).returncode == 0, LIMIT_S)
+        chat.say(wrong)
+        expect(not chat.misdated(other))
+        wrong.insist("cluster", "confirm-time", "--yes")
+        wait_for("new time", lambda: int(time_of(other)["timeUs"]) / 1e6 > time.time() + DAY - 60)
+        expect(not any(time_of(node).get("isExpiryPaused") for node in cluster.nodes))
+
+
+@case
+def a_single_node_ignores_a_jump():
+    with contextlib.closing(Server(has_clock=True)) as node:
+        chat = Chat(node.start())
+        for step in (YEAR, -YEAR):
+            step_clock(node, step)
+            chat.say(node)
+            wait_for("findings", lambda: findings(node) == {"clock.jump", "clock.confirmed"})
+            says(node.ctl("cluster", "time", may_fail=True), DEGRADED, "366 days", "paused")
+        restart(node, -YEAR)
+        expect(time_of(node)["basis"] == "estimated", time_of(node))
+        chat.say(node)
+        step_clock(node, 0)
+        wait_for("passing checks", lambda: not findings(node))
+        chat.say(node)
+        late = chat.misdated(node)
+        expect(not late or late == ["m2"], late)  # an estimate lacks the time of the restart
+        expect("clock is not trusted" in node.log.read_text())
+
+
+@case
+def a_start_with_a_wrong_clock_deletes_nothing_and_is_repaired():
+    with contextlib.closing(Server(has_clock=True)) as node:
+        chat = Chat(node.start())
+        for name, value in (("archive.days", 90), ("compliance.record_all", "true"),
+                            ("compliance.days", 180), ("upload.keep_days", 7)):
+            node.ctl("setting", "set", name, value)
+        node.ctl("apitoken", "add", "deploy", "--role", "viewer")
+        files = {uploads.upload(node, signed_in(node, "alice"), b"contents"): b"contents"}
+        chat.say(node)
+        restart(node, YEAR)
+        wrong = chat.say(node)
+        restart(node, YEAR)  # the gap is short now, and confirms nothing
+        expect(findings(node) == {"clock.confirmed"}, findings(node))
+        node.add_users("carol")
+        wait_for("a round of retention", lambda: "paused until the time" in node.log.read_text(),
+                 3 * LIMIT_S)
+
+        step_clock(node, 0)
+        wait_for("finding", lambda: findings(node) == {"clock.log"}, LIMIT_S)
+        chat.say(node)
+        expect(chat.misdated(node) == [wrong], chat.misdated(node))
+        says(node.ctl("cluster", "confirm-time", may_fail=True), USAGE, "--yes")
+        says(node.ctl("cluster", "confirm-time", "--yes"), OK, "confirmed")
+        expect(not chat.misdated(node, LIMIT_S) and not findings(node))
+        chat.expect_found_today(node)
+        uploads.expect_downloads(node, files)
+        expect("deploy" in node.ctl("apitoken", "list").stdout)
+        expect("archive.days" in node.ctl("audit").stdout)
+        node.ctl("node", "token")
+
+
+@case
+def retention_goes_on_after_a_confirmation():
+    with contextlib.closing(Server(has_clock=True)) as node:
+        Chat(node.start()).say(node)
+        node.ctl("setting", "set", "archive.days", 1)
+        restart(node, 30 * 3600)
+        wait_for("a round of retention", lambda: "paused until the time" in node.log.read_text(),
+                 3 * LIMIT_S)
+        reader = signed_in(node, "alice")
+        expect(texts(query(reader)) == ["m0"])
+        node.ctl("cluster", "confirm-time", "--yes")
+        wait_for("deletion", lambda: not texts(query(reader)), LIMIT_S)
+
+
+@case
+def a_time_that_release_0_3_0_left_in_the_future_is_repaired():
+    with contextlib.closing(Server(has_clock=True)) as node:
+        current, program = node.build, node.program
+        node.build, node.program = released_build(RELEASE_0_3_0), "presenced"
+        chat = Chat(node.start())
+        node.ctl("setting", "set", "compliance.record_all", "true")
+        chat.say(node)
+        restart(node, YEAR)
+        restart(node, 0)
+        stuck = [chat.say(node) for _ in range(3)]
+        expect(node.ctl("node", "token", may_fail=True).returncode != 0)
+        node.stop()
+        node.build, node.program = current, program
+        node.start()
+        stuck.append(chat.say(node))
+        expect(chat.misdated(node) == stuck and "clock.log" in findings(node), findings(node))
+        node.ctl("cluster", "confirm-time", "--yes")
+        chat.say(node)
+        expect(not chat.misdated(node, 3 * LIMIT_S) and not findings(node))
+        chat.expect_found_today(node)
+        node.ctl("node", "token")
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main())
