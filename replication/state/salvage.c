@@ -145,15 +145,15 @@ static void salvage_backward(struct salvage *s, struct span low, struct salvage_
     (void)salvage_has_failed(it);
 }
 
-/* Raises the key's last byte until a seek to it succeeds. False if none does. */
-static bool salvage_raise(rocksdb_iterator_t *it, uint8_t *key, size_t size)
+/* Raises the key's last byte until a seek to it succeeds. False if none does. An iterator keeps
+ * its error, so each seek needs a new one. */
+static bool salvage_raise(const struct salvage *s, uint8_t *key, size_t size)
 {
     while (key[size - 1] < UINT8_MAX) {
-        char *error = NULL;
+        rocksdb_iterator_t *it = salvage_iterator(s);
         key[size - 1]++;
         rocksdb_iter_seek(it, (const char *)key, size);
-        rocksdb_iter_get_error(it, &error);
-        if (rocks_error(NULL, error, NULL) == 0)
+        if (!salvage_has_failed(it))
             return true;
     }
     return false;
@@ -167,18 +167,18 @@ static bool salvage_probe(struct salvage *s, struct span low, struct salvage_edg
     uint8_t key[SALVAGE_KEY_MAX] = {0};
     size_t size = MIN(low.size, sizeof(key));
     memcpy(key, low.ptr, size);
-    rocksdb_iterator_t *it = salvage_iterator(s);
     size = MAX(size, (size_t)SALVAGE_KEY_MIN);
-    while (size > 0 && !salvage_raise(it, key, size))
+    while (size > 0 && !salvage_raise(s, key, size))
         size--;
     for (; size > 0 && size < sizeof(key); size++) {
         key[size - 1]--;
         key[size] = 0;
-        if (!salvage_raise(it, key, size + 1)) {
+        if (!salvage_raise(s, key, size + 1)) {
             key[size - 1]++;
             break;
         }
     }
+    rocksdb_iterator_t *it = salvage_iterator(s);
     if (size > 0)
         rocksdb_iter_seek(it, (const char *)key, size);
     const bool is_found = rocksdb_iter_valid(it) && span_compare(salvage_key(it), low) > 0;

@@ -33,7 +33,8 @@ struct compact_job {
     struct statedb_compact *compact; /* NULL after the close */
     struct statedb_disk *base;
     struct metric *uncompressed;
-    bool has_compacted, is_discarded;
+    struct atomic_cell is_cancelled;
+    bool is_last_copy, has_compacted, is_discarded;
 };
 
 /* ---- On the pool's thread ---------------------------------------------------------------- */
@@ -102,6 +103,26 @@ static void compact_range(const struct statedb_disk *base, enum keyspace_cf cf,
     rocksdb_compactoptions_destroy(options);
 }
 
+/* A compaction that meets damage stops all writes, which no repair would undo for a last copy.
+ */
+static bool compact_is_intact(const struct compact_job *job, const rocksdb_livefiles_t *live,
+                              enum keyspace_cf cf, const struct compaction_plan *plan)
+{
+    for (int i = 0; i < rocksdb_livefiles_count(live); i++) {
+        struct span first, last;
+        first.ptr = rocksdb_livefiles_smallestkey(live, i, &first.size);
+        last.ptr = rocksdb_livefiles_largestkey(live, i, &last.size);
+        const bool is_outside = plan->last.size > 0 && (span_compare(first, plan->last) > 0 ||
+                                                        span_compare(last, plan->first) < 0);
+        if (!is_outside &&
+            strcmp(rocksdb_livefiles_column_family_name(live, i), keyspace_name(cf)) == 0 &&
+            (atomic_cell_get(&job->is_cancelled) ||
+             rocks_verify_table(&job->base->rocks, rocksdb_livefiles_name(live, i) + 1) < 0))
+            return false;
+    }
+    return true;
+}
+
 /* The free disk space above the reserve. */
 static uint64_t compact_free_space(const struct statedb_disk *base)
 {
@@ -116,7 +137,7 @@ static void compact_work(struct pool_job *self)
     struct compact_job *job = CONTAINER_OF(self, struct compact_job, job);
     rocks_poll_errors(&job->base->rocks);
     if (damage_is_found(job->base->rocks.damage, NULL))
-        return; /* a compaction that meets the damage would stop all writes */
+        return;
     const rocksdb_livefiles_t *live = rocksdb_livefiles(job->base->rocks.db);
     const uint64_t converted_from = compact_converted_from(job->base, live);
     struct compaction_plan_file *files =
@@ -142,7 +163,8 @@ static void compact_work(struct pool_job *self)
     }
     atomic_cell_set(&job->base->rocks.is_converted, uncompressed_size == 0);
     metric_set(job->uncompressed, (double)uncompressed_size);
-    job->has_compacted = chosen != KEYSPACE_CF_COUNT;
+    job->has_compacted = chosen != KEYSPACE_CF_COUNT &&
+                         (!job->is_last_copy || compact_is_intact(job, live, chosen, &plan));
     if (job->has_compacted)
         compact_range(job->base, chosen, &plan);
     free(files);
@@ -181,8 +203,10 @@ static void compact_returned(struct message *self, void *owner)
 
 static void compact_cancel(struct statedb_compact *c)
 {
-    if (c->base && !c->is_cancelled)
+    if (c->base && !c->is_cancelled) {
+        atomic_cell_set(&c->job->is_cancelled, true);
         rocksdb_disable_manual_compaction(c->base->rocks.db);
+    }
     c->is_cancelled = true;
 }
 
@@ -203,6 +227,7 @@ static void compact_looked(struct wheel_timer *timer, void *arg)
                 .work = compact_work,
                 .home = c->home},
         .compact = c,
+        .is_last_copy = !atomic_cell_get(&c->statedb->is_replaceable),
         .base = c->base,
         .uncompressed = c->uncompressed};
     if (pool_submit(c->pool, &c->job->job) < 0) {

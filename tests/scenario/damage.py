@@ -44,8 +44,21 @@ def fill(made, count=COUNT):
     (first.folder / "passphrase").write_text("correct horse\n")
     made.wait_well()
     for node in made.nodes:
-        says(backup(made, node, f"intact-{node.name}"), OK)
+        node.stop()
+        node.start()
+    for node in made.nodes:
+        wait_for("end of the compactions", lambda n=node: is_compacted(n), LIMIT_S)
+    made.wait_well(LIMIT_S)
     return made
+
+
+def is_compacted(node):
+    """A compaction would meet the damage before the case does."""
+    def tables():
+        return {f.name for f in damage.state_directory(node.folder / "data").glob("*.sst")}
+    before = tables()
+    time.sleep(0.5)
+    return tables() == before
 
 
 def cluster():
@@ -286,10 +299,12 @@ def a_backup_that_holds_damage_neither_verifies_nor_restores():
     """Release 0.3 made such backups."""
     with own_cluster(1) as made:
         node = made.nodes[0]
+        says(backup(made, node, "intact"), OK)
         node.stop()
-        name = flip(node)
         node.environment["PRESENCED_FAULTS"] = "backup.unverified=1+0"
         node.start()
+        wait_for("end of the compactions", lambda: is_compacted(node), LIMIT_S)
+        name = flip(node)
         target = node.folder / "target"
         target.mkdir()
         node.ctl("backupschedule", "add", "old", "--target", target, *passphrase(made))
@@ -300,7 +315,7 @@ def a_backup_that_holds_damage_neither_verifies_nor_restores():
             says(backup(made, node, source, "verify"), REFUSED, name, "already damaged")
             says(backup(made, fresh, source, "restore"), REFUSED, "damaged table file")
         says(node.ctl("backup", "verify", may_fail=True), REFUSED, name)
-        says(backup(made, fresh, "intact-n1", "restore"), OK)
+        says(backup(made, fresh, "intact", "restore"), OK)
 
 
 @case
