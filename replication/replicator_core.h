@@ -71,6 +71,7 @@ struct replicator_time {
     /* The end of the leader's own log, which may not be applied yet. */
     struct replicator_time_end {
         uint64_t term, stamp_us, doubt_us;
+        int64_t offset_us; /* of the time that stamped it; 0: another leader did */
         bool is_recorded;
     } end;
 };

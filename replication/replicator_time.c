@@ -188,7 +188,13 @@ static void time_record(struct replicator *r)
     const bool is_back = passed_us < -TRUSTED_TIME_TOLERANCE_US;
     Store__TimeSet set = STORE__TIME_SET__INIT;
 
-    set.previous_us = end->stamp_us;
+    /* The idle time since the last entry is part of the error. */
+    set.previous_us =
+        is_back && end->offset_us
+            ? MAX(end->stamp_us, now_us + (uint64_t)(end->offset_us - t->offset_us))
+            : end->stamp_us;
+    if (!is_back)
+        end->offset_us = t->offset_us;
     set.doubt_us = t->basis == TRUSTED_TIME_GUESSED     ? (uint64_t)(t->offset_us - t->floor_us)
                    : t->basis == TRUSTED_TIME_ESTIMATED ? end->doubt_us
                                                         : 0;
@@ -200,7 +206,8 @@ static void time_record(struct replicator *r)
     const uint64_t stamp_us = is_back ? now_us : MAX(now_us, end->stamp_us);
     if (read_node_has_level(statedb_view(r->statedb), READ_TIME_LEVEL) &&
         time_append(r, &set, stamp_us))
-        *end = (struct replicator_time_end){end->term, stamp_us, set.doubt_us, true};
+        *end =
+            (struct replicator_time_end){end->term, stamp_us, set.doubt_us, t->offset_us, true};
 }
 
 static void time_hand_over(struct replicator *r, uint64_t now_ms)

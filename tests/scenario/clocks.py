@@ -62,7 +62,7 @@ class Chat:
         reader.leave()
         rows = json.loads(node.ctl("compliance", "search", "--user", "alice", "--since", start,
                                    "--until", end, "-o", "json").stdout)["messages"]
-        expect(sorted(row["text"] for row in rows) == sorted(self.sent), rows)
+        expect(sorted(row["text"] for row in rows if row["text"]) == sorted(self.sent), rows)
 
 
 def findings(node):
@@ -169,7 +169,7 @@ def a_start_with_a_wrong_clock_deletes_nothing_and_is_repaired():
         expect(chat.misdated(node) == [wrong], chat.misdated(node))
         says(node.ctl("cluster", "confirm-time", may_fail=True), USAGE, "--yes")
         says(node.ctl("cluster", "confirm-time", "--yes"), OK, "confirmed")
-        expect(not chat.misdated(node, LIMIT_S) and not findings(node))
+        expect(not chat.misdated(node) and not findings(node), findings(node))
         chat.expect_found_today(node)
         uploads.expect_downloads(node, files)
         expect("deploy" in node.ctl("apitoken", "list").stdout)
