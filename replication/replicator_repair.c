@@ -43,11 +43,11 @@ static void repair_explain(const struct replicator *r, const char *what, struct 
 
 int replicator_repair_start(struct replicator *r, struct strbuf *why)
 {
-    r->repair.is_blocked = statedb_damage_is_total(statedb_view(r->statedb));
+    r->repair.is_blocked = statedb_damage_total_cause(statedb_view(r->statedb)) != NULL;
     r->repair.since_ms = r->io.now_ms(r->io.arg);
     if (!r->repair.is_blocked || consensus_membership(r->consensus)->count > 1)
         return 0;
-    repair_explain(r, "the state is damaged", why);
+    repair_explain(r, statedb_damage_total_cause(statedb_view(r->statedb)), why);
     return ERR_CORRUPT;
 }
 

@@ -114,7 +114,7 @@ int startup_image_load(struct raftdb *raftdb, const struct statedb *statedb,
 {
     const struct statedb_applied *applied = statedb_get_applied(statedb);
     struct raftdb_boot log;
-    const bool is_placeholder = statedb_damage_is_total(statedb_view(statedb));
+    const bool is_placeholder = statedb_damage_total_cause(statedb_view(statedb)) != NULL;
     image->boot.applied = applied->index;
     int rc = raftdb_load(raftdb, add_entry, image, &log, why);
     if (rc == 0 && is_placeholder) /* nothing is applied until it is replaced */

@@ -11,12 +11,9 @@ bool statedb_damage_is_found(const struct statedb_view *view, char ret_file[DAMA
     return is_found;
 }
 
-bool statedb_damage_is_total(const struct statedb_view *view)
+const char *statedb_damage_total_cause(const struct statedb_view *view)
 {
-    struct statedb_disk *base = statedb_core_enter(view->db);
-    const bool is_total = base->damaged_path != NULL;
-    reader_count_leave(&base->readers);
-    return is_total;
+    return view->db->base->damaged_why;
 }
 
 int statedb_damage_verify(const struct statedb_view *view, const char *name)

@@ -11,9 +11,9 @@ struct statedb_view;
 /* As damage_is_found(). */
 bool statedb_damage_is_found(const struct statedb_view *view, char ret_file[DAMAGE_NAME_SIZE]);
 
-/* Whether the state is an empty placeholder for one that could not be opened (statedb_dir.h).
- */
-bool statedb_damage_is_total(const struct statedb_view *view);
+/* If the state is an empty placeholder (statedb_dir.h): why the real one is unusable. Otherwise
+ * NULL. Borrowed; owning thread. */
+const char *statedb_damage_total_cause(const struct statedb_view *view);
 
 /* Verifies one table file, as rocks_verify_table(). Blocks. */
 int statedb_damage_verify(const struct statedb_view *view, const char *name);

@@ -133,5 +133,6 @@ int statedb_dir_open(const char *data_dir, struct raftdb *raftdb, struct statedb
     rocks->damage = damage_new(path.data);
     damage_note(rocks->damage, strbuf_span(&fault).ptr);
     (*ret_db)->base->damaged_path = STEAL(path.data);
+    (*ret_db)->base->damaged_why = STEAL(fault.data);
     return 0;
 }

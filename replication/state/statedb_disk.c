@@ -194,6 +194,7 @@ void statedb_disk_close(struct statedb_disk *base)
         strbuf_done(&base->last_keys[cf]);
     free(base->path);
     free(base->damaged_path);
+    free(base->damaged_why);
     free(base);
 }
 

@@ -24,6 +24,7 @@ struct statedb_disk {
     struct read_cache *cache; /* for reads through views */
     char *path;
     char *damaged_path; /* of the database for which this is a placeholder, or NULL */
+    char *damaged_why;  /* why that one is unusable */
     struct statedb_applied applied;             /* when it was opened */
     struct strbuf last_keys[KEYSPACE_CF_COUNT]; /* highest key on disk */
     struct reader_count readers;                /* those that read without the statedb's lock */
