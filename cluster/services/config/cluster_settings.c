@@ -255,6 +255,13 @@ static const struct settings_key keys[] = {
     SETTINGS_DURATION(struct cluster_settings, rename_forward_ms, "directory.rename_forward",
                       "90d", "0s", "3650d",
                       "How long the former address of a renamed user forwards messages."),
+    SETTINGS_U32(struct cluster_settings, backup_warning_days, "backup.warning_days", "7", "0",
+                 "3650",
+                 "Days for which `check` counts a `cluster backup`. 0 turns off the warnings "
+                 "about a missing backup, and about a target that is lost with the node."),
+    SETTINGS_TEXT(struct cluster_settings, check_ignored_hosts, "check.ignored_hosts", "",
+                  "Hosts and domains, separated by spaces, that `check` neither resolves nor "
+                  "contacts, because only clients can reach them."),
     SETTINGS_TEXT(struct cluster_settings, dns_servers, "dns.servers", "",
                   "The DNS servers for `check`, SIP and federation, as ADDRESS[:PORT] "
                   "separated by commas; "

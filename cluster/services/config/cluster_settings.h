@@ -188,6 +188,8 @@ struct cluster_settings {
     struct cluster_settings_federation federation;
     char cluster_id[CLUSTER_SETTINGS_CLUSTER_ID_SIZE]; /* cluster.id */
     char dns_servers[CLUSTER_SETTINGS_URL_SIZE];
+    char check_ignored_hosts[CLUSTER_SETTINGS_SERVICES_SIZE]; /* "edge.example.com 192.0.2.1" */
+    uint32_t backup_warning_days;                             /* 0: no warning */
     uint64_t sip_phone_source_timeout_ms;
     uint64_t sip_expires_min_ms, sip_expires_max_ms;
     uint64_t sip_notify_interval_ms;

@@ -20,6 +20,11 @@ void check_report_add(struct check_report *report, const char *id, Admin__Findin
     (void)vsnprintf(text, sizeof(text), format, args);
     va_end(args);
     utf8_repair(text);
+    if (report->count == CHECK_REPORT_FINDINGS_MAX - 1) {
+        (void)snprintf(text, sizeof(text), "further findings are left out");
+        state = MAX(state, CHECK_REPORT_WARN);
+        fix = "check one family at a time";
+    }
     Admin__Finding *finding = arena_zeroed(arena, sizeof(*finding));
     admin__finding__init(finding);
     finding->id = UNCONST(id);
@@ -30,6 +35,29 @@ void check_report_add(struct check_report *report, const char *id, Admin__Findin
     if (state != CHECK_REPORT_PASS && fix)
         finding->fix = arena_text(arena, span_text(fix));
     report->findings[report->count++] = finding;
+}
+
+void check_report_add_endpoint(struct check_report *report,
+                               struct check_report_endpoint endpoint)
+{
+    for (size_t i = 0; i < report->endpoint_count; i++) {
+        const struct check_report_endpoint *known = &report->endpoints[i];
+        if (known->port == endpoint.port && known->transport == endpoint.transport &&
+            known->group == endpoint.group && strcmp(known->id, endpoint.id) == 0 &&
+            strcmp(known->host, endpoint.host) == 0)
+            return;
+    }
+    if (report->endpoint_count == CHECK_REPORT_ENDPOINTS_MAX) {
+        if (!report->has_dropped_endpoints)
+            check_report_add(report, endpoint.id, CHECK_REPORT_WARN, NULL,
+                             "only the first %d servers were tried",
+                             CHECK_REPORT_ENDPOINTS_MAX);
+        report->has_dropped_endpoints = true;
+        return;
+    }
+    endpoint.use = arena_text(&report->arena, span_text(endpoint.use));
+    endpoint.host = arena_text(&report->arena, span_text(endpoint.host));
+    report->endpoints[report->endpoint_count++] = endpoint;
 }
 
 void check_report_hold(struct check_report *report)

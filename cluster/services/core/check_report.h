@@ -16,13 +16,30 @@ struct services_context;
 #define CHECK_REPORT_WARN ADMIN__FINDING__STATE__WARN
 #define CHECK_REPORT_FAIL ADMIN__FINDING__STATE__FAIL
 
-enum { CHECK_REPORT_FINDINGS_MAX = 512 }; /* further findings are dropped */
+/* Above either limit, a warning says that the rest was left out. */
+enum { CHECK_REPORT_FINDINGS_MAX = 512, CHECK_REPORT_ENDPOINTS_MAX = 256 };
+
+enum check_report_transport { CHECK_REPORT_TCP, CHECK_REPORT_STUN, CHECK_REPORT_UDP };
+
+/* A server that clients are given. */
+struct check_report_endpoint {
+    const char *id;  /* of its finding; static */
+    const char *use; /* "the setting upload.url" */
+    const char *fix; /* static */
+    const char *host;
+    uint16_t port;
+    enum check_report_transport transport;
+    unsigned
+        group; /* not 0: clients need one server of the group, so the check fails without */
+};
 
 struct check_report {
     struct arena arena; /* holds the findings */
     struct services_context *services;
     Admin__Finding *findings[CHECK_REPORT_FINDINGS_MAX];
-    size_t count, hold_count;
+    struct check_report_endpoint endpoints[CHECK_REPORT_ENDPOINTS_MAX];
+    size_t count, endpoint_count, hold_count;
+    bool has_dropped_endpoints;
     bool is_bind_rejected; /* by an LDAP server, which may lock the account after a few */
     void (*released)(struct check_report *report); /* the last hold has ended */
 };
@@ -39,6 +56,10 @@ struct check_report_family {
 void check_report_add(struct check_report *report, const char *id, Admin__Finding__State state,
                       const char *fix, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
+
+/* Has the server resolved and contacted at the end of the run. use and host are copied. */
+void check_report_add_endpoint(struct check_report *report,
+                               struct check_report_endpoint endpoint);
 
 /* Lets a family on the loop wait asynchronously. The run continues once every hold is released.
  * Admin loop only. */

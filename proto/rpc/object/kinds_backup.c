@@ -54,7 +54,13 @@ const struct object_kind kinds_backup_catalog = {
     .type = &admin__backup_catalog__descriptor,
 };
 
+const struct object_kind kinds_backup_record = {
+    .id = KINDS_BACKUP_RECORD,
+    .title = "backup record",
+    .type = &admin__backup_record__descriptor,
+};
+
 static const struct object_kind *const backup_kinds[] = {
-    &kinds_backup_schedule, &kinds_backup_state, &kinds_backup_catalog};
+    &kinds_backup_schedule, &kinds_backup_state, &kinds_backup_catalog, &kinds_backup_record};
 
 const struct object_kind_table kinds_backup_table = OBJECT_KINDS(backup_kinds);

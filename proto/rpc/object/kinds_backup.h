@@ -5,8 +5,14 @@
 #include "presenced/admin/v1/backup_schedule.pb-c.h"
 #include "proto/rpc/object/object_kind.h"
 
-enum { KINDS_BACKUP_SCHEDULE = 210, KINDS_BACKUP_STATE = 211, KINDS_BACKUP_CATALOG = 212 };
+enum {
+    KINDS_BACKUP_SCHEDULE = 210,
+    KINDS_BACKUP_STATE = 211,
+    KINDS_BACKUP_CATALOG = 212,
+    KINDS_BACKUP_RECORD = 213,
+};
 
-extern const struct object_kind kinds_backup_schedule, kinds_backup_state, kinds_backup_catalog;
+extern const struct object_kind kinds_backup_schedule, kinds_backup_state, kinds_backup_catalog,
+    kinds_backup_record;
 
 extern const struct object_kind_table kinds_backup_table;
