@@ -165,7 +165,8 @@ static void install_repair(struct replicator *r)
         install_end(r, r->install.base);
     } else if (index > r->apply_to && r->repair.is_log_behind) {
         r->repair.is_log_behind = false;
-        (void)replicator_step(r, &event);
+        if (replicator_step(r, &event) != ERR_NOT_LEADER && r->install.stage == INSTALL_READY)
+            install_end(r, r->install.base); /* our log has that entry, but needs a later one */
     } else if (index <= MIN(r->apply_to, consensus_durable(r->consensus)) &&
                !statedb_flush_is_busy(r->statedb)) {
         const int rc = raftdb_set_aside(r->raftdb, index);
