@@ -4,6 +4,7 @@
 
     size       disk and CPU for a message, and for its receipt and marker
     cluster    a join under load, a returning node, two backups, and retention
+    integrity  what checksums cost: a message, a join, a backup, the scrub, and a repair
     upgrade    three nodes of release 0.2.0 are upgraded under load, and killed as they convert
     large      an archive page, a restart and memory, with ten times the messages
     search     one user searches 10,000 and 100,000 messages, while others chat
@@ -21,6 +22,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import bystanders
+import damage
 import machine
 import regression
 import sentences
@@ -122,16 +124,20 @@ def measure_copies(site):
           0.05)
 
 
+def add_schedule(node, folder):
+    (folder / "backups").mkdir()
+    (folder / "passphrase").write_text("correct horse battery staple\n")
+    node.ctl("backupschedule", "add", "bench", "--target", folder / "backups", "--enabled", "false",
+             "--passphrase-file", folder / "passphrase")
+
+
 def measure_backups(site):
     node, folder = site.nodes[0], site.sizes.folder
 
     def take():
         name = document(node, "backup", "run")["backup"]
         return next(b for b in document(node, "backup", "list")["backups"] if b["name"] == name)
-    (folder / "backups").mkdir()
-    (folder / "passphrase").write_text("correct horse battery staple\n")
-    node.ctl("backupschedule", "add", "bench", "--target", folder / "backups", "--enabled", "false",
-             "--passphrase-file", folder / "passphrase")
+    add_schedule(node, folder)
     with undisturbed("a backup", site.nodes):
         whole = int(take()["sentSize"])
     sizes = []
@@ -176,6 +182,92 @@ def part_cluster(options):
         measure_copies(site)
         measure_backups(site)
         measure_retention(site)
+
+
+def seconds_of(action):
+    begun = time.monotonic()
+    action()
+    return time.monotonic() - begun
+
+
+def chat_costs(site):
+    """Of 200 messages a second between three nodes."""
+    with bystanders.watching(site.nodes) as figures:
+        cpu = site.cpu_us()
+        time.sleep(15)
+        cpu = site.cpu_us() - cpu
+    expect(figures["lost"] == 0, figures)
+    return {"median latency of a message": (figures["p50_ms"], "ms", 1.1),
+            "its p99": (figures["p99_ms"], "ms", 1.1),
+            "its CPU": (cpu / (15 * bystanders.PROBE_RATE), "µs", 1.1)}
+
+
+def copy_costs(site):
+    """Leaves three nodes."""
+    first = site.nodes[0]
+    add_schedule(first, first.folder)
+    backup_s = seconds_of(lambda: first.ctl("backup", "run"))
+    first.ctl("backupschedule", "remove", "bench", "--yes")
+    join_s = statistics.mean(seconds_of(site.add) for _ in range(2))
+    site.wait_well()
+    return {"a first backup": (backup_s, "s", 1.5), "a join": (join_s, "s", 1.5)}
+
+
+def measure_scrub(site):
+    def scrubs():
+        return document(site.nodes[0], "diag", "scrubs")["scrubs"]
+    site.nodes[0].ctl("setting", "set", "replication.scrub_rate", "1GiB")
+    wait_for("end of the first scrubs", lambda: not any(s.get("isRunning") for s in scrubs()), 600)
+    site.nodes[0].ctl("setting", "set", "replication.scrub_rate", "--default")
+    with bystanders.watching(site.nodes) as quiet:
+        time.sleep(15)
+    site.nodes[0].ctl("diag", "scrub")
+    begun = time.monotonic()
+    with bystanders.watching(site.nodes) as busy:
+        time.sleep(15)
+    took, running = time.monotonic() - begun, scrubs()
+    expect(all(s.get("isRunning") for s in running), "the store is too small", running)
+    ratio("other users' p99 while all nodes scrub", busy["p99_ms"], quiet["p99_ms"], "ms", 2)
+    rate = min(int(s["verifiedSize"]) for s in running) / took
+    target("days for a scrub of 4 TB", 4e12 / rate / DAY_S, 14, f"{rate / 1e6:.2f} MB/s")
+
+
+def measure_repair(site, join_s):
+    """From the failed checksum until the node is healthy again."""
+    node = site.followers()[0]
+    node.ctl("setting", "set", "replication.scrub_rate", "4GiB")
+    damage.flip_bit(damage.largest_table(node.folder / "data"))
+    wait_for("damage", lambda: node.ctl("diag", "scrub", node.name, may_fail=True) and
+             wait_for("scrub", lambda: "is damaged" in node.log.read_text() or not document(
+                 node, "diag", "scrubs", node.name)["scrubs"][0].get("isRunning"), 600) and
+             "is damaged" in node.log.read_text(), 600)
+    begun = time.monotonic()
+    wait_for("degraded status", lambda: node.ctl("cluster", "status", may_fail=True).returncode)
+    site.wait_well(LIMIT_S)
+    ratio("a repair, against a join", time.monotonic() - begun, join_s, "s", 1.5)
+
+
+def part_integrity(options):
+    """Both sides start from the same store, and take turns."""
+    with filled(options, options.release):
+        saved = (options.data or options.folder) / (
+            f"{options.release}-{options.users}-{options.messages}")
+    builds = {options.release: regression.build_of(options.release, options),
+              CURRENT: options.build}
+    runs = {side: [] for side in builds}
+    for turn in range(options.rounds):
+        for side, build in builds.items():
+            with contextlib.closing(Site(options, build, saved)) as site:
+                runs[side].append({**copy_costs(site), **chat_costs(site)})
+                print(f"# {side}:", *(f"{name} {value:.4g} {unit};" for name, (value, unit, _)
+                                      in runs[side][-1].items()), flush=True)
+                if side == CURRENT and turn == 0:
+                    measure_scrub(site)
+                    measure_repair(site, runs[side][0]["a join"][0])
+    for name, (_, unit, limit) in runs[CURRENT][0].items():
+        now, then = (statistics.median(run[name][0] for run in runs[side])
+                     for side in (CURRENT, options.release))
+        ratio(f"{name}, against {options.release}", now, then, unit, limit)
 
 
 def part_upgrade(options):
@@ -261,8 +353,8 @@ def part_search(options):
         ratio("other users' p99 during searches", busy["p99_ms"], quiet["p99_ms"], "ms", 3)
 
 
-PARTS = {"size": part_size, "cluster": part_cluster, "upgrade": part_upgrade, "large": part_large,
-         "search": part_search}
+PARTS = {"size": part_size, "cluster": part_cluster, "integrity": part_integrity,
+         "upgrade": part_upgrade, "large": part_large, "search": part_search}
 
 
 def parse():
@@ -270,6 +362,7 @@ def parse():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("part", nargs="*", choices=[*PARTS, []])
     parser.add_argument("--messages", type=int, default=2_000_000)
+    parser.add_argument("--rounds", type=int, default=3, help="for the part `integrity`")
     parser.add_argument("--users", type=int, default=5000)
     parser.add_argument("--sides", nargs="+", choices=[CURRENT, *regression.WITH_TARGETS],
                         help="for the part `large`; by default this tree and --release")

@@ -5,6 +5,8 @@ any node that answers. Nothing acknowledged may be lost, nothing come twice or o
 seem to go who comes back, and nobody seem to stay who does not (support/history.py).
 
 Four faults on three nodes; 300 with --long, half of them on five nodes.
+The cases machine_faults_* add damaged, hung and full disks, clock steps, old data directories and
+one-way partitions (support/machine_faults.py): five faults, or 100 each with --long.
 PRESENCED_SEED repeats a run's choices.
 """
 import contextlib
@@ -17,8 +19,11 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import status_probe
+from archive_query import query
 from cases import Skip, case, expect, wait_for
-from history import Diary, faults_of
+from history import Diary, date_faults, faults_of, quorumless_faults
+from machine_faults import MachineNemesis, cluster_for_faults
 from nemesis import Nemesis
 from network import Network
 from people import bodies, fence
@@ -164,6 +169,66 @@ def live_through(node_count, fault_count):
         finally:
             if network:
                 network.close()
+
+
+def dated_archive(node, user):
+    """The texts in order, and the time of each."""
+    reader, texts, dates, paging = signed_in(node, user, "reader", has_presence=False), [], {}, ""
+    while True:
+        page = query(reader, paging=f"<max>100</max>{paging}")
+        expect(page.reply.get("type") == "result", "the archive query was refused")
+        texts += [m.findtext(CLIENT + "body") for m in page.messages]
+        dates.update(page.dates)
+        if page.is_complete:
+            return texts, dates
+        paging = f"<after>{page.last}</after>"
+
+
+def machine_history_faults(cluster, people):
+    diaries = calm_down(people)
+    read = {user: dated_archive(cluster.nodes[0], user) for user in diaries}
+    archives = {user: texts for user, (texts, _) in read.items()}
+    for diary in (d for d in diaries.values() if d.to):
+        yield from date_faults(diary, read[diary.to][1])
+        if len(cluster.nodes) == 2:
+            yield from quorumless_faults(diary, diaries[diary.to], archives[diary.to])
+    if len(cluster.nodes) > 2:
+        yield from faults_of(diaries, archives)
+    for node in cluster.nodes[1:]:
+        if dated_archive(node, "anna0") != read["anna0"]:
+            yield f"{node.name} has another archive"
+    if "archive.days" not in node.ctl("audit", "--method", "SettingService").stdout:
+        yield "the audit trail was deleted early"
+
+
+def live_through_machine_faults(node_count):
+    chance = random.Random(f"{seed} {node_count} machine")
+    count = int(os.environ.get("PRESENCED_COUNT", 100 if cases.is_long else 5))
+    with contextlib.ExitStack() as stack:
+        network = stack.enter_context(contextlib.closing(Network()))
+        cluster = stack.enter_context(contextlib.closing(cluster_for_faults(node_count, network)))
+        people = gather(cluster, chance)
+        stack.callback(lambda: [one.is_leaving.set() for one in people])
+        cluster.nodes[0].insist("setting", "set", "xmpp.resume_window", "5m")
+        cluster.nodes[0].add_users(status_probe.USER)
+        cluster.wait_well()
+        probes = [status_probe.StatusProbe(node, cluster.nodes[at - 1])
+                  for at, node in enumerate(cluster.nodes)]
+        stack.callback(lambda: [probe.is_over.set() for probe in probes])
+        nemesis = MachineNemesis(cluster, network, chance, "anna0")
+        try:
+            for _ in range(count):
+                nemesis.strike()
+            broken = [fault for probe in probes for fault in probe.stop()]
+            broken += machine_history_faults(cluster, people)
+            print(f"# {count} faults, {sum(len(p.diary.sent) for p in people)} messages, "
+                  f"{sum(len(p.diary.refused) for p in people)} refused, {nemesis.restored} backups "
+                  f"restored; green without delivery for at most "
+                  f"{max(probe.longest_s for probe in probes):.1f} s")
+            expect(not broken, len(broken), "promises broken:", *(f"\n{b}" for b in broken[:40]))
+        except BaseException:
+            keep_stories(cluster, {one.user: one.diary for one in people})
+            raise
 
 
 def wait_degraded(node):
@@ -334,6 +399,21 @@ def five_nodes():
 
 
 case(five_nodes, f"{cases.BY_NAME}: ./tests/run scenario faults")
+
+
+@case
+def machine_faults_on_a_pair():
+    live_through_machine_faults(2)
+
+
+@case
+def machine_faults_on_three_nodes():
+    live_through_machine_faults(3)
+
+
+@case
+def machine_faults_on_five_nodes():
+    live_through_machine_faults(5)
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@ Each client writes a Diary, in its own order. faults_of() reads all of them when
 calmed down, and returns a sentence for each promise that was broken. A message's text is
 `SENDER NUMBER`, with numbers that grow.
 """
+import time
 from collections import Counter
 from datetime import datetime, timezone
 
@@ -15,6 +16,7 @@ class Diary:
     def __init__(self, user, to=None):
         self.user, self.to = user, to  # to: whom it writes to
         self.sent = []     # texts of messages, each once
+        self.times = {}    # text: [when it was written, when it was acknowledged], by the wall clock
         self.safe = 0      # how many of them it was told to be safe
         self.refused = {}  # text of a message that came back: why
         self.got = []      # texts of messages
@@ -128,6 +130,25 @@ def archive_faults(diary, archive):
         at = next((i for i, (a, b) in enumerate(zip(rows, got)) if a != b), min(len(rows), len(got)))
         yield (f"archive of {diary.user}: row {at} is {rows[at:at + 3]}, "
                f"seen was {got[at:at + 3]}")
+
+
+def date_faults(sender, dates, error_s=10):
+    """dates: the archive's time of each text."""
+    for text, (written, *acknowledged) in sender.times.items():
+        if text in dates and not (written - error_s <= dates[text] <=
+                                  max(acknowledged, default=time.time()) + error_s):
+            yield f"misdated by {dates[text] - written:.0f} s: {text}"
+
+
+def quorumless_faults(sender, receiver, archive):
+    """What holds although the quorum was lost: a message may be shown again or out of order,
+    but none is lost, and each is stored once."""
+    for where, texts in (("shown", receiver.got), ("archive", archive)):
+        for text in set(sender.sent[:sender.safe]) - set(texts) - set(sender.refused):
+            yield f"{sender.user} to {receiver.user}, {where}: lost, though acknowledged: {text}"
+    for text, count in Counter(archive).items():
+        if count > 1:
+            yield f"archive of {receiver.user}: twice: {text}"
 
 
 def faults_of(diaries, archives):

@@ -86,6 +86,7 @@ class Roamer(threading.Thread):
     def write_message(self):
         text = f"{self.user} {len(self.diary.sent) + 1}"
         self.diary.sent.append(text)
+        self.diary.times[text] = [time.time()]
         number = text.replace(" ", "-")
         self.say(f"<message to='{self.diary.to}@{DOMAIN}' type='chat' id='{number}'>"
                  f"<body>{text}</body><origin-id xmlns='urn:xmpp:sid:0' id='{number}'/></message>",
@@ -99,7 +100,9 @@ class Roamer(threading.Thread):
         """The server says how much of this session is safe."""
         self.diary.hear_count(h, self.count)
         while self.unsafe and self.count - len(self.unsafe) < h:
-            self.diary.safe += self.unsafe.popleft()[1] is not None
+            if text := self.unsafe.popleft()[1]:
+                self.diary.safe += 1
+                self.diary.times[text].append(time.time())
 
     # ---- Streams
 
