@@ -79,7 +79,7 @@ void node_rejoin_begin(const struct node_config *config, const char *why)
         rc = dir_tree_sync(config->data_dir);
     if (rc < 0) {
         log_error("node: the log is lost, and the node cannot join again", LOG_STR("why", why),
-                  LOG_STR("error", strbuf_span(&error).ptr), LOG_RC(rc),
+                  LOG_STR("cause", strbuf_span(&error).ptr), LOG_RC(rc),
                   LOG_STR("hint", "repair or replace the disk, and replace the node"));
         return;
     }
@@ -196,7 +196,7 @@ int node_rejoin_run(const struct node_config *config, const char *version)
         return 0;
     }
     log_error("node: the log is lost, and the node cannot join again",
-              LOG_STR("why", strbuf_span(&reason).ptr), LOG_STR("error", strbuf_span(&why).ptr),
+              LOG_STR("why", strbuf_span(&reason).ptr), LOG_STR("cause", strbuf_span(&why).ptr),
               LOG_STR("hint", strbuf_span(&hint).ptr), LOG_RC(rc));
     return rc == ERR_DENIED ? PRESENCE_NODE_EXIT_STORE_DAMAGED
                             : PRESENCE_NODE_EXIT_CANNOT_START;

@@ -103,7 +103,9 @@ static bool rejoin_load(struct rejoin *r, const char *data_dir)
         return false;
     const struct tls_pem pem = node_cert_pem(&r->former);
     const int rc = tls_context_new(
-        &(struct tls_context_config){.pem = &pem, .side = TLS_CONTEXT_CLIENT}, &tls, r->why);
+        &(struct tls_context_config){
+            .pem = &pem, .session_id_context = "presenced-link", .side = TLS_CONTEXT_CLIENT},
+        &tls, r->why);
     tls_context_free(tls);
     return rc == 0;
 }

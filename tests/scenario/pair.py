@@ -228,6 +228,38 @@ def survivor_serves_alone():
 
 
 @case
+def survivor_delivers_its_inboxes():
+    """Bob was offline. Carol's client was on the failed node, and had not acknowledged."""
+    made = pair()
+    lost, survivor = made.nodes
+    names = users(made, "alice", "bob", "carol")
+    alice, carol = managed(survivor, names[0], "a"), managed(lost, names[2], "c")
+    texts = [f"waiting {i}" for i in range(5)]
+    for name in names[1:]:
+        for text in texts:
+            alice.message(f"{name}@{DOMAIN}", text)
+    wait_acknowledged(alice, 1 + 2 * len(texts))
+    lose(lost, survivor)
+    carol.cut()
+    for name in names[1:]:
+        alice.message(f"{name}@{DOMAIN}", "spooled")
+    wait_acknowledged(alice, 3 + 2 * len(texts))
+    bob, carol = managed(survivor, names[1], "b"), managed(survivor, names[2], "c")
+    for wire in (bob, carol):
+        expect([next_body(wire) for _ in range(6)] == [*texts, "spooled"])
+        confirm(wire)
+    carol.leave()  # before her confirmation can be stored
+    heal(made, survivor)
+    wait_for("end of carol's sessions", lambda: names[2] not in lost.ctl("session", "list").stdout,
+             LIMIT_S)
+    for wire in (bob, managed(lost, names[2], "c")):
+        alice.message(wire.jid, "last")
+        expect((body := next_body(wire)) == "last", "delivered twice:", body)
+        wire.leave()
+    alice.leave()
+
+
+@case
 def full_spool_and_resent_messages():
     made = pair()
     survivor, lost = made.nodes

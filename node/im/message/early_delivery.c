@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sys/monoclock.h"
 #include "base/util/mem.h"
 #include "node/im/core/actor_msg.h"
 #include "node/im/core/im_worker.h"
@@ -34,6 +35,8 @@ struct early_delivery_copy {
     struct early_delivery_identity identity;
     uint64_t row; /* log index of the message; 0: it is not stored yet */
     uint64_t seq; /* its outbound sequence number; 0: not written */
+    uint64_t content,
+        stamp_us; /* of a spooled message with an ID: see early_delivery_resent() */
     bool is_confirmed;
 };
 
@@ -54,6 +57,30 @@ static struct early_delivery_copy *early_delivery_find(const struct session *s,
 {
     const struct early_delivery_identity identity = early_delivery_identity_of(p);
     return hashmap_find(&s->early.copies, early_delivery_key(&identity));
+}
+
+static uint64_t early_delivery_content(const struct packet *p)
+{
+    return p->id.size ? (hashmap_hash(im_bare(p->from)) * 31 + hashmap_hash(p->id)) * 31 +
+                            hashmap_hash(p->body)
+                      : 0;
+}
+
+/* A message that was in flight when the quorum went is committed when it returns. Meanwhile its
+ * sender may have resent it from a new session, and the client has that copy. */
+static struct early_delivery_copy *early_delivery_resent(const struct session *s,
+                                                         const struct packet *p)
+{
+    const uint64_t content = hashmap_count(&s->early.copies) ? early_delivery_content(p) : 0;
+    void *value = NULL;
+    for (size_t position = 0;
+         content && hashmap_next(&s->early.copies, &position, NULL, &value);) {
+        struct early_delivery_copy *copy = value;
+        if (copy->content == content && !copy->row && p->stamp_us < copy->stamp_us &&
+            memcmp(copy->identity.sender_id, p->sender_id, PACKET_SENDER_SIZE) != 0)
+            return copy;
+    }
+    return NULL;
 }
 
 /* Whether the log has the sender's stanza n. With is_end_enough, also if it never will: the
@@ -128,6 +155,8 @@ bool early_delivery_begin(struct session *s, const struct packet *p,
         return false;
     struct early_delivery_copy *copy = mem_zeroed(1, sizeof(*copy));
     copy->identity = early_delivery_identity_of(p);
+    copy->content = p->spool_sequence ? early_delivery_content(p) : 0;
+    copy->stamp_us = wallclock_us();
     hashmap_set(&s->early.copies, early_delivery_key(&copy->identity), copy);
     item->early = copy;
     return true;
@@ -193,6 +222,8 @@ bool early_delivery_stored(struct session *s, const struct packet *p)
 {
     struct early_delivery_copy *copy = p->n ? early_delivery_find(s, p) : NULL;
     const bool is_confirmed = packet_was_early(p, session_info_id(s)); /* per the log */
+    if (!copy && !is_confirmed)
+        copy = early_delivery_resent(s, p);
     if (!copy && !is_confirmed)
         return false;
     if (copy && copy->row)

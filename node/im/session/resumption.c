@@ -420,6 +420,22 @@ static void resumption_inform(struct session_request *r)
         resumption_read_refused(r, rc);
 }
 
+/* A claim that was in flight when the quorum went has no answer until it returns. The client is
+ * refused meanwhile, so that it logs in again. */
+static void resumption_timed_out(struct wheel_timer *t, void *arg)
+{
+    struct session_request *r = arg;
+    if (r->is_cancelled)
+        return;
+    if (!r->worker->outage.is_on) {
+        loop_timer_after(r->worker->loop, t, DEGRADED_MODE_LOOK_MS);
+        return;
+    }
+    r->is_cancelled = true;
+    degraded_mode_resume_failed(&r->worker->outage, span_text(r->user_name));
+    r->resumed(r->arg, SESSION_RESUME_BUSY, NULL, 0);
+}
+
 void resumption_start(struct im_worker *w, struct span user, struct span session_id,
                       uint32_t client_h, const struct frontend *frontend, void *arg,
                       session_resumed_fn resumed, struct session_request **ret_request)
@@ -434,5 +450,7 @@ void resumption_start(struct im_worker *w, struct span user, struct span session
     }
     memcpy(r->id, session_id.ptr, SESSION_ID_SIZE);
     r->client_h = client_h;
+    r->leader_wait = (struct wheel_timer){.expired = resumption_timed_out, .arg = r};
+    loop_timer_after(w->loop, &r->leader_wait, DEGRADED_MODE_LOOK_MS);
     resumption_inform(r);
 }

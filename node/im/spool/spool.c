@@ -147,9 +147,12 @@ static void spool_sync_due(struct message *message, void *owner)
         spool->count = spool->synced_count;
     else if (!status.is_ready && spool->count > 0)
         atomic_cell_set(&spool->outage_sequence, spool->entries[spool->count - 1].sequence);
+    for (size_t i = spool->synced_count; i < spool->count; i++)
+        spool->entries[i].is_late = status.health.is_releasing;
     while (spool->unsynced) {
         struct spool_request *request = spool->unsynced;
         spool->unsynced = request->next;
+        request->is_late = status.health.is_releasing;
         if (request->rc == 0 && !request->is_duplicate)
             request->rc = rc;
         if (request->rc < 0)

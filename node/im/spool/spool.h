@@ -45,6 +45,7 @@ struct spool_request {
 
     int rc;            /* 0, ERR_FULL, ERR_TOO_BIG or -errno */
     bool is_duplicate; /* a resent message that is already in the spool or the store */
+    bool is_late; /* synced after the node released its clients, which resend it elsewhere */
     struct spool_request *next;
 };
 

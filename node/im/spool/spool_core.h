@@ -18,6 +18,7 @@ struct spool_entry {
     uint64_t session_hash;
     uint32_t size;
     bool is_delivered;
+    bool is_late; /* see spool_request.is_late */
 };
 
 struct spool {

@@ -105,6 +105,7 @@ static bool spool_drain_propose(struct spool *spool, size_t number, struct propo
     command.message_put->spooled->previous =
         number && entry[-1].node_id == entry->node_id ? entry[-1].sequence : 0;
     command.message_put->spooled->is_delivered = entry->is_delivered;
+    command.message_put->spooled->may_be_resent |= entry->is_late;
     proposal_fill(p, &command);
     store__message_put__free_unpacked(command.message_put, NULL);
     p->home = spool->loop;

@@ -50,7 +50,7 @@ static void spool_send_answered(struct spool_request *request)
     struct packet *p = send->packet;
     const bool is_new = request->rc == 0 && !request->is_duplicate;
 
-    if (is_new) {
+    if (is_new && !request->is_late) {
         p->spool_node = request->spooled.node_id;
         p->spool_sequence = request->spooled.sequence;
         p->stamp_us = request->spooled.accepted_us;

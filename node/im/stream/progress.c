@@ -387,7 +387,8 @@ static void progress_flush_some(struct progress *p, bool is_urgent)
     while (p->first && b->count < PROGRESS_SESSIONS_MAX) {
         struct session *s = p->first;
         progress_forget(s);
-        if (s->is_resuming) {
+        /* A provisional session that has ended still waits for its claim. */
+        if (s->is_resuming || (s->live.epoch == 0 && s->claim_count)) {
             s->progress_next = busy;
             busy = s;
         } else if (progress_take(s, &b->parts[b->count])) {
