@@ -113,7 +113,7 @@ static void life_changed(struct sim_node *node, void *arg)
 static void life_watch_votes(struct sim_life *l, uint64_t from, uint64_t to,
                              struct span message)
 {
-    enum { VOTE_SIZE_MAX = 48 };
+    enum { VOTE_SIZE_MAX = 128 };
     struct raft_rpc m;
     if (message.size > VOTE_SIZE_MAX || (!memchr(message.ptr, PEER_VOTE_TAG, message.size) &&
                                          !memchr(message.ptr, PEER_RESULT_TAG, message.size)))
@@ -156,7 +156,8 @@ void sim_life_start(struct sim_life *l, size_t machine)
 {
     struct sim_life_machine *m = &l->machines[machine];
     struct strbuf why = {0};
-    if (sim_node_is_running(m->node))
+    if (sim_node_is_running(m->node) ||
+        (l->copy.stage == SIM_LIFE_COPY_FOUND && l->copy.id == l->ids[machine]))
         return;
     SIM_LIFE_TRACE(l, "n%" PRIu64 " starts", l->ids[machine]);
     sim_rocksdb_limit_space(m->dir, UINT64_MAX); /* the operator has freed disk space */
@@ -250,6 +251,7 @@ static void life_begin(struct sim_life *l)
     sim_life_plan_begin(l);
     sim_life_fault_begin(l);
     sim_life_damage_begin(l);
+    sim_life_grey_begin(l);
 }
 
 /* Advances the simulation. Returns false if an invariant was violated. */
@@ -268,7 +270,8 @@ static bool life_run(struct sim_life *l, uint64_t duration_us)
 static bool life_is_settled(const struct sim_life *l)
 {
     const size_t leader = sim_life_leader(l);
-    if (l->setup_done < SIM_LIFE_SETUPS || l->has_damage || !sim_life_plan_is_settled(l))
+    if (l->setup_done < SIM_LIFE_SETUPS || l->has_damage || sim_life_grey_is_pending(l) ||
+        !sim_life_plan_is_settled(l))
         return false;
     const uint64_t last =
         atomic_cell_get(&sim_node_shared(l->machines[leader].node)->last_index);
@@ -310,6 +313,7 @@ static void life_heal(struct sim_life *l)
     for (size_t i = 0; i < l->machine_count; i++) {
         sim_life_start(l, i);
         sim_node_set_weather(l->machines[i].node, &calm);
+        sim_node_hang_disk(l->machines[i].node, 0);
         sim_rocksdb_limit_space(l->machines[i].dir, UINT64_MAX);
     }
     const uint64_t committed = l->report->committed;
@@ -363,7 +367,11 @@ int sim_life_run(const struct sim_config *config, struct sim_life_report *ret_re
     l->faults = config->faults & (uint32_t)prng_next(&l->prng);
     const size_t drawn = 3 + sim_life_below(l, SIM_LIFE_NODES_MAX - 2);
     l->machine_count = config->node_count ? config->node_count : drawn;
-    const uint64_t seconds = config->seconds ? config->seconds : 3 + sim_life_below(l, 12);
+    /* Some runs outlast the time after which a node gives up on its leader. */
+    const bool is_long =
+        (l->faults & (SIM_LIFE_HUNG_DISKS | SIM_LIFE_ONE_WAY)) && sim_life_below(l, 4) == 0;
+    const uint64_t seconds =
+        config->seconds ? config->seconds : (is_long ? 14 : 3) + sim_life_below(l, 12);
     SIM_LIFE_TRACE(l, "seed %" PRIu64 ": %zu nodes, faults %#x, %" PRIu64 " s", config->seed,
                    l->machine_count, l->faults, seconds);
     life_begin(l);

@@ -33,7 +33,22 @@ struct sim_life_machine {
     uint64_t last_answer; /* log index of this process's last completed proposal */
     uint64_t term;        /* highest term seen on this node */
     uint64_t led_term;    /* the last term in which it was leader */
-    uint64_t led_from;    /* its commit index when it became leader */
+    uint64_t waiting_us,
+        seen_answer; /* since when it is ready but gets no answer; the last one */
+    bool was_stuck;
+    uint64_t led_from; /* its commit index when it became leader */
+};
+
+/* An old copy of a machine's data directory. */
+struct sim_life_copy {
+    enum {
+        SIM_LIFE_COPY_NONE,
+        SIM_LIFE_COPY_TAKEN,
+        SIM_LIFE_COPY_RESTORED,
+        SIM_LIFE_COPY_FOUND
+    } stage;
+    size_t machine;
+    uint64_t id, term, last_index;
 };
 
 struct sim_life {
@@ -60,6 +75,11 @@ struct sim_life {
     size_t message_count, setup_done;
 
     struct sim_clock_event nemesis, restart, rejoin;
+    struct sim_clock_event grey;
+    struct sim_life_copy copy;
+    size_t one_way; /* the machine that is cut off in one direction */
+    bool is_one_way_inbound;
+    uint64_t one_way_until_us;
     struct sim_clock_event damage;
     bool has_damage; /* on one machine at a time, so that an intact copy exists */
     size_t damaged;
@@ -117,6 +137,14 @@ void sim_life_fault_elected(struct sim_life *l, size_t machine);
 void sim_life_damage_begin(struct sim_life *l);
 /* Checks that no state has damage. */
 void sim_life_damage_check(struct sim_life *l);
+
+/* ---- sim_life_grey.c -------------------------------------------------------------------- */
+
+void sim_life_grey_begin(struct sim_life *l);
+/* Whether a machine was set back, and has not joined again yet. */
+bool sim_life_grey_is_pending(const struct sim_life *l);
+/* The machine's node has stopped, because it found that it was set back. */
+void sim_life_grey_found(struct sim_life *l, size_t machine);
 
 /* ---- sim_life_plan.c -------------------------------------------------------------------- */
 

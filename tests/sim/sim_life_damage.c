@@ -68,8 +68,8 @@ static void damage_inject(struct sim_life *l)
 {
     const size_t machine = sim_life_below(l, l->machine_count);
     const struct sim_node *node = l->machines[machine].node;
-    if (l->setup_done < SIM_LIFE_SETUPS || !sim_life_plan_is_settled(l) ||
-        !sim_node_is_running(node) ||
+    if (sim_life_grey_is_pending(l) || l->setup_done < SIM_LIFE_SETUPS ||
+        !sim_life_plan_is_settled(l) || !sim_node_is_running(node) ||
         membership_voter_count(replicator_membership(sim_node_replicator(node))) < 3)
         return;
     if (sim_life_may(l, SIM_LIFE_CRASHES) && sim_life_below(l, 4) == 0)

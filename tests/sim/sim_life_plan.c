@@ -120,6 +120,8 @@ static void plan_restart_failed(struct sim_life *l)
     for (size_t i = 0; i < l->machine_count; i++)
         if (sim_node_is_running(l->machines[i].node) &&
             sim_node_has_failed(l->machines[i].node)) {
+            if (sim_node_was_set_back(l->machines[i].node))
+                sim_life_grey_found(l, i);
             sim_life_crash(l, i, false);
             sim_life_start(l, i);
         }
@@ -165,7 +167,7 @@ void sim_life_plan_begin(struct sim_life *l)
 
 void sim_life_plan_remove(struct sim_life *l, size_t machine)
 {
-    if (l->has_damage || l->setup_done < SIM_LIFE_SETUPS ||
+    if (l->has_damage || sim_life_grey_is_pending(l) || l->setup_done < SIM_LIFE_SETUPS ||
         l->table[machine].id != l->ids[machine])
         return;
     for (size_t i = 0; i < l->machine_count; i++)

@@ -22,6 +22,8 @@ static int lives_run(const struct sim_config *config, struct sim_trace *ret_trac
     all.crashes += one.crashes;
     all.fetched += one.fetched;
     all.repaired += one.repaired;
+    all.set_backs += one.set_backs;
+    all.stuck += one.stuck;
     return rc;
 }
 
@@ -29,9 +31,10 @@ static void lives_print_sum(void)
 {
     (void)printf("%" PRIu64 " steps, %" PRIu64 " committed, %" PRIu64 " reads, %" PRIu64
                  " refused, %" PRIu64 " unknown, %" PRIu64 " crashes, %" PRIu64
-                 " snapshots fetched, %" PRIu64 " states repaired",
+                 " snapshots fetched, %" PRIu64 " states repaired, %" PRIu64
+                 " old copies found, %" PRIu64 " times stuck",
                  all.trace.steps, all.committed, all.reads, all.refused, all.unknown,
-                 all.crashes, all.fetched, all.repaired);
+                 all.crashes, all.fetched, all.repaired, all.set_backs, all.stuck);
 }
 
 int main(int argc, char **argv)

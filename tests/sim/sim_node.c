@@ -16,7 +16,12 @@
 #include "tests/sim/sim_fetch.h"
 #include "tests/sim/sim_rocksdb.h"
 
-enum { PATH_SIZE = 256, REQUESTS_MAX = 4096, TURN_MAX_US = 50 };
+enum {
+    PATH_SIZE = 256,
+    REQUESTS_MAX = 16384,
+    HUNG_LOOK_US = 100 * SIM_CLOCK_MS,
+    TURN_MAX_US = 50
+};
 
 struct sim_node {
     struct sim_node_config config;
@@ -27,7 +32,8 @@ struct sim_node {
     struct statedb *statedb;
     struct replicator *replicator;
     struct replicator_shared shared;
-    bool has_failed;
+    bool has_failed, was_set_back;
+    uint64_t hung_until_us;
 
     /* The node's clock read local_us when the simulation's clock read since_us. */
     uint64_t local_us, since_us;
@@ -126,10 +132,20 @@ static int write_log(struct sim_node *n, uint64_t *ret_generation, uint64_t *ret
     return raftdb_batch_commit(n->raftdb);
 }
 
+/* Postpones the end of a write while the disk hangs. */
+static bool is_hung(struct sim_node *n, struct sim_clock_event *write)
+{
+    const uint64_t now_us = n->config.clock->now_us;
+    if (now_us < n->hung_until_us)
+        sim_clock_set(n->config.clock, write, now_us + HUNG_LOOK_US);
+    return now_us < n->hung_until_us;
+}
+
 static void sync_happens(struct sim_clock_event *event, void *arg)
 {
-    (void)event;
     struct sim_node *n = arg;
+    if (is_hung(n, event))
+        return;
     uint64_t generation = 0, index = 0;
     const int rc = write_log(n, &generation, &index);
     begin_sync(n);
@@ -157,8 +173,9 @@ static int end_flush(struct sim_node *n)
 
 static void flushed_happens(struct sim_clock_event *event, void *arg)
 {
-    (void)event;
     struct sim_node *n = arg;
+    if (is_hung(n, event))
+        return;
     const int rc = end_flush(n);
     replicator_flushed(n->replicator, rc);
 }
@@ -217,8 +234,9 @@ static void sim_changed(void *arg)
 
 static void sim_failed(int rc, const char *why, void *arg)
 {
-    (void)rc, (void)why;
-    ((struct sim_node *)arg)->has_failed = true;
+    struct sim_node *n = arg;
+    n->has_failed = true;
+    n->was_set_back = rc == ERR_CORRUPT && strstr(why, "was set back");
 }
 
 /* ---- Lifecycle --------------------------------------------------------------------------- */
@@ -359,6 +377,16 @@ void sim_node_pause(struct sim_node *n, uint64_t until_us)
     for (size_t i = 0; i < COUNT_OF(events); i++)
         if (events[i]->place && events[i]->due_us < until_us)
             sim_clock_set(n->config.clock, events[i], until_us);
+}
+
+void sim_node_hang_disk(struct sim_node *n, uint64_t until_us)
+{
+    n->hung_until_us = until_us;
+}
+
+bool sim_node_was_set_back(const struct sim_node *n)
+{
+    return n->has_failed && n->was_set_back;
 }
 
 bool sim_node_is_running(const struct sim_node *n)

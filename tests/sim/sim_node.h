@@ -52,6 +52,12 @@ void sim_node_crash(struct sim_node *node, bool is_power_cut);
 /* Pauses the process until that time. Disk writes in progress complete afterwards. */
 void sim_node_pause(struct sim_node *node, uint64_t until_us);
 
+/* No write of the log or the state completes before that time, also after a restart. */
+void sim_node_hang_disk(struct sim_node *node, uint64_t until_us);
+
+/* Whether its store has failed because its log was set back (positions.h). */
+bool sim_node_was_set_back(const struct sim_node *node);
+
 bool sim_node_is_running(const struct sim_node *node);
 size_t sim_node_number(const struct sim_node *node);
 /* Whether its store has failed. The caller must then crash and restart it. */

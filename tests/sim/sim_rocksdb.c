@@ -452,6 +452,25 @@ static void remove_database(struct sim_rocksdb_database *d)
     free(d);
 }
 
+void sim_rocksdb_copy(const char *path, const char *to)
+{
+    SIM_ROCKSDB_LOCKED;
+    const struct sim_rocksdb_database *d = NULL;
+    (void)mkdir(to, 0755);
+    for (size_t at = 0; (d = next_below(path, &at)) != NULL;) {
+        CLEANUP(strbuf_done) struct strbuf copy = {0};
+        const struct marker m = marker_read(d->path);
+        ino_t inode = 0;
+        strbuf_printf(&copy, "%s%s", to, d->path + strlen(path));
+        if (m.kind != MARKER_LIVE || find_live(&m) != d || mkdir(copy.data, 0755) < 0 ||
+            marker_write(copy.data, CHECKPOINT, disk.checkpoint_count, &inode) < 0)
+            continue;
+        disk.checkpoints =
+            mem_resized(disk.checkpoints, disk.checkpoint_count + 1, sizeof(*disk.checkpoints));
+        sim_store_copy(&d->store, &disk.checkpoints[disk.checkpoint_count++]);
+    }
+}
+
 void sim_rocksdb_wipe(const char *path)
 {
     SIM_ROCKSDB_LOCKED;

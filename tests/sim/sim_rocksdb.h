@@ -32,6 +32,9 @@ void sim_rocksdb_crash(const char *path, struct prng *prng);
 /* Simulates the loss of the disk: empties the databases, but keeps their directories. */
 void sim_rocksdb_wipe(const char *path);
 
+/* Copies the databases that are in the directory `path` now into the new directory `to`. */
+void sim_rocksdb_copy(const char *path, const char *to);
+
 /* Forgets every database and checkpoint. None may be open. */
 void sim_rocksdb_reset(void);
 

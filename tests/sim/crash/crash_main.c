@@ -36,6 +36,12 @@ void sim_rocksdb_crash(const char *path, struct prng *prng)
     (void)path, (void)prng; /* a process crash loses no written data */
 }
 
+void sim_rocksdb_copy(const char *path, const char *to)
+{
+    (void)path, (void)to;
+    abort(); /* these runs set no directory back */
+}
+
 void sim_rocksdb_wipe(const char *path)
 {
     (void)dir_tree_remove(path);

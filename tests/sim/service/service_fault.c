@@ -61,6 +61,12 @@ static void fault_slow(struct service *s, size_t node)
                                              .clock_rate = SIM_NET_ALWAYS};
     if (may(s, SERVICE_FAULT_DISKS))
         sim_node_set_weather(s->nodes[node].node, &weather);
+    if (!may(s, SERVICE_FAULT_HUNG_DISKS))
+        return;
+    const uint64_t until_us = s->clock.now_us + service_below(s, 14 * SERVICE_SECOND_US);
+    SERVICE_TRACE(s, "the disk of n%zu hangs", node + 1);
+    sim_node_hang_disk(s->nodes[node].node, until_us);
+    s->partitioned_us = MAX(s->partitioned_us, until_us);
 }
 
 static void fault_pause(struct service *s, size_t node)
@@ -162,5 +168,6 @@ void service_fault_end(struct service *s)
     for (size_t i = 0; i < s->node_count; i++) {
         service_node_start(&s->nodes[i]);
         sim_node_set_weather(s->nodes[i].node, &calm);
+        sim_node_hang_disk(s->nodes[i].node, 0);
     }
 }

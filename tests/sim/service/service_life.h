@@ -11,19 +11,21 @@
 #include "tests/sim/sim_program.h"
 
 enum service_fault {
-    SERVICE_FAULT_CRASHES = 1 << 0,    /* processes crash and restart */
-    SERVICE_FAULT_POWER_CUTS = 1 << 1, /* unsynced data is lost too */
-    SERVICE_FAULT_CUTS = 1 << 2,       /* network partitions */
-    SERVICE_FAULT_PAUSES = 1 << 3,     /* processes pause for a while */
-    SERVICE_FAULT_DISKS = 1 << 4,      /* slow disks */
-    SERVICE_FAULT_TRANSFERS = 1 << 5,  /* leadership transfers */
-    SERVICE_FAULT_SMALL_LOGS = 1 << 6, /* lagging nodes need a snapshot */
-    SERVICE_FAULT_STREAMS = 1 << 7,    /* clients lose their connections */
-    SERVICE_FAULT_HANGS = 1 << 8,      /* the replication or cluster thread hangs */
-    SERVICE_FAULT_INBOXES = 1 << 9,    /* small inboxes, which fill up */
-    SERVICE_FAULT_BLOCKS = 1 << 10,    /* users block each other for a while */
-    SERVICE_FAULT_ALL = (1 << 11) - 1,
-    SERVICE_FAULT_ROUGH = (1 << 5) - 1, /* the faults that make nodes lag */
+    SERVICE_FAULT_CRASHES = 1 << 0,     /* processes crash and restart */
+    SERVICE_FAULT_POWER_CUTS = 1 << 1,  /* unsynced data is lost too */
+    SERVICE_FAULT_CUTS = 1 << 2,        /* network partitions */
+    SERVICE_FAULT_PAUSES = 1 << 3,      /* processes pause for a while */
+    SERVICE_FAULT_DISKS = 1 << 4,       /* slow disks */
+    SERVICE_FAULT_TRANSFERS = 1 << 5,   /* leadership transfers */
+    SERVICE_FAULT_SMALL_LOGS = 1 << 6,  /* lagging nodes need a snapshot */
+    SERVICE_FAULT_STREAMS = 1 << 7,     /* clients lose their connections */
+    SERVICE_FAULT_HANGS = 1 << 8,       /* the replication or cluster thread hangs */
+    SERVICE_FAULT_INBOXES = 1 << 9,     /* small inboxes, which fill up */
+    SERVICE_FAULT_BLOCKS = 1 << 10,     /* users block each other for a while */
+    SERVICE_FAULT_HUNG_DISKS = 1 << 11, /* writes do not complete for many seconds */
+    SERVICE_FAULT_ALL = (1 << 12) - 1,
+    /* The faults that make nodes lag. */
+    SERVICE_FAULT_ROUGH = ((1 << 5) - 1) | SERVICE_FAULT_HUNG_DISKS,
 };
 
 struct service_report {

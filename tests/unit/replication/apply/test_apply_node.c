@@ -283,6 +283,41 @@ static void removed_node_never_returns(void **state)
     store_close(&s);
 }
 
+static Store__Result rejoin(struct store *s, uint64_t former_id, uint64_t node_id)
+{
+    Store__NodeJoin c = STORE__NODE_JOIN__INIT;
+    c.former_id = former_id;
+    c.node_id = node_id;
+    c.node = store_node_data(s, "");
+    return store_apply(s, STORE_COMMAND(NODE_JOIN, node_join, &c));
+}
+
+static void only_a_node_that_is_down_is_replaced(void **state)
+{
+    (void)state;
+    struct store s;
+    Store__NodeUp first = STORE__NODE_UP__INIT;
+    open_cluster(&s);
+    first.node_id = 1;
+    first.node_name = store_text(&s, "n1");
+    first.epoch = node(&s, 1).epoch + 1;
+    first.boot_id = 77;
+    first.level = 3;
+    assert_int_equal(store_apply(&s, STORE_COMMAND(NODE_UP, node_up, &first)).outcome, DONE);
+    assert_string_equal(rejoin(&s, 1, 10).reason, "node-running");
+    assert_int_equal(store_join(&s, 't', 2, "n2", FULL).outcome, DONE);
+    assert_string_equal(rejoin(&s, 2, 1).reason, "node-known");
+    assert_int_equal(rejoin(&s, 2, 20).outcome, DONE);
+    assert_int_equal(rejoin(&s, 2, 20).outcome, DONE);
+    assert_string_equal(rejoin(&s, 2, 21).reason, "node-removed");
+    assert_int_equal(rejoin(&s, 20, 21).outcome, DONE);
+    assert_true(node(&s, 2).is_removed && node(&s, 20).is_removed);
+    assert_int_equal(node(&s, 20).replaced_by, 21);
+    assert_int_equal(node(&s, 21).first_id, 2);
+    assert_string_equal(node(&s, 21).name, "n2");
+    store_close(&s);
+}
+
 static Store__Result recover(struct store *s, uint64_t node_id)
 {
     Store__ClusterRecover c = STORE__CLUSTER_RECOVER__INIT;
@@ -367,6 +402,7 @@ int main(void)
         cmocka_unit_test(join_is_accepted_or_refused_with_a_reason),
         cmocka_unit_test(a_cluster_has_at_most_seven_nodes),
         cmocka_unit_test(removed_node_never_returns),
+        cmocka_unit_test(only_a_node_that_is_down_is_replaced),
         cmocka_unit_test(recovery_removes_all_other_nodes),
         cmocka_unit_test(join_tokens_are_limited_and_expire),
         cmocka_unit_test(replacing_the_ca_needs_its_fingerprint),
