@@ -194,6 +194,7 @@ static void life_install(struct sim_life *l, size_t machine)
                                            .applied = life_applied,
                                            .changed = life_changed,
                                            .answered = sim_life_client_answered,
+                                           .timed = sim_life_time_updated,
                                            .read_ready = sim_life_client_read_ready,
                                            .arg = l};
     m->node = sim_node_new(&config);
@@ -252,6 +253,7 @@ static void life_begin(struct sim_life *l)
     sim_life_fault_begin(l);
     sim_life_damage_begin(l);
     sim_life_grey_begin(l);
+    sim_life_time_begin(l);
 }
 
 /* Advances the simulation. Returns false if an invariant was violated. */

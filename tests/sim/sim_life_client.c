@@ -99,6 +99,8 @@ void sim_life_client_answered(struct proposal *p, void *arg)
 {
     struct sim_life *l = arg;
     struct sim_life_op *op = CONTAINER_OF(p, struct sim_life_op, proposal);
+    if (p->rc == 0 && p->result->stamp_us)
+        sim_life_time_check(l, p->result->stamp_us);
     if (p->rc == 0)
         op_committed(op);
     else if (p->rc == ERR_UNKNOWN)

@@ -80,6 +80,9 @@ struct sim_life {
     size_t one_way; /* the machine that is cut off in one direction */
     bool is_one_way_inbound;
     uint64_t one_way_until_us;
+    struct sim_clock_event step;
+    size_t stepped; /* the machine whose clock may be wrong */
+    int64_t step_count;
     struct sim_clock_event damage;
     bool has_damage; /* on one machine at a time, so that an intact copy exists */
     size_t damaged;
@@ -145,6 +148,13 @@ void sim_life_grey_begin(struct sim_life *l);
 bool sim_life_grey_is_pending(const struct sim_life *l);
 /* The machine's node has stopped, because it found that it was set back. */
 void sim_life_grey_found(struct sim_life *l, size_t machine);
+
+/* ---- sim_life_time.c -------------------------------------------------------------------- */
+
+void sim_life_time_begin(struct sim_life *l);
+/* Checks the timestamp of an entry that has just been committed. */
+void sim_life_time_check(struct sim_life *l, uint64_t stamp_us);
+void sim_life_time_updated(const struct replica_time *time, uint64_t steady_us, void *arg);
 
 /* ---- sim_life_plan.c -------------------------------------------------------------------- */
 

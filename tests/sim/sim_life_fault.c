@@ -47,7 +47,7 @@ static void fault_weather(struct sim_life *l, size_t machine)
         .sync_max_us = 300, .flush_max_us = 5000, .clock_rate = SIM_NET_ALWAYS};
     if (sim_life_may(l, SIM_LIFE_CLOCKS)) {
         weather.clock_rate = (uint32_t)(950 + sim_life_below(l, 101));
-        weather.wall_offset_us = (int64_t)sim_life_below(l, 20 * SIM_LIFE_SECOND_US);
+        weather.wall_offset_us = (int64_t)sim_life_below(l, 4 * SIM_LIFE_SECOND_US);
     }
     if (sim_life_may(l, SIM_LIFE_DISKS)) {
         static const uint64_t slow_us[] = {2000, 20000, 200000, 2000000};

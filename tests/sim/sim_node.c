@@ -34,6 +34,7 @@ struct sim_node {
     struct replicator_shared shared;
     bool has_failed, was_set_back;
     uint64_t hung_until_us;
+    int64_t step_us;
 
     /* The node's clock read local_us when the simulation's clock read since_us. */
     uint64_t local_us, since_us;
@@ -66,7 +67,20 @@ static uint64_t sim_now_ms(void *arg)
 static uint64_t sim_now_us(void *arg)
 {
     const struct sim_node *n = arg;
-    return (uint64_t)((int64_t)n->config.clock->now_us + n->weather.wall_offset_us);
+    return (uint64_t)((n->config.timed ? SIM_NODE_EPOCH_US : 0) +
+                      (int64_t)n->config.clock->now_us + n->weather.wall_offset_us +
+                      n->step_us);
+}
+
+static uint64_t sim_steady_us(void *arg)
+{
+    return node_local_us(arg);
+}
+
+static void sim_timed(const struct replica_time *time, void *arg)
+{
+    const struct sim_node *n = arg;
+    n->config.timed(time, node_local_us(n), n->config.arg);
 }
 
 static void sim_turn(void *arg)
@@ -287,6 +301,8 @@ int sim_node_start(struct sim_node *n, struct strbuf *why)
 {
     const struct replicator_io world = {.now_ms = sim_now_ms,
                                         .now_us = sim_now_us,
+                                        .steady_us = n->config.timed ? sim_steady_us : NULL,
+                                        .timed = sim_timed,
                                         .turn = sim_turn,
                                         .wake = sim_wake,
                                         .append = sim_append,
@@ -387,6 +403,11 @@ void sim_node_hang_disk(struct sim_node *n, uint64_t until_us)
 bool sim_node_was_set_back(const struct sim_node *n)
 {
     return n->has_failed && n->was_set_back;
+}
+
+void sim_node_step_clock(struct sim_node *n, int64_t step_us)
+{
+    n->step_us = step_us;
 }
 
 bool sim_node_is_running(const struct sim_node *n)

@@ -10,6 +10,8 @@
 
 struct sim_node;
 
+#define SIM_NODE_EPOCH_US INT64_C(1800000000000000) /* the true time at the start */
+
 struct sim_node_config {
     const char *dir;     /* empty or absent before the first start */
     size_t number;       /* its index in the network */
@@ -25,6 +27,8 @@ struct sim_node_config {
      * and when a proposal or read completes. */
     void (*applied)(struct sim_node *node, void *arg);
     void (*changed)(struct sim_node *node, void *arg);
+    /* If this is set, the node checks its clock (trusted_time.h). */
+    void (*timed)(const struct replica_time *time, uint64_t steady_us, void *arg);
     void (*answered)(struct proposal *p, void *arg);
     void (*read_ready)(struct read_index_read *read, void *arg);
     void *arg;
@@ -42,6 +46,9 @@ struct sim_node *sim_node_new(const struct sim_node_config *config);
 void sim_node_free(struct sim_node *node); /* running or not; NULL is fine */
 
 void sim_node_set_weather(struct sim_node *node, const struct sim_node_weather *weather);
+
+/* Puts the wall clock off by this much, in addition to the weather. */
+void sim_node_step_clock(struct sim_node *node, int64_t step_us);
 
 /* Starts the node from its disk. Returns 0 or an error; only a disk fault should cause one. */
 int sim_node_start(struct sim_node *node, struct strbuf *why);
