@@ -212,6 +212,8 @@ static const struct rpc_method methods[] = {
            admin_setting_log_level),
     METHOD("CheckService", "Run", run_checks_request, run_checks_response, VIEWER,
            admin_check_run),
+    METHOD("CheckService", "ListProblems", list_check_problems_request, check_problems, VIEWER,
+           admin_check_problems),
     PROBE("Put", admin_probe_put, false),
     PROBE("Swap", admin_probe_swap, false),
     PROBE("Get", admin_probe_get, true),

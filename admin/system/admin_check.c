@@ -157,3 +157,57 @@ void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request)
         check_ask_others(call, elsewhere, ask->node);
     check_run_start(services, c->families, check_ran_here, call);
 }
+
+/* ---- The last results ----------------------------------------------------------------------
+ */
+
+static uint64_t check_age_ms(const Admin__CheckProblems *node, const char *family)
+{
+    for (size_t i = 0; i < node->n_ages; i++)
+        if (strcmp(node->ages[i]->family, family) == 0)
+            return node->ages[i]->age_ms;
+    return UINT64_MAX;
+}
+
+/* Of a cluster-wide family, only the newest run counts. */
+static bool check_is_superseded(Admin__CheckProblems *const *nodes, size_t count, size_t n,
+                                const char *family)
+{
+    for (size_t i = 0; (check_run_family(family) & check_run_cluster_wide()) && i < count; i++)
+        if (check_age_ms(nodes[i], family) < check_age_ms(nodes[n], family))
+            return true;
+    return false;
+}
+
+/* A silent node is left out: the others report it as node.others. */
+static void check_problems_gathered(struct rpc_call *call, struct admin_fanout_answers others)
+{
+    Admin__CheckProblems own = check_monitor_problems(services_context_of(call), &call->arena);
+    Admin__CheckProblems **nodes =
+        arena_zeroed(&call->arena, (others.count + 1) * sizeof(void *));
+    check_findings **current = arena_zeroed(&call->arena, (others.count + 1) * sizeof(void *));
+    size_t count = 0;
+
+    nodes[count++] = &own;
+    for (size_t i = 0; i < others.count; i++)
+        if (others.nodes[i].response)
+            nodes[count++] = others.nodes[i].response;
+    for (size_t n = 0; n < count; n++) {
+        check_findings *kept = current[n] = arena_zeroed(&call->arena, sizeof(*kept));
+        kept->findings = arena_zeroed(&call->arena, nodes[n]->n_findings * sizeof(void *));
+        for (size_t i = 0; i < nodes[n]->n_findings; i++)
+            if (!check_is_superseded(nodes, count, n, nodes[n]->findings[i]->family))
+                kept->findings[kept->n_findings++] = nodes[n]->findings[i];
+    }
+    const check_findings merged = check_merge_nodes(current, count, &call->arena);
+    own.findings = merged.findings;
+    own.n_findings = merged.n_findings;
+    rpc_call_finish(call, &own.base);
+}
+
+void admin_check_problems(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    admin_fanout_ask(
+        call, &(struct admin_fanout){.with_witnesses = true, .done = check_problems_gathered});
+}

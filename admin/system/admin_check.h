@@ -6,3 +6,4 @@
 #include "proto/rpc/rpc_call.h"
 
 void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request);
+void admin_check_problems(struct rpc_call *call, const ProtobufCMessage *request);

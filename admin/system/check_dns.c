@@ -2,7 +2,9 @@
 #include "admin/system/check_dns.h"
 
 #include "admin/system/admin_dns.h"
+#include "admin/system/check_reach.h"
 #include "base/net/dns_lookup.h"
+#include "base/net/egress.h"
 #include "base/net/uds_srv_check.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -14,20 +16,7 @@
 #include "cluster/services/edge/edge_policy.h"
 #include "replication/replica.h"
 
-enum { CHECK_DOMAINS_MAX = 16 }; /* further domains are not checked */
-
-/* Whether the top-level domain is reserved (RFC 6761, RFC 6762), so that public DNS has no
- * records for it. */
-static bool domain_is_private(const char *domain)
-{
-    static const char *const tops[] = {"example", "test", "invalid", "localhost", "local"};
-    const char *dot = strrchr(domain, '.');
-    const char *top = dot ? dot + 1 : domain;
-    for (size_t i = 0; i < COUNT_OF(tops); i++)
-        if (strcmp(top, tops[i]) == 0)
-            return true;
-    return false;
-}
+enum { CHECK_DOMAINS_MAX = 16 }; /* further domains are a warning */
 
 static int check_dns_xmpp(struct check_report *c, const char *servers, const char *domain,
                           size_t nodes)
@@ -83,13 +72,24 @@ void check_dns_run(struct check_report *c)
     /* With a single node, XMPP clients need no SRV records. */
     const bool needs_xmpp = nodes.count > 1 && services->node->kind == NODE_CONFIG_CENTRAL;
     const char *servers = settings.dns_servers;
-    for (size_t i = 0; (needs_xmpp || uds.count > 0 || edge->enabled) && i < domains.count &&
-                       i < CHECK_DOMAINS_MAX && rc >= 0;
-         i++) {
+    if (!needs_xmpp && uds.count == 0 && !edge->enabled)
+        return;
+    for (size_t i = 0, tried = 0; i < domains.count && rc >= 0; i++) {
         const char *domain = domains.names[i];
-        if (!servers[0] && domain_is_private(domain)) {
-            check_report_add(c, "dns.clients", CHECK_REPORT_PASS, NULL,
-                             "%s is not a public DNS name", domain);
+        if (check_reach_is_listed(settings.check_ignored_hosts, domain))
+            continue;
+        if (tried++ == CHECK_DOMAINS_MAX) {
+            check_report_add(c, "dns.clients", CHECK_REPORT_WARN,
+                             "run presencectl dns check DOMAIN, and add the domains to the "
+                             "setting check.ignored_hosts",
+                             "%s and later domains were not looked up: the limit is %d", domain,
+                             CHECK_DOMAINS_MAX);
+            break;
+        }
+        if (!servers[0] && check_reach_is_reserved(domain)) {
+            check_report_add(c, "dns.clients", CHECK_REPORT_WARN, CHECK_REACH_RESERVED_FIX,
+                             "the records of %s were not looked up: the domain is reserved",
+                             domain);
             continue;
         }
         if (uds.count > 0)
@@ -102,12 +102,17 @@ void check_dns_run(struct check_report *c)
         if (needs_xmpp && rc >= 0)
             rc = check_dns_xmpp(c, servers, domain, nodes.count);
     }
-    if (rc < 0 && servers[0])
+    if (rc < 0 && egress_refusal(EGRESS_LOOKUP))
+        check_report_add(c, "dns.clients", CHECK_REPORT_WARN,
+                         "presencectl cluster restore-status",
+                         "the records were not looked up: %s", egress_refusal(EGRESS_LOOKUP));
+    else if (rc < 0 && servers[0])
         check_report_add(c, "dns.clients", CHECK_REPORT_WARN, "see the setting dns.servers",
                          rc == ERR_INVALID ? "\"%s\" is not a list of DNS servers"
                                            : "%s does not answer",
                          servers);
     else if (rc < 0)
-        check_report_add(c, "dns.clients", CHECK_REPORT_PASS, NULL,
-                         "not looked at: no DNS server answers");
+        check_report_add(c, "dns.clients", CHECK_REPORT_WARN,
+                         "repair the system's resolver, or set dns.servers",
+                         "the records were not looked up: no DNS server answers");
 }

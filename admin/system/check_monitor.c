@@ -6,6 +6,7 @@
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/jobs/job_module.h"
 #include "cluster/services/object/object_store.h"
@@ -28,7 +29,15 @@ struct monitor_id {
     int state; /* 0 passed, 1 warning, 2 failed */
 };
 
+struct monitor_result {
+    struct arena arena;
+    Admin__Finding **problems;
+    size_t count;
+    uint64_t at_ms; /* 0: the family has not run */
+};
+
 struct check_monitor {
+    struct monitor_result last[MONITOR_FAMILIES_MAX];
     struct services_context *services;
     struct wheel_timer timer;
     uint64_t due_ms[MONITOR_FAMILIES_MAX];
@@ -97,11 +106,67 @@ static check_run_set monitor_own_families(const struct check_monitor *m)
                                              : check_run_all() & ~check_run_cluster_wide();
 }
 
+static Admin__Finding *monitor_copy(const Admin__Finding *finding, struct arena *arena)
+{
+    Admin__Finding *copy = arena_zeroed(arena, sizeof(*copy));
+    *copy = *finding;
+    copy->family = arena_text(arena, span_text(finding->family));
+    copy->seen = arena_text(arena, span_text(finding->seen));
+    copy->fix = arena_text(arena, span_text(finding->fix));
+    return copy;
+}
+
+static void monitor_keep(struct check_monitor *m, size_t n, const struct check_report *report)
+{
+    struct monitor_result *last = &m->last[n];
+    arena_done(&last->arena);
+    *last = (struct monitor_result){.at_ms = loop_now_ms(m->services->loop)};
+    last->problems = arena_zeroed(&last->arena, report->count * sizeof(void *));
+    for (size_t i = 0; i < report->count; i++)
+        if (report->findings[i]->state != CHECK_REPORT_PASS &&
+            strcmp(report->findings[i]->family, check_family_at(n)->name) == 0)
+            last->problems[last->count++] = monitor_copy(report->findings[i], &last->arena);
+}
+
+Admin__CheckProblems check_monitor_problems(struct services_context *services,
+                                            struct arena *arena)
+{
+    struct check_monitor *m = services_module_state(services, &check_monitor_module);
+    const check_run_set watched = check_run_family("ldap") | check_run_family("backup");
+    const uint64_t now_ms = loop_now_ms(services->loop);
+    Admin__CheckProblems all = ADMIN__CHECK_PROBLEMS__INIT;
+    size_t total = 0;
+
+    for (size_t n = 0; check_family_at(n); n++)
+        total += m->last[n].count;
+    all.findings = arena_zeroed(arena, total * sizeof(void *));
+    all.ages = arena_zeroed(arena, MONITOR_FAMILIES_MAX * sizeof(void *));
+    for (size_t n = 0; check_family_at(n); n++) {
+        const struct monitor_result *last = &m->last[n];
+        if (((watched & ~m->running) >> n & 1) &&
+            (last->at_ms == 0 || now_ms - last->at_ms >= CHECK_FAMILY_LOCAL_S * UINT64_C(1000)))
+            m->due_ms[n] = 0;
+        if (last->at_ms == 0)
+            continue;
+        Admin__CheckAge *age = all.ages[all.n_ages++] = arena_zeroed(arena, sizeof(*age));
+        admin__check_age__init(age);
+        age->family = UNCONST(check_family_at(n)->name);
+        age->age_ms = now_ms - last->at_ms;
+        for (size_t i = 0; i < last->count; i++)
+            all.findings[all.n_findings++] = monitor_copy(last->problems[i], arena);
+    }
+    return all;
+}
+
 void check_monitor_record(struct services_context *services, check_run_set families,
                           const struct check_report *report)
 {
     struct check_monitor *m = services_module_state(services, &check_monitor_module);
     monitor_export(m, families & monitor_own_families(m), report);
+    for (size_t n = 0; check_family_at(n); n++)
+        if ((families >> n & 1) &&
+            (services->node->role == NODE_CONFIG_FULL || !check_family_at(n)->is_cluster_wide))
+            monitor_keep(m, n, report);
     if (!(families & check_run_family("ldap")))
         return;
     m->rejected_version = monitor_ldap_version(m);
@@ -166,5 +231,13 @@ static void monitor_close(void *state)
     wheel_cancel(loop_wheel(m->services->loop), &m->timer);
 }
 
+static void monitor_free(void *state)
+{
+    struct check_monitor *m = state;
+    for (size_t n = 0; n < MONITOR_FAMILIES_MAX; n++)
+        arena_done(&m->last[n].arena);
+    free(m);
+}
+
 const struct services_module check_monitor_module = {
-    .open = monitor_open, .close = monitor_close, .free = free};
+    .open = monitor_open, .close = monitor_close, .free = monitor_free};

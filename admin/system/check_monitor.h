@@ -14,6 +14,11 @@
 
 extern const struct services_module check_monitor_module;
 
+/* The warnings and failures of each family's last run on this node, copied into the arena.
+ * Until the next call, "ldap" and "backup" are due a minute after their last run. */
+Admin__CheckProblems check_monitor_problems(struct services_context *services,
+                                            struct arena *arena);
+
 /* Exports the result of a run that an administrator asked for. */
 void check_monitor_record(struct services_context *services, check_run_set families,
                           const struct check_report *report);

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/check_run.h"
 
-#include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
-#include <poll.h>
 #include <stdio.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -17,10 +15,13 @@
 #include "admin/system/admin_status.h"
 #include "admin/system/check_certs.h"
 #include "admin/system/check_dns.h"
+#include "admin/system/check_endpoints.h"
+#include "admin/system/check_reach.h"
 #include "admin/system/cluster_health.h"
 #include "admin/system/expiry_list.h"
 #include "admin/system/scrub_module.h"
 #include "base/event/pool.h"
+#include "base/net/reach.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -97,7 +98,12 @@ static void check_config(struct check_report *c)
                          node->host, NODE_CONFIG_ADDRESS_SIZE - 1);
 
     struct stat info;
-    if (stat(node->tls.key, &info) == 0 && (info.st_mode & (S_IROTH | S_IWOTH)))
+    if (!node->tls.key[0])
+        return;
+    if (stat(node->tls.key, &info) != 0)
+        check_report_add(c, "config.key_mode", WARN, "restore the file before the next start",
+                         "%s cannot be examined: %s", node->tls.key, strerror(errno));
+    else if (info.st_mode & (S_IROTH | S_IWOTH))
         check_report_add(c, "config.key_mode", WARN, "chmod o-rwx the key file",
                          "%s is world-readable", node->tls.key);
     else
@@ -107,55 +113,12 @@ static void check_config(struct check_report *c)
 
 /* ---- ports ---------------------------------------------------------------------------- */
 
-static bool socket_address(const char *address, uint16_t port, struct sockaddr_storage *ret,
-                           socklen_t *ret_size)
-{
-    struct sockaddr_in *v4 = (struct sockaddr_in *)(void *)ret;
-    struct sockaddr_in6 *v6 = (struct sockaddr_in6 *)(void *)ret;
-    *ret = (struct sockaddr_storage){0};
-    if (inet_pton(AF_INET, address, &v4->sin_addr) == 1) {
-        v4->sin_family = AF_INET;
-        v4->sin_port = htons(port);
-        *ret_size = sizeof(*v4);
-        return true;
-    }
-    v6->sin6_family = AF_INET6;
-    v6->sin6_port = htons(port);
-    *ret_size = sizeof(*v6);
-    return inet_pton(AF_INET6, address, &v6->sin6_addr) == 1;
-}
-
-/* Tries to connect to the port. Returns 0 or an errno. */
-static int port_try(const char *address, uint16_t port)
-{
-    struct sockaddr_storage where;
-    socklen_t size = 0;
-    if (!socket_address(address, port, &where, &size))
-        return EINVAL;
-    CLEANUP(cleanup_close)
-    const int fd =
-        socket(where.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_TCP);
-    if (fd < 0)
-        return errno;
-    if (connect(fd, (struct sockaddr *)&where, size) == 0)
-        return 0;
-    if (errno != EINPROGRESS)
-        return errno;
-    struct pollfd wait = {.fd = fd, .events = POLLOUT};
-    if (poll(&wait, 1, CONNECT_MS) != 1)
-        return ETIMEDOUT;
-    int result = 0;
-    socklen_t result_size = sizeof(result);
-    (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &result, &result_size);
-    return result;
-}
-
 static void check_port(struct check_report *c, const char *id, const char *what,
                        const struct node_config_listener *listener, uint16_t port)
 {
     if (!listener->is_enabled || port == 0)
         return;
-    const int rc = port_try(listener->address, port);
+    const int rc = -reach_tcp(listener->address, port, CONNECT_MS);
     if (rc == 0)
         check_report_add(c, id, PASS, NULL, "%s answers on %s port %u", what, listener->address,
                          port);
@@ -257,6 +220,9 @@ static void check_disk(struct check_report *c)
     if (is_known && (fs.f_type == TMPFS_MAGIC || fs.f_type == NFS_SUPER_MAGIC))
         check_report_add(c, "disk.kind", WARN, "put data_dir on a local disk",
                          "data_dir is on %s", fs.f_type == TMPFS_MAGIC ? "tmpfs" : "NFS");
+    else if (!is_known)
+        check_report_add(c, "disk.kind", WARN, "check the owner and mode of data_dir",
+                         "the file system of data_dir is unknown: %s", strerror(errno));
     else
         check_report_add(c, "disk.kind", PASS, NULL, "data_dir is on a disk");
 }
@@ -390,11 +356,17 @@ static void check_node(struct check_report *c)
 /* ---- Running -------------------------------------------------------------------------- */
 
 static const struct check_report_family families[] = {
-    {"raft", check_raft, true},      {"node", check_node, true},
-    {"config", check_config, false}, {"certs", check_certs_run, false},
-    {"ports", check_ports, false},   {"dns", check_dns_run, false},
-    {"clock", check_clock, false},   {"disk", check_disk, false},
-    {"limits", check_limits, false}, {"credentials", expiry_list_check_cluster, false},
+    {"raft", check_raft, true},
+    {"node", check_node, true},
+    {"config", check_config, false},
+    {"certs", check_certs_run, false},
+    {"ports", check_ports, false},
+    {"dns", check_dns_run, false},
+    {"clock", check_clock, false},
+    {"disk", check_disk, false},
+    {"limits", check_limits, false},
+    {"credentials", expiry_list_check_cluster, false},
+    {"endpoints", check_endpoints_run, false},
 };
 enum { FAMILY_COUNT = COUNT_OF(families) };
 
@@ -450,7 +422,9 @@ static void check_run_those(struct check_run *run, bool is_on_loop)
 
 static void check_work(struct pool_job *job)
 {
-    check_run_those(CONTAINER_OF(job, struct check_run, job), false);
+    struct check_run *run = CONTAINER_OF(job, struct check_run, job);
+    check_run_those(run, false);
+    check_reach_run(&run->report);
 }
 
 static void check_free(struct message *message)

@@ -120,6 +120,19 @@ static int backup_write(struct cli_command *command, struct cli_backup_file *fil
     return exit_code == CLI_EXIT_OK ? cli_backup_file_finish(file) : exit_code;
 }
 
+/* The file is good even if this fails, as it does without a quorum and at an older node. */
+static void backup_record(struct cli_command *command, const Admin__Backup *backup)
+{
+    Admin__RecordBackupRequest request = ADMIN__RECORD_BACKUP_REQUEST__INIT;
+    CLEANUP(cli_client_reply_done) struct cli_reply reply;
+    request.taken_us = backup->taken_us;
+    cli_client_call(command->client, SERVICE "Record", &request.base,
+                    &admin__record_backup_response__descriptor, &reply);
+    if (reply.status != RPC_STATUS_OK && reply.status != RPC_STATUS_UNIMPLEMENTED)
+        cli_output_error(NULL, "warning: `check` will not count this backup: %s",
+                         strbuf_span(&reply.message).ptr);
+}
+
 static int backup_try(struct cli_command *command)
 {
     CLEANUP(strbuf_wipe) struct strbuf passphrase = {0};
@@ -146,6 +159,8 @@ static int backup_try(struct cli_command *command)
         return exit_code;
     backup->users = users;
     exit_code = backup_write(command, file, backup);
+    if (exit_code == CLI_EXIT_OK && !backup->is_alone)
+        backup_record(command, backup);
     if (exit_code == CLI_EXIT_OK)
         cli_backup_print_summary(command, "written", backup);
     return exit_code;

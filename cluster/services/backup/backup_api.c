@@ -1,14 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/backup/backup_api.h"
 
+#include "base/event/pool.h"
 #include "base/net/egress.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
+#include "base/util/mem.h"
 #include "cluster/services/backup/backup_plan.h"
 #include "cluster/services/backup/backup_state.h"
+#include "cluster/services/backup/backup_survey.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/repository/repository_catalog.h"
+#include "presenced/admin/v1/backup.pb-c.h"
 
 enum { API_TRIES_MAX = 5 }; /* a node may write the state at the same time */
 
@@ -50,28 +55,101 @@ void backup_api_status(struct rpc_call *call, const ProtobufCMessage *request)
     rpc_call_finish(call, &answer.base);
 }
 
+struct api_listing {
+    struct pool_job job;
+    struct rpc_call *call;
+    struct services_context *services;
+    struct arena arena;
+    Admin__BackupSummaryList answer;
+};
+
+static void api_list_work(struct pool_job *job)
+{
+    struct api_listing *l = CONTAINER_OF(job, struct api_listing, job);
+    struct backup_survey surveys[BACKUP_STATE_SCHEDULES_MAX];
+    const size_t count = backup_survey_run(l->services, true, &l->arena, surveys);
+
+    l->answer.backups =
+        arena_zeroed(&l->arena, count * BACKUP_STATE_LISTED_MAX * sizeof(void *));
+    for (size_t i = 0; i < count; i++)
+        for (size_t k = 0; k < surveys[i].count && k < BACKUP_STATE_LISTED_MAX; k++)
+            l->answer.backups[l->answer.n_backups++] = surveys[i].backups[k];
+}
+
+static void api_list_free(struct message *message)
+{
+    struct api_listing *l = CONTAINER_OF(message, struct api_listing, job.done);
+    arena_wipe(&l->arena);
+    free(l);
+}
+
+static void api_listed(struct message *message, void *owner)
+{
+    struct api_listing *l = CONTAINER_OF(message, struct api_listing, job.done);
+    struct services_context *services = l->services;
+    (void)owner;
+    rpc_call_finish(l->call, &l->answer.base);
+    api_list_free(message);
+    services_context_release(services);
+}
+
 void backup_api_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    Admin__BackupSummaryList answer = ADMIN__BACKUP_SUMMARY_LIST__INIT;
-    Admin__BackupSchedule **schedules = NULL;
+    struct services_context *services = services_context_of(call);
     (void)request;
     if (!services_context_has_directory(call))
         return;
-    const size_t count =
-        backup_state_schedules(services_context_view(call), &call->arena, &schedules);
-    answer.backups =
-        arena_zeroed(&call->arena, count * BACKUP_STATE_LISTED_MAX * sizeof(void *));
-    for (size_t i = 0; i < count; i++) {
-        Admin__BackupSummary **backups = NULL;
-        const Admin__BackupState *state =
-            backup_state_read(services_context_view(call), schedules[i], &call->arena, NULL);
-        const size_t listed = state ? backup_state_backups(services_context_view(call), state,
-                                                           &call->arena, &backups)
-                                    : 0;
-        for (size_t k = 0; k < listed && k < BACKUP_STATE_LISTED_MAX; k++)
-            answer.backups[answer.n_backups++] = backups[k];
+    struct api_listing *l = mem_zeroed(1, sizeof(*l));
+    *l = (struct api_listing){.job = {.done = {.deliver = api_listed, .discard = api_list_free},
+                                      .work = api_list_work,
+                                      .home = services->loop},
+                              .call = call,
+                              .services = services,
+                              .answer = ADMIN__BACKUP_SUMMARY_LIST__INIT};
+    if (pool_submit(services->check_pool, &l->job) == 0) {
+        services_context_hold(services);
+        return;
     }
-    rpc_call_finish(call, &answer.base);
+    free(l);
+    rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
+                  "too many checks are waiting");
+}
+
+/* ---- Manual backups ------------------------------------------------------------------------
+ */
+
+static void api_recorded(struct rpc_call *call, const Store__Result *result)
+{
+    const Admin__RecordBackupResponse answer = ADMIN__RECORD_BACKUP_RESPONSE__INIT;
+    if (backup_state_was_put(result))
+        rpc_call_finish(call, &answer.base);
+    else
+        rpc_call_fail(call, RPC_STATUS_ABORTED, "try again", "the backup was not recorded");
+}
+
+void backup_api_record(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    const Admin__RecordBackupRequest *asked = (const void *)request;
+    Admin__BackupRecord record = ADMIN__BACKUP_RECORD__INIT;
+
+    if (!services_context_has_directory(call) || !services_propose_has_quorum(call))
+        return;
+    if (asked->taken_us == 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "taken_us is required");
+        return;
+    }
+    if (!object_store_is_writable(services_context_view(call))) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "finish the upgrade",
+                      "a node is too old to record backups");
+        return;
+    }
+    record.name = arena_text(&call->arena, SPAN(BACKUP_STATE_RECORD_NAME));
+    record.taken_us =
+        MIN(MAX(asked->taken_us, backup_state_manual_us(services_context_view(call))),
+            wallclock_us());
+    (void)object_batch_put(&batch, &kinds_backup_record, &record, OBJECT_BATCH_PUT);
+    services_propose(call, object_batch_command(&batch), api_recorded);
 }
 
 /* ---- Changing the run -------------------------------------------------------------------- */

@@ -9,3 +9,4 @@ void backup_api_list(struct rpc_call *call, const ProtobufCMessage *request);
 void backup_api_start(struct rpc_call *call, const ProtobufCMessage *request);
 void backup_api_verify(struct rpc_call *call, const ProtobufCMessage *request);
 void backup_api_cancel(struct rpc_call *call, const ProtobufCMessage *request);
+void backup_api_record(struct rpc_call *call, const ProtobufCMessage *request);

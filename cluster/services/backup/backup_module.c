@@ -14,8 +14,11 @@
 #include "cluster/services/backup/backup_rules.h"
 #include "cluster/services/backup/backup_runner.h"
 #include "cluster/services/backup/backup_state.h"
+#include "cluster/services/backup/backup_survey.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "presenced/admin/v1/backup.pb-c.h"
 #include "replication/replica.h"
 
 enum { BACKUP_POLL_MS = 200 };
@@ -24,7 +27,7 @@ struct backup_service {
     struct services_context *services;
     struct backup_runner *runner;
     struct wheel_timer timer;
-    struct metric *schedules, *age, *overdue, *failed;
+    struct metric *schedules, *age, *overdue, *failed, *newest;
 };
 
 /* The run that needs attention, or NULL. The next backup replaces what a verification missed.
@@ -86,28 +89,90 @@ static void backup_check_marks(struct check_report *report, const Admin__BackupS
                          state->name, count, names[count - 1]);
 }
 
+static void backup_check_target(struct check_report *report, const struct backup_survey *s,
+                                bool warns_of_loss)
+{
+    static const char *const fix =
+        "use an SFTP server, or a network file system that every node mounts";
+    const char *name = s->state->name, *target = s->schedule->target,
+               *node = report->services->node->name;
+
+    if (s->error)
+        check_report_add(
+            report, "backup.target", s->is_tried ? CHECK_REPORT_FAIL : CHECK_REPORT_WARN,
+            s->hint ? s->hint : "presencectl backupschedule list",
+            "the target of schedule %s %s %s: %s", name,
+            s->is_tried ? "cannot be read from" : "was not tried by", node, s->error);
+    else if (s->is_newest_missing ||
+             (s->missing_count > 0 && !s->state->run)) /* a run prunes */
+        check_report_add(report, "backup.target",
+                         s->is_newest_missing ? CHECK_REPORT_FAIL : CHECK_REPORT_WARN,
+                         "find out what deleted them, then: presencectl backup run",
+                         "%zu of the %zu backups of schedule %s are missing from %s",
+                         s->missing_count, s->count, name, target);
+    else if (s->remote_count > 0 && !s->state->run)
+        check_report_add(report, "backup.target", CHECK_REPORT_WARN, fix,
+                         "%s does not find %zu backups of schedule %s in %s: they are lost, or "
+                         "only on the node that took them",
+                         node, s->remote_count, name, target);
+    else
+        check_report_add(report, "backup.target", CHECK_REPORT_PASS, NULL,
+                         "%s has %zu backups of schedule %s", target,
+                         s->count - s->missing_count - s->remote_count, name);
+    if (s->risk && warns_of_loss)
+        check_report_add(report, "backup.location", CHECK_REPORT_WARN, fix,
+                         "the target %s of schedule %s %s", target, name, s->risk);
+}
+
+/* For a cluster whose schedules, if it has any, have no backup. */
+static void backup_check_manual(struct check_report *report, uint32_t warning_days,
+                                bool has_schedule)
+{
+    const uint64_t taken_us = backup_state_manual_us(replica_view(report->services->replica));
+    const uint64_t now_us = wallclock_us();
+    const uint64_t hours = (now_us - MIN(taken_us, now_us)) / BACKUP_PLAN_SECOND_US / 3600;
+    const char *fix = has_schedule
+                          ? "presencectl backup run"
+                          : "presencectl backupschedule add, or presencectl cluster backup; "
+                            "the setting backup.warning_days 0 turns this warning off";
+
+    if (warning_days == 0)
+        check_report_add(report, "backup.exists", CHECK_REPORT_PASS, NULL,
+                         "no backup is required: backup.warning_days is 0");
+    else if (taken_us == 0)
+        check_report_add(report, "backup.exists", CHECK_REPORT_WARN, fix,
+                         "the cluster has no backup");
+    else
+        check_report_add(report, "backup.exists",
+                         hours / 24 < warning_days ? CHECK_REPORT_PASS : CHECK_REPORT_WARN, fix,
+                         "the newest `cluster backup` was taken %" PRIu64 " d %" PRIu64
+                         " h ago",
+                         hours / 24, hours % 24);
+}
+
 static void backup_check(struct check_report *report)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
-    const struct statedb_view *view = replica_view(report->services->replica);
+    struct backup_survey surveys[BACKUP_STATE_SCHEDULES_MAX];
+    struct cluster_settings settings;
     const char *refusal = egress_refusal(EGRESS_LOOKUP);
-    Admin__BackupSchedule **schedules = NULL;
-    const size_t count = refusal ? 0 : backup_state_schedules(view, &arena, &schedules);
-    size_t checked = 0;
-    for (size_t i = 0; i < count; i++) {
-        const Admin__BackupState *state =
-            schedules[i]->enabled ? backup_state_read(view, schedules[i], &arena, NULL) : NULL;
-        if (state) {
-            backup_check_one(report, schedules[i], state);
-            backup_check_marks(report, state);
-        }
-        checked += state != NULL;
-    }
-    /* No warning: backups may be taken with `cluster backup`. */
-    if (checked == 0)
+    bool has_backup = false;
+
+    if (refusal) {
         check_report_add(report, "backup.age", CHECK_REPORT_PASS, NULL,
-                         "no backups are scheduled%s%s", refusal ? ": " : "",
-                         refusal ? refusal : "");
+                         "no backups are scheduled: %s", refusal);
+        return;
+    }
+    cluster_settings_get(&settings, replica_view(report->services->replica));
+    const size_t count = backup_survey_run(report->services, false, &arena, surveys);
+    for (const struct backup_survey *s = surveys; s < surveys + count; s++) {
+        backup_check_one(report, s->schedule, s->state);
+        backup_check_marks(report, s->state);
+        backup_check_target(report, s, settings.backup_warning_days > 0);
+        has_backup |= s->count > s->missing_count;
+    }
+    if (!has_backup)
+        backup_check_manual(report, settings.backup_warning_days, count > 0);
 }
 
 /* ---- Metrics and polling ----------------------------------------------------------------- */
@@ -120,7 +185,7 @@ static void backup_publish(const struct backup_service *b)
     const size_t count =
         egress_refusal(EGRESS_LOOKUP) ? 0 : backup_state_schedules(view, &arena, &schedules);
     const uint64_t now_us = wallclock_us();
-    uint64_t age_us = 0;
+    uint64_t age_us = 0, newest_us = backup_state_manual_us(view);
     unsigned enabled = 0, overdue = 0, failed = 0;
     for (size_t i = 0; i < count; i++) {
         const Admin__BackupState *state =
@@ -128,6 +193,7 @@ static void backup_publish(const struct backup_service *b)
         if (!state)
             continue;
         enabled++;
+        newest_us = MAX(newest_us, state->success_us);
         overdue += backup_plan_is_overdue(schedules[i], state, now_us);
         failed += backup_failure(state) != NULL;
         if (backup_plan_age_us(state, now_us) > age_us)
@@ -135,6 +201,7 @@ static void backup_publish(const struct backup_service *b)
     }
     metric_set(b->schedules, enabled);
     metric_set(b->age, (double)age_us / BACKUP_PLAN_SECOND_US);
+    metric_set(b->newest, (double)newest_us / BACKUP_PLAN_SECOND_US);
     metric_set(b->overdue, overdue);
     metric_set(b->failed, failed);
 }
@@ -155,8 +222,12 @@ static void *backup_open(struct services_context *services)
     b->runner = backup_runner_new(services);
     b->timer = (struct wheel_timer){.expired = backup_poll, .arg = b};
     b->schedules = metric_gauge("backup_schedules", "Enabled backup schedules.");
-    b->age = metric_gauge("backup_age_seconds",
-                          "Age of a schedule's newest backup; with several, the highest.");
+    b->age = metric_gauge(
+        "backup_age_seconds",
+        "Age of a schedule's newest backup; with several, the highest. 0 without a schedule.");
+    b->newest = metric_gauge(
+        "backup_newest_timestamp_seconds",
+        "When the newest backup, scheduled or manual, was taken; 0: there is none.");
     b->overdue = metric_gauge("backup_overdue_schedules",
                               "Schedules without a backup for two intervals.");
     b->failed = metric_gauge("backup_failed_schedules",
@@ -181,6 +252,8 @@ static void backup_free(void *state)
 }
 
 static const struct rpc_method backup_methods[] = {
+    SERVICES_METHOD("BackupService", "Record", record_backup_request, record_backup_response,
+                    ADMIN, backup_api_record),
     SERVICES_METHOD("ScheduledBackupService", "GetStatus", backup_status_request, backup_status,
                     VIEWER, backup_api_status),
     SERVICES_METHOD("ScheduledBackupService", "ListBackups", backup_status_request,
@@ -196,7 +269,7 @@ static const struct rpc_method backup_methods[] = {
 static const struct object_hooks backup_hooks[] = {
     {.kind = &kinds_backup_schedule, .stage = backup_rules_stage}};
 
-static const struct check_report_family backup_checks[] = {{"backup", backup_check, true}};
+static const struct check_report_family backup_checks[] = {{"backup", backup_check, false}};
 
 const struct services_module backup_module = {
     SERVICES_METHODS(backup_methods),

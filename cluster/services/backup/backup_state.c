@@ -131,6 +131,16 @@ size_t backup_state_backups(const struct statedb_view *view, const Admin__Backup
     return catalog->n_backups;
 }
 
+uint64_t backup_state_manual_us(const struct statedb_view *view)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    Admin__BackupRecord *record = NULL;
+    return object_store_read(view, &kinds_backup_record, SPAN(BACKUP_STATE_RECORD_NAME), &arena,
+                             &record) == 1
+               ? record->taken_us
+               : 0;
+}
+
 size_t backup_state_damaged(const struct statedb_view *view, const Admin__BackupState *state,
                             struct arena *arena, char ***ret_names, bool *ret_is_newest)
 {

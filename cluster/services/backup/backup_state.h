@@ -41,6 +41,10 @@ size_t backup_state_backups(const struct statedb_view *view, const Admin__Backup
 void backup_state_put_backups(struct object_batch *batch, const Admin__BackupState *state,
                               Admin__BackupSummary *const *backups, size_t count);
 
+/* When the newest backup of BackupService.Record was taken; 0 if there is none. */
+#define BACKUP_STATE_RECORD_NAME "manual"
+uint64_t backup_state_manual_us(const struct statedb_view *view);
+
 /* The names of those that are marked as damaged, and whether the newest is (may be NULL). */
 size_t backup_state_damaged(const struct statedb_view *view, const Admin__BackupState *state,
                             struct arena *arena, char ***ret_names, bool *ret_is_newest);

@@ -5,8 +5,10 @@
 #include <strings.h>
 
 #include "base/net/cidr.h"
+#include "base/net/uds_srv_check.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/decimal.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "cluster/services/core/services_context.h"
@@ -183,8 +185,8 @@ static void audit_got_profiles(const struct telephony_remote_reply *reply, void 
     audit_ask_users(a);
 }
 
-/* Whether the host may be a node of this cluster. Host names are not resolved, because clients
- * may use a different DNS than this node. */
+/* Whether the host may be a node of this cluster. A name may be: check_reach.h only tries
+ * whether it answers. */
 static bool audit_may_be_ours(const struct topology *topology, const char *host)
 {
     struct cidr wanted, node;
@@ -199,13 +201,29 @@ static bool audit_may_be_ours(const struct topology *topology, const char *host)
 
 static void audit_check_services(struct audit *a, const struct xml_node *services)
 {
+    CLEANUP(strbuf_done) struct strbuf use = {0};
     struct topology topology;
     bool has_ours = a->cluster->gets_profile;
     (void)topology_read(audit_view(a), &a->arena, &topology);
+    strbuf_printf(&use, "IM and Presence in a UC service of %s", a->cluster->name);
     for (const struct xml_node *s = xml_node_child(services, NULL, NULL); s;
-         s = xml_node_next(s, NULL, NULL))
-        has_ours |= strcmp(telephony_remote_text(s, "serviceType"), "IM and Presence") == 0 &&
-                    audit_may_be_ours(&topology, telephony_remote_text(s, "hostnameorip"));
+         s = xml_node_next(s, NULL, NULL)) {
+        const char *host = telephony_remote_text(s, "hostnameorip");
+        uint32_t port = 0;
+        if (strcmp(telephony_remote_text(s, "serviceType"), "IM and Presence") != 0)
+            continue;
+        has_ours |= audit_may_be_ours(&topology, host);
+        if (decimal_u32(span_text(telephony_remote_text(s, "port")), &port) < 0 || port == 0)
+            port = UDS_SRV_CHECK_PORT;
+        check_report_add_endpoint(
+            a->check,
+            (struct check_report_endpoint){
+                .id = "telephony.endpoint",
+                .use = use.data,
+                .host = host,
+                .port = (uint16_t)port,
+                .fix = "start the server, or correct the UC service on the telephony cluster"});
+    }
     if (!has_ours)
         check_report_add(
             a->check, "telephony.service", CHECK_REPORT_WARN,
@@ -259,7 +277,7 @@ static bool audit_start(const void *object, void *arg)
     check_report_hold(a->check);
     audit_ask(a, "listUcService",
               "<searchCriteria><name>%</name></searchCriteria>"
-              "<returnedTags><serviceType/><hostnameorip/></returnedTags>",
+              "<returnedTags><serviceType/><hostnameorip/><port/></returnedTags>",
               audit_got_services);
     return true;
 }

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "base/net/reach.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/sys/entropy.h"
+
+enum {
+    REACH_STUN_SIZE = 20,
+    REACH_STUN_COOKIE_AT = 4,
+    REACH_STUN_ID_AT = 8,
+    REACH_STUN_TRIES = 3
+};
+
+/* Returns a socket whose connection may still be in progress, or -errno. */
+static int reach_open(const char *address, uint16_t port, int type)
+{
+    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
+                                   .ai_socktype = type};
+    struct addrinfo *where = NULL;
+    char service[8];
+
+    (void)snprintf(service, sizeof(service), "%u", port);
+    if (getaddrinfo(address, service, &hints, &where) != 0)
+        return -EINVAL;
+    int rc = socket(where->ai_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (rc < 0) {
+        rc = -errno;
+    } else if (connect(rc, where->ai_addr, where->ai_addrlen) != 0 && errno != EINPROGRESS) {
+        const int error = errno;
+        (void)close(rc);
+        rc = -error;
+    }
+    freeaddrinfo(where);
+    return rc;
+}
+
+int reach_connect(const char *address, uint16_t port, int wait_ms)
+{
+    struct pollfd wait = {.fd = reach_open(address, port, SOCK_STREAM), .events = POLLOUT};
+    int error = ETIMEDOUT;
+    socklen_t size = sizeof(error);
+
+    if (wait.fd < 0)
+        return wait.fd;
+    if (poll(&wait, 1, wait_ms) == 1)
+        (void)getsockopt(wait.fd, SOL_SOCKET, SO_ERROR, &error, &size);
+    if (error == 0)
+        return wait.fd;
+    (void)close(wait.fd);
+    return -error;
+}
+
+int reach_tcp(const char *address, uint16_t port, int wait_ms)
+{
+    const int fd = reach_connect(address, port, wait_ms);
+    if (fd < 0)
+        return fd;
+    (void)close(fd);
+    return 0;
+}
+
+int reach_stun(const char *address, uint16_t port, int wait_ms)
+{
+    uint8_t request[REACH_STUN_SIZE] = {0x00, 0x01, 0, 0, 0x21, 0x12, 0xa4, 0x42};
+    uint8_t response[REACH_STUN_SIZE];
+    struct pollfd wait = {.fd = reach_open(address, port, SOCK_DGRAM), .events = POLLIN};
+    int rc = -ETIMEDOUT;
+
+    if (wait.fd < 0)
+        return wait.fd;
+    entropy_fill(request + REACH_STUN_ID_AT, REACH_STUN_SIZE - REACH_STUN_ID_AT);
+    for (int i = 0; i < REACH_STUN_TRIES && rc == -ETIMEDOUT; i++) {
+        ssize_t size = send(wait.fd, request, sizeof(request), 0);
+        if (size >= 0)
+            size = poll(&wait, 1, wait_ms / REACH_STUN_TRIES) == 1
+                       ? recv(wait.fd, response, sizeof(response), 0)
+                       : 0;
+        if (size < 0 && errno != EAGAIN)
+            rc = -errno;
+        else if (size == REACH_STUN_SIZE && response[0] == 0x01 && /* success or error */
+                 memcmp(response + REACH_STUN_COOKIE_AT, request + REACH_STUN_COOKIE_AT,
+                        REACH_STUN_SIZE - REACH_STUN_COOKIE_AT) == 0)
+            rc = 0;
+    }
+    (void)close(wait.fd);
+    return rc;
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tries whether a server answers. Every call blocks, so never make one on a loop. The caller
+ * asks the gate of egress.h, unless the server is this node. Threads: any. */
+#pragma once
+
+#include <stdint.h>
+
+/* address: an IP literal. Returns a connected, non-blocking socket, or -errno. */
+int reach_connect(const char *address, uint16_t port, int wait_ms);
+
+/* Connects and closes. Returns 0 or -errno. */
+int reach_tcp(const char *address, uint16_t port, int wait_ms);
+
+/* Sends a STUN Binding request over UDP (RFC 8489), three times within wait_ms. Any response
+ * with its transaction ID counts. Returns 0 or -errno. */
+int reach_stun(const char *address, uint16_t port, int wait_ms);
