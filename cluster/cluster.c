@@ -426,7 +426,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
                                         .version = config->version};
     c->view.self = config->node_id;
     c->pull = (struct checkpoint_pull){
-        .loop = c->loop, .links = &c->links, .replica = replica, .group = &c->group};
+        .loop = c->loop, .links = &c->links, .replica = replica, .view = &c->view};
     c->pull.is_witness = config->is_witness;
     checkpoint_pull_init(&c->pull);
     live_link_open(&c->live, c->loop, &c->links, config->node_id);

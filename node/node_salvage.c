@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -112,7 +113,7 @@ int node_salvage_run(const struct node_config *config)
                              : PRESENCE_NODE_EXIT_CANNOT_START;
 }
 
-int node_salvage_verify_table(const char *path)
+static int node_salvage_verify_one(const char *path)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     const int rc = rocks_verify_file(path, &why);
@@ -121,4 +122,17 @@ int node_salvage_verify_table(const char *path)
     (void)fprintf(stderr, "presenced: %s\n", why.data);
     return rc == ERR_CORRUPT ? PRESENCE_NODE_EXIT_STORE_DAMAGED
                              : PRESENCE_NODE_EXIT_CANNOT_START;
+}
+
+int node_salvage_verify_table(const char *path)
+{
+    char line[PATH_MAX];
+    if (strcmp(path, "-") != 0)
+        return node_salvage_verify_one(path);
+    for (int status = 0; printf("%d\n", status) > 0 && fflush(stdout) == 0 &&
+                         fgets(line, sizeof(line), stdin);) {
+        line[strcspn(line, "\n")] = '\0';
+        status = node_salvage_verify_one(line);
+    }
+    return PRESENCE_NODE_EXIT_STOPPED;
 }

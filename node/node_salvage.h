@@ -9,4 +9,6 @@ struct node_config;
  * if the log still has every entry. The original is kept beside it. */
 int node_salvage_run(const struct node_config *config);
 
+/* With "-", prints a line "0", then reads paths from standard input and prints each one's
+ * status. */
 int node_salvage_verify_table(const char *path);

@@ -13,6 +13,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/ha/cluster_status.h"
+#include "cluster/ha/node_view.h"
 #include "cluster/link/links.h"
 #include "cluster/transfer/checkpoint_service.h"
 #include "presenced/link/v1/link.pb-c.h"
@@ -50,19 +51,20 @@ static void pull_end(struct checkpoint_pull *p)
 
 /* ---- Choosing the source ----------------------------------------------------------------- */
 
-/* Switches to the next linked member after the failed source; false if all were tried. */
+/* Switches to the next linked node after the failed source; false if all were tried. A new node
+ * knows no members yet, only its links. */
 static bool pull_choose_next(struct checkpoint_pull *p)
 {
-    const struct replica_group *g = p->group;
+    uint64_t ids[CLUSTER_NODES_MAX];
+    const size_t count = node_view_reached(p->view, ids);
     size_t at = 0;
-    if (++p->sources_tried >= g->member_count)
+    if (++p->sources_tried > count)
         return false;
-    while (at < g->member_count && g->members[at].id != p->source)
+    while (at < count && ids[at] != p->source)
         at++;
-    for (size_t i = 1; i <= g->member_count; i++) {
-        const uint64_t id = g->members[(at + i) % g->member_count].id;
-        if (id != p->source && links_is_up(*p->links, id)) {
-            p->source = id;
+    for (size_t i = 1; i <= count; i++) {
+        if (ids[(at + i) % count] != p->source) {
+            p->source = ids[(at + i) % count];
             return true;
         }
     }

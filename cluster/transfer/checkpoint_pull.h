@@ -20,7 +20,7 @@ struct links;
 struct loop;
 struct metric;
 struct replica;
-struct replica_group;
+struct node_view;
 
 enum {
     CHECKPOINT_PULL_RATE = 32 << 20, /* bytes per second, unless the source names a rate */
@@ -35,7 +35,7 @@ struct checkpoint_pull {
     struct loop *loop;
     struct links *const *links; /* points to NULL once closed */
     struct replica *replica;
-    const struct replica_group *group; /* other possible sources */
+    const struct node_view *view; /* other possible sources */
     bool is_witness;
 
     bool is_active;

@@ -53,6 +53,7 @@ Everything that is not in the node file is a cluster setting; see *presencectl*(
 
 *--verify-table* _TABLE_
 	Verify the checksums of one _.sst_ file. The exit status is 3 if it is damaged.
+	With _-_, print 0, then read paths from standard input and print the status of each.
 
 *--confirm* _DOMAIN_
 	Confirm the recovery without a prompt.
