@@ -211,7 +211,7 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
         log_retention_look(&c->retention, &c->view, c->replica,
                            c->service.limits.log_retention_ms, loop_now_ms(c->loop),
                            monoclock_wall_us());
-    report_poll_look(&c->view, c->links, loop_now_ms(c->loop));
+    report_poll_look(&c->view, c->links, c->loop);
     cluster_notify_others(c);
     cluster_publish(c);
     const bool is_new = !cert_renewal_is_known(&c->identity) && c->identity.failed_s == 0 &&

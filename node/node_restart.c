@@ -15,12 +15,12 @@ void node_restart(const char *config_file)
     sigset_t none;
     /* The link names the process "exe", but it also works after an upgrade has replaced the
      * file. */
-    const bool is_there = readlink("/proc/self/exe", program, sizeof(program) - 1) > 0 &&
-                          access(program, X_OK) == 0;
+    const bool exists = readlink("/proc/self/exe", program, sizeof(program) - 1) > 0 &&
+                        access(program, X_OK) == 0;
     (void)sigemptyset(&none);
     (void)pthread_sigmask(SIG_SETMASK, &none, NULL);
     (void)close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_CLOEXEC);
-    (void)execl(is_there ? program : "/proc/self/exe", program_invocation_name, "--config",
+    (void)execl(exists ? program : "/proc/self/exe", program_invocation_name, "--config",
                 config_file, (char *)NULL);
     log_error("node: cannot restart", LOG_RC(-errno));
 }

@@ -34,8 +34,9 @@ static void report_poll_answered(const struct node_call_answer *answer, void *ar
                      loop_now_ms(poll->loop));
 }
 
-void report_poll_look(struct node_view *view, struct links *links, uint64_t now_ms)
+void report_poll_look(struct node_view *view, struct links *links, struct loop *loop)
 {
+    const uint64_t now_ms = loop_now_ms(loop);
     const Link__ReportRequest request = LINK__REPORT_REQUEST__INIT;
     for (size_t i = 0; i < view->sighting_count; i++) {
         const struct node_view_sighting *seen = &view->sightings[i];
@@ -43,7 +44,7 @@ void report_poll_look(struct node_view *view, struct links *links, uint64_t now_
             (!seen->report.is_polled && now_ms - seen->heard_ms < REPORT_POLL_OVERDUE_MS))
             continue;
         struct report_poll *poll = mem_zeroed(1, sizeof(*poll));
-        *poll = (struct report_poll){view, loop_current(), seen->id, seen->heard_ms};
+        *poll = (struct report_poll){view, loop, seen->id, seen->heard_ms};
         links_call(links, seen->id, REPORT_POLL_PATH, &request.base, REPORT_POLL_ANSWER_MS,
                    report_poll_answered, poll);
     }

@@ -11,13 +11,14 @@
 #include "proto/rpc/rpc_call.h"
 
 struct links;
+struct loop;
 struct node_view;
 
 #define REPORT_POLL_PATH "/presenced.link.v1.ReportService/Get"
 
 /* Asks each linked node whose last report is overdue. The answers go into the view, which must
  * outlive the links. */
-void report_poll_look(struct node_view *view, struct links *links, uint64_t now_ms);
+void report_poll_look(struct node_view *view, struct links *links, struct loop *loop);
 
 /* The handler of REPORT_POLL_PATH. */
 void report_poll_answer(struct rpc_call *call, const ProtobufCMessage *request);

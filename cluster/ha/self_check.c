@@ -48,9 +48,9 @@ static enum impairment self_check_cause(struct self_check *s, const struct self_
         o->is_polled && !o->is_heard ? s->unreachable_ms + SELF_CHECK_STEP_MS : 0;
     s->behind_ms =
         in->is_serving && o->is_behind && o->has_quorum ? s->behind_ms + SELF_CHECK_STEP_MS : 0;
-    if (s->unreachable_ms >= SELF_CHECK_PATIENCE_MS)
+    if (s->unreachable_ms >= SELF_CHECK_GRACE_MS)
         all |= IMPAIRMENT_BIT(IMPAIRMENT_UNREACHABLE);
-    if (s->behind_ms >= SELF_CHECK_PATIENCE_MS)
+    if (s->behind_ms >= SELF_CHECK_GRACE_MS)
         all |= IMPAIRMENT_BIT(IMPAIRMENT_NO_PROGRESS);
     return all ? (enum impairment)__builtin_ctz(all) : IMPAIRMENT_NONE;
 }

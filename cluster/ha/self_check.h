@@ -16,7 +16,7 @@
 
 enum {
     SELF_CHECK_STEP_MS = 500,
-    SELF_CHECK_PATIENCE_MS = 3000, /* longer than an election or a reconnection */
+    SELF_CHECK_GRACE_MS = 3000, /* longer than an election or a reconnection */
     SELF_CHECK_HOLD_MS = 3000,
     SELF_CHECK_HOLD_MAX_MS = 24000,
     SELF_CHECK_STEADY_MS = 30000, /* without a reason; the hold time then starts over */

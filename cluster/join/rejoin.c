@@ -85,7 +85,7 @@ static void rejoin_ask(struct wheel_timer *timer, void *arg)
     struct join_client *client = NULL;
     (void)timer;
     if (r->until_ms == 0)
-        r->until_ms = loop_now_ms(r->self.loop) + REJOIN_PATIENCE_MS;
+        r->until_ms = loop_now_ms(r->self.loop) + REJOIN_TIMEOUT_MS;
     r->join = (struct cluster_join){.address_count =
                                         MIN(member->address_count, CLUSTER_ADDRESSES_MAX),
                                     .port = member->port,

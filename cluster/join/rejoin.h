@@ -8,7 +8,7 @@
 #include "base/util/strbuf.h"
 #include "cluster/join/join_client.h"
 
-enum { REJOIN_PATIENCE_MS = 40000 }; /* for a quorum to answer */
+enum { REJOIN_TIMEOUT_MS = 40000 }; /* for a quorum to answer */
 
 /* Whether data_dir knows of another node. */
 bool rejoin_has_members(const char *data_dir);

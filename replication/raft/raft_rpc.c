@@ -157,6 +157,7 @@ void raft_rpc_format(const struct raft_rpc *m, struct strbuf *out)
     Raft__ReadAnswer read_answer = RAFT__READ_ANSWER__INIT;
     Raft__TermAsk term_ask = RAFT__TERM_ASK__INIT;
     Raft__TermAnswer term_answer = RAFT__TERM_ANSWER__INIT;
+    Raft__Position position = RAFT__POSITION__INIT;
 
     wire.group = m->group;
     wire.term = m->term;
@@ -192,6 +193,7 @@ void raft_rpc_format(const struct raft_rpc *m, struct strbuf *out)
         wire.term_answer = &term_answer;
         break;
     case RAFT_RPC_POSITION:
+        wire.position = &position; /* raft_rpc_add_position() fills it */
         break;
     }
     rpc_message_pack(&wire.base, out);

@@ -82,7 +82,7 @@ static void the_other_nodes_reports_give_a_reason(void **state)
         nodes.nodes[1].is_up = rows[i].is_linked;
         nodes.nodes[1].report.is_polled = rows[i].is_polled;
         nodes.nodes[1].report.is_ready = rows[i].is_other_ready;
-        pass(&s, &in, SELF_CHECK_PATIENCE_MS - SELF_CHECK_STEP_MS);
+        pass(&s, &in, SELF_CHECK_GRACE_MS - SELF_CHECK_STEP_MS);
         assert_int_equal(s.verdict.reason, IMPAIRMENT_NONE);
         self_check_step(&s, &in);
         if (s.verdict.reason != rows[i].reason)
