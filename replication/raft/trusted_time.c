@@ -113,7 +113,7 @@ static void trusted_take_earliest(struct trusted_time *t, const struct trusted_t
     t->offset_us = *best;
 }
 
-static bool trusted_may_expire(const struct trusted_time *t)
+static bool trusted_may_expire(const struct trusted_time *t, const struct trusted_time_facts *f)
 {
     if (t->has_majority)
         return true;
@@ -123,7 +123,9 @@ static bool trusted_may_expire(const struct trusted_time *t)
     for (size_t i = 0; i < t->sample_count; i++)
         if (!trusted_time_agree(trusted_clock_offset(&t->samples[i]), t->offset_us))
             return false;
-    return t->basis == TRUSTED_TIME_RESUMED && trusted_time_agree(t->error_us, 0);
+    /* Nodes below command level 3 report no clocks. */
+    return t->basis == TRUSTED_TIME_RESUMED && trusted_time_agree(t->error_us, 0) &&
+           (t->has_heard || !f->is_recorded);
 }
 
 static bool trusted_has_heard(const struct trusted_time *t, const struct trusted_time_facts *f)
@@ -161,7 +163,7 @@ void trusted_time_update(struct trusted_time *t, const struct trusted_time_facts
     if (t->basis == TRUSTED_TIME_CONFIRMED)
         t->floor_us = t->offset_us;
     t->error_us = clocks[0] - t->offset_us;
-    t->may_expire = trusted_may_expire(t);
+    t->may_expire = trusted_may_expire(t, f);
 }
 
 void trusted_time_confirm(struct trusted_time *t, const struct trusted_time_facts *f)

@@ -93,6 +93,7 @@ static const struct clock_case {
     {"one of a pair starts behind", 2, 2, -9, 0, {-DAY, 0}, {-DAY, 0}, 0, RESUMED, false},
     {"a long gap, one ahead", 2, 2, -DAY, 0, {YEAR, 0}, {YEAR, 0}, 0, GUESSED, false},
     {"both of a pair jump", 2, 2, 0, 0, {0, 0}, {DAY, DAY}, DAY, CONFIRMED, true},
+    {"one of a pair starts alone", 2, 1, -9, 0, {600}, {600}, 600, RESUMED, false},
     {"one of three jumps", 3, 3, 0, 0, {0}, {YEAR}, 0, CONFIRMED, true},
     {"one of three starts ahead", 3, 3, -DAY, 0, {YEAR}, {YEAR}, 0, CONFIRMED, true},
     {"two of three jump apart", 3, 3, 0, 0, {0}, {DAY, -DAY}, 0, CONFIRMED, false},
