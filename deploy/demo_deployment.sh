@@ -98,6 +98,17 @@ run_on() { # NODE ARGUMENTS...; the step's log shows the command
     quietly ctl_on "$@"
 }
 
+# A demo needs no backup. A cluster of one node has no other clock to confirm its time, so after
+# an hour's pause it would warn.
+prepare_checks() { # NODE
+    run_on "$1" setting set backup.warning_days 0
+    confirm_time "$1"
+}
+
+confirm_time() { # NODE
+    ctl_on "$1" cluster time >/dev/null 2>&1 || ctl_on "$1" cluster confirm-time --yes >/dev/null
+}
+
 # What a client needs from its home cluster: a service profile and tokens.
 configure_login() { # NODE
     local node secondary=() pages=()
@@ -157,6 +168,7 @@ step_telephony() {
         touch "$state/t1/member"
     fi
     wait_until ctl_on t1 cluster status
+    prepare_checks t1
     configure_login t1
     put t1 template phone-users --home-cluster --im-enabled=false --service-profile central-imp
     sync_users t1 phone-users
@@ -173,6 +185,7 @@ step_telephony() {
     stop_node dns TERM
     start_process dns
     run_on n1 setting set dns.servers "$(dns_server)"
+    run_on n1 setting set check.ignored_hosts --default
     run_on t1 setting set dns.servers "$(dns_server)"
     finish "t1 with UDS, OAuth and phones, DNS $(dns_server)"
 }
@@ -194,6 +207,7 @@ step_ils() {
         touch "$state/t2/member"
     fi
     wait_until ctl_on t2 cluster status
+    prepare_checks t2
     configure_login t2
     run_on t2 setting set dns.servers "$(dns_server)"
     put t2 user heidi --im-enabled=false --directory-uri "heidi@$domain" --password-stdin
@@ -226,6 +240,8 @@ step_peer() {
         touch "$state/p1/member"
     fi
     wait_until ctl_on p1 cluster status
+    prepare_checks p1
+    run_on p1 setting set check.ignored_hosts "$domain"
     ctl_on p1 user show grace >/dev/null 2>&1 || run_on p1 user add grace --password-stdin <<<"$password"
     show_colleagues p1
     run_on p1 user update grace --first-name Grace --last-name Example
@@ -258,11 +274,15 @@ call() { # USER on|off
 }
 
 login() { # USER
-    local node server='' central=()
+    local node options=()
     for node in $(known_nodes); do
-        central+=("$(address_of "$node")")
+        options+=(--server "$(address_of "$node")")
     done
-    [ ${#central[@]} -gt 0 ] || die "nothing is running yet: ./deploy/demo"
-    ! is_known dns || server=$(dns_server)
-    exec ./deploy/demo_login.py -- "$1" "$password" "$pki/ca.pem" "$domain" "$server" "${central[@]}"
+    [ ${#options[@]} -gt 0 ] || die "nothing is running yet: ./deploy/demo"
+    if is_known dns; then
+        options+=(--dns-server "$(dns_server)")
+        [[ $1 == *@* ]] || options+=(--domain "$domain")
+    fi
+    exec "${bin:?}/presencectl" login test --client-id demo-client --ca "$pki/ca.pem" \
+        "${options[@]}" --password-stdin -- "$1" <<<"$password"
 }

@@ -160,6 +160,7 @@ def a_backup_restores_messages_and_uploads():
         expect(set(before) - objects(target), "nothing of the first backup was deleted")
         says(node.ctl("backup", "verify", "--backup", second["name"]), 0, "verified")
         node.ctl("backupschedule", "update", "nightly", "--enabled", "true")
+        node.ctl("setting", "set", "backup.warning_days", "0")  # the target is temporary
         says(node.ctl("check", "backup"), 0, "nightly took its newest backup 0 h 0 min ago")
         with blank() as fresh, blank("second", pki=fresh.pki) as joined:
             says(restore(fresh, target, "--isolated"), 0, third["name"], f"{len(files)} uploaded")
@@ -287,6 +288,7 @@ def a_full_directory_keeps_earlier_backups():
         fails(node, ("backup", "run"), "the target is full")
         expect(not unused.exists(), "retention did not run")
         expect(int(take(node)["uploads"]) == len(files), "uploads are missing")
+        node.ctl("setting", "set", "backup.warning_days", "0")  # the target is a tmpfs
         node.ctl("check", "backup")
 
 

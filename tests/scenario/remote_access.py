@@ -21,6 +21,7 @@ from xml.etree import ElementTree
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import client_login
 import epas
 import tokens
 import web_client as chat
@@ -33,9 +34,6 @@ from provisioning import Telephony, add_app_user, ctl_json, findings, login_of, 
 from server import DOMAIN, PASSWORD, ROOT, Cluster, free_address
 from webwire import WebWire
 from wire import signed_in
-
-sys.path.insert(0, str(ROOT / "deploy"))
-import demo_login
 
 # The deployment guide's two tables, in its own words.
 OAUTH_ON = ["--authentication-path", "ldap", "--oauth-refresh", "On", "--oauth-token", "On",
@@ -63,7 +61,8 @@ def site():
         t1.ctl("ucservice", "add", node.name, "--host", node.address)
     t1.ctl("profile", "add", "central", "--im-primary", "n1", "--im-secondary", "n2", "--default")
     tokens.enable(t1)
-    t1.ctl("oauthclient", "add", demo_login.CLIENT_ID, "--redirect-uri", demo_login.REDIRECT_URI)
+    t1.ctl("oauthclient", "add", client_login.CLIENT_ID, "--redirect-uri",
+           client_login.REDIRECT_URI)
     add_app_user(t1, "axl", "axl")
     n1.ctl("telephony", "add", "t1", "--address", t1.address, "--axl-user", "axl",
            "--axl-password-stdin", "--ca-certificate", n1.pki / "ca.pem", stdin=login_of("axl")[1])
@@ -142,8 +141,8 @@ def address_seen(server, kind=tokens.Wire):
     return row["address"].rpartition(":")[0]
 
 
-class RemoteLogin(demo_login.Login):
-    """The demo's client as it behaves outside: it connects to nothing but the proxy."""
+class RemoteLogin(client_login.Login):
+    """A client as it behaves outside: it connects to nothing but the proxy."""
 
     def request(self, url, body=None, headers=None):
         parts = urlsplit(url)
@@ -160,7 +159,7 @@ class RemoteLogin(demo_login.Login):
 def remote_login():
     s = site()
     with contextlib.redirect_stdout(io.StringIO()):
-        RemoteLogin(*login_of("alice"), s.n1.pki / "ca.pem").run("", DOMAIN, [s.t1.address])
+        RemoteLogin(*login_of("alice"), s.n1.pki / "ca.pem").run([s.t1.address])
 
 
 @case

@@ -11,6 +11,7 @@
 #include "admin/cli/core/cli_command.h"
 #include "admin/cli/core/cli_pages.h"
 #include "admin/cli/core/cli_time.h"
+#include "admin/cli/diagnosis/cli_login_test.h"
 #include "admin/cli/users/cli_login.h"
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/access.pb-c.h"
@@ -176,6 +177,10 @@ static const struct cli_verb cli_access_verb_rows[] = {
     {"login", "list", "[--user USER] [--failed] [--address ADDRESS]",
      "List recent logins and failures on all nodes.", .run = cli_login_list,
      .flags = cli_login_flags},
+    {"login", "test", "USER [--password-stdin] [--client-id ID]",
+     "Log a user in as a client does, and show each step.",
+     CLI_OPTION_OFFLINE | CLI_OPTION_PASSWORD_STDIN, 1, 1, .run = cli_login_test_run,
+     .flags = cli_login_test_flags},
     {"login", "unblock", "USER", "End the delay after a user's failed logins.", 0, 1, 1,
      .run = cli_login_unblock},
 };

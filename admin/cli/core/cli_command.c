@@ -487,7 +487,8 @@ static bool read_hidden(FILE *terminal, const char *prompt, char *text)
     return is_read;
 }
 
-int cli_command_password(const struct cli_command *command, const char *user, char *ret_text)
+static int read_password(const struct cli_command *command, const char *user, bool is_new,
+                         char *ret_text)
 {
     if (command->is_password_stdin) {
         if (read_line(stdin, ret_text, CLI_PASSWORD_SIZE) && ret_text[0])
@@ -503,8 +504,8 @@ int cli_command_password(const struct cli_command *command, const char *user, ch
     char prompt[300], again[CLI_PASSWORD_SIZE] = "";
     (void)snprintf(prompt, sizeof(prompt), "Password for %.200s: ", user);
     const bool is_read = read_hidden(terminal, prompt, ret_text) &&
-                         read_hidden(terminal, "Repeat the password: ", again);
-    const bool is_same = is_read && strcmp(ret_text, again) == 0;
+                         (!is_new || read_hidden(terminal, "Repeat the password: ", again));
+    const bool is_same = is_read && (!is_new || strcmp(ret_text, again) == 0);
     explicit_bzero(again, sizeof(again));
     (void)fclose(terminal);
     if (is_same)
@@ -512,4 +513,15 @@ int cli_command_password(const struct cli_command *command, const char *user, ch
     cli_output_error(NULL, "%s, nothing was done",
                      is_read ? "the passwords differ" : "no password was given");
     return CLI_EXIT_USAGE;
+}
+
+int cli_command_password(const struct cli_command *command, const char *user, char *ret_text)
+{
+    return read_password(command, user, true, ret_text);
+}
+
+int cli_command_known_password(const struct cli_command *command, const char *user,
+                               char *ret_text)
+{
+    return read_password(command, user, false, ret_text);
 }

@@ -129,3 +129,6 @@ int cli_command_confirm(const struct cli_command *command, const char *what, con
  * code. The caller wipes it. */
 enum { CLI_PASSWORD_SIZE = 1025 };
 int cli_command_password(const struct cli_command *command, const char *user, char *ret_text);
+/* The same for an existing password, with one prompt. */
+int cli_command_known_password(const struct cli_command *command, const char *user,
+                               char *ret_text);

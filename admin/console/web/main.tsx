@@ -9,6 +9,7 @@ import { useLive, type Live } from "./core/live";
 import type { Identity } from "./core/messages";
 import { finishSingleSignOn, Login } from "./pages/login";
 import { menuOf, objectPage, type Entry } from "./pages/menu";
+import { ProblemCount, ProblemNotices, Problems, problemsOf, useProblems } from "./pages/problems";
 import { UserSearch } from "./pages/search";
 import { ActionHost } from "./ui/action";
 import { ProblemNotice } from "./ui/widgets";
@@ -42,6 +43,7 @@ function StaleNotice({ live: { status, staleSince } }: { live: Live }) {
 
 function Pages({ live }: { live: Live }) {
   const [asked = "", rest = ""] = useRoute();
+  const problems = useProblems();
   const isEmpty = !live.status.isInitialised;
   useEffect(() => {
     if (isEmpty && !asked) location.hash = href("deployment");
@@ -53,7 +55,8 @@ function Pages({ live }: { live: Live }) {
   const page = entry?.pages.find((each) => each.path === path);
   const tabs = page?.title ? (entry?.pages.filter(({ title }) => title) ?? []) : [];
   document.title = `${page?.title || argument || t("No such page")} · presenced`;
-  const link = (each: Entry) => <a href={href(each.pages[0]?.path ?? "")} aria-current={each === entry ? "true" : undefined}>{each.title}</a>;
+  const count = (pages: Entry["pages"]) => <ProblemCount findings={problemsOf(problems, pages.map((each) => each.path))} />;
+  const link = (each: Entry) => <a href={href(each.pages[0]?.path ?? "")} aria-current={each === entry ? "true" : undefined}>{each.title}{count(each.pages)}</a>;
   return (
     <div class="frame">
       <nav class="menu" aria-label={t("Pages")}>
@@ -63,11 +66,12 @@ function Pages({ live }: { live: Live }) {
         {page?.title !== "" && <h1>{entry?.title ?? t("No such page")}</h1>}
         {tabs.length > 1 && (
           <nav class="tabs" aria-label={entry?.title}>
-            {tabs.map((tab) => <a href={href(tab.path)} aria-current={tab === page ? "page" : undefined}>{tab.title}</a>)}
+            {tabs.map((tab) => <a href={href(tab.path)} aria-current={tab === page ? "page" : undefined}>{tab.title}{count([tab])}</a>)}
           </nav>
         )}
         <StaleNotice live={live} />
-        {page ? <ActionHost><page.View live={live} argument={argument} /></ActionHost>
+        {path !== "checks" && <ProblemNotices findings={problemsOf(problems, [path])} />}
+        {page ? <Problems.Provider value={problems}><ActionHost><page.View live={live} argument={argument} /></ActionHost></Problems.Provider>
               : <p class="empty">{t("This cluster has no such page, or your role may not open it.")}</p>}
       </main>
     </div>

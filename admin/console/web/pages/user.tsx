@@ -14,6 +14,7 @@ import { ArchivePolicy, policyText, PurgeArchive } from "./archive";
 import { UserContactGroups } from "./contact_groups";
 import { ReadCalendar } from "./calendar";
 import { loginColumns } from "./logins";
+import { ProblemNotices, useLdapFailures } from "./problems";
 import { EndSession, sessionColumns } from "./sessions";
 import { AccountActions, LoginActions, ProfileActions, Trace } from "./user_actions";
 import { LoginState } from "./users";
@@ -23,12 +24,15 @@ export type Person = PersonDetails & Required<Pick<PersonDetails, "account" | "e
 
 function Verdict({ person }: { person: Person }) {
   const { canLogIn, state, text, hint } = person.login;
-  const hasFailed = person.history?.events[0]?.isSuccess === false;
+  const outages = useLdapFailures(text.includes("LDAP") ? person.ldap?.directory : undefined);
+  const hasFailed = outages.length > 0 || person.history?.events[0]?.isSuccess === false;
   return (
     <Section title={t("Login")} command="user show USER" tools={<><LoginActions person={person} /><Refresh /></>}>
       <p class={`notice ${!canLogIn ? "bad" : hasFailed ? "warn" : "good"} verdict`}>
         <LoginState state={state} /><span>{capitalize(text)}{!/^presencectl (user|login) /.test(hint) && <Hint text={hint} />}</span>
       </p>
+      {outages.length > 0 && <p class="notice bad">{t("Logins with the LDAP password can fail while the directory cannot be used.")}</p>}
+      <ProblemNotices findings={outages} />
       <SilentNodes nodes={person.history?.silentNodes} />
       {person.hasHistory && (
         <Table rows={person.history?.events ?? []} columns={loginColumns()} pageRows={5}

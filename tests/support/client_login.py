@@ -1,10 +1,5 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Logs a user in as a client of a centralized deployment does, and prints each step.
-
-`./deploy/demo login USER` runs it.
-"""
-import argparse
+"""A client's login from UDS to XMPP, whose requests a subclass can send through an edge proxy."""
 import base64
 import hashlib
 import http.client
@@ -12,16 +7,12 @@ import json
 import secrets
 import socket
 import ssl
-import sys
 from collections.abc import Callable, Iterable
 from typing import TypeVar
 from urllib.parse import parse_qs, urlencode, urlsplit
 from xml.etree import ElementTree
 from xml.etree.ElementTree import Element, XMLPullParser
 from xml.sax.saxutils import escape, quoteattr
-
-import dns.exception
-import dns.resolver
 
 CLIENT_ID = "demo-client"
 REDIRECT_URI = "http://127.0.0.1/callback"
@@ -118,16 +109,6 @@ class Login:
         headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
         return ElementTree.fromstring(self.request(url, headers=headers)[0])
 
-    def discover(self, server: str, domain: str) -> list[str]:
-        resolver = dns.resolver.Resolver(configure=False)
-        address, _, port = server.rpartition(":")
-        resolver.nameservers, resolver.port = [address], int(port)
-        name, hosts = f"_cisco-uds._tcp.{domain}", []
-        for record in sorted(resolver.resolve(name, "SRV"), key=lambda r: r.priority):
-            hosts.append(str(resolver.resolve(record.target, "A")[0]))
-            show("1 DNS", f"{name} -> {record.target} ({hosts[-1]}) port {record.port}")
-        return hosts
-
     def find_home(self, hosts: list[str]) -> tuple[str, str] | None:
         """The home cluster, and the URL of the user there."""
         query = urlencode({"email" if "@" in self.user else "username": self.user})
@@ -212,13 +193,8 @@ class Login:
         stream.socket.close()
         return text_at(bound, ".//{*}jid"), [i.attrib["jid"] for i in roster.iterfind(".//{*}item")]
 
-    def run(self, dns_server: str, domain: str, central: list[str]) -> None:
-        home = None
-        if dns_server:
-            home = self.find_home(self.discover(dns_server, self.user.partition("@")[2] or domain))
-        else:
-            show("1 DNS", "this demo has no DNS server; asking the central cluster")
-        home = home or self.find_home(central)
+    def run(self, hosts: list[str]) -> None:
+        home = self.find_home(hosts)
         if not home:
             raise Refused(f"no cluster is the home of {self.user}")
         self.get_token(home[0])
@@ -232,22 +208,3 @@ class Login:
         show("6 XMPP", f"OAUTHBEARER at {host} as {jid}; contacts: {', '.join(contacts) or 'none'}")
         self.soap(soap_host, f"<logout xmlns='{EPAS_NS}'/>", key)
         print(f"Login succeeded: {jid.partition('/')[0]} at {host}")
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    for name in ("user", "password", "ca_file", "domain", "dns_server"):
-        parser.add_argument(name)
-    parser.add_argument("central", nargs="+", help="where users of no telephony cluster log in")
-    given = parser.parse_args()
-    try:
-        Login(given.user, given.password, given.ca_file).run(given.dns_server, given.domain,
-                                                             given.central)
-    except (Refused, OSError, dns.exception.DNSException) as error:
-        print(f"Login failed: {error}", file=sys.stderr)
-        return 1
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,0 +1,57 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Failed checks on the console's overview, in its menu and on the pages that they concern."""
+
+import contextlib
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+from cases import case, expect, wait_for
+from console_page import browser, header, inspect, to_close
+from server import DOMAIN, Cluster
+from slapd import Slapd, add_directory, person
+
+
+@case
+def failures_are_shown_until_they_are_corrected():
+    nodes = to_close.enter_context(contextlib.closing(Cluster(3)))
+    nodes.wait_well()
+    served, other = nodes.followers()
+    slapd = to_close.enter_context(contextlib.closing(Slapd([person("erin")], pki=other.pki)))
+    slapd.start()
+    add_directory(other, "corp", slapd)
+    other.ctl("ldap", "sync", "corp")
+    other.ctl("ldapauth", "update", "--enabled")
+    target, passphrase = other.folder / "missing", other.folder / "passphrase"
+    passphrase.write_text("a long passphrase")
+    other.ctl("backupschedule", "add", "t", "--target", target, "--passphrase-file", passphrase)
+    slapd.stop()
+    with browser().open(served) as page:  # nobody runs `check`
+        page.see(".problems", "Check ldap.directory failed")
+        page.see(".problems", "Check backup.target failed")
+        page.see(f"{header('Topology')} .badge", "Checks fail")
+        marked = page.texts(".menu a:has(.count.bad)")
+        expect(marked == ["Checks", "Backups", "LDAP"], marked)
+        inspect(page, "failed-overview")
+        for path, text in (("ldap", "Directory corp"), ("backups", "does not exist"),
+                           (f"user/erin@{DOMAIN}", "Directory corp")):
+            page.go(path)
+            page.see(".problems", text)
+            inspect(page, f"failed-{path}")
+        page.fill(".top", {"Language": "ko"})
+        page.see(".problems", "ldap.directory 점검 실패")
+        inspect(page, "failed-korean")
+        page.fill(".top", {"언어": "en"})
+        page.go("overview")
+
+        slapd.start()
+        target.mkdir()
+        other.ctl("check", "ldap", "backup", may_fail=True)  # newer than the leader's result
+        page.see(f"{header('Topology')} .badge", "Healthy")
+        wait_for("an unmarked menu", lambda: not page.texts(".menu .count.bad"), 60)
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(to_close.close))
