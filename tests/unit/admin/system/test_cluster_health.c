@@ -240,9 +240,34 @@ static void who_can_be_spared(void **state)
     assert_true(cluster_health_can_spare(nodes, 2, "n2"));
 }
 
+/* Both nodes are linked and report, so only the impairment explains the missing leader. */
+static void a_hung_disk_costs_a_pair_its_quorum(void **state)
+{
+    static struct cluster_node nodes[2] = {
+        {.name = "n1", .is_self = true, .is_up = true, .is_member = true, .is_voter = true},
+        {.name = "n2",
+         .is_up = true,
+         .is_member = true,
+         .is_voter = true,
+         .report = {.impairment = IMPAIRMENT_DISK_HUNG, .is_releasing = true}}};
+    static struct cluster_health health;
+    const struct impairment_text *text = impairment_text(IMPAIRMENT_DISK_HUNG);
+    (void)state;
+    (void)snprintf(nodes[1].report.trouble, CLUSTER_TEXT_SIZE, "%s", text->trouble);
+    (void)snprintf(nodes[1].report.hint, CLUSTER_TEXT_SIZE, "%s", text->hint);
+    cluster_health_judge(nodes, 2, false, &health);
+    assert_true(health.is_quorum_lost);
+    assert_int_equal(health.nodes[1].state, CLUSTER_HEALTH_DOWN);
+    assert_non_null(strstr(health.worst.text, "n2: its disk does not complete writes"));
+    assert_non_null(strstr(health.worst.hint, "storage"));
+    nodes[1].report.impairment = IMPAIRMENT_STATE_DAMAGED; /* such a node still votes */
+    cluster_health_judge(nodes, 2, true, &health);
+    assert_int_equal(health.voters_up, 2);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(troubles) + 6];
+    struct CMUnitTest tests[COUNT_OF(troubles) + 7];
     for (size_t i = 0; i < COUNT_OF(troubles); i++)
         tests[i] = (struct CMUnitTest){.name = troubles[i].name,
                                        .test_func = problems_are_reported,
@@ -254,6 +279,7 @@ int main(void)
         cmocka_unit_test(what_is_missing_by_design_is_noted),
         cmocka_unit_test(a_node_that_has_just_started_waits_for_word),
         cmocka_unit_test(who_can_be_spared),
+        cmocka_unit_test(a_hung_disk_costs_a_pair_its_quorum),
     };
     memcpy(tests + COUNT_OF(troubles), more, sizeof(more));
     return cmocka_run_group_tests(tests, NULL, NULL);
