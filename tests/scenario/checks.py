@@ -21,7 +21,7 @@ from cases import case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, USAGE, says
 from dnsmasq import Dnsmasq
 from provisioning import Telephony, add_app_user, ctl_json, findings, login_of, web_session
-from server import ADMIN_PORT, DOMAIN, PASSWORD, Server, free_address
+from server import ADMIN_PORT, DOMAIN, Server, free_address
 
 started = contextlib.ExitStack()
 
@@ -72,11 +72,12 @@ def check(node, *families):
     return node.ctl("check", *families, "-o", "wide", may_fail=True)
 
 
-def login(*options, user="alice", password=PASSWORD):
+def login(*options, user="alice", password=None):
     n1 = site()[0]
     return subprocess.run(
         [n1.build / "presencectl", "login", "test", user, "--password-stdin", *options],
-        input=password, text=True, capture_output=True, env={}, check=False)
+        input=login_of(user)[1] if password is None else password,
+        text=True, capture_output=True, env={}, check=False)
 
 
 def usual():

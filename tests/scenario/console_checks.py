@@ -10,8 +10,9 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from console_page import browser, header, inspect, to_close
+from jobs import add_directory
 from server import DOMAIN, Cluster
-from slapd import Slapd, add_directory, person
+from slapd import Slapd, person
 
 
 @case
