@@ -153,6 +153,10 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 *login list* [--user _USER_] [--failed] [--address _ADDRESS_] [--limit _NUMBER_]
 	List the recent logins and failures of all nodes, also those under unknown names.
 
+*login test* _USER_ [--password-stdin] [--client-id _ID_ [--redirect-uri _URI_]] [--domain _DOMAIN_] [--dns-server _ADDRESS_] [--server _HOST_]... [--ca _FILE_]
+	Log a user in as a client does: DNS, home cluster, OAuth, service profile, SOAP and XMPP.
+	Prints each step, and exits with 1 at the one that fails. Needs no node.
+
 *login unblock* _USER_
 	End the delay after a user's failed logins, on all nodes.
 

@@ -19,6 +19,7 @@ from cases import case, expect
 from server import ROOT
 
 ALERTS = ROOT / "deploy/monitoring/alerts.yaml"
+RUNBOOK = "docs/operate/alerts.md"
 ALERT_TESTS = ROOT / "tests/interop/monitoring_alerts.yaml"
 
 
@@ -59,10 +60,30 @@ def each_alert_fires_only_for_its_fault():
     promtool("test", "rules", ALERT_TESTS)
     tested = {check["alertname"] for test in yaml.safe_load(ALERT_TESTS.read_text())["tests"]
               for check in test["alert_rule_test"] if check.get("exp_alerts")}
-    manual = (ROOT / "docs/operate/monitoring.md").read_text()
     for rule in rules():
         expect(rule["alert"] in tested, rule["alert"], "has no test")
-        expect(f"`{rule['alert']}`" in manual, rule["alert"], "is not in monitoring.md")
+
+
+@case
+def each_alert_links_to_what_to_do():
+    page = (ROOT / RUNBOOK).read_text()
+    entries = dict(re.findall(r"(?m)^### (\w+)\n(\w+)\. .+\n.+", page))  # condition, then action
+    expect(entries == {rule["alert"]: rule["labels"]["severity"].capitalize() for rule in rules()},
+           RUNBOOK, "differs:", entries.keys() ^ {rule["alert"] for rule in rules()} or "a severity")
+    for rule in rules():
+        url = f"file:///usr/share/doc/presenced/manual/{RUNBOOK}#{rule['alert'].lower()}"
+        expect(rule["annotations"].get("runbook_url") == url, rule["alert"], "must link to", url)
+
+
+@case
+def the_dashboard_shows_the_metrics_of_each_alert():
+    def metrics(query):
+        return set(re.findall(r"\b(?:(?:presenced|process)_\w+|up\b)", query))
+
+    shown = metrics(" ".join(dashboard_queries()))
+    for rule in rules():
+        wanted = metrics(rule["expr"])
+        expect(wanted and wanted <= shown, rule["alert"], "has no panel for", wanted - shown)
 
 
 @case

@@ -13,7 +13,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: b, severity: critical}
-            exp_annotations: {summary: "b cannot be scraped."}
+            exp_annotations:
+              summary: "b cannot be scraped."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencednodeunreachable"
   - interval: 1m
     input_series:
       - {series: 'presenced_raft_is_leader{job="presenced",instance="a"}', values: 0x90}
@@ -26,7 +28,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: critical}
-            exp_annotations: {summary: "presenced has no leader and refuses changes."}
+            exp_annotations:
+              summary: "presenced has no leader and refuses changes."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencednoleader"
   - interval: 1m
     input_series:
       - {series: 'presenced_cluster_node_state{job="presenced",instance="a",node="n1",state="Normal"}', values: 1x90}
@@ -38,7 +42,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, node: n2, state: Down, severity: warning}
-            exp_annotations: {summary: "n2 is in the state Down."}
+            exp_annotations:
+              summary: "n2 is in the state Down."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencednodenotnormal"
   - interval: 1m
     input_series:
       - {series: 'presenced_raft_term{job="presenced",instance="a"}', values: 1+1x90}
@@ -49,7 +55,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
-            exp_annotations: {summary: "presenced had more than four elections in 15 minutes."}
+            exp_annotations:
+              summary: "presenced had more than four elections in 15 minutes."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedfrequentelections"
   - interval: 1m
     input_series:
       - {series: 'presenced_raft_commit_index{job="presenced",instance="a"}', values: 100+100x90}
@@ -61,7 +69,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: b, severity: warning}
-            exp_annotations: {summary: "b is more than two minutes behind the cluster."}
+            exp_annotations:
+              summary: "b is more than two minutes behind the cluster."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencednodelagging"
   - interval: 1m
     input_series:
       - {series: 'presenced_up_seconds{job="presenced",instance="a"}', values: 0+60x70 0+60x20}
@@ -72,7 +82,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: b, severity: warning}
-            exp_annotations: {summary: "b restarted more than twice in 15 minutes."}
+            exp_annotations:
+              summary: "b restarted more than twice in 15 minutes."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencednoderestarting"
   - interval: 1m
     input_series:
       - {series: 'presenced_store_disk_free_bytes{job="presenced",instance="a"}', values: 3e9x90}
@@ -83,7 +95,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: b, severity: critical}
-            exp_annotations: {summary: "b has less than 2 GiB free for its data."}
+            exp_annotations:
+              summary: "b has less than 2 GiB free for its data."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presenceddisklow"
   - interval: 1m
     input_series:
       - {series: 'presenced_store_disk_full_seconds{job="presenced",instance="a"}', values: 2700000x90}
@@ -94,7 +108,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: b, severity: warning}
-            exp_annotations: {summary: "The disk of b will be full in 12 days."}
+            exp_annotations:
+              summary: "The disk of b will be full in 12 days."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presenceddiskfillingup"
   - interval: 1m
     input_series:
       - {series: 'presenced_capacity_alarm{job="presenced",instance="a",scope="node"}', values: 0x40 1x50}
@@ -106,13 +122,17 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, scope: node, severity: warning}
-            exp_annotations: {summary: "presenced: the client sessions of a node are near or above its capacity."}
+            exp_annotations:
+              summary: "presenced: the client sessions of a node are near or above its capacity."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedcapacitylow"
       - {alertname: PresencedFailoverCapacityLow, eval_time: 0m}
       - alertname: PresencedFailoverCapacityLow
         eval_time: 30m
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
-            exp_annotations: {summary: "presenced would be near or above its capacity after a node failure."}
+            exp_annotations:
+              summary: "presenced would be near or above its capacity after a node failure."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedfailovercapacitylow"
   - interval: 1m
     input_series:
       - {series: 'presenced_raft_fsync_seconds_bucket{job="presenced",instance="a",le="0.1"}', values: 0+9x90}
@@ -127,7 +147,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: b, severity: warning}
-            exp_annotations: {summary: "Log writes on b take more than 250 ms."}
+            exp_annotations:
+              summary: "Log writes on b take more than 250 ms."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presenceddiskslow"
   - interval: 1m
     input_series:
       - {series: 'presenced_event_loop_lag_seconds_bucket{job="presenced",instance="a",le="0.1"}', values: 0+9x90}
@@ -142,7 +164,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: b, severity: warning}
-            exp_annotations: {summary: "Event loops on b are more than 250 ms late."}
+            exp_annotations:
+              summary: "Event loops on b are more than 250 ms late."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedoverloaded"
   - interval: 1m
     input_series:
       - {series: 'process_open_fds{job="presenced",instance="a"}', values: 70x90}
@@ -155,7 +179,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: b, severity: warning}
-            exp_annotations: {summary: "b uses more than 80% of its file descriptors."}
+            exp_annotations:
+              summary: "b uses more than 80% of its file descriptors."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedfiledescriptorslow"
   - interval: 1m
     input_series:
       - {series: 'presenced_tls_certificate_not_after_seconds{job="presenced",instance="a"}', values: 1300000x90}
@@ -166,7 +192,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: b, severity: warning}
-            exp_annotations: {summary: "The certificate of b expires within 14 days."}
+            exp_annotations:
+              summary: "The certificate of b expires within 14 days."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedcertificateexpiring"
   - interval: 1m
     input_series:
       - {series: 'presenced_session_logins_total{job="presenced",instance="a",result="failure"}', values: 0+90x90}
@@ -178,7 +206,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
-            exp_annotations: {summary: "More than one login a second fails in presenced."}
+            exp_annotations:
+              summary: "More than one login a second fails in presenced."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedloginfailures"
   - interval: 1m
     input_series:
       - {series: 'presenced_telephony_key_syncs_total{job="presenced",instance="a",result="synchronized"}', values: 0+1x90}
@@ -190,7 +220,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, result: unreachable, severity: warning}
-            exp_annotations: {summary: "Key sync with a telephony cluster fails: unreachable."}
+            exp_annotations:
+              summary: "Key sync with a telephony cluster fails: unreachable."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedkeysyncfailing"
   - interval: 1m
     input_series:
       - {series: 'presenced_peer_up{job="presenced",instance="a",peer="east"}', values: 1x90}
@@ -206,7 +238,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, peer: west, severity: warning}
-            exp_annotations: {summary: "presenced cannot reach its peer west."}
+            exp_annotations:
+              summary: "presenced cannot reach its peer west."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedpeerdown"
   - interval: 1m
     input_series:
       - {series: 'presenced_ils_clusters{job="presenced",instance="a",status="unreachable"}', values: 1x90}
@@ -217,7 +251,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
-            exp_annotations: {summary: "presenced cannot reach a cluster of its ILS network."}
+            exp_annotations:
+              summary: "presenced cannot reach a cluster of its ILS network."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedilsclusterunreachable"
   - interval: 1m
     input_series:
       - {series: 'presenced_sip_overloads_total{job="presenced",instance="a"}', values: 7x90}
@@ -228,7 +264,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: b, severity: warning}
-            exp_annotations: {summary: "b refuses SIP requests because of load."}
+            exp_annotations:
+              summary: "b refuses SIP requests because of load."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedsipoverloaded"
   - interval: 1m
     input_series:
       - {series: 'presenced_build_info{job="presenced",instance="a",version="1"}', values: 1x90}
@@ -240,7 +278,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: info}
-            exp_annotations: {summary: "The nodes of presenced run different versions."}
+            exp_annotations:
+              summary: "The nodes of presenced run different versions."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedmixedversions"
   - interval: 1m
     input_series:
       - {series: 'presenced_backup_overdue_schedules{job="presenced",instance="a"}', values: 1x90}
@@ -251,7 +291,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: critical}
-            exp_annotations: {summary: "presenced has had no backup for two intervals."}
+            exp_annotations:
+              summary: "presenced has had no backup for two intervals."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedbackupoverdue"
   - interval: 1m
     input_series:
       - {series: 'presenced_backup_failed_schedules{job="presenced",instance="a"}', values: 1x90}
@@ -262,7 +304,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
-            exp_annotations: {summary: "A backup or its verification failed in presenced."}
+            exp_annotations:
+              summary: "A backup or its verification failed in presenced."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedbackupfailing"
   - interval: 1m
     input_series:
       - {series: 'presenced_restore_standby{job="presenced",instance="a"}', values: 1x90}
@@ -273,7 +317,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: critical}
-            exp_annotations: {summary: "presenced is on standby: no peering, push or backups."}
+            exp_annotations:
+              summary: "presenced is on standby: no peering, push or backups."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedrestoreonstandby"
   - interval: 1m
     input_series:
       - {series: 'presenced_check_state{job="presenced",instance="a",check="certs.expiry"}', values: 2x90}
@@ -285,7 +331,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, check: certs.expiry, severity: critical}
-            exp_annotations: {summary: "The check certs.expiry fails in presenced; run presencectl check."}
+            exp_annotations:
+              summary: "The check certs.expiry fails in presenced; run presencectl check."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedcheckfailed"
   - interval: 1m
     input_series:
       - {series: 'presenced_check_state{job="presenced",instance="a",check="credentials.expiry"}', values: 1x90}
@@ -297,7 +345,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, check: credentials.expiry, severity: warning}
-            exp_annotations: {summary: "The check credentials.expiry warns in presenced; run presencectl check."}
+            exp_annotations:
+              summary: "The check credentials.expiry warns in presenced; run presencectl check."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedcheckwarning"
   - interval: 1m
     input_series:
       - {series: 'presenced_cluster_node_state{job="presenced",instance="a",node="n2",state="Idle"}', values: 1x90}
@@ -309,7 +359,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, node: n2, severity: warning}
-            exp_annotations: {summary: "n2 has been drained for an hour."}
+            exp_annotations:
+              summary: "n2 has been drained for an hour."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencednodedrained"
   - interval: 1m
     input_series:
       - {series: 'presenced_check_state{job="presenced",instance="a",check="ldap.authentication"}', values: 2x90}
@@ -320,7 +372,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: a, severity: critical}
-            exp_annotations: {summary: "a can use none of the servers of an LDAP directory."}
+            exp_annotations:
+              summary: "a can use none of the servers of an LDAP directory."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedldapunreachable"
   - interval: 1m
     input_series:
       - {series: 'presenced_check_state{job="presenced",instance="a",check="ldap.sync"}', values: 1x90}
@@ -331,7 +385,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
-            exp_annotations: {summary: "An LDAP sync of presenced has failed, or has never run."}
+            exp_annotations:
+              summary: "An LDAP sync of presenced has failed, or has never run."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedldapsyncfailing"
   - interval: 1m
     input_series:
       - {series: 'presenced_check_state{job="presenced",instance="a",check="ldap.schedule"}', values: 1x90}
@@ -342,7 +398,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
-            exp_annotations: {summary: "An LDAP directory of presenced has no sync schedule."}
+            exp_annotations:
+              summary: "An LDAP directory of presenced has no sync schedule."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedldapsyncunscheduled"
   - interval: 1m
     input_series:
       - {series: 'presenced_check_state{job="presenced",instance="a",check="jobs.failed"}', values: 1x90}
@@ -353,7 +411,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
-            exp_annotations: {summary: "A job of presenced has failed."}
+            exp_annotations:
+              summary: "A job of presenced has failed."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedjobfailed"
   - interval: 1m
     input_series:
       - {series: 'presenced_spool_messages{job="presenced",instance="a"}', values: 7x90}
@@ -364,7 +424,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: a, severity: warning}
-            exp_annotations: {summary: "a holds messages that no other node has."}
+            exp_annotations:
+              summary: "a holds messages that no other node has."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedspoolnotempty"
   - interval: 1m
     input_series:
       - {series: 'presenced_spool_refused_total{job="presenced",instance="a"}', values: 0+1x90}
@@ -375,7 +437,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: a, severity: critical}
-            exp_annotations: {summary: "a refuses messages because its spool is full or unwritable."}
+            exp_annotations:
+              summary: "a refuses messages because its spool is full or unwritable."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedspoolrefusing"
   - interval: 1m
     input_series:
       - {series: 'presenced_federation_stanzas_failed_total{job="presenced",instance="a"}', values: 0+1x90}
@@ -386,7 +450,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
-            exp_annotations: {summary: "Stanzas of presenced for other XMPP servers keep bouncing."}
+            exp_annotations:
+              summary: "Stanzas of presenced for other XMPP servers keep bouncing."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedfederationfailing"
   - interval: 1m
     input_series:
       - {series: 'presenced_push_notifications_total{job="presenced",instance="a",outcome="failed"}', values: 0+5x90}
@@ -399,7 +465,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
-            exp_annotations: {summary: "More than 20% of the push notifications of presenced fail."}
+            exp_annotations:
+              summary: "More than 20% of the push notifications of presenced fail."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedpushfailing"
   - interval: 1m
     input_series:
       - {series: 'presenced_calendar_polls_total{job="presenced",instance="a",result="failed"}', values: 0+5x90}
@@ -412,7 +480,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
-            exp_annotations: {summary: "More than 20% of the calendar polls of presenced fail."}
+            exp_annotations:
+              summary: "More than 20% of the calendar polls of presenced fail."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedcalendarfailing"
   - interval: 1m
     input_series:
       - {series: 'presenced_feed_lag_seconds{job="presenced",instance="a"}', values: 900x90}
@@ -423,7 +493,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: critical}
-            exp_annotations: {summary: "The feed of presenced to PostgreSQL is far behind."}
+            exp_annotations:
+              summary: "The feed of presenced to PostgreSQL is far behind."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedfeedbehind"
   - interval: 1m
     input_series:
       - {series: 'presenced_feed_stopped_feeds{job="presenced",instance="a"}', values: 1x90}
@@ -434,7 +506,9 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
-            exp_annotations: {summary: "The feed of presenced to PostgreSQL has stopped."}
+            exp_annotations:
+              summary: "The feed of presenced to PostgreSQL has stopped."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedfeedstopped"
   - interval: 1m
     input_series:
       - {series: 'presenced_store_damaged{job="presenced",instance="a",database="state"}', values: 0x90}
@@ -447,10 +521,14 @@ tests:
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: b, database: state, severity: critical}
-            exp_annotations: {summary: "The state database of b is damaged; run presencectl cluster status."}
+            exp_annotations:
+              summary: "The state database of b is damaged; run presencectl cluster status."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedstoredamaged"
       - {alertname: PresencedDiskDamagesFiles, eval_time: 5m}
       - alertname: PresencedDiskDamagesFiles
         eval_time: 80m
         exp_alerts:
           - exp_labels: {job: presenced, instance: b, severity: warning}
-            exp_annotations: {summary: "b has found a damaged file in the last day; check its disk."}
+            exp_annotations:
+              summary: "b has found a damaged file in the last day; check its disk."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presenceddiskdamagesfiles"
