@@ -49,7 +49,8 @@ add_layer(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig
 # The only C++ file. The programs are still linked by the C compiler, with its flags.
 set(CMAKE_CXX_LINKER_PREFERENCE_PROPAGATES OFF)
 add_library(table_checksum STATIC replication/log/table_checksum.cc)
-set_target_properties(table_checksum PROPERTIES CXX_STANDARD 17 POSITION_INDEPENDENT_CODE ON)
+set_target_properties(table_checksum PROPERTIES CXX_STANDARD 17 CXX_EXTENSIONS OFF
+                      POSITION_INDEPENDENT_CODE ON)
 target_compile_options(table_checksum PRIVATE -Wall -Wextra)
 target_include_directories(table_checksum PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(table_checksum PRIVATE PkgConfig::ROCKSDB)

@@ -31,7 +31,7 @@ char *table_checksum_verify(const char *path)
         status = rocksdb::Status::Corruption("impossible block size", path);
     }
     char *text = status.ok() ? nullptr : strdup(status.ToString().c_str());
-    if (!status.ok() && !text)
+    if (!status.ok() && text == nullptr)
         abort(); /* out of memory */
     return text;
 }

@@ -112,12 +112,12 @@ static int scrub_by_number(const void *a, const void *b)
 }
 
 /* The directory would also list the files that are still being written. */
-static size_t scrub_list(const struct scrub *s, struct scrub_table **ret_tables)
+static struct scrub_table *scrub_list(const struct scrub *s, size_t *ret_count)
 {
     struct statedb_disk *base = statedb_core_enter(s->state->db);
     const rocksdb_livefiles_t *live = rocksdb_livefiles(base->rocks.db);
     const size_t count = (size_t)rocksdb_livefiles_count(live);
-    struct scrub_table *tables = *ret_tables = mem_zeroed(count + 1, sizeof(*tables));
+    struct scrub_table *tables = mem_zeroed(count + 1, sizeof(*tables));
     for (size_t i = 0; i < count; i++) {
         const char *name = rocksdb_livefiles_name(live, (int)i); /* "/000123.sst" */
         tables[i] = (struct scrub_table){.number = strtoull(name + strspn(name, "/"), NULL, 10),
@@ -127,14 +127,17 @@ static size_t scrub_list(const struct scrub *s, struct scrub_table **ret_tables)
     (void)rocks_verify_manifest(&base->rocks, base->path);
     reader_count_leave(&base->readers);
     qsort(tables, count, sizeof(*tables), scrub_by_number);
-    return count;
+    *ret_count = count;
+    return tables;
 }
 
 /* Lists the tables of the pass, and finds the position among them. */
 static void scrub_plan(struct scrub *s)
 {
+    size_t count = 0;
     free(s->tables);
-    s->count = scrub_list(s, &s->tables);
+    s->tables = scrub_list(s, &count);
+    s->count = count;
     while (s->count > 0 && s->tables[s->count - 1].number > s->at.last)
         s->count--;
     s->done_count = s->offset = s->size = s->verified_size = 0;

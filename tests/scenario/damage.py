@@ -223,7 +223,8 @@ def a_reader_in_a_pair_gets_no_gap():
             bob = signed_in(node, "bob", has_presence=False)
             bob.send("<presence/>")
             seen = numbers(bob)
-            expect(seen == list(range(1, len(seen) + 1)) and len(seen) < COUNT, len(seen), "messages")
+            expect(seen == list(range(1, len(seen) + 1)), "a gap in", len(seen), "messages")
+            expect(len(seen) < COUNT, "nothing was damaged")
         expect(archived(node) == COUNT)
         node = made.leader()
         other = made.followers()[0]
@@ -260,7 +261,8 @@ def the_last_copy_reports_its_damage_and_is_salvaged():
         for user in ("alice", "bob"):
             node.ctl("user", "remove", user, "--erase", "--yes", may_fail=True)
         node.process.expect_end(3)
-        expect(re.search(r"log entry \d+ \(\w+\) cannot be applied.*" + name, node.tail()), node.tail())
+        last = node.tail()
+        expect(re.search(r"log entry \d+ \(\w+\) cannot be applied.*" + name, last), last)
 
         done = offline(node, "--salvage", node.config)
         says(done, OK, "messages from 20", "The original is kept")

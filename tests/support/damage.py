@@ -14,7 +14,8 @@ def state_directory(data_dir: Path) -> Path:
 
 def largest_table(data_dir: Path) -> Path | None:
     """None if all rows are still in the write-ahead log; a restart or a backup writes tables."""
-    return max(state_directory(data_dir).glob("*.sst"), key=lambda f: f.stat().st_size, default=None)
+    tables = state_directory(data_dir).glob("*.sst")
+    return max(tables, key=lambda f: f.stat().st_size, default=None)
 
 
 def flip_bit(path: Path, place: float = 0.5) -> None:

@@ -56,11 +56,10 @@ static int tables_verify(int fd, struct strbuf *why)
     static bool is_started, is_unavailable;
     static int child;
     if (!is_started) {
-        char greeting[2];
+        char line[2];
         is_started = true;
         child = tables_spawn(fd);
-        is_unavailable =
-            recv(child, greeting, sizeof(greeting), MSG_WAITALL) != sizeof(greeting);
+        is_unavailable = recv(child, line, sizeof(line), MSG_WAITALL) != sizeof(line);
         if (is_unavailable)
             cli_output_error("verify the backup on a node",
                              "warning: the table files are not verified: "
