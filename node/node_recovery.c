@@ -9,7 +9,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/utc_time.h"
@@ -125,7 +124,7 @@ int node_recovery_run(const struct node_config *config, const char *domain, uint
     recovery_print(config, &report);
     if (!recovery_is_confirmed(report.domain, domain))
         return PRESENCE_NODE_EXIT_CONFIG;
-    rc = recovery_commit(recovery, monoclock_wall_us(), &why);
+    rc = recovery_commit(recovery, &why);
     if (rc < 0)
         return recovery_failed(config, rc, &why);
     node_rejoin_cancel(config, replica.node_id);

@@ -265,24 +265,23 @@ void recovery_describe(const struct recovery *r, struct recovery_report *ret_rep
 
 /* ---- Writing the recovery entries -------------------------------------------------------- */
 
-static void recovery_format_command(const struct recovery *r, uint64_t now_us,
-                                    struct strbuf *entry)
+static void recovery_format_command(const struct recovery *r, struct strbuf *entry)
 {
     Store__ClusterRecover recover = STORE__CLUSTER_RECOVER__INIT;
-    const struct command_header header = {.stamp_us = MAX(now_us, r->report.stamp_us)};
+    const struct command_header header = {.stamp_us = r->report.stamp_us};
     recover.node_id = r->node_id;
     (void)command_format(entry, &header,
                          STORE_COMMAND(CLUSTER_RECOVER, cluster_recover,
                                        &recover)); /* cannot exceed the size limit */
 }
 
-int recovery_commit(struct recovery *r, uint64_t now_us, struct strbuf *why)
+int recovery_commit(struct recovery *r, struct strbuf *why)
 {
     CLEANUP(strbuf_done) struct strbuf entry = {0};
     CLEANUP(strbuf_done) struct strbuf members = {0};
     struct membership self = {.count = 0};
     const uint64_t term = r->image.boot.term + 1; /* higher than any entry's term */
-    recovery_format_command(r, now_us, &entry);
+    recovery_format_command(r, &entry);
     (void)membership_set(&self, r->node_id, MEMBERSHIP_VOTER);
     membership_format(&self, &members);
 

@@ -41,5 +41,6 @@ void recovery_close(struct recovery *r); /* NULL is fine */
 
 void recovery_describe(const struct recovery *r, struct recovery_report *ret_report);
 
-/* Writes the two entries, synced: all or nothing. now_us: wall clock. */
-int recovery_commit(struct recovery *r, uint64_t now_us, struct strbuf *why);
+/* Writes the two entries, synced: all or nothing. They get the log's time, because this node's
+ * clock is judged only when it starts. */
+int recovery_commit(struct recovery *r, struct strbuf *why);

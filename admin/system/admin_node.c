@@ -70,9 +70,13 @@ static void token_stored(struct rpc_call *call, const Store__Result *result)
     struct token_maker *maker = call->user;
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
         join_token_done(&maker->token);
-        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED,
-                      "use an existing token, or wait until one expires",
-                      "too many unused join tokens");
+        if (strcmp(result->reason, "token-expired") == 0)
+            rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster time",
+                          "the token would have expired already: the log's time is ahead");
+        else
+            rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED,
+                          "use an existing token, or wait until one expires",
+                          "too many unused join tokens");
         return;
     }
     CLEANUP(strbuf_wipe) struct strbuf word = {0};

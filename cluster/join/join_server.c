@@ -2,6 +2,7 @@
 #include "cluster/join/join_server.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
@@ -152,6 +153,15 @@ static const char *join_server_token_fault(const struct rpc_call *call,
     return is_used ? "token-used" : NULL;
 }
 
+/* From the cluster's time or this node's clock, whichever is closer. If the time is only an
+ * estimate, the new node may be the one to confirm the clock. */
+static int64_t join_server_apart_ms(uint64_t clock_us)
+{
+    const int64_t time_ms = (int64_t)(clock_us - monoclock_wall_us()) / 1000;
+    const int64_t clock_ms = (int64_t)(clock_us - monoclock_system_us()) / 1000;
+    return llabs(time_ms) < llabs(clock_ms) ? time_ms : clock_ms;
+}
+
 /* Runs every check that needs no log entry, so that unauthenticated clients cannot fill the
  * log, and no node enters the node table only to be refused a certificate. */
 static bool join_server_check(struct rpc_call *call, const Link__JoinRequest *request,
@@ -159,7 +169,7 @@ static bool join_server_check(struct rpc_call *call, const Link__JoinRequest *re
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     const struct cluster_ca_node node = join_server_node(request);
-    const int64_t apart_ms = ((int64_t)request->now_us - (int64_t)monoclock_wall_us()) / 1000;
+    const int64_t apart_ms = join_server_apart_ms(request->now_us);
     const char *fault = join_server_token_fault(call, request, hash);
 
     if (fault) {

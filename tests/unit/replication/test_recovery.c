@@ -104,7 +104,7 @@ static int recover(const struct world *w, struct recovery_report *ret_report,
     assert_int_equal(ret_report->lost_count, OTHERS);
     assert_string_equal(ret_report->lost[0], "n2");
     assert_string_equal(ret_report->lost[1], "n3");
-    rc = recovery_commit(r, 1, why);
+    rc = recovery_commit(r, why);
     recovery_close(r);
     return rc;
 }
