@@ -532,3 +532,16 @@ tests:
             exp_annotations:
               summary: "b has found a damaged file in the last day; check its disk."
               runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presenceddiskdamagesfiles"
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_node_impaired{job="presenced",instance="a",reason="disk_hung"}', values: 0x9}
+      - {series: 'presenced_node_impaired{job="presenced",instance="b",reason="disk_hung"}', values: 0x4 1x4}
+    alert_rule_test:
+      - {alertname: PresencedNodeImpaired, eval_time: 0m}
+      - alertname: PresencedNodeImpaired
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: b, reason: disk_hung, severity: critical}
+            exp_annotations:
+              summary: "b cannot serve (disk_hung); presencectl cluster status says what to do."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencednodeimpaired"
