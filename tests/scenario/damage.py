@@ -212,27 +212,24 @@ def two_damaged_nodes_take_turns():
 
 @case
 def a_reader_in_a_pair_gets_no_gap():
-    """Then the applier meets damage, on the leader."""
+    """Then the applier meets damage, on the other node."""
     with own_cluster(2) as made:
         node = made.followers()[0]
         with repaired(made, node):
-            node.stop()
             flip(node)
-            node.start()
-            made.wait_well()
             bob = signed_in(node, "bob", has_presence=False)
             bob.send("<presence/>")
             seen = numbers(bob)
             expect(seen == list(range(1, len(seen) + 1)), "a gap in", len(seen), "messages")
             expect(len(seen) < COUNT, "nothing was damaged")
         expect(archived(node) == COUNT)
-        node = made.leader()
-        other = made.followers()[0]
+        other, node = node, next(n for n in made.nodes if n is not node)
+        node.stop()  # empties its caches
+        node.start()
+        made.wait_well(LIMIT_S)
+        wait_for("end of the compactions", lambda: is_compacted(node), LIMIT_S)
         with repaired(made, node):
-            node.stop()
             flip(node)
-            node.start()
-            made.wait_well()
             for user in ("alice", "bob"):
                 other.insist("user", "remove", user, "--erase", "--yes")
         expect(logged(node, "cannot be applied: the state is damaged"), node.tail())
@@ -245,16 +242,18 @@ def a_reader_in_a_pair_gets_no_gap():
 def the_last_copy_reports_its_damage_and_is_salvaged():
     with own_cluster(1) as made:
         node = made.nodes[0]
-        node.stop()
         name = flip(node)
-        node.start()
         says(backup(made, node, "refused"), REFUSED, name)
         expect(not (node.folder / "refused").exists())
         node.stop()
-        node.start()  # it remembers
+        node.start_blank()  # it remembers
+        wait_for("listeners", node.answers, LIMIT_S)
         says(node.ctl("cluster", "status", may_fail=True), DEGRADED, name, "--salvage")
         says(node.ctl("check", "raft", may_fail=True), DEGRADED, name)
-        signed_in(node, "carol").leave()
+        carol = signed_in(node, "carol")
+        carol.message(carol.jid, "still served")
+        carol.wait_message("still served", LIMIT_S)
+        carol.leave()
         says(offline(node, "--salvage", node.config), 1, "open in another process")
 
         node.process.allow(3)

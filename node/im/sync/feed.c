@@ -26,6 +26,7 @@
 #include "replication/read/read_feed.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
+#include "replication/state/statedb_damage.h"
 
 enum { ROWS_A_TURN_MAX = 1024 };
 
@@ -395,9 +396,10 @@ static bool feed_read(struct im_worker *w, uint64_t limit, bool is_bounded)
         return true;
     w->feed.is_following = true;
     struct feed_walk walk = {.worker = w, .limit = limit, .is_bounded = is_bounded};
-    const int rc =
-        read_feed_wanted(im_view(w->im), w->feed.position, feed_wants, feed_row, &walk);
+    int rc = read_feed_wanted(im_view(w->im), w->feed.position, feed_wants, feed_row, &walk);
     packet_unref(walk.packet);
+    if (rc == ERR_CORRUPT && !statedb_damage_is_replaceable(im_view(w->im)))
+        rc = 1; /* no repair will come, so go on as after a trim */
     if (rc == 1) {
         if (walk.last > w->feed.position)
             w->feed.position = walk.last; /* trimmed during the read */
