@@ -393,6 +393,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
                                        .forward = &c->forward,
                                        .group = &c->group,
                                        .report = &c->own,
+                                       .view = &c->view,
                                        .kind = config->kind};
     const struct links_config links = {.loop = c->loop,
                                        .address = config->address,

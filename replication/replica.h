@@ -200,8 +200,9 @@ struct replica_status {
     bool is_ready; /* this node is up and a leader exists, so proposals can commit */
     bool is_failed;
     bool is_needed; /* no quorum can exist without this node: it is one of at most two voters */
-    bool is_stuck;  /* Raft has a leader, but nothing commits: leader_id is 0 */
-    uint32_t impairments;             /* IMPAIRMENT_BIT()s from replica_impair() */
+    bool is_in_pair;      /* the cluster has two voters */
+    bool is_stuck;        /* Raft has a leader, but nothing commits: leader_id is 0 */
+    uint32_t impairments; /* IMPAIRMENT_BIT()s from replica_impair() */
     struct impairment_verdict health; /* from replica_status_set_health() */
     uint64_t node_id, epoch, leader_id, term;
     uint64_t first_index, last_index; /* of the log */

@@ -42,6 +42,7 @@ void replica_status(struct replica *r, struct replica_status *ret_status)
         .is_leader = atomic_cell_get(&s->is_leader),
         .is_ready = atomic_cell_get(&s->is_ready),
         .is_failed = atomic_cell_get(&s->is_failed),
+        .is_in_pair = atomic_cell_get(&s->is_in_pair),
         .is_needed = atomic_cell_get(&s->is_needed),
         .is_stuck = atomic_cell_get(&s->is_stuck),
         .node_id = r->config.node_id,

@@ -76,6 +76,7 @@ static void share(struct replicator *r)
     atomic_cell_set(&s->is_stuck, leader != consensus_leader(r->consensus));
     atomic_cell_set(&s->is_needed,
                     self && self->role == MEMBERSHIP_VOTER && membership_voter_count(all) <= 2);
+    atomic_cell_set(&s->is_in_pair, membership_voter_count(all) == 2);
     atomic_cell_set(&s->epoch, r->own.epoch);
     atomic_cell_set(&s->leader_id, leader);
     atomic_cell_set(&s->term, consensus_term(r->consensus));

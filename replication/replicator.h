@@ -32,7 +32,8 @@ struct statedb;
 
 /* For any thread to read; see struct replica_status. */
 struct replicator_shared {
-    struct atomic_cell is_leader, is_ready, is_failed, is_closing, is_needed, is_stuck;
+    struct atomic_cell is_leader, is_ready, is_failed, is_closing, is_needed, is_stuck,
+        is_in_pair;
     struct atomic_cell is_halted;
     struct atomic_cell epoch, leader_id, term, first_index, last_index, commit_index;
     struct atomic_cell check_index, check_hash;

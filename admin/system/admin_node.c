@@ -318,7 +318,8 @@ void admin_node_list(struct rpc_call *call, const ProtobufCMessage *request)
 
 struct node_removal {
     const char *name;
-    uint64_t id; /* 0: this node, or unknown */
+    uint64_t id;            /* 0: this node, or unknown */
+    uint64_t spooled_count; /* in its last report */
     uint64_t timeout_ms;
 };
 
@@ -336,7 +337,8 @@ static bool removal_is_over(struct rpc_call *call)
         shared_ref_unref(&known->value);
     if (is_member && loop_now_ms(services->loop) < removal->timeout_ms)
         return false;
-    const Admin__RemoveNodeResponse answer = ADMIN__REMOVE_NODE_RESPONSE__INIT;
+    Admin__RemoveNodeResponse answer = ADMIN__REMOVE_NODE_RESPONSE__INIT;
+    answer.spooled_messages = removal->spooled_count;
     rpc_call_finish(call, &answer.base);
     return true;
 }
@@ -356,6 +358,9 @@ static void node_removed(struct rpc_call *call, const Store__Result *result)
         return;
     }
     log_info("admin: node removed", LOG_STR("peer", name));
+    if (removal->spooled_count > 0)
+        log_warn("admin: the removed node had spooled messages, which no other node has",
+                 LOG_STR("peer", name), LOG_U64("messages", removal->spooled_count));
     removal->timeout_ms = loop_now_ms(services_context_of(call)->loop) + SERVICES_WAIT_MS / 2;
     services_wait_start(call, removal_is_over,
                         "the node is removed but still in the Raft configuration");
@@ -380,8 +385,10 @@ void admin_node_remove(struct rpc_call *call, const ProtobufCMessage *request)
     struct node_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
     removal->name = ask->name;
     for (size_t i = 0; i < all.count; i++)
-        if (!all.nodes[i].is_self && strcmp(all.nodes[i].name, ask->name) == 0)
+        if (!all.nodes[i].is_self && strcmp(all.nodes[i].name, ask->name) == 0) {
             removal->id = all.nodes[i].id;
+            removal->spooled_count = all.nodes[i].report.spooled_count;
+        }
     call->user = removal;
 
     Store__NodeRemove body = STORE__NODE_REMOVE__INIT;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/admin_status.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -56,13 +57,12 @@ static void report_checks(const struct admin_hooks *hooks, struct cluster_report
 
 static void report_no_leader(const struct replica_status *status, struct cluster_report *report)
 {
-    const double spooled = metric_sum("presenced_spool_messages");
     const char *text = status->is_stuck ? "the leader cannot commit: changes are refused"
                                         : "no leader: changes are refused";
     report_trouble(report, text, "wait a moment; presencectl check shows what is missing");
-    if (spooled > 0)
+    if (report->spooled_count > 0)
         (void)snprintf(report->trouble, sizeof(report->trouble),
-                       "%s; %.0f messages in the spool", text, spooled);
+                       "%s; %" PRIu64 " messages in the spool", text, report->spooled_count);
 }
 
 static void report_impairment(struct cluster_report *report)
@@ -82,6 +82,7 @@ void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
     replica_status(replica, &status);
     if (hooks->session_count)
         report->session_count = hooks->session_count(&report->client_count, hooks->arg);
+    report->spooled_count = (uint64_t)metric_sum("presenced_spool_messages");
     report_trouble(report, "", "");
     if (!status.is_failed && state_repair_describe(replica, report))
         return;

@@ -251,6 +251,21 @@ static void judge_build(const struct cluster_node *nodes, size_t count,
         }
 }
 
+static void judge_spools(const struct cluster_node *nodes, size_t count,
+                         struct cluster_health *h)
+{
+    for (size_t i = 0; i < count && h->note_count < CLUSTER_HEALTH_NOTES_MAX; i++) {
+        if (nodes[i].report.spooled_count == 0 ||
+            nodes[i].silent_ms <= CLUSTER_HEALTH_SILENT_MS)
+            continue;
+        struct cluster_health_word *note = &h->notes[h->note_count++];
+        word_set(note->text,
+                 "%s last reported %" PRIu64 " spooled messages, which no other node has",
+                 nodes[i].name, nodes[i].report.spooled_count);
+        word_set(note->hint, "start it with its data_dir as it is, or they are lost");
+    }
+}
+
 static void judge_restart(const struct cluster_node *nodes, size_t count,
                           struct cluster_health *h)
 {
@@ -294,6 +309,7 @@ void cluster_health_judge(const struct cluster_node *nodes, size_t count, bool h
         judge_cause(nodes, count, ret_health);
     }
     judge_build(nodes, count, ret_health);
+    judge_spools(nodes, count, ret_health);
     judge_restart(nodes, count, ret_health);
 }
 

@@ -35,6 +35,7 @@ struct cluster_report {
     bool is_ready;
     uint64_t session_count, client_count; /* client_count: sessions with a connection */
     uint64_t store_size, disk_free, disk_size, up_seconds;
+    uint64_t spooled_count;              /* uncommitted messages, which only its disk has */
     uint64_t reached[CLUSTER_NODES_MAX]; /* ids of the nodes that it has a link to */
     size_t reached_count;
     uint64_t check_index, check_hash; /* replication/state/state_check.h */

@@ -50,6 +50,7 @@ void health_report_pack(const struct cluster_report *report, uint64_t now_us,
     wire.store_size = report->store_size;
     wire.disk_free = report->disk_free;
     wire.disk_size = report->disk_size;
+    wire.spooled = report->spooled_count;
     wire.up_seconds = report->up_seconds;
     wire.version = UNCONST(report->version);
     wire.trouble = UNCONST(report->trouble);
@@ -98,6 +99,7 @@ int health_report_unpack(struct span message, struct cluster_report *ret_report,
                                           .disk_free = wire->disk_free,
                                           .disk_size = wire->disk_size,
                                           .up_seconds = wire->up_seconds,
+                                          .spooled_count = wire->spooled,
                                           .check_index = wire->check_index,
                                           .check_hash = wire->check_hash,
                                           .stall_ms = wire->stalled_ms,

@@ -285,6 +285,16 @@ static bool join_server_may_replace(struct rpc_call *call, const Link__JoinReque
     return false;
 }
 
+static void join_server_warn_of_spool(const struct rpc_call *call, uint64_t id)
+{
+    const struct node_view_sighting *seen = node_view_sighting(link_context_of(call)->view, id);
+    if (seen && seen->report.spooled_count > 0)
+        log_warn("cluster: a node that joins again had spooled messages, which are lost if its "
+                 "data_dir was set back",
+                 LOG_STR("peer", call->caller.name),
+                 LOG_U64("messages", seen->report.spooled_count));
+}
+
 void join_server_rejoin(struct rpc_call *call, const ProtobufCMessage *message)
 {
     const Link__JoinRequest *request = (const Link__JoinRequest *)message;
@@ -306,6 +316,8 @@ void join_server_rejoin(struct rpc_call *call, const ProtobufCMessage *message)
     while ((next = node_view_replaced_by(view, join.former_id)) != 0 &&
            next != request->node_id)
         join.former_id = next;
-    if (next || join_server_may_replace(call, request, join.former_id))
-        join_server_propose(call, request, join);
+    if (!next && !join_server_may_replace(call, request, join.former_id))
+        return;
+    join_server_warn_of_spool(call, join.former_id);
+    join_server_propose(call, request, join);
 }

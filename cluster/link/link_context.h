@@ -11,6 +11,7 @@ struct cluster_report;
 struct file_service;
 struct link_forward;
 struct loop;
+struct node_view;
 struct replica;
 struct replica_group;
 
@@ -22,7 +23,8 @@ struct link_context {
     struct link_forward *forward;
     const struct replica_group *group;   /* as of the last check */
     const struct cluster_report *report; /* this node's latest */
-    const char *kind;                    /* of this node; may be NULL */
+    const struct node_view *view;
+    const char *kind; /* of this node; may be NULL */
     struct cluster_limits limits;
 };
 

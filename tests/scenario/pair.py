@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import random
+import signal
 import ssl
 import subprocess
 import sys
@@ -23,7 +24,7 @@ from people import condition
 from server import ADMIN_PORT, DOMAIN, PASSWORD, Cluster
 from sip import Agent, set_password
 from sip_site import metric
-from wire import CLIENT, SM, SM_NS, show, signed_in
+from wire import CLIENT, SM, SM_NS, Wire, show, signed_in
 
 LIMIT_S = 60
 ROOM = f"team@conference.{DOMAIN}"
@@ -256,6 +257,66 @@ def survivor_delivers_its_inboxes():
         alice.message(wire.jid, "last")
         expect((body := next_body(wire)) == "last", "delivered twice:", body)
         wire.leave()
+    alice.leave()
+
+
+def send_without_a_quorum(made, names, count):
+    """Alice's messages, acknowledged by the first node while the second is paused."""
+    owner, other = made.nodes
+    alice = managed(owner, names[0], "a")
+    wait_acknowledged(alice, 1)
+    other.process.send_signal(signal.SIGSTOP)
+    wait_for("loss of the quorum", lambda: "no quorum" in owner.ctl(
+        "cluster", "status", may_fail=True).stderr, LIMIT_S)
+    for i in range(count):
+        alice.message(f"{names[1]}@{DOMAIN}", f"m{i}", number=f"m{i}")
+    wait_acknowledged(alice, 1 + count)
+    return alice
+
+
+def resume_at(node, user, former):
+    """Returns the stream and the first answer that is not a temporary refusal."""
+    def attempt():
+        wire = Wire(node)
+        wire.login(user)
+        answer = wire.resume(former.sm_id, former.received)
+        if "resource-constraint" not in show(answer):
+            return wire, answer
+        wire.cut()
+        return None
+    deadline = time.monotonic() + LIMIT_S
+    while not (result := attempt()):
+        expect(time.monotonic() < deadline, "the resumption is still refused")
+    return result
+
+
+@case
+def resumption_keeps_the_acknowledged_count():
+    made = pair()
+    owner, other = made.nodes
+    names = users(made, "alice", "bob")
+    alice = send_without_a_quorum(made, names, 50)
+    alice.cut()
+    other.process.send_signal(signal.SIGCONT)
+    wire, answer = resume_at(other, names[0], alice)
+    expect(answer.tag == SM + "resumed" and answer.get("h") == "51", show(answer))
+    wire.leave()
+    heal(made, owner)
+
+    # The count is lost with the owner's process. What the client resends is stored once.
+    names = users(made, "alice", "bob")
+    alice = send_without_a_quorum(made, names, 5)
+    owner.kill()
+    other.process.send_signal(signal.SIGCONT)
+    owner.start()
+    wire, answer = resume_at(other, names[0], alice)
+    expect(answer.tag == SM + "failed", show(answer))
+    wire.cut()
+    alice = managed(other, names[0], "a")
+    for i in range(3, 7):
+        alice.message(f"{names[1]}@{DOMAIN}", f"m{i}", number=f"m{i}")
+    wait_acknowledged(alice, 5)
+    expect((got := archived(other, names[1])) == [f"m{i}" for i in range(7)], got)
     alice.leave()
 
 

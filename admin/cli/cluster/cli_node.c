@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <arpa/inet.h>
+#include <inttypes.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
@@ -299,5 +300,9 @@ int cli_node_remove(struct cli_command *command)
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("node %s removed; its data_dir cannot be reused\n", name);
+    if (answer->spooled_messages > 0)
+        (void)printf("warning: it last reported %" PRIu64
+                     " spooled messages, which no other node has\n",
+                     answer->spooled_messages);
     return CLI_EXIT_OK;
 }

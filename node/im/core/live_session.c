@@ -214,6 +214,7 @@ void live_session_pack(const struct live_session *l, const struct presence *left
     m.last_put = l->last_put;
     m.presence_n = l->presence_n;
     m.safe = l->safe;
+    m.local_n = l->local_n;
     m.has_marks = l->has_marks;
     m.group_index = l->group_index;
     uint64_t events[LIVE_SESSION_EVENTS_MAX], seqs[LIVE_SESSION_EVENTS_MAX];
@@ -304,18 +305,6 @@ void live_session_pack_taken(const struct live_session *l, uint64_t n,
     live_session_pack_note(l, &note, out);
 }
 
-void live_session_pack_barrier(struct span user, uint64_t ticket, bool is_answer,
-                               struct strbuf *out)
-{
-    Live__Barrier m = LIVE__BARRIER__INIT;
-    m.ticket = ticket;
-    m.is_answer = is_answer;
-    Live__Note note = LIVE__NOTE__INIT;
-    note.body_case = LIVE__NOTE__BODY_BARRIER;
-    note.barrier = &m;
-    live_session_pack_for(user, &note, out);
-}
-
 bool live_session_is_older(const struct live_session *l, uint64_t epoch, uint64_t version)
 {
     return l->epoch != epoch ? l->epoch < epoch : l->version < version;
@@ -331,6 +320,7 @@ void live_session_take(struct live_session *l, const Live__Session *m)
     l->bound_index = m->bound_index;
     l->last_put = m->last_put;
     l->safe = m->safe;
+    l->local_n = m->local_n;
     l->has_marks = m->has_marks;
     l->group_index = m->group_index;
     l->has_client = m->has_client;

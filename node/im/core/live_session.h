@@ -34,6 +34,7 @@ struct live_session {
     struct presence *shown;       /* presence that contacts see, or NULL */
     uint64_t presence_n;          /* n of the stanza that set it */
     uint64_t safe;                /* a safe count that holds on a node with this record */
+    uint64_t local_n;             /* its last stanza that was accepted without a quorum */
     uint64_t group_index;    /* oldest unconfirmed change of a group (group_push.h), or 0 */
     struct hashmap directed; /* set of allocated JIDs that got directed presence */
     struct hashmap watched;  /* bare JID to struct live_session_watch */
@@ -126,8 +127,6 @@ void live_session_pack_bounce(const struct live_session *l, const struct packet 
                               const char *reason, struct strbuf *out);
 void live_session_pack_taken(const struct live_session *l, uint64_t n,
                              const struct send_marks_mark *by, struct strbuf *out);
-void live_session_pack_barrier(struct span user, uint64_t ticket, bool is_answer,
-                               struct strbuf *out);
 
 /* Whether l is older than (epoch, version). */
 bool live_session_is_older(const struct live_session *l, uint64_t epoch, uint64_t version);

@@ -120,6 +120,8 @@ static void degraded_send_spool(struct pending_op *op)
         degraded_send_complete(op);
         return;
     }
+    if (!may_move)
+        s->live.local_n = MAX(s->live.local_n, op->n);
     op->is_spooling = true;
     spool_send_message(s->worker, op->packet, options, degraded_send_spooled, op);
 }
@@ -134,6 +136,18 @@ bool degraded_send_awaits_commit(const struct session *s)
         return false;
     replica_status(im_replica(w->im), &status);
     return !status.is_needed;
+}
+
+bool degraded_send_has_pending(struct im_worker *w, struct span user)
+{
+    const struct spool *spool = w->im->config.spool;
+    const struct user *u = user_find(w, user);
+
+    for (const struct session *s = u ? u->sessions : NULL; s; s = s->next)
+        if (s->is_resumable && s->outbound.has_acks &&
+            s->live.local_n > MAX(s->safe_applied, s->live.safe))
+            return true;
+    return w->outage.is_on || (spool && spool_is_catching_up(spool));
 }
 
 bool degraded_send_holds(const struct pending_op *op)

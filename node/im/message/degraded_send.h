@@ -8,6 +8,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/util/span.h"
+
+struct im_worker;
 struct pending_op;
 struct send_marks_mark;
 struct session;
@@ -32,3 +35,7 @@ bool degraded_send_is_acknowledged(const struct session *s);
 void degraded_send_session(struct session *s);
 /* Without a spool: records that a recipient session was sent the early copy of stanza n. */
 void degraded_send_taken(struct session *s, uint64_t n, const struct send_marks_mark *by);
+
+/* Whether the log may still lack stanzas, or counts of the user's sessions, that this node
+ * accepted without a quorum. */
+bool degraded_send_has_pending(struct im_worker *w, struct span user);

@@ -43,7 +43,7 @@ struct session_request {
     uint64_t seen_index;  /* bind: newer sessions of the resource are not replaced */
     uint64_t login_index; /* bind: of session_options */
     uint64_t failed_h;
-    unsigned tries, look_count, read_count;
+    unsigned tries, look_count, read_count, ask_count;
     struct wheel_timer leader_wait; /* ends the wait in degraded mode */
     struct live_receive_barrier
         live_barrier;          /* ensures local state is no older than the request */
@@ -52,6 +52,7 @@ struct session_request {
     enum session_resumed outcome;
     struct wheel_timer retry;
     bool is_cancelled;
+    bool is_pair_checked;           /* resume: neither node of a pair has pending stanzas */
     bool is_resumable;              /* bind: from session_set_interests */
     bool is_claim;                  /* the last proposal was the claim */
     struct read_index_read barrier; /* resume: covers all commits before the request */

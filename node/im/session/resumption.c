@@ -13,6 +13,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/message/degraded_send.h"
 #include "node/im/session/claim.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/session/takeover.h"
@@ -29,6 +30,7 @@ enum {
     LOOK_MS = 50,
     LOOKS_MAX = 40, /* for 2 s */
     READS_MAX = 40, /* refused linearizable reads, also LOOK_MS apart */
+    ASKS_MAX = 40,  /* questions to the other node of a pair, likewise */
 };
 
 /* ---- Resuming a local session ----------------------------------------------------------- */
@@ -249,7 +251,7 @@ static void resumption_end_row(struct session_request *r, const Store__SessionRo
     end.is_resume_failed = true;
     r->failed_h = resumption_final_h(r, row);
     if (row->ended_us == 0 && row->is_resumable && !r->worker->is_alone)
-        log_warn("im: a session cannot be resumed, because no node has its mirror",
+        log_warn("im: a session cannot be resumed, because no node has its current mirror",
                  LOG_SPAN("user", span_text(row->user)));
     r->claimed = resumption_ended;
     claim_propose(r, STORE_COMMAND(SESSION_END, session_end, &end));
@@ -276,6 +278,54 @@ static bool resumption_may_wait(struct session_request *r)
     return true;
 }
 
+/* Each node of a pair acknowledges stanzas without a quorum. Until they are committed, the log
+ * and the mirror have a lower count than the client, and a takeover would renumber its
+ * stanzas. */
+static bool resumption_is_in_pair(const struct im_worker *w)
+{
+    struct replica_status status;
+    replica_status(im_replica(w->im), &status);
+    return w->has_spool && status.is_in_pair;
+}
+
+static void resumption_pair_answered(void *arg)
+{
+    struct session_request *r = arg;
+    struct im_worker *w = r->worker;
+    r->is_pair_checked = w->peer_count > 0 && r->live_barrier.missing_count == 0 &&
+                         !r->live_barrier.has_pending &&
+                         !degraded_send_has_pending(w, span_text(r->user_name));
+    if (r->is_pair_checked) {
+        resumption_look(r);
+    } else if (++r->ask_count >= ASKS_MAX) {
+        r->outcome = SESSION_RESUME_BUSY;
+        claim_answer_later(r);
+    } else {
+        r->retry.expired = resumption_look_due;
+        r->retry.arg = r;
+        loop_timer_after(w->loop, &r->retry, LOOK_MS);
+    }
+}
+
+/* Continues the request once neither node has such stanzas. */
+static void resumption_check_pair(struct session_request *r)
+{
+    resumption_ask_peers(r);
+    r->live_barrier.done = resumption_pair_answered;
+    r->live_barrier.arg = r;
+    if (r->live_barrier.is_done)
+        resumption_pair_answered(r);
+}
+
+/* Whether the owner's process has ended, and may have acknowledged more than is known. */
+static bool resumption_is_count_lost(const struct im_worker *w, const Store__SessionRow *row,
+                                     const struct live_session *copy)
+{
+    return !im_worker_has_peer(w, row->node_id, row->node_epoch) &&
+           (copy->epoch < row->epoch || copy->has_client ||
+            copy->local_n > MAX(row->safe, copy->safe));
+}
+
 /* Resumes a session that this node does not serve, from the newest mirror. If no node has a
  * mirror, the session ends, but the stanzas that were received still count. */
 static void resumption_elsewhere(struct session_request *r)
@@ -293,11 +343,14 @@ static void resumption_elsewhere(struct session_request *r)
     if (is_living)
         r->epoch = row->epoch;
     const bool is_newest = may_resume && copy->epoch >= row->epoch;
+    const bool is_in_pair = resumption_is_in_pair(w);
     if (is_overtaken || !is_mine)
         claim_answer_later(r);
+    else if (is_in_pair && !r->is_pair_checked)
+        resumption_check_pair(r);
     else if (is_living && !is_newest && resumption_may_wait(r))
         (void)0;
-    else if (may_resume)
+    else if (may_resume && !(is_in_pair && resumption_is_count_lost(w, row, copy)))
         resumption_take_over(r, row);
     else
         resumption_end_row(r, row);

@@ -568,6 +568,7 @@ void session_input_moved(struct session *s)
     if (degraded_send_is_acknowledged(s))
         s->safe_local =
             inbound_seq_safe_past(&s->inbound, s->safe_local, session_input_is_leave);
+    s->live.local_n = MAX(s->live.local_n, s->safe_local);
     progress_safe_moved(s);
     const uint64_t safe = session_info_safe(s);
     if (s->frontend && s->outbound.has_acks && safe != s->safe_reported) {

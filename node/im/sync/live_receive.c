@@ -265,6 +265,7 @@ void live_receive_ask(struct live_receive *in, struct span user,
     struct im_worker *w = in->worker;
     barrier->ticket = ++in->last_ticket;
     barrier->missing_count = w->peer_count;
+    barrier->has_pending = false;
     barrier->is_done = w->peer_count == 0;
     if (barrier->is_done)
         return;
@@ -275,12 +276,15 @@ void live_receive_ask(struct live_receive *in, struct span user,
     live_send_barrier(w, 0, user, barrier->ticket, false);
 }
 
-void live_receive_answered(struct live_receive *in, uint64_t ticket)
+void live_receive_answered(struct live_receive *in, uint64_t ticket, bool has_pending)
 {
     struct live_receive_barrier *barrier = in->barriers;
     while (barrier && barrier->ticket != ticket)
         barrier = barrier->next;
-    if (barrier && --barrier->missing_count == 0)
+    if (!barrier)
+        return;
+    barrier->has_pending |= has_pending;
+    if (--barrier->missing_count == 0)
         live_receive_finish(in, barrier);
 }
 

@@ -61,6 +61,7 @@ struct live_receive_barrier {
     size_t missing_count;
     struct wheel_timer timer;
     bool is_done;
+    bool has_pending;        /* in any answer: see degraded_send_has_pending() */
     void (*done)(void *arg); /* called once, when is_done is set; NULL: no waiter yet */
     void *arg;
 };
@@ -69,7 +70,7 @@ enum { LIVE_RECEIVE_BARRIER_MS = 100 }; /* timeout */
 /* user: selects the workers that ask and answer. */
 void live_receive_ask(struct live_receive *in, struct span user,
                       struct live_receive_barrier *barrier);
-void live_receive_answered(struct live_receive *in, uint64_t ticket);
+void live_receive_answered(struct live_receive *in, uint64_t ticket, bool has_pending);
 void live_receive_forget(struct live_receive *in, struct live_receive_barrier *barrier);
 
 /* Processes a session's queued notes at once. Call only after a new claim of it is applied

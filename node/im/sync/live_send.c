@@ -14,6 +14,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/message/degraded_send.h"
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_input.h"
@@ -431,9 +432,14 @@ void live_send_reserved(struct im_worker *w, uint64_t to, const struct packet *p
 void live_send_barrier(struct im_worker *w, uint64_t to, struct span user, uint64_t ticket,
                        bool is_answer)
 {
-    struct strbuf note = {0};
-    live_session_pack_barrier(user, ticket, is_answer, &note);
-    (void)live_send_add(w, to, false, &note);
+    Live__Barrier m = LIVE__BARRIER__INIT;
+    Live__Note note = LIVE__NOTE__INIT;
+    m.ticket = ticket;
+    m.is_answer = is_answer;
+    m.has_pending = is_answer && degraded_send_has_pending(w, user);
+    note.body_case = LIVE__NOTE__BODY_BARRIER;
+    note.barrier = &m;
+    live_send_note(w, to, user, &note);
 }
 
 void live_send_note(struct im_worker *w, uint64_t to, struct span user, Live__Note *note)

@@ -410,7 +410,8 @@ static void session_mirror_barrier(struct im_worker *w, uint64_t from, const Liv
     const struct span user = span_text(note->user);
     const struct user *u = user_find(w, user);
     if (note->barrier->is_answer) {
-        live_receive_answered(&w->live_receive, note->barrier->ticket);
+        live_receive_answered(&w->live_receive, note->barrier->ticket,
+                              note->barrier->has_pending);
         return;
     }
     if (u)
