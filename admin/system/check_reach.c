@@ -2,10 +2,10 @@
 #include "admin/system/check_reach.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <strings.h>
 #include <uv.h>
 
+#include "base/event/lone_job.h"
 #include "base/net/dns_lookup.h"
 #include "base/net/egress.h"
 #include "base/net/reach.h"
@@ -28,8 +28,13 @@ struct reach_batch {
     struct reach_result *results;
     struct cluster_settings settings;
     uint64_t deadline_ms;
-    uv_mutex_t mutex;
-    size_t next; /* under the mutex */
+};
+
+/* One thread's endpoints: the first, and every PROBE_THREADS-th after it. */
+struct reach_share {
+    const struct reach_batch *batch;
+    size_t first;
+    struct lone_job *job;
 };
 
 bool check_reach_is_listed(const char *list, const char *host)
@@ -117,15 +122,10 @@ static void reach_one(const struct reach_batch *b, const struct check_report_end
 
 static void reach_work(void *arg)
 {
-    struct reach_batch *b = arg;
-    for (;;) {
-        uv_mutex_lock(&b->mutex);
-        const size_t i = b->next++;
-        uv_mutex_unlock(&b->mutex);
-        if (i >= b->report->endpoint_count)
-            return;
+    const struct reach_share *share = arg;
+    const struct reach_batch *b = share->batch;
+    for (size_t i = share->first; i < b->report->endpoint_count; i += PROBE_THREADS)
         reach_one(b, &b->report->endpoints[i], &b->results[i]);
-    }
 }
 
 static bool reach_group_is_down(const struct reach_batch *b, unsigned group)
@@ -140,22 +140,22 @@ static bool reach_group_is_down(const struct reach_batch *b, unsigned group)
 void check_reach_run(struct check_report *report)
 {
     struct reach_batch b = {.report = report, .deadline_ms = monoclock_ms() + PROBE_TOTAL_MS};
-    uv_thread_t threads[PROBE_THREADS - 1];
-    size_t started = 0;
+    struct reach_share shares[PROBE_THREADS];
+    const size_t count = MIN(COUNT_OF(shares), report->endpoint_count);
 
     if (report->endpoint_count == 0)
         return;
-    if (uv_mutex_init(&b.mutex) != 0)
-        abort();
     cluster_settings_get(&b.settings, replica_view(report->services->replica));
     b.results = arena_zeroed(&report->arena, report->endpoint_count * sizeof(*b.results));
-    while (started < MIN(COUNT_OF(threads), report->endpoint_count - 1) &&
-           uv_thread_create(&threads[started], reach_work, &b) == 0)
-        started++;
-    reach_work(&b);
-    while (started > 0)
-        (void)uv_thread_join(&threads[--started]);
-    uv_mutex_destroy(&b.mutex);
+    for (size_t i = 0; i < count; i++) {
+        shares[i] = (struct reach_share){.batch = &b, .first = i};
+        shares[i].job = lone_job_start(reach_work, &shares[i]);
+    }
+    for (size_t i = 0; i < count; i++)
+        if (shares[i].job)
+            lone_job_join(shares[i].job);
+        else
+            reach_work(&shares[i]);
 
     for (size_t i = 0; i < report->endpoint_count; i++) {
         const struct check_report_endpoint *e = &report->endpoints[i];

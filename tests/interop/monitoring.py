@@ -69,7 +69,8 @@ def each_alert_links_to_what_to_do():
     page = (ROOT / RUNBOOK).read_text()
     entries = dict(re.findall(r"(?m)^### (\w+)\n(\w+)\. .+\n.+", page))  # condition, then action
     expect(entries == {rule["alert"]: rule["labels"]["severity"].capitalize() for rule in rules()},
-           RUNBOOK, "differs:", entries.keys() ^ {rule["alert"] for rule in rules()} or "a severity")
+           RUNBOOK, "differs:",
+           entries.keys() ^ {rule["alert"] for rule in rules()} or "a severity")
     for rule in rules():
         url = f"file:///usr/share/doc/presenced/manual/{RUNBOOK}#{rule['alert'].lower()}"
         expect(rule["annotations"].get("runbook_url") == url, rule["alert"], "must link to", url)

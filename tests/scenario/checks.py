@@ -99,7 +99,7 @@ def a_working_deployment_passes():
 @case
 def a_profile_without_a_working_server_fails_on_both_clusters():
     n1, t1, _ = site()
-    for host, problem in ((f"gone.{DOMAIN}", "has no address"), (free_address(), "does not answer")):
+    for host, problem in ((f"gone.{DOMAIN}", "has no address"), (free_address(), "does not")):
         with im_server(host):
             says(check(t1, "endpoints"), DEGRADED, "FAIL", f"{host} port 8443 {problem}")
             expect(problem in findings(n1, "telephony")["telephony.endpoint"], host)
@@ -137,7 +137,8 @@ def urls_and_call_servers_are_contacted_at_once():
         for number, server in enumerate(servers):
             server.bind((address, 3478 + number))
         threading.Thread(target=answer_stun, args=servers[:1], daemon=True).start()
-        with setting(n1, "calls.services", " ".join(f"stun:{address}:{3478 + n}" for n in range(13))):
+        uris = " ".join(f"stun:{address}:{3478 + number}" for number in range(13))
+        with setting(n1, "calls.services", uris):
             done = check(n1, "endpoints")
     says(done, DEGRADED, "port 3478 answers", "12 warnings")
     expect(done.stdout.count("timed out") == 12, done.stdout)

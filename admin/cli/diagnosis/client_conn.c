@@ -67,7 +67,7 @@ bool client_conn_open(struct client_conn *c, const char *host, uint16_t port)
 }
 
 /* After a call that made no progress: waits until it may be repeated. events: without TLS. */
-static bool conn_wait(struct client_conn *c, ssize_t result, short events)
+static bool conn_await_socket(struct client_conn *c, ssize_t result, short events)
 {
     if (c->ssl) {
         const int why = SSL_get_error(c->ssl, (int)result);
@@ -106,7 +106,7 @@ bool client_conn_start_tls(struct client_conn *c, const char *name)
                                    TLSEXT_NAMETYPE_host_name, UNCONST(name)) != 1))
         return client_conn_fail(c, "TLS cannot be started");
     while ((result = SSL_connect(c->ssl)) != 1)
-        if (!conn_wait(c, result, 0))
+        if (!conn_await_socket(c, result, 0))
             return false;
     return true;
 }
@@ -118,7 +118,7 @@ bool client_conn_send(struct client_conn *c, struct span bytes)
                                     : write(c->fd, bytes.ptr, bytes.size);
         if (size > 0)
             bytes = span_from(bytes, (size_t)size);
-        else if (!conn_wait(c, size, POLLOUT))
+        else if (!conn_await_socket(c, size, POLLOUT))
             return false;
     }
     return true;
@@ -134,7 +134,7 @@ bool client_conn_receive(struct client_conn *c, struct strbuf *out)
             strbuf_add(out, span_of(bytes, (size_t)size));
             return true;
         }
-        if (!conn_wait(c, size, POLLIN))
+        if (!conn_await_socket(c, size, POLLIN))
             return false;
     }
     return client_conn_fail(c, "timed out");

@@ -3,27 +3,21 @@
 
 #include <limits.h>
 #include <linux/magic.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <uv.h>
 
+#include "base/event/lone_job.h"
 #include "base/net/egress.h"
 #include "base/sys/monoclock.h"
-#include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/repository/repository.h"
 #include "replication/replica.h"
 
-enum {
-    SURVEY_WAIT_MS = 10000,
-    SURVEY_CANCEL_MS = 500,
-    SURVEY_POLL_MS = 5,
-    SURVEY_ABANDONED_MAX = 16
-};
+enum { SURVEY_WAIT_MS = 10000, SURVEY_CANCEL_MS = 500, SURVEY_POLL_MS = 5 };
 
 /* It owns all that its thread touches. */
 struct survey_job {
@@ -34,13 +28,9 @@ struct survey_job {
     struct repository_listing listing;
     const char *risk;
     int rc;
-    struct atomic_cell is_cancelled, is_done;
-    pthread_t thread;
+    struct atomic_cell is_cancelled;
+    struct lone_job *thread;
 };
-
-/* Jobs whose threads still hang. Each survey frees those that have ended since. */
-static struct survey_job *survey_abandoned[SURVEY_ABANDONED_MAX];
-static pthread_mutex_t survey_mutex = PTHREAD_MUTEX_INITIALIZER;
 
 static bool survey_is_below(const char *path, const char *folder)
 {
@@ -75,7 +65,7 @@ static bool survey_is_cancelled(void *arg)
     return atomic_cell_get(&job->is_cancelled) || egress_refusal(EGRESS_ACT);
 }
 
-static void *survey_work(void *arg)
+static void survey_work(void *arg)
 {
     struct survey_job *job = arg;
     job->rc = repository_open_target(&job->target);
@@ -84,33 +74,14 @@ static void *survey_work(void *arg)
     if (job->rc >= 0 && !job->target.location.is_sftp)
         job->risk = backup_survey_risk(job->target.config.location, job->data_dir);
     target_close(&job->target);
-    atomic_cell_set(&job->is_done, 1);
-    return NULL;
 }
 
-static void survey_free(struct survey_job *job)
+static void survey_free(void *arg)
 {
+    struct survey_job *job = arg;
     repository_listing_done(&job->listing);
     arena_wipe(&job->arena);
     free(job);
-}
-
-/* Frees the abandoned jobs that have ended, and adds one, which may be NULL. Returns how many
- * more fit. */
-static size_t survey_abandon(struct survey_job *job)
-{
-    size_t room = 0;
-    (void)pthread_mutex_lock(&survey_mutex);
-    for (size_t i = 0; i < SURVEY_ABANDONED_MAX; i++) {
-        struct survey_job **slot = &survey_abandoned[i];
-        if (*slot && atomic_cell_get(&(*slot)->is_done))
-            survey_free(STEAL(*slot));
-        if (!*slot && job)
-            *slot = STEAL(job);
-        room += !*slot;
-    }
-    (void)pthread_mutex_unlock(&survey_mutex);
-    return room;
 }
 
 /* NULL if no thread can be started. */
@@ -130,7 +101,8 @@ static struct survey_job *survey_start(const struct backup_survey *survey, const
     job->repository.target = &job->target;
     (void)snprintf(job->repository.folder, sizeof(job->repository.folder), "%s/",
                    backup_state_folder(survey->state));
-    if (pthread_create(&job->thread, NULL, survey_work, job) == 0)
+    job->thread = lone_job_start(survey_work, job);
+    if (job->thread)
         return job;
     survey_free(job);
     return NULL;
@@ -160,12 +132,12 @@ static void survey_compare(struct backup_survey *s, const struct survey_job *job
 static void survey_finish(struct services_context *services, struct backup_survey *s,
                           struct survey_job *job, uint64_t deadline_ms, struct arena *arena)
 {
-    while (!atomic_cell_get(&job->is_done) && monoclock_ms() < deadline_ms &&
+    while (!lone_job_is_done(job->thread) && monoclock_ms() < deadline_ms &&
            !atomic_cell_get(&services->check_cancel))
         uv_sleep(SURVEY_POLL_MS);
-    const bool is_in_time = atomic_cell_get(&job->is_done);
+    const bool is_in_time = lone_job_is_done(job->thread);
     atomic_cell_set(&job->is_cancelled, 1);
-    for (int ms = 0; ms < SURVEY_CANCEL_MS && !atomic_cell_get(&job->is_done);
+    for (int ms = 0; ms < SURVEY_CANCEL_MS && !lone_job_is_done(job->thread);
          ms += SURVEY_POLL_MS)
         uv_sleep(SURVEY_POLL_MS);
     if (!is_in_time) {
@@ -176,13 +148,7 @@ static void survey_finish(struct services_context *services, struct backup_surve
     } else {
         survey_compare(s, job, services->node->name, arena);
     }
-    if (atomic_cell_get(&job->is_done)) {
-        (void)pthread_join(job->thread, NULL);
-        survey_free(job);
-    } else {
-        (void)pthread_detach(job->thread);
-        (void)survey_abandon(job);
-    }
+    lone_job_abandon(job->thread, survey_free);
 }
 
 size_t backup_survey_run(struct services_context *services, bool with_disabled,
@@ -194,8 +160,7 @@ size_t backup_survey_run(struct services_context *services, bool with_disabled,
     const char *refusal = egress_refusal(EGRESS_ACT);
     struct survey_job *jobs[BACKUP_STATE_SCHEDULES_MAX] = {0};
     Admin__BackupSchedule **schedules = NULL;
-    const size_t total = backup_state_schedules(view, arena, &schedules),
-                 room = survey_abandon(NULL);
+    const size_t total = backup_state_schedules(view, arena, &schedules);
     size_t count = 0;
 
     for (size_t i = 0; i < total && count < BACKUP_STATE_SCHEDULES_MAX; i++) {
@@ -206,8 +171,7 @@ size_t backup_survey_run(struct services_context *services, bool with_disabled,
         if (!s->state || (!with_disabled && !s->schedule->enabled))
             continue;
         s->count = backup_state_backups(view, s->state, arena, &s->backups);
-        jobs[count] =
-            !refusal && count < room ? survey_start(s, services->node->data_dir) : NULL;
+        jobs[count] = !refusal ? survey_start(s, services->node->data_dir) : NULL;
         s->is_tried = jobs[count++] != NULL;
         if (!s->is_tried)
             s->error = refusal ? refusal : "earlier attempts still hang";
