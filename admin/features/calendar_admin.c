@@ -26,6 +26,10 @@ static void calendar_admin_check_server(struct check_report *c,
                          "presencectl calendar status",
                          "%s: of %u calendars, %u cannot be read and %u are stale%s%s", s->name,
                          s->users, s->failing, s->stale, s->error[0] ? ": " : "", s->error);
+    else if (s->current == 0)
+        check_report_add(c, "calendar.poll", CHECK_REPORT_WARN,
+                         "check again after the first poll",
+                         "%s: none of %u calendars has been read yet", s->name, s->users);
     else
         check_report_add(c, "calendar.poll", CHECK_REPORT_PASS, NULL,
                          "%s: %u of %u calendars are read", s->name, s->current, s->users);

@@ -232,6 +232,18 @@ def a_cluster_without_a_backup_is_a_warning():
 
 
 @case
+def an_isolated_copy_tries_nothing():
+    t1 = site()[1]
+    t1.ctl("cluster", "backup", t1.folder / "backup", *passphrase(t1))
+    with contextlib.closing(Telephony(name="copy")) as copy:
+        copy.start_blank()
+        copy.ctl("cluster", "restore", t1.folder / "backup", *passphrase(t1), "--isolated")
+        found = wait_for("findings", lambda: findings(copy, "endpoints"), 60)
+        expect("was not tried" in found["endpoints.profile"], found)
+        says(check(copy, "endpoints"), DEGRADED, " 0 passed")
+
+
+@case
 def the_backup_target_is_looked_at():
     node = site()[0]
     inside, link = node.folder / "data/inside", node.folder / "link"
