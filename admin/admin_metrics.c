@@ -61,6 +61,11 @@ static double metrics_store_size(void *arg)
     return (double)metrics_status(arg).store_size;
 }
 
+static double metrics_disk_reserve(void *arg)
+{
+    return (double)metrics_status(arg).free_space_min;
+}
+
 static double metrics_disk_free(void *arg)
 {
     return (double)metrics_status(arg).disk_free;
@@ -157,6 +162,8 @@ struct admin_metrics *admin_metrics_new(struct services_context *services,
         {"store_bytes", "Size of the state database.", metrics_store_size},
         {"store_disk_free_bytes", "Free space on the file system of data_dir.",
          metrics_disk_free},
+        {"store_disk_reserve_bytes", "Free space below which the node refuses messages.",
+         metrics_disk_reserve},
         {"process_start_time_seconds", "Start time of the process.", metrics_started},
         {"process_open_fds", "Open file descriptors.", metrics_files},
         {"process_max_fds", "Limit on open file descriptors.", metrics_files_max},

@@ -11,7 +11,9 @@
 #include "base/util/mem.h"
 #include "cluster/cluster.h"
 #include "cluster/ha/self_check.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/node_monitor.h"
+#include "replication/log/free_space.h"
 #include "replication/replica.h"
 
 enum {
@@ -33,11 +35,22 @@ struct node_health {
     int fd; /* an unnamed file in data_dir; -1 if its file system has none */
 };
 
+static void health_check_reserve(struct replica *replica)
+{
+    struct cluster_settings settings;
+    struct replica_status status;
+    if (cluster_settings_load(&settings, replica_view(replica)) == 0)
+        free_space_set_reserve(settings.disk_reserve);
+    replica_status(replica, &status);
+    replica_impair(replica, IMPAIRMENT_DISK_RESERVE, status.disk_free < status.free_space_min);
+}
+
 /* Errors are left to the writers that matter. Only the time counts here. */
 static void health_measure(struct wheel_timer *timer, void *arg)
 {
     struct node_health *h = arg;
     replica_status_measure(h->config.replica);
+    health_check_reserve(h->config.replica);
     if (h->measure_count++ == 0)
         h->fd = open(h->config.data_dir, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     if (h->measure_count % HEALTH_MEASURES_PER_SYNC == 0 && h->fd >= 0 &&

@@ -11,6 +11,7 @@
 
 #include "base/sys/build_version.h"
 #include "base/sys/faults.h"
+#include "base/sys/fd_budget.h"
 #include "base/sys/log.h"
 #include "base/sys/log_output.h"
 #include "base/sys/monoclock.h"
@@ -18,6 +19,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"
+#include "base/util/macros.h"
 #include "cluster/services/config/node_config.h"
 #include "node/node_preflight.h"
 #include "node/node_recovery.h"
@@ -47,6 +49,8 @@ static void raise_file_limit(void)
         limit.rlim_cur = limit.rlim_max;
         (void)setrlimit(RLIMIT_NOFILE, &limit);
     }
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
+        fd_budget_set((unsigned)MIN(limit.rlim_cur, (rlim_t)INT32_MAX));
 }
 
 static void free_config(struct node_config **config)

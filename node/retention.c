@@ -21,7 +21,8 @@
 
 enum {
     RETENTION_ROUND_MS = 3600000, /* between rounds */
-    RETENTION_PAUSED_MS = 5000,   /* while the time is in doubt */
+    RETENTION_SOON_MS = 60000,    /* the same while the disk is in its reserve */
+    RETENTION_LOOK_MS = 5000,     /* for that, and for the end of a pause */
     RETENTION_STEP_MS = 50,       /* between steps that only skip users */
     RETENTION_STEP_ROWS = 4,      /* messages per step; users' commands wait behind it */
     RETENTION_STEP_USERS = 100,   /* users without expired messages that one step skips */
@@ -37,6 +38,7 @@ struct retention {
     struct metric *running;
     struct strbuf user; /* the current user; empty: the default policy */
     uint64_t proposed_ms;
+    uint64_t rest_ms;  /* when the last round ended; 0: none is awaited */
     uint64_t began_us; /* of the round; messages that expire later wait for the next one */
     bool has_more;     /* the current archive needs another step */
     bool is_under_way; /* a round is in progress */
@@ -75,6 +77,23 @@ static void retention_answered(struct proposal *proposal, void *owner)
     /* A slow disk or a busy cluster lengthens the step, and so the pause. */
     loop_timer_after(r->config.loop, &r->timer,
                      1 + loop_now_ms(r->config.loop) - r->proposed_ms);
+}
+
+static void retention_rest(struct retention *r)
+{
+    r->rest_ms = loop_now_ms(r->config.loop);
+    loop_timer_after(r->config.loop, &r->timer, RETENTION_LOOK_MS);
+}
+
+static bool retention_is_resting(struct retention *r, const struct replica_status *status)
+{
+    const uint64_t rest_ms =
+        status->disk_free < status->free_space_min ? RETENTION_SOON_MS : RETENTION_ROUND_MS;
+    if (r->is_paused || loop_now_ms(r->config.loop) - r->rest_ms >= rest_ms)
+        r->rest_ms = 0;
+    if (r->rest_ms)
+        loop_timer_after(r->config.loop, &r->timer, RETENTION_LOOK_MS);
+    return r->rest_ms != 0;
 }
 
 /* ---- Rounds ----------------------------------------------------------------------------- */
@@ -145,7 +164,7 @@ static void retention_propose(struct retention *r, const Store__Command *command
     r->proposed_ms = loop_now_ms(r->config.loop);
     r->is_proposed = replica_propose(r->config.replica, &r->proposal) == 0;
     if (!r->is_proposed)
-        loop_timer_after(r->config.loop, &r->timer, RETENTION_ROUND_MS);
+        retention_rest(r);
 }
 
 static void retention_trim(struct retention *r, uint64_t before_us)
@@ -187,8 +206,7 @@ static void retention_after_archives(struct retention *r, uint64_t record_days)
     r->is_in_record = retention_trim_record(r, record_days);
     metric_set(r->running, r->is_in_record);
     if (!r->is_in_record)
-        loop_timer_after(r->config.loop, &r->timer,
-                         monoclock_may_expire() ? RETENTION_ROUND_MS : RETENTION_PAUSED_MS);
+        retention_rest(r);
 }
 
 static void retention_due(struct wheel_timer *timer, void *arg)
@@ -199,6 +217,8 @@ static void retention_due(struct wheel_timer *timer, void *arg)
     (void)timer;
 
     replica_status(r->config.replica, &status);
+    if (retention_is_resting(r, &status))
+        return;
     const int rc = cluster_settings_load(&settings, replica_view(r->config.replica));
     bool has_next = rc == 0 && status.is_leader && monoclock_may_expire();
     if (status.is_leader && !monoclock_may_expire() && !r->is_paused)

@@ -22,7 +22,8 @@ struct retention_config {
     uint64_t (*now_us)(void); /* wall clock */
 };
 
-/* Starts the job. Each run begins an hour after the previous one ends. */
+/* Starts the job. Each run begins an hour after the previous one ends, or a minute after it
+ * while the disk is in its reserve. */
 struct retention *retention_open(const struct retention_config *config);
 
 /* Starts no further step. After the current one is answered, calls closed() in a later loop

@@ -15,7 +15,11 @@
 #include "replication/read/read_compliance.h"
 #include "replication/replica.h"
 
-enum { UPLOAD_EXPIRY_ROUND_MS = 3600000, UPLOAD_EXPIRY_PAUSED_MS = 5000 };
+enum {
+    UPLOAD_EXPIRY_ROUND_MS = 3600000,
+    UPLOAD_EXPIRY_SOON_MS = 60000, /* between rounds while the disk is nearly full */
+    UPLOAD_EXPIRY_LOOK_MS = 5000,
+};
 #define UPLOAD_EXPIRY_DAY_US (UINT64_C(86400) * 1000000)
 
 struct upload_expiry {
@@ -24,6 +28,7 @@ struct upload_expiry {
     struct wheel_timer timer;
     struct held_uploads held;
     uint64_t before_us, drafts_before_us, count;
+    uint64_t ended_ms; /* of the last round; 0: none yet */
     bool is_working;
     void (*closed)(void *arg); /* set while closing */
     void *arg;
@@ -60,12 +65,24 @@ static void upload_expiry_worked(uv_work_t *work, int status)
     struct upload_expiry *f = CONTAINER_OF(work, struct upload_expiry, work);
     (void)status;
     f->is_working = false;
+    f->ended_ms = loop_now_ms(f->config.loop);
     if (f->count)
         log_info("upload: removed old files", LOG_U64("count", f->count));
     if (f->closed)
         upload_expiry_finish(f);
     else
-        loop_timer_after(f->config.loop, &f->timer, UPLOAD_EXPIRY_ROUND_MS);
+        loop_timer_after(f->config.loop, &f->timer, UPLOAD_EXPIRY_LOOK_MS);
+}
+
+static bool upload_expiry_is_due(const struct upload_expiry *f)
+{
+    struct replica_status status;
+    replica_status(f->config.replica, &status);
+    const uint64_t rest_ms = status.disk_free < 2 * status.free_space_min
+                                 ? UPLOAD_EXPIRY_SOON_MS
+                                 : UPLOAD_EXPIRY_ROUND_MS;
+    return monoclock_may_expire() &&
+           (!f->ended_ms || loop_now_ms(f->config.loop) - f->ended_ms >= rest_ms);
 }
 
 static void upload_expiry_due(struct wheel_timer *timer, void *arg)
@@ -74,12 +91,9 @@ static void upload_expiry_due(struct wheel_timer *timer, void *arg)
     struct cluster_settings settings;
     const uint64_t now_us = f->config.now_us();
     (void)timer;
-    if (!monoclock_may_expire()) {
-        loop_timer_after(f->config.loop, &f->timer, UPLOAD_EXPIRY_PAUSED_MS);
-        return;
-    }
-    if (cluster_settings_load(&settings, replica_view(f->config.replica)) < 0) {
-        loop_timer_after(f->config.loop, &f->timer, UPLOAD_EXPIRY_ROUND_MS);
+    if (!upload_expiry_is_due(f) ||
+        cluster_settings_load(&settings, replica_view(f->config.replica)) < 0) {
+        loop_timer_after(f->config.loop, &f->timer, UPLOAD_EXPIRY_LOOK_MS);
         return;
     }
     const uint64_t keep_us = settings.upload_keep_days * UPLOAD_EXPIRY_DAY_US;

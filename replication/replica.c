@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/event/loop.h"
@@ -29,7 +30,8 @@
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_dir.h"
 
-enum { FILES_QUEUE_MAX = 256 }; /* jobs queued for the file thread */
+enum { START_FREE_MIN = 32 << 20 }; /* bytes */
+enum { FILES_QUEUE_MAX = 256 };     /* jobs queued for the file thread */
 
 /* ---- Opening -------------------------------------------------------------------------- */
 
@@ -83,6 +85,12 @@ static int open_databases(struct replica *r, struct strbuf *why)
         const int rc = -errno;
         strbuf_printf(why, "%s: %s", r->data_dir, err_name(rc));
         return rc;
+    }
+    struct statvfs disk; /* RocksDB would abort */
+    if (statvfs(r->data_dir, &disk) == 0 && disk.f_bavail * disk.f_frsize < START_FREE_MIN) {
+        strbuf_printf(why, "%s: the disk is full; free at least %d MiB on it", r->data_dir,
+                      START_FREE_MIN >> 20);
+        return ERR_STORAGE;
     }
     const struct raftdb_config config = {.path = log_path.data,
                                          .group = r->config.group,

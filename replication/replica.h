@@ -52,7 +52,7 @@ struct replica_config {
     uint32_t group;                /* Raft group id; 0 is the only one so far */
     uint32_t in_flight_max;        /* proposals accepted and unanswered: 16,384 */
     uint64_t in_flight_size_max;   /* their bytes: 64 MiB */
-    uint64_t free_space_min;       /* bytes; max(5 % of the disk, 1 GB) */
+    uint64_t free_space_min;       /* bytes; free_space_reserve() */
     uint64_t keep_entries;         /* kept in the log after a compaction: 100,000 */
     uint64_t compact_after;        /* extra entries that start a compaction: keep_entries / 2 */
     uint64_t flush_size;           /* unflushed bytes that start a flush: 16 MiB */

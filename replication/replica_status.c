@@ -59,8 +59,8 @@ void replica_status(struct replica *r, struct replica_status *ret_status)
         .in_flight_size = atomic_cell_get(&s->in_flight_size),
         .disk_free = atomic_cell_get(&s->disk_free),
         .disk_size = disk_size,
-        .free_space_min = r->config.free_space_min ? r->config.free_space_min
-                                                   : free_space_default_min(disk_size),
+        .free_space_min =
+            r->config.free_space_min ? r->config.free_space_min : free_space_reserve(disk_size),
         .store_size = atomic_cell_get(&r->store_size),
     };
     memcpy(&ret_status->health, &health, sizeof(health));

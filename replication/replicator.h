@@ -63,7 +63,7 @@ struct replicator_io {
     void (*retire)(struct statedb_disk *base, void *arg);
     /* Sends a message, which may be lost. The message is borrowed. */
     void (*send)(uint64_t to, struct span message, void *arg);
-    /* Checks free disk space: 0, ERR_NO_SPACE or ERR_STORAGE. */
+    /* Checks free disk space, like free_space_check(). */
     int (*check_space)(void *arg);
     /* Returns the proposal to the caller; p->rc is the outcome. */
     void (*answer)(struct proposal *p, void *arg);

@@ -44,7 +44,7 @@ static bool submit_hand_over(struct replicator *r)
 {
     const struct consensus_event event = {.type = CONSENSUS_TRANSFER,
                                           .now_ms = r->io.now_ms(r->io.arg)};
-    if (r->io.check_space(r->io.arg) == 0)
+    if (r->io.check_space(r->io.arg) >= 0)
         return false;
     (void)replicator_step(r, &event);
     return true;
@@ -164,6 +164,18 @@ static void submit_again(struct replicator *r, uint64_t leader, uint64_t now_ms)
     proposer_resend(&r->own);
 }
 
+/* Refuses the waiting proposals for which the disk has no space. */
+static void submit_check_space(struct replicator *r)
+{
+    const int rc = r->io.check_space(r->io.arg);
+    struct proposal_queue refused = {0};
+    for (uint64_t left = rc == 0 ? 0 : r->own.waiting.count; left > 0; left--) {
+        struct proposal *p = proposal_queue_pop(&r->own.waiting);
+        proposal_queue_push(rc < 0 || p->is_user_data ? &refused : &r->own.waiting, p);
+    }
+    replicator_answer_all(r, &refused, rc < 0 ? rc : ERR_NO_SPACE);
+}
+
 void replicator_submit_turn(struct replicator *r)
 {
     const uint64_t now_ms = r->io.now_ms(r->io.arg);
@@ -188,9 +200,7 @@ void replicator_submit_turn(struct replicator *r)
     }
     submit_again(r, leader, now_ms);
     if (r->own.waiting.head && now_ms >= r->submit_by_ms) {
-        const int rc = r->io.check_space(r->io.arg);
-        if (rc < 0)
-            replicator_answer_all(r, &r->own.waiting, rc);
+        submit_check_space(r);
         if (!r->own.in_flight.head)
             r->moved_ms = now_ms;
         proposer_number(&r->own);

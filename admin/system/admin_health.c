@@ -13,6 +13,7 @@
 #include "cluster/ha/redirect.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "replication/log/free_space.h"
 #include "replication/replica.h"
 
 enum { WATCH_MS = 500 }; /* polling interval of a watched status */
@@ -84,14 +85,17 @@ bool admin_health_ready(struct services_context *services, struct span only, str
     struct readiness r = {.only = only, .out = out, .is_ready = true};
     struct replica_status status;
     replica_status(services->replica, &status);
+    /* If all disks are in their reserve, a load balancer must still pass logins on. */
+    const bool is_needed =
+        status.health.reason == IMPAIRMENT_DISK_RESERVE && !status.health.is_releasing;
     readiness_add(&r, "store", !status.is_failed, "a disk write failed");
-    readiness_add(&r, "progress", !status.health.reason,
+    readiness_add(&r, "progress", !status.health.reason || is_needed,
                   impairment_text(status.health.reason)->trouble);
     readiness_add_raft(&r, &status);
     readiness_add(&r, "cluster", services_context_is_initialised(services),
                   "cluster init has not been run");
-    readiness_add(&r, "disk", status.disk_free >= status.free_space_min,
-                  "free space is below the watermark");
+    readiness_add(&r, "disk", status.disk_free >= free_space_floor(status.free_space_min),
+                  "the disk is full");
 
     CLEANUP(cluster_nodes_release)
     struct cluster_nodes *known = cluster_nodes(services->cluster);

@@ -105,7 +105,7 @@ void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
     else if (!status.is_ready)
         report_trouble(report, "starting up", "wait a moment");
     else if (status.disk_free < status.free_space_min)
-        report_trouble(report, "the disk is nearly full: changes are refused",
+        report_trouble(report, "the disk is nearly full: messages are refused",
                        "free up disk space for data_dir");
     else
         report_checks(hooks, report);

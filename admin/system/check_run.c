@@ -22,6 +22,7 @@
 #include "admin/system/scrub_module.h"
 #include "base/event/pool.h"
 #include "base/net/reach.h"
+#include "base/sys/fd_budget.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -196,8 +197,8 @@ static void check_disk(struct check_report *c)
                      is_low    ? FAIL
                      : is_near ? WARN
                                : PASS,
-                     "free up disk space for data_dir",
-                     "%llu MiB free, writes stop below %llu MiB",
+                     "enlarge the disk, delete old data, or lower replication.disk_reserve",
+                     "%llu MiB free, messages are refused below %llu MiB",
                      (unsigned long long)status.disk_free >> 20,
                      (unsigned long long)status.free_space_min >> 20);
 
@@ -229,11 +230,14 @@ static void check_disk(struct check_report *c)
 
 static void check_limits(struct check_report *c)
 {
+    const bool is_short = fd_budget_was_short();
     struct rlimit files = {0};
     (void)getrlimit(RLIMIT_NOFILE, &files);
-    check_report_add(c, "limits.files", files.rlim_cur < FILES_MIN ? WARN : PASS,
-                     "raise LimitNOFILE in the unit", "%llu open files allowed",
-                     (unsigned long long)files.rlim_cur);
+    check_report_add(c, "limits.files", files.rlim_cur < FILES_MIN || is_short ? WARN : PASS,
+                     "raise LimitNOFILE in the unit",
+                     "%llu open files allowed, of which clients may have %u%s",
+                     (unsigned long long)files.rlim_cur, fd_budget_max(FD_BUDGET_CLIENT),
+                     is_short ? "; connections were refused in the last ten minutes" : "");
 }
 
 /* ---- raft, node: on the admin loop ---------------------------------------------------- */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/net/egress.h"
+#include "base/sys/fd_budget.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -154,8 +155,8 @@ static void dial_connect(struct dial *d, const struct sockaddr_storage *to)
         d->candidate_count - d->candidate_index + d->address_count - d->address_index + 1;
     const int on = 1;
     d->fd = socket(to->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (d->fd < 0) {
-        dial_failed(d, -errno);
+    if (d->fd < 0 || !fd_budget_admits(d->fd, FD_BUDGET_NODE)) {
+        dial_failed(d, d->fd < 0 ? -errno : -EMFILE);
         return;
     }
     (void)setsockopt(d->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));

@@ -12,6 +12,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/sys/fd_budget.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -87,6 +88,10 @@ static void listener_rest(struct listener *l)
 static void listener_hand_over(struct listener *l, int fd, const struct sockaddr_storage *peer)
 {
     const int on = 1;
+    if (!fd_budget_admits(fd, l->limits.is_for_node ? FD_BUDGET_NODE : FD_BUDGET_CLIENT)) {
+        listener_reset(fd);
+        return;
+    }
     if (l->limits.connections_max > 0) {
         if (l->connection_count >= l->limits.connections_max) {
             listener_reset(fd);

@@ -2,9 +2,9 @@
 /* Accepts connections on a loop, with rate limits.
  *
  * TCP listeners set SO_REUSEPORT, so each worker opens its own on the same port and the kernel
- * distributes the connections. At the connection limit, new connections are accepted and reset
- * at once, so clients fail fast. When descriptors run out, the listener pauses briefly instead
- * of spinning.
+ * distributes the connections. At the connection limit, or beyond the budget of descriptors
+ * (fd_budget.h), new connections are accepted and reset at once, so clients fail fast. When
+ * descriptors run out, the listener pauses briefly instead of spinning.
  *
  * Threads: the loop's own thread (or before it runs). */
 #pragma once
@@ -28,6 +28,7 @@ enum {
 struct listener_limits {
     uint32_t connections_max;    /* concurrent; requires listener_release() */
     uint32_t accepts_per_turn;   /* 0: LISTENER_ACCEPTS_PER_TURN */
+    bool is_for_node;            /* FD_BUDGET_NODE rather than FD_BUDGET_CLIENT */
     uint32_t accepts_per_second; /* allows a burst of one second's worth */
 };
 

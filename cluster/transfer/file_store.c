@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/sys/dir_tree.h"
+#include "base/sys/fd_budget.h"
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
 #include "base/util/err.h"
@@ -100,12 +101,25 @@ int file_store_label_read(struct span bytes, struct file_store_label *ret_label)
 
 /* ---- Writing ---------------------------------------------------------------------------- */
 
+/* Like open(). Each transfer keeps its file open, so these count like connections. */
+static int file_store_open_within_budget(const char *path, int flags)
+{
+    const int fd = open(path, flags | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0 || fd_budget_admits(fd, FD_BUDGET_NODE))
+        return fd;
+    (void)close(fd);
+    if (flags & O_CREAT)
+        (void)unlink(path);
+    errno = EMFILE;
+    return -1;
+}
+
 bool file_store_has_space(const char *data_dir, uint64_t size)
 {
     struct free_space space;
     if (free_space_read(data_dir, &space) < 0)
         return false;
-    return space.free > size && space.free - size > 2 * free_space_default_min(space.size);
+    return space.free > size && space.free - size > 2 * free_space_reserve(space.size);
 }
 
 static int file_store_write_at(int fd, uint64_t offset, struct span bytes)
@@ -140,7 +154,7 @@ int file_store_create(const char *data_dir, struct span id,
     rc = file_store_make_folder(path);
     if (rc < 0)
         return rc;
-    draft.fd = open(draft.path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    draft.fd = file_store_open_within_budget(draft.path, O_WRONLY | O_CREAT | O_EXCL);
     if (draft.fd < 0)
         return errno == EEXIST ? ERR_EXISTS : -errno;
     draft.is_open = true;
@@ -208,7 +222,7 @@ int file_store_open(const char *data_dir, struct span id, struct file_store_labe
     struct stat stat;
     if (file_store_path(data_dir, id, "", path) < 0)
         return ERR_NOT_FOUND;
-    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    const int fd = file_store_open_within_budget(path, O_RDONLY);
     if (fd < 0)
         return errno == ENOENT ? ERR_NOT_FOUND : -errno;
     const long size = file_store_read_at(fd, 0, head, sizeof(head));

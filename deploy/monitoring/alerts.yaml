@@ -65,11 +65,11 @@ groups:
           summary: "{{ $labels.instance }} has found a damaged file in the last day; check its disk."
           runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presenceddiskdamagesfiles"
       - alert: PresencedDiskLow
-        expr: presenced_store_disk_free_bytes < 2 * 1024 ^ 3
+        expr: presenced_store_disk_free_bytes < 1.5 * presenced_store_disk_reserve_bytes or presenced_store_disk_free_bytes < 2 * 1024 ^ 3
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has less than 2 GiB free for its data."
+          summary: "{{ $labels.instance }} will soon refuse messages for lack of disk space."
           runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presenceddisklow"
       - alert: PresencedDiskFillingUp
         expr: presenced_store_disk_full_seconds / 86400 < 30

@@ -7,7 +7,11 @@
 #include "base/sys/faults.h"
 #include "base/util/err.h"
 
-#define RESERVE_MIN_SIZE UINT64_C(1000000000)
+#define RESERVE_MIN_SIZE   UINT64_C(1000000000) /* of the default */
+#define RESERVE_LEAST_SIZE (UINT64_C(256) << 20)
+#define RESERVE_FLOOR_MAX  (UINT64_C(256) << 20)
+
+static struct atomic_cell reserve_setting;
 
 int free_space_read(const char *path, struct free_space *ret_space)
 {
@@ -21,13 +25,23 @@ int free_space_read(const char *path, struct free_space *ret_space)
     return 0;
 }
 
-uint64_t free_space_default_min(uint64_t size)
+void free_space_set_reserve(uint64_t reserve)
 {
-    const uint64_t share = size / 20;
-    return MAX(share, RESERVE_MIN_SIZE);
+    atomic_cell_set(&reserve_setting, reserve ? MAX(reserve, RESERVE_LEAST_SIZE) : 0);
 }
 
-int free_space_check(const char *path, uint64_t min, struct atomic_cell *free,
+uint64_t free_space_reserve(uint64_t size)
+{
+    const uint64_t set = atomic_cell_get(&reserve_setting);
+    return set ? set : MAX(size / 20, RESERVE_MIN_SIZE);
+}
+
+uint64_t free_space_floor(uint64_t reserve)
+{
+    return MIN(reserve / 4, RESERVE_FLOOR_MAX);
+}
+
+int free_space_check(const char *path, uint64_t reserve, struct atomic_cell *free,
                      struct atomic_cell *size)
 {
     struct free_space space = {0};
@@ -35,5 +49,8 @@ int free_space_check(const char *path, uint64_t min, struct atomic_cell *free,
         return ERR_STORAGE;
     atomic_cell_set(free, space.free);
     atomic_cell_set(size, space.size);
-    return space.free < (min ? min : free_space_default_min(space.size)) ? ERR_NO_SPACE : 0;
+    reserve = reserve ? reserve : free_space_reserve(space.size);
+    if (space.free < free_space_floor(reserve))
+        return ERR_NO_SPACE;
+    return space.free < reserve ? FREE_SPACE_IN_RESERVE : 0;
 }

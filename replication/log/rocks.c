@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/event/thread_nice.h"
+#include "base/sys/fd_budget.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -179,7 +180,8 @@ static int rocks_make_options(const struct rocks_config *config, struct rocks *r
     rocksdb_options_set_write_buffer_size(o, config->write_buffer_size);
     rocksdb_options_set_max_write_buffer_number(o, 2);
     rocksdb_options_set_db_write_buffer_size(o, config->db_write_buffer_size);
-    rocksdb_options_set_max_open_files(o, OPEN_FILES_MAX);
+    rocksdb_options_set_max_open_files(
+        o, (int)MIN(fd_budget_store() * 2 / 5, (unsigned)OPEN_FILES_MAX));
     rocksdb_options_set_max_background_flushes(o, 1);
     rocksdb_options_set_max_background_compactions(o, COMPACTION_THREADS - 1);
     rocksdb_options_set_max_total_wal_size(o, WAL_SIZE_MAX);

@@ -5,10 +5,26 @@
 #include "replication/raft/command.h"
 #include "replication/raft/command_level.h"
 
+/* Whether the command stores content, of which users can send any amount. */
+static bool proposal_is_user_data(const Store__Command *c)
+{
+    if (c->body_case == STORE__COMMAND__BODY_PEER_CHANGE)
+        return c->peer_change->step == STORE__PEER_CHANGE__STEP__RECEIVE ||
+               c->peer_change->step == STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE;
+    for (size_t i = 0;
+         c->body_case == STORE__COMMAND__BODY_ITEMS_CHANGE && i < c->items_change->n_steps; i++)
+        if (c->items_change->steps[i]->kind == STORE__ITEM_STEP__KIND__PUBLISH)
+            return true;
+    return c->body_case == STORE__COMMAND__BODY_MESSAGE_PUT ||
+           c->body_case == STORE__COMMAND__BODY_UPLOAD_GRANT ||
+           c->body_case == STORE__COMMAND__BODY_PROBE_CHANGE;
+}
+
 void proposal_fill(struct proposal *p, const Store__Command *command)
 {
     proposal_release(p);
     const struct command_header header = {.level = command_level(command)};
+    p->is_user_data = proposal_is_user_data(command);
     p->rc = command_format(&p->command, &header, command);
 }
 

@@ -35,6 +35,7 @@ struct proposal {
     bool may_wait; /* up to PROPOSAL_WAIT_MS, to share the commit of this node's next one */
 
     /* Private to the replica. */
+    bool is_user_data;     /* refused once the disk is in its reserve */
     Store__Result numbers; /* storage for a result that has only numbers */
     struct proposal *next;
     uint64_t sequence;

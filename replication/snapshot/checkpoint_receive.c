@@ -165,7 +165,7 @@ static int check_space(const struct checkpoint_receive *in)
     struct free_space space;
     if (free_space_read(in->data_dir, &space) < 0)
         return ERR_STORAGE;
-    const uint64_t min = in->free_min ? in->free_min : free_space_default_min(space.size);
+    const uint64_t min = in->free_min ? in->free_min : free_space_reserve(space.size);
     return space.free < min || space.free - min < in->missing ? ERR_NO_SPACE : 0;
 }
 

@@ -123,13 +123,14 @@ static bool compact_is_intact(const struct compact_job *job, const rocksdb_livef
     return true;
 }
 
-/* The free disk space above the reserve. */
+/* The free disk space above the reserve. In the reserve, only a compaction can free more. */
 static uint64_t compact_free_space(const struct statedb_disk *base)
 {
     struct free_space space = {0};
     (void)free_space_read(base->path, &space);
-    const uint64_t reserve = free_space_default_min(space.size);
-    return space.free > reserve ? space.free - reserve : 0;
+    const uint64_t reserve = free_space_reserve(space.size);
+    const uint64_t kept = space.free >= reserve ? reserve : free_space_floor(reserve);
+    return space.free > kept ? space.free - kept : 0;
 }
 
 static void compact_work(struct pool_job *self)

@@ -89,6 +89,9 @@ tests:
     input_series:
       - {series: 'presenced_store_disk_free_bytes{job="presenced",instance="a"}', values: 3e9x90}
       - {series: 'presenced_store_disk_free_bytes{job="presenced",instance="b"}', values: 2e9x90}
+      - {series: 'presenced_store_disk_free_bytes{job="presenced",instance="c"}', values: 250e9x90}
+      - {series: 'presenced_store_disk_reserve_bytes{job="presenced",instance="a"}', values: 1e9x90}
+      - {series: 'presenced_store_disk_reserve_bytes{job="presenced",instance="c"}', values: 200e9x90}
     alert_rule_test:
       - {alertname: PresencedDiskLow, eval_time: 0m}
       - alertname: PresencedDiskLow
@@ -96,7 +99,11 @@ tests:
         exp_alerts:
           - exp_labels: {job: presenced, instance: b, severity: critical}
             exp_annotations:
-              summary: "b has less than 2 GiB free for its data."
+              summary: "b will soon refuse messages for lack of disk space."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presenceddisklow"
+          - exp_labels: {job: presenced, instance: c, severity: critical}
+            exp_annotations:
+              summary: "c will soon refuse messages for lack of disk space."
               runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presenceddisklow"
   - interval: 1m
     input_series:

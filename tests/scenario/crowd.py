@@ -21,7 +21,7 @@ from wire import SM, SM_NS, signed_in
 
 CROWD = "limits:\n  header_seconds: {}\n  connections_per_address_max: 0\n"
 CROWD_MAX = 20_000
-FILES_KEPT = 500  # of what a process may have open, for all else
+FILES_KEPT = 3500  # of what a process may have open, for all else
 HELLO = bytes.fromhex("16030100f5010000f10303") + bytes(100)  # the beginning of a handshake
 
 

@@ -103,6 +103,10 @@ static const struct settings_key keys[] = {
                       "48h", "0s", "30d",
                       "How long the Raft log is kept for an absent node, so that it needs no "
                       "copy of the store."),
+    SETTINGS_SIZE(struct cluster_settings, disk_reserve, "replication.disk_reserve", "0", "0",
+                  "1024GiB",
+                  "Free disk space below which a node refuses messages, at least 256MiB; 0 is "
+                  "5 % of its disk, at least 1 GB."),
     SETTINGS_SIZE(struct cluster_settings, scrub_rate, "replication.scrub_rate", "4MiB",
                   "64KiB", "4GiB",
                   "Bytes per second at which each node rereads its store to find damage."),

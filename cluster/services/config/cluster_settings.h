@@ -123,20 +123,21 @@ struct cluster_settings {
     uint64_t temporary_lifetime_ms;
     uint64_t admin_session_ms, audit_retention_ms;
     bool new_destination_needs_secret;
-    uint32_t block_max;           /* blocked JIDs per user */
-    uint32_t inbox_max;           /* waiting messages per user */
-    uint64_t spool_size_max;      /* bytes per node */
-    uint64_t copy_rate;           /* replication.copy_rate, bytes per second */
-    uint64_t scrub_rate;          /* replication.scrub_rate, bytes per second */
-    uint64_t log_retention_ms;    /* replication.log_retention */
-    uint64_t unreached_ms;        /* delay before a message counts as unreached */
-    uint32_t item_nodes_max;      /* PEP nodes per user */
-    uint32_t items_max;           /* items per PEP node */
-    uint64_t items_size_max;      /* published bytes per user */
-    bool has_rooms;               /* rooms.enabled */
-    uint32_t rooms_create;        /* enum cluster_settings_create */
-    uint32_t rooms_max;           /* rooms.count_max, per cluster */
-    uint32_t rooms_made_max;      /* rooms created by one user */
+    uint32_t block_max;        /* blocked JIDs per user */
+    uint32_t inbox_max;        /* waiting messages per user */
+    uint64_t spool_size_max;   /* bytes per node */
+    uint64_t copy_rate;        /* replication.copy_rate, bytes per second */
+    uint64_t disk_reserve;     /* replication.disk_reserve, bytes; 0: by the size of the disk */
+    uint64_t scrub_rate;       /* replication.scrub_rate, bytes per second */
+    uint64_t log_retention_ms; /* replication.log_retention */
+    uint64_t unreached_ms;     /* delay before a message counts as unreached */
+    uint32_t item_nodes_max;   /* PEP nodes per user */
+    uint32_t items_max;        /* items per PEP node */
+    uint64_t items_size_max;   /* published bytes per user */
+    bool has_rooms;            /* rooms.enabled */
+    uint32_t rooms_create;     /* enum cluster_settings_create */
+    uint32_t rooms_max;        /* rooms.count_max, per cluster */
+    uint32_t rooms_made_max;   /* rooms created by one user */
     uint32_t rooms_occupants_max; /* sessions per room */
     uint32_t rooms_entered_max;   /* rooms.per_user_max: rooms per session */
     uint32_t rooms_history_max;   /* history messages sent on join */

@@ -1,0 +1,122 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Full disks and too many connections leave a way out."""
+import contextlib
+import pathlib
+import resource
+import ssl
+import sys
+import urllib.request
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+from archive_query import query, texts
+from cases import case, expect, wait_for
+from clusterwork import DEGRADED, Writer, befriend, online, says, sees
+from machine_faults import WRITE_FAILED, resize_disk
+from people import bare, condition
+from server import ADMIN_PORT, Cluster, Server
+from sip_site import metric
+from wire import Ended
+
+LIMIT_S = 60
+IN_RESERVE = 'node_impaired{reason="disk_reserve"}'
+
+
+def is_ready(node):
+    context = ssl.create_default_context(cafile=node.pki / "ca.pem")
+    with urllib.request.urlopen(f"https://{node.address}:{ADMIN_PORT}/readyz",
+                                context=context, timeout=LIMIT_S) as answer:
+        return answer.status == 200
+
+
+@case
+def all_disks_reach_their_reserve():
+    with contextlib.closing(Cluster(3, disk_mib=4096)) as cluster:
+        first = cluster.nodes[0]
+        first.add_users("alice", "bob", "carol", "dave")
+        befriend(first, "alice", "bob")
+        Writer(first, "alice", 3).finish()
+        for node in cluster.nodes:
+            resize_disk(node, 900 << 20)
+        for node in cluster.nodes:
+            wait_for("reserve", lambda node=node: metric(node, IN_RESERVE) and not metric(
+                node, "node_releasing_clients") and node.serves(), LIMIT_S)
+        wait_for("nodes that are up", lambda: not any(
+            n.get("isDown") for n in cluster.status()["nodes"]), LIMIT_S)
+        leader, (follower, _) = cluster.leader(), cluster.followers()
+        expect(metric(leader, "store_disk_reserve_bytes") == 1e9 and is_ready(follower))
+        says(leader.ctl("check", "disk", may_fail=True), DEGRADED, "replication.disk_reserve")
+
+        alice, bob = online(leader, "alice", "a"), online(follower, "bob", "b")
+        sees(alice, bob.jid)
+        for wire in (alice, bob):
+            wire.message(bare("carol"), "refused", "refused")
+            answer = wire.until(lambda e: e.get("id") == "refused")
+            expect(condition(answer) == "resource-constraint", condition(answer))
+        for command in (("setting", "set", "archive.days", 30), ("user", "disable", "dave"),
+                        ("node", "token"), ("user", "remove", "carol", "--erase", "--yes")):
+            follower.ctl(*command)
+        wait_for("erasure", lambda: not texts(query(alice)), LIMIT_S)
+        expect(cluster.leader() is leader, "the leader has handed over for nothing")
+
+        follower.ctl("setting", "set", "replication.disk_reserve", "300MiB")
+        cluster.wait_well()
+        alice, bob = online(leader, "alice", "c"), online(follower, "bob", "d")
+        alice.message(bob.jid, "stored")
+        bob.wait_message("stored")
+
+
+@case
+def a_node_in_its_reserve_sends_its_clients_away():
+    with contextlib.closing(Cluster(2, disk_mib=4096)) as cluster:
+        full, other = cluster.nodes
+        full.add_users("alice", "carol")
+        cluster.wait_well()
+        alice = online(full, "alice", "a")
+        resize_disk(full, 900 << 20)
+        with contextlib.suppress(Ended, ConnectionError):
+            alice.until(lambda _: False, LIMIT_S)
+        expect(metric(full, "node_releasing_clients") == 1)
+        Writer(other, "alice", 3).finish()
+
+
+@case
+def a_start_on_a_full_disk_names_the_disk():
+    with contextlib.closing(Server(disk_mib=200)) as node:
+        ballast = node.fill_disk()
+        node.spawn()
+        node.process.expect_end(WRITE_FAILED)
+        expect("the disk is full" in node.tail(), node.tail())
+        ballast.unlink()
+        node.start_blank()
+
+
+@case
+def connections_leave_the_store_its_descriptors():
+    with contextlib.closing(Server()) as node, contextlib.ExitStack() as connections:
+        wrapper = node.folder / "limited"
+        wrapper.write_text(f'#!/bin/sh\nexec prlimit --nofile=400 {node.build}/presenced "$@"\n')
+        wrapper.chmod(0o755)
+        node.program = wrapper
+        node.start().add_users("alice", "carol")
+        expect(resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE)[0] == 400)
+        node.ctl("setting", "set", "xmpp.rate", "1GiB")
+        alice = online(node, "alice", "a")
+        for port in (5222, 5443, 8443) * 200:
+            with contextlib.suppress(ConnectionResetError):
+                connections.enter_context(node.connect(port, LIMIT_S))
+        wait_for("refusals", lambda: metric(node, "fd_refusals_total") >= 200)
+        (node.folder / "passphrase").write_text("correct horse battery staple\n")
+        node.ctl("cluster", "backup", node.folder / "backup", "--passphrase-file",
+                 node.folder / "passphrase")  # flushes the store
+        alice.message(alice.jid, "stored")
+        alice.wait_message("stored")
+        says(node.ctl("check", "limits", may_fail=True), DEGRADED, "refused")
+        connections.close()
+        wait_for("free descriptors", lambda: metric(node, "fd_open") < 200)
+        Writer(node, "alice", 3).finish()
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main())
