@@ -84,12 +84,13 @@ def a_node_in_its_reserve_sends_its_clients_away():
 @case
 def a_start_on_a_full_disk_names_the_disk():
     with contextlib.closing(Server(disk_mib=200)) as node:
+        node.start().stop()
         ballast = node.fill_disk()
         node.spawn()
         node.process.expect_end(WRITE_FAILED)
         expect("the disk is full" in node.tail(), node.tail())
         ballast.unlink()
-        node.start_blank()
+        node.start()
 
 
 @case
