@@ -55,6 +55,23 @@ static int check_dns_edge(struct check_report *c, const char *servers, const cha
                          : 0;
 }
 
+static void check_dns_failed(struct check_report *c, const char *servers, int rc)
+{
+    if (egress_refusal(EGRESS_LOOKUP))
+        check_report_add(c, "dns.clients", CHECK_REPORT_WARN,
+                         "presencectl cluster restore-status",
+                         "the records were not looked up: %s", egress_refusal(EGRESS_LOOKUP));
+    else if (servers[0])
+        check_report_add(c, "dns.clients", CHECK_REPORT_WARN, "see the setting dns.servers",
+                         rc == ERR_INVALID ? "\"%s\" is not a list of DNS servers"
+                                           : "%s does not answer",
+                         servers);
+    else
+        check_report_add(c, "dns.clients", CHECK_REPORT_WARN,
+                         "repair the system's resolver, or set dns.servers",
+                         "the records were not looked up: no DNS server answers");
+}
+
 void check_dns_run(struct check_report *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -102,17 +119,6 @@ void check_dns_run(struct check_report *c)
         if (needs_xmpp && rc >= 0)
             rc = check_dns_xmpp(c, servers, domain, nodes.count);
     }
-    if (rc < 0 && egress_refusal(EGRESS_LOOKUP))
-        check_report_add(c, "dns.clients", CHECK_REPORT_WARN,
-                         "presencectl cluster restore-status",
-                         "the records were not looked up: %s", egress_refusal(EGRESS_LOOKUP));
-    else if (rc < 0 && servers[0])
-        check_report_add(c, "dns.clients", CHECK_REPORT_WARN, "see the setting dns.servers",
-                         rc == ERR_INVALID ? "\"%s\" is not a list of DNS servers"
-                                           : "%s does not answer",
-                         servers);
-    else if (rc < 0)
-        check_report_add(c, "dns.clients", CHECK_REPORT_WARN,
-                         "repair the system's resolver, or set dns.servers",
-                         "the records were not looked up: no DNS server answers");
+    if (rc < 0)
+        check_dns_failed(c, servers, rc);
 }

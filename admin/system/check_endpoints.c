@@ -48,11 +48,12 @@ static void endpoints_begin(struct endpoints *e, const char *id, const char *fix
 
 static void endpoints_add(struct endpoints *e, const char *use, const char *host, uint32_t port)
 {
-    e->next.use = use;
-    e->next.host = host;
-    e->next.port = (uint16_t)port;
+    struct check_report_endpoint endpoint = e->next;
+    endpoint.use = use;
+    endpoint.host = host;
+    endpoint.port = (uint16_t)port;
     if (host && host[0] && port != 0)
-        check_report_add_endpoint(e->report, e->next);
+        check_report_add_endpoint(e->report, endpoint);
 }
 
 static void endpoints_add_url(struct endpoints *e, const char *use, const char *url,

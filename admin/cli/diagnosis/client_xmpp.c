@@ -41,7 +41,7 @@ static bool stream_ask(struct client_stream *s, const char *xml)
 /* The same; another element, or an IQ error, fails with its condition. */
 static bool stream_expect(struct client_stream *s, const char *xml, const char *name)
 {
-    if (!stream_ask(s, xml))
+    if (!stream_ask(s, xml) || !s->last)
         return false;
     const struct xml_node *error = xml_node_child(s->last, "error", NULL);
     if (xml_node_is(s->last, name, NULL) && !error)

@@ -117,7 +117,7 @@ static void survey_compare(struct backup_survey *s, const struct survey_job *job
         if (repository_find(&job->listing, backup->name))
             continue;
         if (!job->target.location.is_sftp && backup->node[0] &&
-            strcmp(backup->node, node) != 0) {
+            !span_is(span_text(node), backup->node)) {
             backup->error =
                 arena_text(arena, SPAN("it is not in this node's target directory"));
             s->remote_count++;
@@ -151,6 +151,13 @@ static void survey_finish(struct services_context *services, struct backup_surve
     lone_job_abandon(job->thread, survey_free);
 }
 
+static void survey_mark_all(struct backup_survey *s, const char *error, struct arena *arena)
+{
+    for (size_t i = 0; i < s->count; i++)
+        if (!s->backups[i]->error[0] && !s->backups[i]->damage[0])
+            s->backups[i]->error = arena_text(arena, span_text(error));
+}
+
 size_t backup_survey_run(struct services_context *services, bool with_disabled,
                          struct arena *arena,
                          struct backup_survey ret_surveys[BACKUP_STATE_SCHEDULES_MAX])
@@ -180,11 +187,10 @@ size_t backup_survey_run(struct services_context *services, bool with_disabled,
         struct backup_survey *s = &ret_surveys[i];
         if (jobs[i])
             survey_finish(services, s, jobs[i], deadline_ms, arena);
-        for (size_t k = 0; s->error && k < s->count; k++)
-            if (!s->backups[k]->error[0] && !s->backups[k]->damage[0])
-                s->backups[k]->error =
-                    arena_text(arena, span_text(s->is_tried ? "the target cannot be read"
-                                                            : "the target was not looked at"));
+        if (s->error)
+            survey_mark_all(
+                s, s->is_tried ? "the target cannot be read" : "the target was not looked at",
+                arena);
     }
     return count;
 }
