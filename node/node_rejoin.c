@@ -13,6 +13,7 @@
 #include "base/sys/dir_tree.h"
 #include "base/sys/faults.h"
 #include "base/sys/log.h"
+#include "base/sys/restart.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
@@ -22,7 +23,6 @@
 #include "cluster/services/config/node_config.h"
 #include "node/node_dir.h"
 #include "node/node_identity.h"
-#include "node/node_restart.h"
 #include "node/presence_node.h"
 
 enum { NODE_REJOIN_FAILURES_MAX = 3 }; /* logs lost in a row: the disk is at fault */
@@ -86,7 +86,7 @@ void node_rejoin_begin(const struct node_config *config, const char *why)
     log_error("node: the log is lost, restarting to join again under a new id",
               LOG_STR("why", why));
     node_rejoin_step_done();
-    node_restart(config->file);
+    restart_process(config->file);
 }
 
 static void node_rejoin_waiting(const char *why)

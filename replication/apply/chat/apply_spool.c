@@ -56,6 +56,18 @@ static uint64_t spooled_original(struct apply *a, const Store__MessagePut *c,
     return index;
 }
 
+/* Gives the stored original the time at which the message was spooled, if that is earlier. */
+static void spooled_backdate(struct apply *a, uint64_t index, uint64_t accepted_us)
+{
+    keyspace_number(&a->key, a->group, index);
+    Store__MessageRow *m = apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+
+    if (m && accepted_us < m->stamp_us) {
+        m->stamp_us = accepted_us;
+        apply_put(a, KEYSPACE_MESSAGES, &m->base);
+    }
+}
+
 /* The message between the same people, who may have been renamed while it was in the spool. */
 static const Store__MessagePut *spooled_follow_renames(struct apply *a,
                                                        const Store__MessagePut *c)
@@ -96,6 +108,8 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
     const uint64_t original = spooled_original(a, c, session);
     c = spooled_follow_renames(a, c);
     if (original) {
+        if (apply_has_level(a, 3)) /* its proposal may have waited for the quorum */
+            spooled_backdate(a, original, spooled->accepted_us);
         if (spooled->is_delivered)
             apply_message_delivered(a, apply_bare(span_text(c->to)), original);
         apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);

@@ -241,6 +241,19 @@ static void who_can_be_spared(void **state)
 }
 
 /* Both nodes are linked and report, so only the impairment explains the missing leader. */
+static void the_spool_of_a_silent_node_is_noted(void **state)
+{
+    static struct cluster_node nodes[2] = {
+        {.name = "n1", .is_self = true, .is_up = true},
+        {.name = "n2", .silent_ms = 60000, .report = {.spooled_count = 12}}};
+    static struct cluster_health health;
+    (void)state;
+    cluster_health_judge(nodes, 2, false, &health);
+    assert_true(health.note_count > 0);
+    assert_non_null(
+        strstr(health.notes[health.note_count - 1].text, "n2 last reported 12 spooled"));
+}
+
 static void a_hung_disk_costs_a_pair_its_quorum(void **state)
 {
     static struct cluster_node nodes[2] = {
@@ -267,7 +280,7 @@ static void a_hung_disk_costs_a_pair_its_quorum(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(troubles) + 7];
+    struct CMUnitTest tests[COUNT_OF(troubles) + 8];
     for (size_t i = 0; i < COUNT_OF(troubles); i++)
         tests[i] = (struct CMUnitTest){.name = troubles[i].name,
                                        .test_func = problems_are_reported,
@@ -279,6 +292,7 @@ int main(void)
         cmocka_unit_test(what_is_missing_by_design_is_noted),
         cmocka_unit_test(a_node_that_has_just_started_waits_for_word),
         cmocka_unit_test(who_can_be_spared),
+        cmocka_unit_test(the_spool_of_a_silent_node_is_noted),
         cmocka_unit_test(a_hung_disk_costs_a_pair_its_quorum),
     };
     memcpy(tests + COUNT_OF(troubles), more, sizeof(more));

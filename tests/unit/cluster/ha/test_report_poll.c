@@ -19,7 +19,7 @@ static void an_overdue_report_is_fetched(void **state)
     static const struct rpc_table table = {&method, 1};
     const struct cluster_report theirs = {.term = 7, .is_serving = true}, sent = {.term = 8};
     struct link_context context = {.report = &theirs};
-    struct linkworld_node *asker = &w.nodes[0], *other = &w.nodes[1];
+    struct linkworld_node *caller = &w.nodes[0], *other = &w.nodes[1];
     (void)state;
     linkworld_open(&w);
     linkworld_stop(&w, 1);
@@ -36,16 +36,16 @@ static void an_overdue_report_is_fetched(void **state)
                      0);
     linkworld_enroll(&w, 1);
     linkworld_introduce(&w, 0, 1);
-    LINKWORLD_UNTIL(&w, links_is_up(asker->links, 2));
+    LINKWORLD_UNTIL(&w, links_is_up(caller->links, 2));
     (void)node_view_link(&view, 2, true, "");
     const struct node_view_sighting *seen = node_view_sighting(&view, 2);
 
-    report_poll_look(&view, asker->links, asker->loop);
+    report_poll_look(&view, caller->links, caller->loop);
     LINKWORLD_UNTIL(&w, seen->report.is_polled);
     assert_true(seen->report.term == 7 && seen->report.is_serving);
 
     /* A report that arrives by itself outranks the answer to a request that is under way. */
-    report_poll_look(&view, asker->links, asker->loop);
+    report_poll_look(&view, caller->links, caller->loop);
     node_view_report(&view, 2, &sent, 0, seen->heard_ms + 1);
     const uint64_t until_ms = monoclock_ms() + 200;
     LINKWORLD_UNTIL(&w, monoclock_ms() > until_ms);

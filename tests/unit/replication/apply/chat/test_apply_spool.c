@@ -98,11 +98,15 @@ static void a_proposal_that_was_committed_is_not_stored_again(void **state)
 {
     struct store *s = *state;
     (void)store_bind(s, 'a', STORE_ALICE, "a", true);
-    assert_int_equal(put_normally(s, 1).outcome, DONE);
+    const uint64_t index = put_normally(s, 1).index;
+    Store__MessageRow *row = NULL;
     (void)store_end(s, 'a', 1, 0, false);
 
     Store__Spooled again = {.sequence = 1, .was_proposed = true, .is_delivered = true};
     assert_int_equal(put_spooled(s, 'a', STORE_BOB, again).outcome, DUPLICATE);
+    assert_int_equal(read_message(store_view(s), index, &row), 1);
+    assert_int_equal(row->stamp_us, 1); /* when it was spooled */
+    store__message_row__free_unpacked(row, NULL);
     assert_string_equal(store_inbox(s, STORE_BOB), "");
     again.sequence = again.n = 2;
     assert_int_equal(put_spooled(s, 'a', STORE_BOB, again).outcome, DONE);

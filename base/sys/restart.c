@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/node_restart.h"
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "base/sys/restart.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -9,7 +10,7 @@
 #include "base/sys/log.h"
 #include "base/util/err.h"
 
-void node_restart(const char *config_file)
+void restart_process(const char *config_file)
 {
     char program[PATH_MAX] = "";
     sigset_t none;
