@@ -18,6 +18,7 @@ static int boot_start(struct replicator *r, struct strbuf *why)
         return rc;
     r->run.stamp_us = image.stamp_us;
     r->run.has_new_time = true;
+    r->time.trusted.is_started = false;
     r->first_index = image.boot.older_index;
     r->run.applied = r->apply_to = image.boot.applied;
     commit_batch_note(&r->run, image.configuration_index, image.configuration);

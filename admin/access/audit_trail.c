@@ -44,6 +44,8 @@ enum {
 
 typedef Admin__AuditRecord audit_record;
 
+enum { AUDIT_EARLY_MAX_US = 5000000 };
+
 struct audit_entry {
     struct audit_entry *next;
     struct arena arena;
@@ -184,7 +186,9 @@ static void audit_store(struct services_context *services,
     audit_record *r = &e->record;
     const uint64_t now_us = wallclock_us();
     admin__audit_record__init(r);
-    r->time_us = t->last_us = now_us > t->last_us ? now_us : t->last_us + 1;
+    /* Names must differ, but the time may have been set back. */
+    const bool is_taken = now_us <= t->last_us && t->last_us - now_us < AUDIT_EARLY_MAX_US;
+    r->time_us = t->last_us = is_taken ? t->last_us + 1 : now_us;
     r->node = arena_text(&e->arena, span_text(services->node->name));
     r->name = audit_name(r->time_us, r->node, &e->arena);
     r->caller = arena_text(&e->arena, span_text(event->caller.name));

@@ -104,7 +104,7 @@ static struct time_finding time_judge_expiry(const struct time_state *s, struct 
     return (struct time_finding){"clock.confirmed", CHECK_REPORT_PASS,
                                  s->time.has_majority
                                      ? "most clocks agree on the time"
-                                     : "the time follows the last trusted time",
+                                     : "the clock has not jumped since the last log entry",
                                  NULL};
 }
 
@@ -119,8 +119,8 @@ static struct time_finding time_judge_log(const struct time_state *s, struct are
     if (s->has_wrong_dates)
         return (struct time_finding){
             "clock.log", CHECK_REPORT_FAIL,
-            "the log's time was set back; messages from before that are dated too late",
-            "check the clocks, then date them back: " TIME_CONFIRM};
+            "the log's time was set back; messages from before that have dates in the future",
+            "check the clocks, then correct the dates: " TIME_CONFIRM};
     return (struct time_finding){"clock.log", CHECK_REPORT_PASS,
                                  "the log's time is not ahead of the clocks", NULL};
 }
@@ -181,7 +181,7 @@ static void time_repair(struct rpc_call *call, const Store__Result *result)
     step.rows_max = APPLY_TIME_ROWS_MAX;
     if (result && result->outcome != STORE__RESULT__OUTCOME__DONE)
         rpc_call_fail(call, RPC_STATUS_ABORTED, "presencectl cluster time",
-                      "the leader does not trust the time any more");
+                      "the time became unconfirmed during the repair");
     else if (result && (!result->has_more || monoclock_ms() >= *until_ms))
         time_answer(call);
     else
@@ -242,13 +242,14 @@ static void time_handle_confirm(struct rpc_call *call, const ProtobufCMessage *r
     }
     if (s.log_ahead_us - s.error_us > TIME_LOG_AHEAD_US && !time_has_level(call)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "upgrade all nodes first",
-                      "a node's version cannot set the log's time back");
+                      "some nodes run a release that cannot correct the log's time");
         return;
     }
     log_info("time: an operator confirms this node's clock",
              LOG_INT("clock_ahead_s", s.error_us / 1000000));
     replica_time_confirm(services->replica);
-    services_wait_start(call, time_is_taken, "the leader has not taken this node's time");
+    services_wait_start(call, time_is_taken,
+                        "the leader has not adopted this node's time; try again");
 }
 
 /* ---- The module ------------------------------------------------------------------------- */

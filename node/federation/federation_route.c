@@ -401,7 +401,7 @@ void federation_route_add_transient(struct federation_route *r,
 bool federation_route_tick(struct federation_route *r)
 {
     const uint64_t expiry_us = r->owner->context->settings.expiry_ms * 1000;
-    const uint64_t now_us = monoclock_wall_us();
+    const uint64_t now_us = monoclock_earliest_us();
 
     /* After a change of leader, old items get one attempt. */
     while (r->first && r->first == r->unsent && r->first->queued_us + expiry_us < now_us &&

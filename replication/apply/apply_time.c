@@ -106,8 +106,9 @@ static void time_add_period(struct apply *a, Store__TimeRow *row, uint64_t shift
     p->last_index = a->index;
     p->above_us = p->end_us = a->stamp_us;
     p->shift_us = shift_us;
-    /* If this undoes a guess, all entries since the guess are wrong, however long it lasted. */
-    if (row->guess_index > row->set_back_index && shift_us >= row->doubt_us / 2) {
+    /* If this undoes a whole guess, all entries since are wrong, however long it lasted. */
+    if (row->guess_index > row->set_back_index && shift_us >= row->doubt_us / 2 &&
+        shift_us + TRUSTED_TIME_GAP_US >= row->doubt_us) {
         p->stage = STORE__WRONG_PERIOD__STAGE__MESSAGES;
         p->after_index = p->done_index = row->guess_index;
         p->above_us = MIN(row->guess_us + row->doubt_us / 2, a->stamp_us);
@@ -128,6 +129,7 @@ void apply_time_set(struct apply *a, const Store__TimeSet *c)
     if (c->previous_us > a->stamp_us) {
         time_add_period(a, row, c->previous_us - a->stamp_us);
         row->set_back_index = a->index;
+        row->set_back_us = a->stamp_us;
         time_reset_scans(a);
         time_reset_nodes(a);
         time_reset_secrets(a);

@@ -39,14 +39,16 @@ static void trusted_forget_samples(struct trusted_time *t, const struct trusted_
 static void trusted_raise_floor(struct trusted_time *t, const struct trusted_time_facts *f)
 {
     const int64_t floor_us = f->log_us - f->doubt_us - f->steady_us;
-    if (t->basis != TRUSTED_TIME_CONFIRMED && (!t->is_started || f->doubt_us != t->doubt_us)) {
+    if (t->basis != TRUSTED_TIME_CONFIRMED &&
+        (!t->is_started || f->doubt_us != t->doubt_us || f->is_recorded != t->is_recorded)) {
         t->floor_us = floor_us; /* the state may have been older than the log */
-        t->basis = TRUSTED_TIME_GUESSED;
+        t->basis = t->basis == TRUSTED_TIME_RESUMED ? TRUSTED_TIME_GUESSED : t->basis;
     } else if (f->is_recorded || t->basis == TRUSTED_TIME_RESUMED) {
         t->floor_us = MAX(t->floor_us, floor_us); /* an unrecorded guess must not raise it */
     }
     t->is_started = true;
     t->doubt_us = f->doubt_us;
+    t->is_recorded = f->is_recorded;
 }
 
 /* Rule 1. clocks: the offsets of all known clocks, ours first. */
@@ -93,11 +95,14 @@ static void trusted_take_better(struct trusted_time *t, int64_t own_us)
     }
 }
 
-/* Rule 4. */
+/* Rule 4. A guess gives way only to an earlier one. */
 static void trusted_take_earliest(struct trusted_time *t, const struct trusted_time_facts *f,
                                   const int64_t *clocks, size_t count)
 {
-    const int64_t *best = NULL;
+    const int64_t *best = t->basis == TRUSTED_TIME_GUESSED &&
+                                  t->offset_us >= t->floor_us - TRUSTED_TIME_TOLERANCE_US
+                              ? &t->offset_us
+                              : NULL;
     for (size_t i = 0; i < count; i++)
         if (clocks[i] >= t->floor_us - TRUSTED_TIME_TOLERANCE_US &&
             (!best || clocks[i] < *best - TRUSTED_TIME_TOLERANCE_US))
@@ -157,7 +162,7 @@ void trusted_time_update(struct trusted_time *t, const struct trusted_time_facts
              t->offset_us < t->floor_us - TRUSTED_TIME_TOLERANCE_US))
             trusted_take_earliest(t, f, clocks, count);
         trusted_take_better(t, clocks[0]);
-        if (t->basis >= TRUSTED_TIME_RESUMED && trusted_time_agree(clocks[0], t->offset_us))
+        if (t->basis >= TRUSTED_TIME_GUESSED && trusted_time_agree(clocks[0], t->offset_us))
             t->offset_us = clocks[0]; /* rule 3 */
     }
     if (t->basis == TRUSTED_TIME_CONFIRMED)

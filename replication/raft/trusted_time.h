@@ -65,7 +65,8 @@ struct trusted_time {
     bool may_expire;
 
     bool is_started;
-    int64_t doubt_us;          /* as last seen */
+    int64_t doubt_us; /* as last seen, like the next */
+    bool is_recorded;
     int64_t accepted_error_us; /* error_us when an operator overruled this clock */
     struct trusted_time_sample samples[MEMBERSHIP_MAX];
     size_t sample_count;

@@ -25,6 +25,7 @@ struct backup_restore {
     struct statedb *db;
     struct statedb_batch *batch;
     uint64_t index, term;
+    uint64_t restored_us;
     struct command_header header;
     struct arena arena;
     bool is_isolated;
@@ -156,7 +157,7 @@ static int backup_restore_found(struct backup_restore *r, const Store__Command *
     int rc =
         backup_origin_keep(r->batch, &(struct backup_origin){.index = r->index + 1,
                                                              .backup_us = backup_us,
-                                                             .restored_us = r->header.stamp_us,
+                                                             .restored_us = r->restored_us,
                                                              .is_isolated = r->is_isolated});
     backup_restore_forget(r);
     if (rc == 0)
@@ -196,8 +197,9 @@ static int backup_restore_change(struct backup_restore *r, struct span founding,
         strbuf_add_text(why, "the parameters of the new cluster are invalid");
         return ERR_PROTOCOL;
     }
-    if (r->header.stamp_us < about->stamp_us) /* timestamps never decrease */
-        r->header.stamp_us = about->stamp_us;
+    /* The log goes on at its own time. This node's clock is judged as after a restart. */
+    r->restored_us = MAX(r->header.stamp_us, about->stamp_us);
+    r->header.stamp_us = about->stamp_us ? about->stamp_us : r->header.stamp_us;
     rc = backup_restore_check_domain(r, command->cluster_init, why);
     if (rc < 0)
         return rc;

@@ -175,6 +175,25 @@ def a_start_with_a_wrong_clock_deletes_nothing_and_is_repaired():
         expect("deploy" in node.ctl("apitoken", "list").stdout)
         expect("archive.days" in node.ctl("audit").stdout)
         node.ctl("node", "token")
+        wait_for("audit record", lambda: "join token" in node.ctl("audit", "--since", "1h", "--until",
+                 f"{datetime.fromtimestamp(time.time() + 60, timezone.utc):%Y-%m-%dT%H:%M:%SZ}").stdout)
+
+
+@case
+def a_restore_with_a_wrong_clock_deletes_nothing():
+    with contextlib.closing(Server()) as original, contextlib.closing(Server(has_clock=True)) as node:
+        original.start().ctl("setting", "set", "archive.days", 90)
+        backup = (original.folder / "backup", "--passphrase-file", original.folder / "passphrase")
+        backup[2].write_text("correct horse battery staple\n")
+        wait_for("audit record", lambda: "archive.days" in original.ctl("audit").stdout)
+        original.ctl("cluster", "backup", *backup)
+        node.turn_clock(YEAR)
+        node.start_blank().ctl("cluster", "restore", *backup, "--isolated")
+        node.wait_clients().add_users("alice")
+        expect(time_of(node)["basis"] == "guessed" and time_of(node)["isExpiryPaused"])
+        step_clock(node, 0)
+        wait_for("right time", lambda: time_of(node)["basis"] == "resumed")
+        expect("archive.days" in node.ctl("audit").stdout)
 
 
 @case

@@ -83,13 +83,13 @@ def a_node_in_its_reserve_sends_its_clients_away():
 
 @case
 def a_start_on_a_full_disk_names_the_disk():
-    with contextlib.closing(Server(disk_mib=200)) as node:
+    with contextlib.closing(Server(disk_mib=4096)) as node:
         node.start().stop()
-        ballast = node.fill_disk()
+        resize_disk(node, 20 << 20)
         node.spawn()
         node.process.expect_end(WRITE_FAILED)
         expect("the disk is full" in node.tail(), node.tail())
-        ballast.unlink()
+        resize_disk(node, 4096 << 20)
         node.start()
 
 

@@ -64,7 +64,7 @@ static int clock_confirm(struct cli_command *command)
         if (t && !t->has_wrong_dates)
             return clock_print(command, t);
         if (t && is_first)
-            (void)fprintf(stderr, "dating messages back; if interrupted, repeat the command\n");
+            (void)fprintf(stderr, "correcting dates; if interrupted, repeat the command\n");
     }
     return exit_code;
 }

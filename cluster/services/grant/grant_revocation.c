@@ -5,8 +5,10 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/macros.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "proto/rpc/object/object_rules.h"
+#include "replication/read/read_time.h"
 
 /* Object names. An address has no space, and clients compare without regard to case.
  *
@@ -21,6 +23,7 @@
 
 enum {
     REVOCATION_RECENT_MS = 24 * 3600 * 1000, /* maximum access token lifetime */
+    REVOCATION_FUTURE_MS = 60000,            /* beyond any difference between good clocks */
     REVOCATION_DAY_S = 24 * 3600,
 };
 
@@ -145,7 +148,15 @@ static int revocation_find(const struct statedb_view *view, const char *scope,
     const char *name = revocation_name(scope, subject, client, &arena);
     const int rc =
         object_store_read(view, &kinds_oauth_revocation, span_text(name), &arena, &row);
-    return rc == 1 ? row->revoked_ms >= since_ms : rc;
+    if (rc != 1)
+        return rc;
+    const uint64_t future_ms = monoclock_wall_us() / 1000 + REVOCATION_FUTURE_MS;
+    CLEANUP(read_time_done) Store__TimeRow *time = NULL;
+    if (MAX(row->revoked_ms, since_ms) <= future_ms || read_time(view, &time) != 1 ||
+        time->set_back_us == 0)
+        return row->revoked_ms >= since_ms;
+    /* What is dated in the future happened before the time was set back. */
+    return since_ms > future_ms || time->set_back_us / 1000 >= since_ms;
 }
 
 static int revocation_version(const struct statedb_view *view, const char *scope,

@@ -13,6 +13,8 @@
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
+enum { SYNC_FUTURE_US = 60000000 }; /* beyond any difference between good clocks */
+
 static char *sync_lock(const Admin__LdapDirectory *directory, bool is_dry_run,
                        struct arena *arena)
 {
@@ -164,8 +166,10 @@ static bool sync_start_if_due(const void *object, void *arg)
     struct ldap_source source;
     if (sync_start_migration(services, directory) || !directory->first_sync_time[0])
         return true;
+    /* A sync that is dated in the future must not stop the schedule. */
+    const uint64_t last_us = ldap_sync_state(view, directory, &batch.arena)->last_start_us;
     const uint64_t due_us = ldap_schedule_next_us(
-        directory, ldap_sync_state(view, directory, &batch.arena)->last_start_us);
+        directory, last_us > wallclock_us() + SYNC_FUTURE_US ? 0 : last_us);
     if (due_us == 0 || due_us > wallclock_us() ||
         sync_active(view, directory, false, &batch.arena) ||
         !ldap_source_load(view, directory->name, &batch.arena, &source) ||

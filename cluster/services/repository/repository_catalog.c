@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/utc_time.h"
@@ -97,6 +98,22 @@ int repository_catalog_mark(struct repository *r, struct repository_catalog *cat
     return rc;
 }
 
+/* A backup that a wrong clock dated in the future would count as the newest until then. It goes
+ * before those that have later log entries. */
+static void catalog_place_future(struct repository_catalog *catalog)
+{
+    const uint64_t now_us = wallclock_us();
+    for (size_t i = 1; i < catalog->count; i++) {
+        Admin__BackupSummary *backup = catalog->backups[i];
+        size_t at = i;
+        for (; at > 0 && backup->taken_us > now_us && !backup->error[0] &&
+               catalog->backups[at - 1]->index > backup->index;
+             at--)
+            catalog->backups[at] = catalog->backups[at - 1];
+        catalog->backups[at] = backup;
+    }
+}
+
 int repository_catalog_read(struct repository *r, struct repository_catalog *catalog)
 {
     CLEANUP(repository_listing_done) struct repository_listing files = {0};
@@ -110,6 +127,7 @@ int repository_catalog_read(struct repository *r, struct repository_catalog *cat
         if (rc == 0)
             catalog_read_mark(r, &files, catalog);
     }
+    catalog_place_future(catalog);
     return rc;
 }
 

@@ -26,7 +26,7 @@ enum {
 /* libssh's defaults, and then the algorithms that only older servers need. */
 #define SSH_CONN_CIPHERS                                                                       \
     "aes256-gcm@openssh.com,aes128-gcm@openssh.com,chacha20-poly1305@openssh.com,aes256-ctr,"  \
-    "aes192-ctr,aes128-ctr,aes256-cbc,aes192-cbc,aes128-cbc"
+    "aes192-ctr,aes128-ctr,aes256-cbc,aes192-cbc,aes128-cbc,3des-cbc"
 #define SSH_CONN_MACS                                                                          \
     "hmac-sha2-256-etm@openssh.com,hmac-sha2-512-etm@openssh.com,hmac-sha2-256,hmac-sha2-512," \
     "hmac-sha1-etm@openssh.com,hmac-sha1"

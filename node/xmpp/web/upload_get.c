@@ -248,7 +248,8 @@ static bool get_is_expired(const struct upload_get *g)
 
     cluster_settings_get(&settings, view);
     return settings.upload_keep_days > 0 &&
-           g->label.created_us + settings.upload_keep_days * GET_DAY_US < monoclock_wall_us();
+           g->label.created_us + settings.upload_keep_days * GET_DAY_US <
+               monoclock_earliest_us();
 }
 
 /* ---- Opening the file -------------------------------------------------------------------- */

@@ -161,6 +161,20 @@ static void a_wrong_step_back_redates_nothing(void **state)
     repair_and_check(&t, 0);
 }
 
+static void a_right_guess_keeps_its_dates(void **state)
+{
+    (void)state;
+    struct timeline t;
+    begin(&t);
+    t.now_us += DAY;
+    set_time(&t, 0, DAY);
+    chat(&t);
+    set_time(&t, 2 * DAY, 3 * DAY);
+    chat(&t);
+    set_time(&t, 0, 0);
+    repair_and_check(&t, 0);
+}
+
 static void a_repair_needs_a_trusted_time(void **state)
 {
     (void)state;
@@ -179,6 +193,7 @@ int main(void)
         cmocka_unit_test(two_errors_of_a_majority_are_undone),
         cmocka_unit_test(a_time_that_stood_still_gets_the_latest_possible_date),
         cmocka_unit_test(a_wrong_step_back_redates_nothing),
+        cmocka_unit_test(a_right_guess_keeps_its_dates),
         cmocka_unit_test(a_repair_needs_a_trusted_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -80,6 +80,7 @@ static const struct clock_case {
     {"a jump ahead", 1, 1, -MINUTE, 0, {0}, {YEAR}, 0, RESUMED, false},
     {"a jump back", 1, 1, -MINUTE, 0, {0}, {-YEAR}, 0, RESUMED, false},
     {"a long gap", 1, 1, -DAY, 0, {0}, {0}, 0, GUESSED, false},
+    {"a jump after a long gap", 1, 1, -DAY, 0, {0}, {YEAR}, 0, GUESSED, false},
     {"a start ahead", 1, 1, -MINUTE, 0, {YEAR}, {YEAR}, YEAR, GUESSED, false},
     {"a start ahead, corrected", 1, 1, -MINUTE, 0, {YEAR}, {0}, 0, RESUMED, true},
     {"a start behind", 1, 1, -MINUTE, 0, {-YEAR}, {-YEAR}, -MINUTE, ESTIMATED, false},
