@@ -190,7 +190,8 @@ def a_restore_with_a_wrong_clock_deletes_nothing():
         node.turn_clock(YEAR)
         node.start_blank().ctl("cluster", "restore", *backup, "--isolated")
         node.wait_clients().add_users("alice")
-        expect(time_of(node)["basis"] == "guessed" and time_of(node)["isExpiryPaused"])
+        expect(time_of(node)["basis"] == "guessed" and time_of(node)["isExpiryPaused"],
+               time_of(node))
         step_clock(node, 0)
         wait_for("right time", lambda: time_of(node)["basis"] == "resumed")
         expect("archive.days" in node.ctl("audit").stdout)

@@ -13,7 +13,7 @@ import cases
 from archive_query import query, texts
 from cases import case, expect, wait_for
 from clusterwork import DEGRADED, Writer, befriend, online, says, sees
-from machine_faults import WRITE_FAILED, resize_disk
+from machine_faults import resize_disk
 from people import bare, condition
 from server import ADMIN_PORT, Cluster, Server
 from sip_site import metric
@@ -87,7 +87,7 @@ def a_start_on_a_full_disk_names_the_disk():
         node.start().stop()
         resize_disk(node, 20 << 20)
         node.spawn()
-        node.process.expect_end(WRITE_FAILED)
+        node.process.expect_end(1)
         expect("the disk is full" in node.tail(), node.tail())
         resize_disk(node, 4096 << 20)
         node.start()
