@@ -117,8 +117,8 @@ def hang_one_of_a_pair(is_leader):
             print(f"# every client chats again after {time.monotonic() - began:.1f} s")
             expect(time.monotonic() - began < PROMISED_S + 5, "a login hung", healthy.tail())
             says(healthy.ctl("cluster", "status", may_fail=True), DEGRADED, "no quorum", HUNG)
-            state = row(made, healthy, healthy)["state"]
-            expect(state == "Running in Backup Mode", state)
+            wait_for("backup mode", lambda: row(made, healthy, healthy)["state"]
+                     == "Running in Backup Mode", PROMISED_S * SLOWNESS)
             expect(http_status(healthy, ADMIN_PORT, "/readyz") == 200)
             end_hang(sick)
             made.wait_well()

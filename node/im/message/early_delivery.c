@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/sys/monoclock.h"
 #include "base/util/mem.h"
 #include "node/im/core/actor_msg.h"
 #include "node/im/core/im_worker.h"
@@ -33,10 +32,10 @@ struct early_delivery_identity {
 
 struct early_delivery_copy {
     struct early_delivery_identity identity;
-    uint64_t row; /* log index of the message; 0: it is not stored yet */
-    uint64_t seq; /* its outbound sequence number; 0: not written */
-    uint64_t content,
-        stamp_us; /* of a spooled message with an ID: see early_delivery_resent() */
+    uint64_t row;     /* log index of the message; 0: it is not stored yet */
+    uint64_t seq;     /* its outbound sequence number; 0: not written */
+    uint64_t content; /* of a spooled message with an ID: see early_delivery_resent() */
+    uint64_t applied; /* this node's applied index when it was sent */
     bool is_confirmed;
 };
 
@@ -66,6 +65,19 @@ static uint64_t early_delivery_content(const struct packet *p)
                       : 0;
 }
 
+/* Whether the packet is from another session, which was bound before the copy was sent. */
+static bool early_delivery_is_from_former(const struct im_worker *w, const struct packet *p,
+                                          const struct early_delivery_copy *copy)
+{
+    Store__SessionRow *row = NULL;
+    if (memcmp(copy->identity.sender_id, p->sender_id, PACKET_SENDER_SIZE) == 0 ||
+        read_session(im_view(w->im), span_of(p->sender_id, PACKET_SENDER_SIZE), &row) < 1)
+        return false;
+    const bool is_former = row->bind_index <= copy->applied;
+    store__session_row__free_unpacked(row, NULL);
+    return is_former;
+}
+
 /* A message that was in flight when the quorum went is committed when it returns. Meanwhile its
  * sender may have resent it from a new session, and the client has that copy. */
 static struct early_delivery_copy *early_delivery_resent(const struct session *s,
@@ -76,8 +88,8 @@ static struct early_delivery_copy *early_delivery_resent(const struct session *s
     for (size_t position = 0;
          content && hashmap_next(&s->early.copies, &position, NULL, &value);) {
         struct early_delivery_copy *copy = value;
-        if (copy->content == content && !copy->row && p->stamp_us < copy->stamp_us &&
-            memcmp(copy->identity.sender_id, p->sender_id, PACKET_SENDER_SIZE) != 0)
+        if (copy->content == content && !copy->row &&
+            early_delivery_is_from_former(s->worker, p, copy))
             return copy;
     }
     return NULL;
@@ -156,7 +168,7 @@ bool early_delivery_begin(struct session *s, const struct packet *p,
     struct early_delivery_copy *copy = mem_zeroed(1, sizeof(*copy));
     copy->identity = early_delivery_identity_of(p);
     copy->content = p->spool_sequence ? early_delivery_content(p) : 0;
-    copy->stamp_us = wallclock_us();
+    copy->applied = replica_applied(im_replica(s->worker->im));
     hashmap_set(&s->early.copies, early_delivery_key(&copy->identity), copy);
     item->early = copy;
     return true;
