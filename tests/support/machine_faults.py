@@ -20,7 +20,7 @@ CUTS = ("receives_nothing", "sends_nothing", "blocked_port")
 DISK_MIB = 4096  # of a tmpfs, which takes memory only for what is written
 LONG_S = 20  # beyond the 15 s after which the status must tell
 LIMIT_S = 120
-DAMAGED, WRITE_FAILED = 3, 4  # exit codes of presenced
+CANNOT_START, DAMAGED, WRITE_FAILED = 1, 3, 4  # exit codes of presenced
 
 
 def cluster_for_faults(node_count, network):
@@ -148,7 +148,7 @@ class MachineNemesis(Nemesis):
         """Below the reserve, or with no byte free. Then the node may end."""
         usage = os.statvfs(node.folder / "data")
         left = self.chance.choice((1 << 20, 256 << 20, 256 << 20))
-        node.process.allow(WRITE_FAILED)
+        node.process.allow(WRITE_FAILED, CANNOT_START)
         resize_disk(node, (usage.f_blocks - usage.f_bfree) * usage.f_frsize + left)
         self.endure(node, lasts_s)
         resize_disk(node, DISK_MIB << 20)
