@@ -7,14 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <time.h>
 
 #include "base/sys/build_version.h"
 #include "base/sys/faults.h"
 #include "base/sys/fd_budget.h"
 #include "base/sys/log.h"
 #include "base/sys/log_output.h"
-#include "base/sys/monoclock.h"
 #include "base/util/allocator.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
@@ -124,16 +122,6 @@ static int read_and_run(enum main_verb verb, const char *file, const char *confi
     const int status = presence_node_run(config, build_version);
     log_output_stop();
     return status;
-}
-
-/* Replaces the C library's function, so that OpenSSL, GnuTLS and others judge certificates and
- * tickets by the trusted time, and a clock that has jumped stops no login. */
-time_t time(time_t *timer)
-{
-    const time_t now_s = (time_t)(wallclock_us() / 1000000);
-    if (timer)
-        *timer = now_s;
-    return now_s;
 }
 
 int main(int argc, char **argv)

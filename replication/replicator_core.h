@@ -73,6 +73,7 @@ struct replicator_time {
         uint64_t term, stamp_us, doubt_us;
         int64_t offset_us; /* of the time that stamped it; 0: another leader did */
         bool is_recorded;
+        bool is_held; /* at stamp_us, because the log cannot record a guess yet */
     } end;
 };
 

@@ -157,7 +157,9 @@ uint64_t replicator_time_stamp(struct replicator *r)
 {
     struct replicator_time_end *end = time_end(r);
     const uint64_t now_us = time_now_us(r);
-    return end->stamp_us = MAX(end->stamp_us, now_us);
+    if (!end->is_held)
+        end->stamp_us = MAX(end->stamp_us, now_us);
+    return end->stamp_us;
 }
 
 static bool time_append(struct replicator *r, Store__TimeSet *set, uint64_t stamp_us)
@@ -198,6 +200,7 @@ static void time_record(struct replicator *r)
     set.doubt_us = t->basis == TRUSTED_TIME_GUESSED     ? (uint64_t)(t->offset_us - t->floor_us)
                    : t->basis == TRUSTED_TIME_ESTIMATED ? end->doubt_us
                                                         : 0;
+    end->is_held = false;
     if (is_back && t->basis == TRUSTED_TIME_ESTIMATED)
         return;
     if (end->is_recorded && !is_back && passed_us < TRUSTED_TIME_RECORD_US &&
@@ -206,8 +209,13 @@ static void time_record(struct replicator *r)
     const uint64_t stamp_us = is_back ? now_us : MAX(now_us, end->stamp_us);
     if (read_node_has_level(statedb_view(r->statedb), READ_TIME_LEVEL) &&
         time_append(r, &set, stamp_us))
-        *end =
-            (struct replicator_time_end){end->term, stamp_us, set.doubt_us, t->offset_us, true};
+        *end = (struct replicator_time_end){.term = end->term,
+                                            .stamp_us = stamp_us,
+                                            .doubt_us = set.doubt_us,
+                                            .offset_us = t->offset_us,
+                                            .is_recorded = true};
+    else /* as before the first NodeUp of a restored cluster */
+        end->is_held = end->is_recorded && set.doubt_us > end->doubt_us;
 }
 
 static void time_hand_over(struct replicator *r, uint64_t now_ms)

@@ -41,6 +41,16 @@ uint64_t monoclock_wall_us(void)
     return clock_with_offset(atomic_load(&wall_offset_us));
 }
 
+/* Replaces the C library's function, so that OpenSSL, GnuTLS and others judge certificates and
+ * tickets by the trusted time, and a clock that has jumped stops no login. */
+time_t time(time_t *timer)
+{
+    const time_t now_s = (time_t)(wallclock_us() / 1000000);
+    if (timer)
+        *timer = now_s;
+    return now_s;
+}
+
 uint64_t monoclock_earliest_us(void)
 {
     return clock_with_offset(atomic_load(&wall_earliest_offset_us));

@@ -25,7 +25,6 @@ struct backup_restore {
     struct statedb *db;
     struct statedb_batch *batch;
     uint64_t index, term;
-    uint64_t restored_us;
     struct command_header header;
     struct arena arena;
     bool is_isolated;
@@ -157,7 +156,7 @@ static int backup_restore_found(struct backup_restore *r, const Store__Command *
     int rc =
         backup_origin_keep(r->batch, &(struct backup_origin){.index = r->index + 1,
                                                              .backup_us = backup_us,
-                                                             .restored_us = r->restored_us,
+                                                             .restored_us = r->header.stamp_us,
                                                              .is_isolated = r->is_isolated});
     backup_restore_forget(r);
     if (rc == 0)
@@ -177,7 +176,7 @@ static void backup_restore_describe(const struct backup_restore *r, uint64_t nod
     about->index = applied->index;
     about->hash = applied->hash;
     about->configuration_index = applied->configuration_index;
-    about->stamp_us = r->header.stamp_us;
+    /* stamp_us stays, so that this node's clock is judged as after a restart. */
     free(about->configuration.data);
     about->configuration.len = bytes.size;
     about->configuration.data = (uint8_t *)strbuf_steal(&bytes);
@@ -197,9 +196,7 @@ static int backup_restore_change(struct backup_restore *r, struct span founding,
         strbuf_add_text(why, "the parameters of the new cluster are invalid");
         return ERR_PROTOCOL;
     }
-    /* The log goes on at its own time. This node's clock is judged as after a restart. */
-    r->restored_us = MAX(r->header.stamp_us, about->stamp_us);
-    r->header.stamp_us = about->stamp_us ? about->stamp_us : r->header.stamp_us;
+    r->header.stamp_us = MAX(r->header.stamp_us, about->stamp_us);
     rc = backup_restore_check_domain(r, command->cluster_init, why);
     if (rc < 0)
         return rc;

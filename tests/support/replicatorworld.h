@@ -63,6 +63,8 @@ struct world {
     size_t lost_count;
     uint64_t last_round; /* of the last ReadIndex request */
     size_t answer_count;
+    bool checks_clocks; /* of the nodes that start from now on */
+    int64_t clocks_ahead_us[NODES_MAX];
     uint64_t loaded_max; /* as in struct raftdb_config */
     int expected_rc;     /* the expected node failure; 0 once it happened */
 };
@@ -81,6 +83,12 @@ static inline uint64_t w_now_ms(void *arg)
 }
 
 static inline uint64_t w_now_us(void *arg)
+{
+    const struct node *n = arg;
+    return w_now_ms(arg) * 1000 + (uint64_t)n->world->clocks_ahead_us[n->id - 1];
+}
+
+static inline uint64_t w_steady_us(void *arg)
 {
     return w_now_ms(arg) * 1000;
 }
@@ -197,6 +205,7 @@ static inline void node_start(struct world *w, uint64_t id, bool is_founder, uin
     char log_path[PATH_SIZE + 16], state_path[PATH_SIZE + 16];
     const struct replicator_io world = {.now_ms = w_now_ms,
                                         .now_us = w_now_us,
+                                        .steady_us = w->checks_clocks ? w_steady_us : NULL,
                                         .turn = w_turn,
                                         .wake = w_wake,
                                         .append = w_append,

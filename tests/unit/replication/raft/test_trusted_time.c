@@ -51,7 +51,7 @@ static void pass(struct group *g, int seconds)
     }
 }
 
-static struct group group_of(size_t members, size_t running, int log, int doubt)
+static struct group nodes_of(size_t members, size_t running, int log, int doubt)
 {
     struct group g = {.facts = {.log_us = NOW + log * SECOND,
                                 .doubt_us = doubt * SECOND,
@@ -107,7 +107,7 @@ static void the_rules_choose_the_time(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT_OF(clock_cases); i++) {
         const struct clock_case *c = &clock_cases[i];
-        struct group g = group_of(c->members, c->running, c->log, c->doubt);
+        struct group g = nodes_of(c->members, c->running, c->log, c->doubt);
         memcpy(g.clocks, c->at_start, sizeof(g.clocks));
         pass(&g, 0);
         memcpy(g.clocks, c->later, sizeof(g.clocks));
@@ -125,7 +125,7 @@ static void an_operator_decides_for_a_pair_but_not_against_a_majority(void **sta
 {
     (void)state;
     for (size_t count = 2; count <= 3; count++) {
-        struct group g = group_of(count, count, 0, 0);
+        struct group g = nodes_of(count, count, 0, 0);
         pass(&g, 0);
         g.clocks[0] = DAY;
         pass(&g, 1);
@@ -142,7 +142,7 @@ static void an_operator_decides_for_a_pair_but_not_against_a_majority(void **sta
 static void a_doubt_that_is_applied_late_makes_the_time_a_guess(void **state)
 {
     (void)state;
-    struct group g = group_of(1, 1, YEAR, 0);
+    struct group g = nodes_of(1, 1, YEAR, 0);
     g.clocks[0] = YEAR;
     pass(&g, 0);
     g.facts.doubt_us = YEAR * SECOND;
@@ -154,13 +154,13 @@ static void a_doubt_that_is_applied_late_makes_the_time_a_guess(void **state)
 static void a_log_without_a_record_does_not_set_the_time(void **state)
 {
     (void)state;
-    struct group g = group_of(1, 1, YEAR, 0);
+    struct group g = nodes_of(1, 1, YEAR, 0);
     g.facts.is_recorded = false;
     pass(&g, 0);
     assert_int_equal(error_of(&g, 0), 0);
     assert_false(g.nodes[0].may_expire);
 
-    g = group_of(1, 1, 0, 0);
+    g = nodes_of(1, 1, 0, 0);
     g.facts.is_recorded = false;
     g.clocks[0] = YEAR;
     pass(&g, 0);
