@@ -407,8 +407,7 @@ static enum walk_outcome walk_soap_at(struct walk *w, const char *server)
         w, server,
         walk_text(
             w,
-            "<login" WALK_EPAS
-            " client-type='thirdclient' "
+            "<login" WALK_EPAS " client-type='thirdclient' "
             "auth-type='USERNAME_%s'><username>%s</username><password>%s</password></login>",
             w->token ? "OAUTHTOKEN" : "PASSWORD", walk_encode(w, xml_writer_text, w->user),
             walk_encode(w, xml_writer_text, w->token ? w->token : w->password)));
