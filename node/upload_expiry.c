@@ -10,7 +10,7 @@
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
-#include "cluster/transfer/file_store.h"
+#include "cluster/transfer/file_sweep.h"
 #include "node/held_uploads.h"
 #include "replication/read/read_compliance.h"
 #include "replication/replica.h"
@@ -53,11 +53,11 @@ static void upload_expiry_work(uv_work_t *work)
     struct upload_expiry *f = CONTAINER_OF(work, struct upload_expiry, work);
     if (f->before_us && held_uploads_update(&f->held, replica_view(f->config.replica)) < 0)
         f->before_us = 0;
-    const struct file_store_expiry expiry = {.before_us = f->before_us,
+    const struct file_sweep_expiry expiry = {.before_us = f->before_us,
                                              .drafts_before_us = f->drafts_before_us,
                                              .is_kept = upload_expiry_is_kept,
                                              .arg = f};
-    f->count = file_store_sweep(f->config.data_dir, &expiry);
+    f->count = file_sweep_run(f->config.data_dir, &expiry);
 }
 
 static void upload_expiry_worked(uv_work_t *work, int status)

@@ -37,8 +37,9 @@ static int upload_source_read_local(struct upload_source *s, struct file_store_l
 
     if (rc < 0)
         return rc;
-    const long size = file_store_read(
-        fd, s->offset, strbuf_reserve(&s->bytes, UPLOAD_READ_SIZE), UPLOAD_READ_SIZE);
+    const long size =
+        file_store_read(s->nodes->services->node->data_dir, span_text(s->id), fd, s->offset,
+                        strbuf_reserve(&s->bytes, UPLOAD_READ_SIZE), UPLOAD_READ_SIZE);
     (void)close(fd);
     s->bytes.size = size > 0 ? (size_t)size : 0;
     return size > 0 || (size == 0 && ret_label->size == 0) ? 0 : ERR_CORRUPT;

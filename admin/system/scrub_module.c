@@ -12,6 +12,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/transfer/file_scrub.h"
 #include "presenced/admin/v1/diag.pb-c.h"
 #include "replication/replica.h"
 #include "replication/replica_repair.h"
@@ -27,8 +28,9 @@ enum {
 
 struct scrub_service {
     struct services_context *services;
-    struct scrub *scrub; /* the pool's while is_working */
-    struct pool *pool;   /* one thread, from the first step on */
+    struct scrub *scrub;       /* the pool's while is_working */
+    struct file_scrub uploads; /* likewise; a pass reads them first */
+    struct pool *pool;         /* one thread, from the first step on */
     struct pool_job job;
     bool is_working, is_starting, is_asked, is_closed;
     uint64_t step_ms, step_size; /* when the last step began, and the bytes that it read */
@@ -112,9 +114,11 @@ static void scrub_api_start(struct rpc_call *call, const ProtobufCMessage *reque
 static void scrub_work(struct pool_job *job)
 {
     struct scrub_service *s = CONTAINER_OF(job, struct scrub_service, job);
-    if (s->is_starting)
+    if (s->is_starting) {
+        file_scrub_start(&s->uploads);
         scrub_start(s->scrub);
-    s->step_size = scrub_step(s->scrub);
+    }
+    s->step_size = s->uploads.is_running ? file_scrub_step(&s->uploads) : scrub_step(s->scrub);
 }
 
 static void scrub_worked(struct message *self, void *owner)
@@ -123,6 +127,8 @@ static void scrub_worked(struct message *self, void *owner)
     (void)owner;
     s->is_working = s->is_starting = false;
     s->status = scrub_get_status(s->scrub);
+    s->status.size += s->uploads.size;
+    s->status.verified_size += s->uploads.verified_size;
     metric_add(s->read_bytes, (int64_t)s->step_size);
     if (!s->is_closed)
         loop_timer_after(s->services->loop, &s->timer, 0);
@@ -189,6 +195,7 @@ static void *scrub_service_open(struct services_context *services)
     s->finished = metric_gauge("scrub_finished_timestamp_seconds",
                                "When the last complete scrub ended; 0: never.");
     s->read_bytes = metric_counter("scrub_read_bytes_total", "Bytes that the scrub has read.");
+    file_scrub_init(&s->uploads, services->node->data_dir);
     s->scrub = scrub_open(replica_view(services->replica), services->node->data_dir);
     s->status = scrub_get_status(s->scrub);
     loop_timer_after(services->loop, &s->timer, 0);
@@ -206,6 +213,7 @@ static void scrub_service_free(void *state)
 {
     struct scrub_service *s = state;
     pool_free(s->pool);
+    file_scrub_done(&s->uploads);
     scrub_close(s->scrub);
     free(s);
 }

@@ -40,6 +40,7 @@ struct file_pull {
     struct strbuf piece;
     int rc;         /* of the last disk write */
     bool is_unsure; /* a source did not answer */
+    bool has_met_damage;
 };
 
 static void file_pull_ask(struct file_pull *p);
@@ -65,8 +66,8 @@ static void file_pull_store(uv_work_t *work)
     struct file_pull *p = CONTAINER_OF(work, struct file_pull, work);
     p->rc = p->draft.is_open
                 ? 0
-                : file_store_create(p->shared->data_dir, span_of(p->id, sizeof(p->id)),
-                                    &p->label, &p->draft);
+                : file_store_create_copy(p->shared->data_dir, span_of(p->id, sizeof(p->id)),
+                                         &p->label, &p->draft);
     if (p->rc == 0)
         p->rc = file_store_write(&p->draft, p->offset, strbuf_span(&p->piece));
     if (p->rc == 0 && p->offset + p->piece.size == p->label.size)
@@ -81,10 +82,18 @@ static void file_pull_stored(uv_work_t *work, int status)
     (void)status;
     p->offset += p->piece.size;
     strbuf_clear(&p->piece);
-    if (p->rc < 0 || p->offset == p->label.size)
-        file_pull_end(p, p->rc);
-    else
+    if (p->rc == ERR_CORRUPT) {
+        log_warn("files: a fetched upload does not match its checksum",
+                 LOG_U64("peer", p->sources[p->source_at]));
+        p->has_met_damage = true;
+        p->source_at++;
+        p->offset = 0;
         file_pull_ask(p);
+    } else if (p->rc < 0 || p->offset == p->label.size) {
+        file_pull_end(p, p->rc);
+    } else {
+        file_pull_ask(p);
+    }
 }
 
 static void file_pull_drop(uv_work_t *work)
@@ -134,6 +143,7 @@ static void file_pull_got(const struct node_call_answer *answer, void *arg)
         log_debug("files: cannot fetch a file from a node",
                   LOG_U64("peer", p->sources[p->source_at]), LOG_SPAN("why", answer->message));
     p->is_unsure |= file_pull_is_unanswered(answer->status);
+    p->has_met_damage |= answer->status == RPC_STATUS_DATA_LOSS;
     p->source_at++;
     (void)uv_queue_work(loop_uv(p->shared->loop), &p->work, file_pull_drop, file_pull_dropped);
 }
@@ -143,7 +153,9 @@ static void file_pull_ask(struct file_pull *p)
     Link__FileRequest request = LINK__FILE_REQUEST__INIT;
     char id[FILE_STORE_ID_SIZE + 1] = "";
     if (p->source_at == p->source_count) {
-        file_pull_end(p, p->is_unsure ? ERR_CLOSED : ERR_NOT_FOUND);
+        file_pull_end(p, p->is_unsure        ? ERR_CLOSED
+                         : p->has_met_damage ? ERR_CORRUPT
+                                             : ERR_NOT_FOUND);
         return;
     }
     memcpy(id, p->id, sizeof(p->id));

@@ -41,7 +41,7 @@ static inline bool file_pull_is_unanswered(enum rpc_status status)
 }
 
 /* rc 0: the file is here; ERR_NOT_FOUND: no source has it; ERR_CLOSED: none of those that
- * answered has it; or a disk error. */
+ * answered has it; ERR_CORRUPT: only damaged copies exist; or a disk error. */
 typedef void (*file_pull_done_fn)(int rc, void *arg);
 
 /* Tries the sources in order. done is called once, never synchronously. ERR_FULL: too many

@@ -17,6 +17,7 @@ struct remote_call {
     struct message message;
     struct file_service *service;
     uint64_t node;
+    const char *fetched_id; /* set instead of a request */
     const char *path;
     const ProtobufCMessage *request;
     const ProtobufCMessageDescriptor *type; /* of the answer */
@@ -46,15 +47,23 @@ static void file_remote_refused(struct message *self)
     completion_signal(&CONTAINER_OF(self, struct remote_call, message)->done);
 }
 
+static void file_remote_fetched(int rc, void *arg)
+{
+    struct remote_call *c = arg;
+    c->rc = rc;
+    completion_signal(&c->done);
+}
+
 static void file_remote_arrived(struct message *self, void *owner)
 {
     struct remote_call *c = CONTAINER_OF(self, struct remote_call, message);
     struct links *links = *c->service->links;
     (void)owner;
-    if (links)
+    if (links && !c->fetched_id)
         links_call(links, c->node, c->path, c->request, FILE_REMOTE_MS, file_remote_answered,
                    c);
-    else
+    else if (!links || file_service_fetch(c->service, span_text(c->fetched_id),
+                                          file_remote_fetched, c) < 0)
         file_remote_refused(self);
 }
 
@@ -117,6 +126,12 @@ int file_remote_read(struct file_service *service, uint64_t node, const char *id
         return ERR_PROTOCOL;
     strbuf_add(ret_bytes, span_of(piece->data.data, piece->data.len));
     return 0;
+}
+
+int file_remote_fetch(struct file_service *service, const char *id)
+{
+    struct remote_call c = {.service = service, .fetched_id = id};
+    return file_remote_wait(&c);
 }
 
 int file_remote_copy(struct file_service *service, uint64_t node, const char *id,

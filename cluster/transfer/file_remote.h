@@ -21,6 +21,9 @@ int file_remote_read(struct file_service *service, uint64_t node, const char *id
                      uint64_t offset, struct file_store_label *ret_label,
                      struct strbuf *ret_bytes);
 
+/* Replaces a missing or damaged local file from any node. Errors: see file_pull.h. */
+int file_remote_fetch(struct file_service *service, const char *id);
+
 /* Makes that node fetch a copy of a local file. */
 int file_remote_copy(struct file_service *service, uint64_t node, const char *id,
                      const struct file_store_label *label);

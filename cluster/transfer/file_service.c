@@ -6,12 +6,14 @@
 #include <uv.h>
 
 #include "base/event/loop.h"
+#include "base/sys/log.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/ha/node_view.h"
 #include "cluster/link/link_context.h"
 #include "cluster/link/links.h"
+#include "cluster/transfer/file_mark.h"
 #include "proto/rpc/rpc_call.h"
 
 /* ---- File placement ---------------------------------------------------------------------- */
@@ -62,13 +64,18 @@ Link__FileLabel file_service_pack_label(char *id, const struct file_store_label 
     m.created_us = label->created_us;
     m.origin = label->origin;
     m.type = UNCONST(label->type);
+    m.has_checksum = label->has_checksum;
+    m.checksum = label->checksum;
     return m;
 }
 
 int file_service_label(const Link__FileLabel *m, struct file_store_label *ret_label)
 {
-    struct file_store_label label = {
-        .size = m->size, .created_us = m->created_us, .origin = m->origin};
+    struct file_store_label label = {.size = m->size,
+                                     .created_us = m->created_us,
+                                     .origin = m->origin,
+                                     .has_checksum = m->has_checksum,
+                                     .checksum = m->checksum};
     const size_t size = strlen(m->type);
     if (m->size == 0 || size >= sizeof(label.type))
         return ERR_PROTOCOL;
@@ -91,6 +98,14 @@ void file_service_read_node(struct file_pull_shared *shared, uint64_t node,
         links_call(links, node, FILE_SERVICE_READ, request, FILE_PULL_PIECE_MS, done, arg);
     else
         done(&(struct node_call_answer){.status = RPC_STATUS_UNAVAILABLE}, arg);
+}
+
+int file_service_fetch(struct file_service *service, struct span id, file_pull_done_fn done,
+                       void *arg)
+{
+    uint64_t nodes[FILE_PULL_SOURCES_MAX];
+    const size_t count = file_service_nodes(service, id, nodes);
+    return file_pull_start(&service->pulls, id, nodes, count, done, arg);
 }
 
 static void ask_returned(struct message *self, void *owner)
@@ -121,6 +136,21 @@ static void ask_fetched(int rc, void *arg)
     ask_answer(arg, rc);
 }
 
+static void ask_mark(uv_work_t *work)
+{
+    const struct file_service_ask *ask = CONTAINER_OF(work, struct file_service_ask, work);
+    const int rc = file_mark_set(ask->service->pulls.data_dir, FILE_MARK_SINGLE,
+                                 span_of(ask->id, sizeof(ask->id)));
+    if (rc < 0)
+        log_warn("files: cannot record that an upload needs a second copy", LOG_RC(rc));
+}
+
+static void ask_marked(uv_work_t *work, int status)
+{
+    (void)status;
+    ask_answer(CONTAINER_OF(work, struct file_service_ask, work), ERR_NOT_FOUND);
+}
+
 static void ask_share(struct file_service_ask *ask);
 
 static void ask_shared(const struct node_call_answer *answer, void *arg)
@@ -141,7 +171,11 @@ static void ask_share(struct file_service_ask *ask)
     struct links *links = *ask->service->links;
     char id[FILE_STORE_ID_SIZE + 1] = "";
     if (!links || ask->node_at == ask->node_count) {
-        ask_answer(ask, ERR_NOT_FOUND);
+        if (ask->service->view->row_count > 1) /* a node that joins gets its copies anyway */
+            (void)uv_queue_work(loop_uv(ask->service->pulls.loop), &ask->work, ask_mark,
+                                ask_marked);
+        else
+            ask_answer(ask, ERR_NOT_FOUND);
         return;
     }
     memcpy(id, ask->id, sizeof(ask->id));
@@ -155,14 +189,13 @@ static void ask_arrived(struct message *self, void *owner)
     struct file_service_ask *ask = CONTAINER_OF(self, struct file_service_ask, message);
     const struct span id = span_of(ask->id, sizeof(ask->id));
     (void)owner;
-    ask->node_at = 0;
-    ask->node_count = file_service_nodes(ask->service, id, ask->nodes);
     if (ask->op == FILE_SERVICE_SHARE) {
+        ask->node_at = 0;
+        ask->node_count = file_service_nodes(ask->service, id, ask->nodes);
         ask_share(ask);
         return;
     }
-    const int rc = file_pull_start(&ask->service->pulls, id, ask->nodes, ask->node_count,
-                                   ask_fetched, ask);
+    const int rc = file_service_fetch(ask->service, id, ask_fetched, ask);
     if (rc < 0)
         ask_answer(ask, rc);
 }
@@ -221,7 +254,8 @@ static void file_job_read(uv_work_t *work)
     if (job->rc < 0)
         return;
     char *buffer = strbuf_reserve(&job->piece, FILE_PULL_PIECE_SIZE);
-    const long size = file_store_read(fd, job->offset, buffer, FILE_PULL_PIECE_SIZE);
+    const long size = file_store_read(job->service->pulls.data_dir, span_text(job->id), fd,
+                                      job->offset, buffer, FILE_PULL_PIECE_SIZE);
     (void)close(fd);
     job->piece.size = size > 0 ? (size_t)size : 0;
     job->rc = size < 0 ? (int)size : 0;
@@ -308,10 +342,22 @@ static void file_job_copied(int rc, void *arg)
                             file_job_compared);
 }
 
+/* Asks the caller first. One that cannot replace its damaged copy relies on the others. */
+static int file_job_pull(struct file_job *job)
+{
+    uint64_t nodes[FILE_PULL_SOURCES_MAX + 1] = {job->call->caller.node_id};
+    const struct span id = span_text(job->id);
+    const size_t others = file_service_nodes(job->service, id, nodes + 1);
+    size_t count = 1;
+    for (size_t i = 1; i <= others; i++)
+        if (nodes[i] != nodes[0])
+            nodes[count++] = nodes[i];
+    return file_pull_start(&job->service->pulls, id, nodes, count, file_job_copied, job);
+}
+
 static void file_job_compared(uv_work_t *work, int status)
 {
     struct file_job *job = CONTAINER_OF(work, struct file_job, work);
-    const uint64_t caller = job->call->caller.node_id;
     (void)status;
     if (job->rc == 0) {
         const Link__FileCopied copied = LINK__FILE_COPIED__INIT;
@@ -321,9 +367,8 @@ static void file_job_compared(uv_work_t *work, int status)
     }
     if (job->rc == ERR_NOT_FOUND && job->is_pulled)
         job->rc = ERR_EXISTS; /* another upload with this id is being written */
-    else if (job->rc == ERR_NOT_FOUND)
-        job->rc = file_pull_start(&job->service->pulls, span_text(job->id), &caller, 1,
-                                  file_job_copied, job);
+    else if (job->rc == ERR_NOT_FOUND || (job->rc == ERR_CORRUPT && !job->is_pulled))
+        job->rc = file_job_pull(job);
     if (job->rc < 0)
         file_job_fail(job);
 }

@@ -13,6 +13,7 @@
 #pragma once
 
 #include <stdint.h>
+#include <uv.h>
 
 #include "base/event/mailbox.h"
 #include "base/util/span.h"
@@ -39,7 +40,7 @@ struct file_service {
 enum file_service_op {
     FILE_SERVICE_FETCH, /* get a local copy; ERR_NOT_FOUND: no reachable node has it */
     /* Copy the file to another node. ERR_EXISTS: that node has a different file with this id.
-     * ERR_NOT_FOUND: there is no node to copy it to. */
+     * ERR_NOT_FOUND: there is no node to copy it to; upload_repair.h does it later. */
     FILE_SERVICE_SHARE,
 };
 
@@ -53,12 +54,17 @@ struct file_service_ask {
     void (*answered)(struct file_service_ask *ask, void *owner); /* on home, once */
 
     int rc;
+    uv_work_t work;
     struct file_service *service;
     uint64_t nodes[FILE_PULL_SOURCES_MAX]; /* left to ask */
     size_t node_count, node_at;
 };
 
 void file_service_ask(struct file_service *service, struct file_service_ask *ask);
+
+/* file_pull_start() from the reachable nodes. */
+int file_service_fetch(struct file_service *service, struct span id, file_pull_done_fn done,
+                       void *arg);
 
 void file_service_read_node(struct file_pull_shared *shared, uint64_t node,
                             const ProtobufCMessage *request, node_call_done_fn done, void *arg);

@@ -160,9 +160,9 @@ static void uploads_open(uv_work_t *work)
     if (job->rc < 0)
         return;
     if (!job->is_copy && job->offset < job->label.size) {
-        const long size =
-            file_store_read(fd, job->offset, strbuf_reserve(&job->piece, FILE_PULL_PIECE_SIZE),
-                            FILE_PULL_PIECE_SIZE);
+        const long size = file_store_read(
+            job->uploads->place->data_dir, span_text(job->id), fd, job->offset,
+            strbuf_reserve(&job->piece, FILE_PULL_PIECE_SIZE), FILE_PULL_PIECE_SIZE);
         job->piece.size = size > 0 ? (size_t)size : 0;
         job->rc = size < 0 ? (int)size : 0;
     }
@@ -205,7 +205,7 @@ static void uploads_look_further(struct uploads_job *job)
 {
     struct peering_uploads *uploads = job->uploads;
     const uint64_t caller = job->call->caller.node_id;
-    int rc = job->fetch_rc < 0 ? job->fetch_rc : ERR_NOT_FOUND;
+    int rc = job->fetch_rc < 0 ? job->fetch_rc : job->rc;
 
     if (job->looked == UPLOADS_THIS_NODE && uploads->place->file_service) {
         job->looked = UPLOADS_THIS_CLUSTER;
@@ -226,7 +226,7 @@ static void uploads_opened(uv_work_t *work, int status)
     struct uploads_job *job = CONTAINER_OF(work, struct uploads_job, work);
     (void)status;
 
-    if (job->rc == ERR_NOT_FOUND)
+    if (job->rc == ERR_NOT_FOUND || job->rc == ERR_CORRUPT)
         uploads_look_further(job);
     else if (job->rc == 0 && job->is_copy && !file_store_is_same(&job->label, &job->wanted))
         uploads_end(job, ERR_EXISTS);

@@ -31,8 +31,9 @@ struct damage *damage_new(const char *directory)
     strbuf_add_text(&d->directory, directory);
     strbuf_printf(&d->marker, "%s/DAMAGED", directory);
     rwlock_init(&d->lock);
-    d->found_files = metric_counter("store_damaged_files_total",
-                                    "Damaged database files that this node has found.");
+    d->found_files =
+        metric_counter("store_damaged_files_total",
+                       "Damaged database files and uploads that this node has found.");
     return d;
 }
 

@@ -10,13 +10,13 @@ from wire import show
 NS = "urn:xmpp:http:upload:0"
 
 
-def transfer(node, method, url, body=None):
+def transfer(node, method, url, body=None, **fields):
     context = ssl.create_default_context(cafile=str(node.pki / "ca.pem"))
     context.check_hostname = False
     connection = http.client.HTTPSConnection(node.address, 5443, context=context, timeout=60)
     parts = urllib.parse.urlsplit(url)
     connection.request(method, parts.path + ("?" + parts.query if parts.query else ""), body,
-                       {"content-type": "text/plain"} if body else {})
+                       {"content-type": "text/plain"} if body else fields)
     answer = connection.getresponse()
     content = answer.read()
     connection.close()
@@ -38,6 +38,12 @@ def upload(node, wire, data):
     status, content = transfer(node, "PUT", put, data)
     expect(status == 201, status, content)
     return get
+
+
+def stored(node, url, folder=None):
+    """The path of the node's copy, or of its entry in a list such as "damaged"."""
+    name = urllib.parse.urlsplit(url).path.split("/")[2]
+    return node.folder / "data/uploads" / (folder or name[:2]) / name
 
 
 def expect_downloads(node, files):

@@ -11,6 +11,7 @@
 #include "cluster/services/backup/upload_census.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/transfer/file_label.h"
 #include "cluster/transfer/file_remote.h"
 
 enum {
@@ -57,7 +58,9 @@ static int upload_read_local(struct upload_reader *in)
     if (rc < 0)
         return rc;
     char *buffer = strbuf_reserve(&in->content, UPLOADS_READ_SIZE);
-    const long size = file_store_read(in->fd, in->offset, buffer, UPLOADS_READ_SIZE);
+    const long size =
+        file_store_read(in->census->services->node->data_dir, span_text(in->copy->id), in->fd,
+                        in->offset, buffer, UPLOADS_READ_SIZE);
     in->content.size = size > 0 ? (size_t)size : 0;
     return size > 0 ? 0 : ERR_CORRUPT;
 }
@@ -80,7 +83,7 @@ static int upload_read(struct span *ret_bytes, void *arg)
     if (in->rc < 0)
         return in->rc;
     if (in->offset == 0)
-        file_store_label_write(&in->label, &in->bytes);
+        file_label_write(&in->label, &in->bytes);
     strbuf_add(&in->bytes, strbuf_span(&in->content));
     in->offset += in->content.size;
     *ret_bytes = strbuf_span(&in->bytes);

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Gives uploaded files their second copy after a restore or the loss of a node. Whenever the
- * set of full nodes has changed and all are up, each node compares its files with theirs, and
- * has those copied that it holds alone. DATA/uploads/.members records the set that was done
- * last. */
+/* Works through this node's lists of uploads that need repair (file_mark.h): it fetches damaged
+ * files again, has single ones copied, and adds missing checksums. A list is tried when it or
+ * the set of reachable nodes changes, and otherwise with a backoff. `check disk` reports the
+ * lists.
+ *
+ * Only when the set of full nodes has changed, a survey compares all files with those of the
+ * other nodes, to find those that this node holds alone. DATA/uploads/.members records the set
+ * that was surveyed last. */
 #pragma once
 
 #include "cluster/services/core/services_module.h"

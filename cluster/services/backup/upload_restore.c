@@ -9,7 +9,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
-#include "cluster/transfer/file_store.h"
+#include "cluster/transfer/file_label.h"
 #include "presenced/admin/v1/backup_schedule.pb-c.h"
 
 /* While call is set, the pool's thread owns the rest. */
@@ -32,14 +32,14 @@ static int upload_restore_begin(struct upload_restore *u, struct span bytes)
     struct file_store_label label;
     const struct span id = span_text(u->chunk->id);
     file_store_drop(&u->draft);
-    if (bytes.size < FILE_STORE_LABEL_SIZE || file_store_label_read(bytes, &label) < 0 ||
+    if (bytes.size < FILE_STORE_LABEL_SIZE || file_label_read(bytes, &label) < 0 ||
         label.size > INT64_MAX)
         return ERR_INVALID;
     file_store_remove_all(u->data_dir, id); /* what an interrupted restore has left */
     memcpy(u->id, u->chunk->id, sizeof(u->id));
     u->offset = FILE_STORE_LABEL_SIZE;
     u->size = FILE_STORE_LABEL_SIZE + label.size;
-    return file_store_create(u->data_dir, id, &label, &u->draft);
+    return file_store_create_copy(u->data_dir, id, &label, &u->draft);
 }
 
 static int upload_restore_write(struct upload_restore *u)

@@ -36,8 +36,8 @@
  *     begin -> open -> opened -> record -> head -> read -> sent -> drained -> read -> ... ->
  * end
  *
- * A file that is missing on this node is fetched from another, or else from a peer cluster, and
- * then opened again. */
+ * A file that is missing or damaged on this node is fetched from another, or else from a peer
+ * cluster, and then opened again, also in the middle of a response. */
 struct upload_get {
     uv_work_t work;
     struct file_service_ask ask;
@@ -88,9 +88,20 @@ static void get_read(uv_work_t *work)
 {
     struct upload_get *g = CONTAINER_OF(work, struct upload_get, work);
     const size_t size = MIN(g->left, UPLOAD_GET_PIECE_SIZE);
-    const long got = file_store_read(g->fd, g->from, strbuf_reserve(&g->piece, size), size);
+    const long got = file_store_read(g->place->data_dir, span_of(g->id, sizeof(g->id)), g->fd,
+                                     g->from, strbuf_reserve(&g->piece, size), size);
     g->piece.size = got > 0 ? (size_t)got : 0;
-    g->rc = got == (long)size ? 0 : ERR_STORAGE;
+    g->rc = got == (long)size ? 0 : got < 0 ? (int)got : ERR_STORAGE;
+}
+
+static bool get_fetch(struct upload_get *g);
+
+/* The headers are sent, so only an abort can report an error. */
+static void get_abort(struct upload_get *g)
+{
+    g->is_working = false;
+    log_error("upload: a file cannot be read", LOG_RC(g->rc));
+    bytestream_abort(g->c->stream);
 }
 
 static void get_sent(uv_work_t *work, int status)
@@ -102,9 +113,10 @@ static void get_sent(uv_work_t *work, int status)
         get_free(g);
         return;
     }
-    if (g->rc < 0) { /* the headers are sent, so only an abort can report it */
-        log_error("upload: a file cannot be read", LOG_RC(g->rc));
-        bytestream_abort(g->c->stream);
+    if (g->rc < 0) {
+        g->is_working = true;
+        if (g->rc != ERR_CORRUPT || !get_fetch(g))
+            get_abort(g);
         return;
     }
     g->from += g->piece.size;
@@ -257,8 +269,21 @@ static bool get_is_expired(const struct upload_get *g)
 static void get_open(uv_work_t *work)
 {
     struct upload_get *g = CONTAINER_OF(work, struct upload_get, work);
-    g->rc =
-        file_store_open(g->place->data_dir, span_of(g->id, sizeof(g->id)), &g->label, &g->fd);
+    const struct span id = span_of(g->id, sizeof(g->id));
+    struct file_store_label label = {0};
+    char first = 0;
+    if (g->fd >= 0)
+        (void)close(g->fd);
+    g->fd = -1;
+    g->rc = file_store_open(g->place->data_dir, id, &label, &g->fd);
+    if (g->rc == 0 && g->is_read && !file_store_is_same(&label, &g->label))
+        g->rc = ERR_EXISTS;
+    if (g->rc < 0 || g->is_read)
+        return;
+    g->label = label;
+    /* Damage in the first block, which is all of most files, can still get an error status. */
+    if (file_store_read(g->place->data_dir, id, g->fd, 0, &first, 1) == ERR_CORRUPT)
+        g->rc = ERR_CORRUPT;
 }
 
 static void get_opened(uv_work_t *work, int status);
@@ -307,15 +332,24 @@ static void get_opened(uv_work_t *work, int status)
         get_free(g);
         return;
     }
-    if (g->rc == ERR_NOT_FOUND && get_fetch(g))
+    if ((g->rc == ERR_NOT_FOUND || g->rc == ERR_CORRUPT) && get_fetch(g))
         return;
+    if (g->is_read) {
+        g->is_working = false;
+        if (g->rc < 0)
+            get_abort(g);
+        else
+            upload_get_drained(g);
+        return;
+    }
     if (g->rc == 0 && get_is_expired(g))
         g->rc = ERR_NOT_FOUND;
     if (g->rc < 0) {
         const int http = g->is_unsure ? 503 : g->rc == ERR_NOT_FOUND ? 404 : 500;
         upload_reply(get_end(g), http,
-                     http == 503 ? SPAN("Try again in a moment.\n")
-                                 : SPAN("The file does not exist or has expired.\n"));
+                     http == 503   ? SPAN("Try again in a moment.\n")
+                     : http == 500 ? SPAN("The file is damaged or cannot be read.\n")
+                                   : SPAN("The file does not exist or has expired.\n"));
         return;
     }
     get_record(g);

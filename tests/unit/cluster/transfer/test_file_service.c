@@ -55,7 +55,8 @@ static int has(const struct clusterworld *w, size_t at)
     int fd = -1;
     if (file_store_open(w->nodes[at].dir.path, SPAN(ID), &label, &fd) < 0)
         return -1;
-    assert_int_equal(file_store_read(fd, FILE_SIZE - 1, &last, 1), 1);
+    assert_int_equal(
+        file_store_read(w->nodes[at].dir.path, SPAN(ID), fd, FILE_SIZE - 1, &last, 1), 1);
     (void)close(fd);
     return last;
 }
@@ -75,8 +76,8 @@ static void open_three(struct clusterworld *w)
 
 static void files_are_replicated_and_ids_are_unique(void **state)
 {
-    const struct file_store_label first = {FILE_SIZE, 1000, 1, "text/plain"};
-    const struct file_store_label second = {FILE_SIZE, 1000, 2, "text/plain"};
+    const struct file_store_label first = {FILE_SIZE, 1000, 1, "text/plain", false, 0};
+    const struct file_store_label second = {FILE_SIZE, 1000, 2, "text/plain", false, 0};
     struct clusterworld w;
     (void)state;
     open_three(&w);
@@ -123,7 +124,7 @@ static void call_remote(void *arg)
 static void a_thread_lists_copies_and_reads(void **state)
 {
     const int expected[] = {0, ERR_NOT_FOUND, 0, 0, 0};
-    struct remote_calls c = {.label = {FILE_SIZE, 1000, 7, "text/plain"}};
+    struct remote_calls c = {.label = {FILE_SIZE, 1000, 7, "text/plain", false, 0}};
     struct replica_status other;
     struct clusterworld w;
     uv_thread_t thread;

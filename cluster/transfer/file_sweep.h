@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Deletes expired uploads (file_store.h). Blocks on the disk. Threads: any. */
+#pragma once
+
+#include "cluster/transfer/file_store.h"
+
+struct file_sweep_expiry {
+    uint64_t before_us;                         /* files uploaded before it; 0: none */
+    uint64_t drafts_before_us;                  /* drafts not written to since */
+    bool (*is_kept)(struct span id, void *arg); /* spares a file; may be NULL */
+    void *arg;
+};
+/* Removes what has expired. Returns the number of files. Without a verified label, a file's
+ * modification time must have expired too. */
+uint64_t file_sweep_run(const char *data_dir, const struct file_sweep_expiry *expiry);
