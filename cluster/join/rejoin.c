@@ -6,9 +6,9 @@
 #include "base/event/loop.h"
 #include "base/net/tls_context.h"
 #include "base/util/err.h"
-#include "cluster/cluster.h"
 #include "cluster/ha/member_cache.h"
 #include "cluster/join/join_server.h"
+#include "cluster/link/cluster_types.h"
 
 enum {
     REJOIN_PAUSE_MS = 500,

@@ -27,6 +27,10 @@ LIMIT_S = 60
 ERROR_S = 10  # by which a date may be off
 
 
+def utc_text(from_now_s):
+    return f"{datetime.fromtimestamp(time.time() + from_now_s, timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
+
+
 class Chat:
     """Remembers when each message was really sent."""
 
@@ -53,8 +57,7 @@ class Chat:
                 if not began - ERROR_S <= dates[text] <= ended + late_s]
 
     def expect_found_today(self, node):
-        start, end = (f"{datetime.fromtimestamp(time.time() + s, timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
-                      for s in (-3600, 3600))
+        start, end = utc_text(-3600), utc_text(3600)
         reader = signed_in(node, "bob", has_presence=False)
         for more in ({}, {"with": bare("alice")}):
             found = texts(query(reader, fields={"start": start, "end": end, **more}))
@@ -175,13 +178,14 @@ def a_start_with_a_wrong_clock_deletes_nothing_and_is_repaired():
         expect("deploy" in node.ctl("apitoken", "list").stdout)
         expect("archive.days" in node.ctl("audit").stdout)
         node.ctl("node", "token")
-        wait_for("audit record", lambda: "join token" in node.ctl("audit", "--since", "1h", "--until",
-                 f"{datetime.fromtimestamp(time.time() + 60, timezone.utc):%Y-%m-%dT%H:%M:%SZ}").stdout)
+        wait_for("audit record", lambda: "join token" in node.ctl(
+            "audit", "--since", "1h", "--until", utc_text(60)).stdout)
 
 
 @case
 def a_restore_with_a_wrong_clock_deletes_nothing():
-    with contextlib.closing(Server()) as original, contextlib.closing(Server(has_clock=True)) as node:
+    with (contextlib.closing(Server()) as original,
+          contextlib.closing(Server(has_clock=True)) as node):
         original.start().ctl("setting", "set", "archive.days", 90)
         backup = (original.folder / "backup", "--passphrase-file", original.folder / "passphrase")
         backup[2].write_text("correct horse battery staple\n")

@@ -30,7 +30,8 @@ def query(wire, to=None, fields=None, paging=""):
         if result is not None and result.get("queryid") == number:
             messages.append(result.find(".//" + CLIENT + "message"))
             stamp = result.find(".//{urn:xmpp:delay}delay").get("stamp")
-            dates[messages[-1].findtext(CLIENT + "body")] = datetime.fromisoformat(stamp).timestamp()
+            text = messages[-1].findtext(CLIENT + "body")
+            dates[text] = datetime.fromisoformat(stamp).timestamp()
         return element.get("id") == number
 
     reply = wire.until(is_reply)
