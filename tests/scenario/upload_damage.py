@@ -3,8 +3,10 @@
 """A damaged upload is never served and is replaced from another node. Every upload gets a
 checksum and a second copy."""
 import contextlib
+import json
 import os
 import pathlib
+import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
@@ -12,12 +14,13 @@ import cases
 from cases import case, expect, wait_for
 from damage import flip_bit
 from released import RELEASE_0_3_0, released_build
-from server import Cluster
+from server import Cluster, Server
 from uploads import expect_downloads, slot, stored, transfer, upload
 from wire import signed_in
 
 LIMIT_S = 90
 LABEL_SIZE = 256
+ROOMY_MIB, FULL_MIB = 8192, 1800  # uploads leave twice the reserve of 1 GiB
 shared = []
 
 
@@ -53,6 +56,10 @@ def is_intact(node, url, data):
         return (content[LABEL_SIZE:] == data and content[244:248] == b"CRC1"
                 and not stored(node, url, "damaged").exists())
     return False
+
+
+def resize_disk(node, mib):
+    subprocess.run(["mount", "-o", f"remount,size={mib}m", node.folder / "data"], check=True)
 
 
 def check(node):
@@ -97,6 +104,24 @@ def the_scrub_finds_damage():
 
 
 @case
+def a_backup_takes_the_intact_copy():
+    nodes = cluster().nodes
+    url, data = put(nodes[0], 1_000_000)
+    flip_bit(stored(nodes[0], url), 0.9)
+    target, secret = nodes[0].folder / "backups", nodes[0].folder / "passphrase"
+    target.mkdir()
+    secret.write_text("correct horse\n")
+    nodes[0].ctl("backupschedule", "add", "nightly", "--target", target, "--passphrase-file",
+                 secret, "--enabled", "false")
+    expect(json.loads(nodes[0].ctl("backup", "run", "-o", "json").stdout)["backup"])
+    nodes[0].insist("backupschedule", "remove", "nightly", "--yes")
+    with contextlib.closing(Server(name="fresh")) as fresh:
+        fresh.start_blank()
+        fresh.ctl("cluster", "restore", target, "--passphrase-file", secret)
+        expect(is_intact(fresh, url, data), "the backup has the damage, or no checksum")
+
+
+@case
 def a_file_without_an_intact_copy_fails_the_check():
     nodes = cluster().nodes
     url, data = put(nodes[0], 1000)
@@ -131,6 +156,27 @@ def the_second_copy_follows_a_restart_while_a_third_node_is_down():
     wait_for("the second copy", lambda: is_intact(second, url, data), LIMIT_S)
     wait_for("the end of the warning", lambda: not stored(first, url, "single").exists(), LIMIT_S)
     third.start()
+
+
+@case
+def full_nodes_delay_the_second_copy():
+    with contextlib.closing(Cluster(3, disk_mib=ROOMY_MIB)) as made:
+        first, second, third = made.nodes
+        first.add_users("alice")
+        made.wait_well(LIMIT_S)
+        resize_disk(second, FULL_MIB)
+        resize_disk(third, FULL_MIB)
+        url, data = put(first, 600_000)
+        expect(holders(made.nodes, url) == [first], "a full node took the file")
+        resize_disk(second, ROOMY_MIB)
+        wait_for("the second copy", lambda: is_intact(second, url, data), LIMIT_S)
+
+        resize_disk(second, FULL_MIB)
+        resize_disk(third, ROOMY_MIB)
+        flip_bit(stored(second, url))
+        second.ctl("diag", "scrub", second.name)
+        wait_for("a copy for the damaged one", lambda: is_intact(third, url, data), LIMIT_S)
+        expect(stored(second, url, "damaged").exists(), "the damaged copy was deleted")
 
 
 @case
