@@ -77,10 +77,3 @@ void cluster_post(struct cluster *c, struct cluster_post *p);
 /* Joins this node, which must not be in a cluster, to the given one. joined() is called when
  * its credentials are on disk; the log and the state then arrive over the links. */
 void cluster_join(struct cluster *c, struct cluster_join *join);
-static inline void cluster_join_done(struct cluster_join *join)
-{
-    join_token_done(&join->token);
-    strbuf_done(&join->domain);
-    strbuf_done(&join->why);
-    strbuf_done(&join->hint);
-}

@@ -94,8 +94,11 @@ bool admin_health_ready(struct services_context *services, struct span only, str
     readiness_add_raft(&r, &status);
     readiness_add(&r, "cluster", services_context_is_initialised(services),
                   "cluster init has not been run");
-    readiness_add(&r, "disk", status.disk_free >= free_space_floor(status.free_space_min),
-                  "the disk is full");
+    readiness_add(&r, "disk",
+                  status.disk_free >= (span_is_none(only)
+                                           ? free_space_floor(status.free_space_min)
+                                           : status.free_space_min),
+                  "the disk is nearly full");
 
     CLEANUP(cluster_nodes_release)
     struct cluster_nodes *known = cluster_nodes(services->cluster);

@@ -109,3 +109,11 @@ struct cluster_join {
     int status;                      /* the member's enum rpc_status */
     struct strbuf domain, why, hint; /* released by cluster_join_done() */
 };
+
+static inline void cluster_join_done(struct cluster_join *join)
+{
+    join_token_done(&join->token);
+    strbuf_done(&join->domain);
+    strbuf_done(&join->why);
+    strbuf_done(&join->hint);
+}

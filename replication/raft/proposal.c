@@ -15,7 +15,8 @@ static bool proposal_is_user_data(const Store__Command *c)
          c->body_case == STORE__COMMAND__BODY_ITEMS_CHANGE && i < c->items_change->n_steps; i++)
         if (c->items_change->steps[i]->kind == STORE__ITEM_STEP__KIND__PUBLISH)
             return true;
-    return c->body_case == STORE__COMMAND__BODY_MESSAGE_PUT ||
+    /* A spooled message was acknowledged, and needs its other copies. */
+    return (c->body_case == STORE__COMMAND__BODY_MESSAGE_PUT && !c->message_put->spooled) ||
            c->body_case == STORE__COMMAND__BODY_UPLOAD_GRANT ||
            c->body_case == STORE__COMMAND__BODY_PROBE_CHANGE;
 }

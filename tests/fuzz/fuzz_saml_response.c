@@ -12,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    const struct saml_response_terms terms = {"idp", "sp", "acs", "_1", "uid", 2000, 60};
+    const struct saml_response_terms terms = {"idp", "sp", "acs", "_1", "uid", 2000, 60, 0};
     const struct span bytes = span_of(data, size);
     CLEANUP(arena_done) struct arena arena = {0};
     struct sso_claims response = {0}, assertion = {0};

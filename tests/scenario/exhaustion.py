@@ -6,6 +6,7 @@ import pathlib
 import resource
 import ssl
 import sys
+import urllib.error
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
@@ -23,11 +24,15 @@ LIMIT_S = 60
 IN_RESERVE = 'node_impaired{reason="disk_reserve"}'
 
 
-def is_ready(node):
+def is_ready(node, part=""):
     context = ssl.create_default_context(cafile=node.pki / "ca.pem")
-    with urllib.request.urlopen(f"https://{node.address}:{ADMIN_PORT}/readyz",
-                                context=context, timeout=LIMIT_S) as answer:
-        return answer.status == 200
+    try:
+        with urllib.request.urlopen(f"https://{node.address}:{ADMIN_PORT}/readyz{part}",
+                                    context=context, timeout=LIMIT_S):
+            return True
+    except urllib.error.HTTPError as error:
+        expect(error.code == 503, error)
+        return False
 
 
 @case
@@ -46,6 +51,7 @@ def all_disks_reach_their_reserve():
             n.get("isDown") for n in cluster.status()["nodes"]), LIMIT_S)
         leader, (follower, _) = cluster.leader(), cluster.followers()
         expect(metric(leader, "store_disk_reserve_bytes") == 1e9 and is_ready(follower))
+        expect(not is_ready(follower, "/disk"))
         says(leader.ctl("check", "disk", may_fail=True), DEGRADED, "replication.disk_reserve")
 
         alice, bob = online(leader, "alice", "a"), online(follower, "bob", "b")

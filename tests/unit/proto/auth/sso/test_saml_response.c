@@ -44,7 +44,7 @@ static void assertions_are_checked(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         const struct saml_response_terms terms = {"idp", "sp",          "acs", "_1",
-                                                  "uid", rows[i].now_s, 60};
+                                                  "uid", rows[i].now_s, 60,    0};
         const char *at = strstr(good_assertion, rows[i].from);
         CLEANUP(strbuf_done) struct strbuf text = {0};
         struct sso_claims claims = {0};
@@ -58,9 +58,22 @@ static void assertions_are_checked(void **state)
     }
 }
 
+/* As after a pause of a single node's virtual machine, and after a jump. */
+static void a_later_system_clock_refuses_nothing(void **state)
+{
+    static const int64_t times_s[][2] = {{1, 2000}, {2000, 2000000000}};
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(times_s); i++) {
+        const struct saml_response_terms terms = {"idp", "sp",          "acs", "_1",
+                                                  "uid", times_s[i][0], 60,    times_s[i][1]};
+        struct sso_claims claims = {0};
+        assert_true(saml_response_read_assertion(span_text(good_assertion), &terms, &claims));
+    }
+}
+
 static void the_name_id_can_name_the_user(void **state)
 {
-    const struct saml_response_terms terms = {"idp", "sp", "acs", "_1", "NameID", 2000, 0};
+    const struct saml_response_terms terms = {"idp", "sp", "acs", "_1", "NameID", 2000, 0, 0};
     struct sso_claims claims = {0};
     (void)state;
     assert_true(saml_response_read_assertion(span_text(good_assertion), &terms, &claims));
@@ -72,6 +85,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(assertions_are_checked),
+        cmocka_unit_test(a_later_system_clock_refuses_nothing),
         cmocka_unit_test(the_name_id_can_name_the_user),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
