@@ -17,8 +17,8 @@ static inline void turnedwall_add_days(int days)
     atomic_fetch_add(&turnedwall_s, (int64_t)days * 24 * 3600);
 }
 
-/* These override the C library's functions. The asm labels avoid redeclaring them, which would
- * need their reserved parameter names. */
+/* This overrides the C library's function. The asm label avoids redeclaring it, which would
+ * need its reserved parameter names. */
 int turnedwall_gettime(clockid_t clock, struct timespec *ret_now) __asm__("clock_gettime");
 int turnedwall_gettime(clockid_t clock, struct timespec *ret_now)
 {
@@ -26,14 +26,4 @@ int turnedwall_gettime(clockid_t clock, struct timespec *ret_now)
     if (rc == 0 && clock == CLOCK_REALTIME)
         ret_now->tv_sec += (time_t)atomic_load(&turnedwall_s);
     return rc;
-}
-
-time_t turnedwall_time(time_t *ret_now) __asm__("time");
-time_t turnedwall_time(time_t *ret_now)
-{
-    struct timespec now;
-    (void)turnedwall_gettime(CLOCK_REALTIME, &now);
-    if (ret_now)
-        *ret_now = now.tv_sec;
-    return now.tv_sec;
 }
