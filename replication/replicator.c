@@ -56,11 +56,13 @@ void replicator_fail(struct replicator *r, int rc, const char *why)
     replicator_peer_refuse_reads(r, ERR_CLOSED);
 }
 
-void replicator_ask_turn(struct replicator *r)
+void replicator_fail_state(struct replicator *r, int rc, const char *what)
 {
-    if (!r->is_turn_asked)
-        r->io.turn(r->io.arg);
-    r->is_turn_asked = true;
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    if (!replicator_repair_is_needed(r))
+        replicator_fail(r, rc, what);
+    else if (!replicator_repair_await(r, what, &why))
+        replicator_fail(r, ERR_CORRUPT, why.data);
 }
 
 static void share(struct replicator *r)
@@ -175,7 +177,7 @@ static void apply_failed(struct replicator *r, int rc)
                           "log entry %" PRIu64 " (%s) cannot be applied: ", r->run.failed_index,
                           r->run.failed_kind);
         strbuf_add_text(&why, apply_fault(rc));
-        replicator_repair_or_fail(r, rc, why.data);
+        replicator_fail_state(r, rc, why.data);
         return;
     }
     (void)raftdb_mark_diverged(r->raftdb, r->run.diverged_index);
@@ -241,6 +243,36 @@ static void close_if_drained(struct replicator *r)
     r->io.closed(r->io.arg);
 }
 
+static void halted_turn(struct replicator *r)
+{
+    struct consensus_event transfer;
+    if (replicator_repair_hand_over(r, &transfer))
+        (void)replicator_step(r, &transfer);
+    consensus_release(r->consensus, r->apply_to);
+    if (!replicator_repair_is_overdue(r))
+        return;
+    replicator_answer_all(r, &r->own.waiting, ERR_NOT_LEADER);
+    replicator_peer_refuse_reads(r, ERR_NOT_LEADER);
+}
+
+static void time_turn(struct replicator *r)
+{
+    if (!replicator_time_turn(r, replicator_submit_can_take(r) && !r->is_closing))
+        return;
+    struct replicator_time_end end;
+    struct span entry;
+    struct consensus_event event = {.type = CONSENSUS_PROPOSED,
+                                    .now_ms = r->io.now_ms(r->io.arg),
+                                    .payloads = &entry,
+                                    .payload_count = 1};
+    event.block = replicator_time_record(r, &entry, &end);
+    if (event.block && replicator_step(r, &event) == 0)
+        r->time.end = end;
+    const uint64_t successor = replicator_time_hand_over(r);
+    if (successor != 0)
+        replicator_change(r, CONSENSUS_TRANSFER, successor, MEMBERSHIP_VOTER);
+}
+
 static void settle(struct replicator *r)
 {
     if (!r->is_failed) {
@@ -251,9 +283,9 @@ static void settle(struct replicator *r)
         replicator_log_turn(r);
         const bool is_news = replicator_progress_turn(r);
         if (replicator_repair_is_halted(r))
-            replicator_repair_turn(r);
+            halted_turn(r);
         else
-            replicator_time_turn(r);
+            time_turn(r);
         replicator_submit_turn(r);
         replicator_group_turn(r);
         replicator_peer_turn(r);
@@ -300,7 +332,7 @@ void replicator_written(struct replicator *r, int rc, uint64_t generation, uint6
 void replicator_flushed(struct replicator *r, int rc)
 {
     if (rc < 0)
-        replicator_repair_or_fail(r, rc, "cannot write to the state database");
+        replicator_fail_state(r, rc, "cannot write to the state database");
     replicator_compact_compact(r);
     settle(r);
 }

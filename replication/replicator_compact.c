@@ -78,7 +78,7 @@ void replicator_compact_compact(struct replicator *r)
                                                  .configuration = event.snapshot.configuration};
     int rc = statedb_flush_sync(r->statedb);
     if (rc < 0) {
-        replicator_repair_or_fail(r, rc, "cannot write a snapshot");
+        replicator_fail_state(r, rc, "cannot write a snapshot");
         return;
     }
     rc = raftdb_compact(r->raftdb, &snapshot);

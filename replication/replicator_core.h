@@ -127,13 +127,21 @@ struct replicator {
 
 /* Stops the store at the first write error; nothing more is acknowledged. */
 void replicator_fail(struct replicator *r, int rc, const char *why);
+/* After an error of the state database: halts applying if a repair may help, else fails. */
+void replicator_fail_state(struct replicator *r, int rc, const char *what);
 /* Passes one event to the core and executes its update. Returns the result of
  * consensus_step(). */
 int replicator_step(struct replicator *r, const struct consensus_event *event);
 void replicator_carry_out(struct replicator *r, const struct consensus_update *u);
-/* Schedules replicator_turn() after a change. */
-void replicator_ask_turn(struct replicator *r);
 void replicator_answer_all(struct replicator *r, struct proposal_queue *q, int rc);
+
+/* Schedules replicator_turn() after a change. */
+static inline void replicator_ask_turn(struct replicator *r)
+{
+    if (!r->is_turn_asked)
+        r->io.turn(r->io.arg);
+    r->is_turn_asked = true;
+}
 
 /* ---- replicator_boot.c: starting the core ------------------------------------------------ */
 
@@ -193,8 +201,14 @@ void replicator_group_done(struct replicator *r);
 
 /* Decides the time at the start, without sending anything. */
 void replicator_time_open(struct replicator *r);
-/* Updates the time when that is due. A leader records it, or hands over for its clock. */
-void replicator_time_turn(struct replicator *r);
+/* Updates the time when that is due. True if the leader must now call the next two. */
+bool replicator_time_turn(struct replicator *r, bool is_leading);
+/* Returns a consensus block with a TimeSet `entry`, or NULL if none is due. The caller stores
+ * `next` as the log's end once the entry is appended. */
+char *replicator_time_record(struct replicator *r, struct span *entry,
+                             struct replicator_time_end *next);
+/* The voter that should lead because this node's clock is wrong, or 0. */
+uint64_t replicator_time_hand_over(struct replicator *r);
 uint64_t replicator_time_wake_ms(const struct replicator *r);
 void replicator_time_received(struct replicator *r, uint64_t from,
                               const struct raft_rpc_clock *m);
@@ -230,13 +244,16 @@ bool replicator_install_is_under_way(const struct replicator *r);
 
 /* After the core has started. ERR_CORRUPT if there is neither a state nor another member. */
 int replicator_repair_start(struct replicator *r, struct strbuf *why);
-/* After an error of the state database: halts applying if a repair may help, else fails. */
-void replicator_repair_or_fail(struct replicator *r, int rc, const char *what);
+/* Halts applying until the state is repaired. False, with `why`, if there is no other member.
+ */
+bool replicator_repair_await(struct replicator *r, const char *what, struct strbuf *why);
 bool replicator_repair_is_needed(const struct replicator *r);
 /* While true, nothing is applied, flushed, compacted or submitted. */
 bool replicator_repair_is_halted(const struct replicator *r);
-/* Runs instead of those. */
-void replicator_repair_turn(struct replicator *r);
+/* Whether a halted leader must pass `transfer` to the core now. */
+bool replicator_repair_hand_over(struct replicator *r, struct consensus_event *transfer);
+/* Whether the node has been halted for so long that it refuses requests. */
+bool replicator_repair_is_overdue(const struct replicator *r);
 
 /* ---- replicator_compact.c: flushes and compaction ---------------------------------------- */
 

@@ -112,7 +112,7 @@ static void install_answer_own(struct replicator *r)
         r->io.answer(p, r->io.arg);
     }
     if (rc < 0)
-        replicator_repair_or_fail(r, rc, "cannot read the state database");
+        replicator_fail_state(r, rc, "cannot read the state database");
     strbuf_done(&key);
     strbuf_done(&value);
 }

@@ -11,7 +11,6 @@
  * record leaves the old state; after it, the next start moves the new one into place
  * (statedb_dir.h). */
 #include "base/sys/log.h"
-#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/replicator_core.h"
 #include "replication/state/statedb.h"
@@ -51,21 +50,20 @@ int replicator_repair_start(struct replicator *r, struct strbuf *why)
     return ERR_CORRUPT;
 }
 
-void replicator_repair_or_fail(struct replicator *r, int rc, const char *what)
+bool replicator_repair_await(struct replicator *r, const char *what, struct strbuf *why)
 {
-    CLEANUP(strbuf_done) struct strbuf why = {0};
-    if (!replicator_repair_is_needed(r)) {
-        replicator_fail(r, rc, what);
-    } else if (consensus_membership(r->consensus)->count <= 1) {
-        repair_explain(r, what, &why);
-        replicator_fail(r, ERR_CORRUPT, why.data);
-    } else if (!r->repair.is_blocked) {
+    if (consensus_membership(r->consensus)->count <= 1) {
+        repair_explain(r, what, why);
+        return false;
+    }
+    if (!r->repair.is_blocked) {
         log_error("store: no entry is applied until the state is repaired",
                   LOG_STR("why", what));
         r->repair.is_blocked = true;
         r->repair.since_ms = r->io.now_ms(r->io.arg);
         replicator_ask_turn(r);
     }
+    return true;
 }
 
 void replicator_repair(struct replicator *r, uint64_t source)
@@ -81,29 +79,24 @@ void replicator_repair(struct replicator *r, uint64_t source)
 }
 
 /* A leader decides from its state which nodes are down and which vote. */
-static void repair_hand_over(struct replicator *r, uint64_t now_ms)
+bool replicator_repair_hand_over(struct replicator *r, struct consensus_event *transfer)
 {
+    const uint64_t now_ms = r->io.now_ms(r->io.arg);
     const struct membership_member *source =
         membership_find(consensus_membership(r->consensus), r->repair.source);
     if (consensus_role(r->consensus) != CONSENSUS_LEADER ||
         !statedb_damage_is_replaceable(statedb_view(r->statedb)) ||
         now_ms < r->repair.handover_ms)
-        return;
-    const struct consensus_event event = {
+        return false;
+    *transfer = (struct consensus_event){
         .type = CONSENSUS_TRANSFER,
         .now_ms = now_ms,
         .member = source && source->role == MEMBERSHIP_VOTER ? source->id : 0};
     r->repair.handover_ms = now_ms + REPAIR_HANDOVER_MS;
-    (void)replicator_step(r, &event);
+    return true;
 }
 
-void replicator_repair_turn(struct replicator *r)
+bool replicator_repair_is_overdue(const struct replicator *r)
 {
-    const uint64_t now_ms = r->io.now_ms(r->io.arg);
-    repair_hand_over(r, now_ms);
-    consensus_release(r->consensus, r->apply_to);
-    if (now_ms - r->repair.since_ms < REPAIR_REFUSE_MS)
-        return;
-    replicator_answer_all(r, &r->own.waiting, ERR_NOT_LEADER);
-    replicator_peer_refuse_reads(r, ERR_NOT_LEADER);
+    return r->io.now_ms(r->io.arg) - r->repair.since_ms >= REPAIR_REFUSE_MS;
 }

@@ -92,7 +92,7 @@ static bool submit_supports_level(struct replicator *r)
     uint32_t level = 0;
     const int rc = read_node_level(statedb_view(r->statedb), &level);
     if (rc < 0)
-        replicator_repair_or_fail(r, rc, "cannot read the nodes from the state database");
+        replicator_fail_state(r, rc, "cannot read the nodes from the state database");
     else if (level > COMMAND_LEVEL)
         replicator_fail(r, ERR_FOREIGN, "all nodes have run a newer version of presenced");
     return rc >= 0 && !r->is_failed;
@@ -109,7 +109,7 @@ static void submit_up(struct replicator *r, uint64_t leader, uint64_t now_ms)
         return;
     const int rc = read_node(statedb_view(r->statedb), r->config->node_id, &row);
     if (rc < 0) {
-        replicator_repair_or_fail(r, rc, "cannot read this node's row from the state database");
+        replicator_fail_state(r, rc, "cannot read this node's row from the state database");
         return;
     }
     r->up_asked_ms = now_ms;

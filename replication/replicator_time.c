@@ -162,7 +162,8 @@ uint64_t replicator_time_stamp(struct replicator *r)
     return end->stamp_us;
 }
 
-static bool time_append(struct replicator *r, Store__TimeSet *set, uint64_t stamp_us)
+static char *time_format(const struct replicator *r, Store__TimeSet *set, uint64_t stamp_us,
+                         struct span *entry)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     const struct command_header header = {
@@ -170,18 +171,14 @@ static bool time_append(struct replicator *r, Store__TimeSet *set, uint64_t stam
     (void)command_format(&bytes, &header, STORE_COMMAND(TIME_SET, time_set, set));
     char *block = consensus_block_new(bytes.size);
     memcpy(block, bytes.data, bytes.size);
-    const struct span entry = span_of(block, bytes.size);
-    const struct consensus_event event = {.type = CONSENSUS_PROPOSED,
-                                          .now_ms = r->io.now_ms(r->io.arg),
-                                          .block = block,
-                                          .payloads = &entry,
-                                          .payload_count = 1};
-    return replicator_step(r, &event) == 0;
+    *entry = span_of(block, bytes.size);
+    return block;
 }
 
-/* Appends a TimeSet if the time has gone back, has become a guess or stopped being one, or has
+/* A TimeSet is due if the time has gone back, has become a guess or stopped being one, or has
  * not been in the log for long. */
-static void time_record(struct replicator *r)
+char *replicator_time_record(struct replicator *r, struct span *entry,
+                             struct replicator_time_end *next)
 {
     const struct trusted_time *t = &r->time.trusted;
     struct replicator_time_end *end = time_end(r);
@@ -202,27 +199,29 @@ static void time_record(struct replicator *r)
                                                         : 0;
     end->is_held = false;
     if (is_back && t->basis == TRUSTED_TIME_ESTIMATED)
-        return;
+        return NULL;
     if (end->is_recorded && !is_back && passed_us < TRUSTED_TIME_RECORD_US &&
         trusted_time_agree((int64_t)set.doubt_us, (int64_t)end->doubt_us))
-        return;
-    const uint64_t stamp_us = is_back ? now_us : MAX(now_us, end->stamp_us);
-    if (read_node_has_level(statedb_view(r->statedb), READ_TIME_LEVEL) &&
-        time_append(r, &set, stamp_us))
-        *end = (struct replicator_time_end){.term = end->term,
-                                            .stamp_us = stamp_us,
-                                            .doubt_us = set.doubt_us,
-                                            .offset_us = t->offset_us,
-                                            .is_recorded = true};
-    else /* as before the first NodeUp of a restored cluster */
-        end->is_held = end->is_recorded && set.doubt_us > end->doubt_us;
+        return NULL;
+    *next =
+        (struct replicator_time_end){.term = end->term,
+                                     .stamp_us = is_back ? now_us : MAX(now_us, end->stamp_us),
+                                     .doubt_us = set.doubt_us,
+                                     .offset_us = t->offset_us,
+                                     .is_recorded = true};
+    /* Until the entry is appended, as before the first NodeUp of a restored cluster. */
+    end->is_held = end->is_recorded && set.doubt_us > end->doubt_us;
+    return read_node_has_level(statedb_view(r->statedb), READ_TIME_LEVEL)
+               ? time_format(r, &set, next->stamp_us, entry)
+               : NULL;
 }
 
-static void time_hand_over(struct replicator *r, uint64_t now_ms)
+uint64_t replicator_time_hand_over(struct replicator *r)
 {
     const struct trusted_time *t = &r->time.trusted;
+    const uint64_t now_ms = r->io.now_ms(r->io.arg);
     if (!t->has_majority || trusted_time_agree(t->error_us, 0) || now_ms < r->time.transfer_ms)
-        return;
+        return 0;
     for (size_t i = 0; i < t->sample_count; i++) {
         const uint64_t node = t->samples[i].node;
         const struct membership_member *m =
@@ -230,22 +229,21 @@ static void time_hand_over(struct replicator *r, uint64_t now_ms)
         if (m && m->role == MEMBERSHIP_VOTER && trusted_time_may_lead(t, &t->samples[i]) &&
             consensus_match(r->consensus, node) >= consensus_commit(r->consensus)) {
             r->time.transfer_ms = now_ms + TIME_TRANSFER_MS;
-            replicator_change(r, CONSENSUS_TRANSFER, node, MEMBERSHIP_VOTER);
-            return;
+            return node;
         }
     }
+    return 0;
 }
 
-void replicator_time_turn(struct replicator *r)
+bool replicator_time_turn(struct replicator *r, bool is_leading)
 {
     struct replicator_time *t = &r->time;
     const uint64_t now_ms = r->io.now_ms(r->io.arg);
     const uint64_t leader = consensus_leader(r->consensus);
-    const bool is_leading = replicator_submit_can_take(r) && !r->is_closing;
     const bool is_new_term = is_leading && t->end.term != consensus_term(r->consensus);
     if (!r->io.steady_us || (now_ms < t->due_ms && leader == t->leader && !is_new_term &&
                              r->is_up == t->was_up && !r->run.has_new_time))
-        return;
+        return false;
 
     const struct trusted_time before = t->trusted;
     if (t->is_confirming) {
@@ -266,10 +264,7 @@ void replicator_time_turn(struct replicator *r)
     t->leader = leader;
     t->was_up = r->is_up;
     t->is_confirming = false;
-    if (is_leading && !replicator_time_is_awaited(r)) {
-        time_record(r);
-        time_hand_over(r, now_ms);
-    }
+    return is_leading && !replicator_time_is_awaited(r);
 }
 
 uint64_t replicator_time_wake_ms(const struct replicator *r)
