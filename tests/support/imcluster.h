@@ -23,7 +23,7 @@ struct imcluster {
     bool is_dead[IMCLUSTER_NODES];
     bool is_deaf[IMCLUSTER_NODES][IMCLUSTER_NODES]; /* [to][from]: silent loss */
     bool is_slow;          /* unicast posts wait for imcluster_hurry() */
-    bool is_upgrading;     /* the other nodes announce the previous command level */
+    bool is_upgrading;     /* the other nodes announce command level 1 */
     struct strbuf waiting; /* the delayed posts, in order */
 };
 
@@ -133,7 +133,7 @@ static inline void imcluster_make(struct imcluster *c)
         up.node_id = c->nodes[i].node_id;
         up.node_name = i == 1 ? (char *)"n2" : (char *)"n3";
         up.epoch = 1;
-        up.level = c->is_upgrading ? COMMAND_LEVEL - 1 : COMMAND_LEVEL;
+        up.level = c->is_upgrading ? 1 : COMMAND_LEVEL;
         up.boot_id = 7; /* so that the change feed reports it */
         imworld_commit(&c->nodes[0], STORE_COMMAND(NODE_UP, node_up, &up));
         c->nodes[i].host = &c->nodes[0];

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Fails when an object file exports a symbol that does not begin with the name of
 # its source file, or one that a library we link already exports.
+# The C library's time() is replaced on purpose (base/sys/monoclock.c), so it has a fixed name.
 # usage: check_names.sh OBJECT... -- LIBRARY...
 set -eu
 folder=$(mktemp -d)
@@ -20,6 +21,8 @@ awk -v ours="$ours" '$NF !~ /^__/ {
     print $NF >ours
     path = $0; sub(/:[^:]*$/, "", path)
     stem = path; sub(/.*\//, "", stem); sub(/\..*/, "", stem)
+    if (stem == "monoclock" && $NF == "time")
+        next
     if ($NF != stem && $NF != "main" && index($NF, stem "_") != 1) {
         print path ": " $NF " does not begin with " stem "_"
         bad = 1
