@@ -107,7 +107,8 @@ static void cluster_look_at_self(const struct cluster *c, struct cluster_report 
     replica_status(c->replica, &status);
     health_report_fill(&status, c->config.version, ret);
     c->config.look(ret, c->config.arg);
-    checkpoint_pull_report(&c->pull, ret);
+    if (strcmp(ret->trouble, STATE_REPAIR_NO_SOURCE) != 0)
+        checkpoint_pull_report(&c->pull, ret);
     (void)snprintf(ret->duplicate, sizeof(ret->duplicate), "%s", links_duplicate(c->links));
 }
 
@@ -186,6 +187,8 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
     }
     cluster_look_at_self(c, report); /* first, so the view covers its applied index */
     node_view_read(&c->view, replica_view(c->replica), &c->group);
+    c->repair.is_backing_off =
+        !c->pull.is_active && loop_now_ms(c->loop) < c->pull.not_before_ms;
     const bool is_stale = state_repair_look(&c->repair, &c->view, &c->group, c->replica, report,
                                             loop_now_ms(c->loop));
     c->group.is_leader &= !is_stale;

@@ -69,8 +69,9 @@ static void health_announce(const struct node_health *h)
     if (v->reason)
         log_error("node: impaired", LOG_STR("reason", text->name),
                   LOG_STR("why", text->trouble),
-                  LOG_STR("clients",
-                          v->is_releasing ? "released" : "kept, no other node can serve them"),
+                  LOG_STR("clients", v->is_releasing
+                                         ? "released"
+                                         : "kept until another node is sure to serve them"),
                   LOG_STR("hint", text->hint));
     else
         log_info("node: healthy again");
@@ -92,7 +93,8 @@ static void health_step(struct wheel_timer *timer, void *arg)
                                                .is_serving = c->is_serving(c->arg),
                                                .leader_id = status.leader_id,
                                                .nodes = nodes});
-    v->is_stalled = stalls != 0;
+    node_monitor_set_releasing(c->monitor, v->is_releasing);
+    v->is_stalled = !node_monitor_is_live(c->monitor);
     v->is_replica_stalled = node_monitor_impairments(c->monitor, replica_loop(c->replica)) != 0;
     replica_status_set_health(c->replica, v);
     if (v->reason != before.reason || v->is_releasing != before.is_releasing)

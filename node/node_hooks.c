@@ -3,7 +3,9 @@
 
 #include <stdio.h>
 
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "cluster/cluster.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_service.h"
 #include "node/auth/credentials.h"
@@ -36,12 +38,20 @@ static size_t node_checks(struct admin_hooks_check *rows, size_t max, void *arg)
         replica_status(node->replica, &status);
     if (max == 0 || phase == NODE_VOTING)
         return 0;
+    if (atomic_cell_get(&node->rejoin.is_blocked)) {
+        rows[0] = (struct admin_hooks_check){.name = "rejoin"};
+        (void)snprintf(rows[0].text, sizeof(rows[0].text), "%s", node->rejoin.hint);
+        return 1;
+    }
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *nodes = phase == NODE_WAITING ? cluster_nodes(node->cluster) : NULL;
+    const bool is_member = status.last_index > 0 || (nodes && nodes->is_joined);
     rows[0] = (struct admin_hooks_check){.name = "workers", .is_ok = phase == NODE_SERVING};
     (void)snprintf(rows[0].text, sizeof(rows[0].text), "%s",
                    phase == NODE_SERVING    ? "serving"
                    : phase == NODE_STOPPING ? "stopping"
                    : phase == NODE_OPENING  ? "starting"
-                   : status.last_index > 0  ? "waiting for the other nodes"
+                   : is_member              ? "waiting for the other nodes"
                                             : "waiting for presencectl cluster init");
     return 1;
 }

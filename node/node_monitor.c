@@ -50,6 +50,7 @@ struct node_monitor {
     size_t context_count;
     struct tls_context_ticket_key current, previous;
     bool has_shared_tickets; /* the keys come from the cluster: do not rotate them here */
+    bool is_releasing;       /* a restart would take no clients away */
     bool is_watched;         /* systemd expects watchdog pings */
 };
 
@@ -61,7 +62,7 @@ static void watch_signalled(uv_signal_t *handle, int number)
             watch->events.signalled(watch_signals[i].means, watch->events.arg);
 }
 
-/* Whether every loop has made progress recently. */
+/* Whether the node is live. */
 static bool watch_loops_turn(struct node_monitor *watch)
 {
     unsigned longest_stall = 0;
@@ -77,7 +78,7 @@ static bool watch_loops_turn(struct node_monitor *watch)
             longest_stall = l->stalled_turns;
     }
     atomic_cell_set(watch->events.stall_ms, (uint64_t)longest_stall * WATCH_TURN_MS);
-    return longest_stall < WATCH_STUCK_TURNS;
+    return node_monitor_is_live(watch);
 }
 
 static void watch_hand_out_tickets(struct node_monitor *watch)
@@ -188,6 +189,17 @@ uint32_t node_monitor_impairments(const struct node_monitor *watch, const struct
         if (l->stalled_turns >= l->limit_turns && (!only || l->loop == only))
             all |= IMPAIRMENT_BIT(l->is_writer ? IMPAIRMENT_DISK_HUNG : IMPAIRMENT_STALLED);
     return all;
+}
+
+void node_monitor_set_releasing(struct node_monitor *watch, bool is_releasing)
+{
+    watch->is_releasing = is_releasing;
+}
+
+bool node_monitor_is_live(const struct node_monitor *watch)
+{
+    const uint32_t stalls = node_monitor_impairments(watch, NULL);
+    return !(watch->is_releasing ? stalls : stalls & IMPAIRMENT_BIT(IMPAIRMENT_STALLED));
 }
 
 void node_monitor_add_context(struct node_monitor *watch, struct tls_context *ctx)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Node monitor: handles signals, watches certificate files and the age of ticket keys, and
- * checks that every loop is making progress. systemd's watchdog is fed only while all are.
+ * checks that every loop is making progress. systemd's watchdog is fed only while the node is
+ * live.
  *
  * Threads: the main loop. */
 #pragma once
@@ -46,6 +47,11 @@ void node_monitor_remove_writers(struct node_monitor *watch);
 
 /* IMPAIRMENT_BIT()s for the stalled loops; only: NULL for all. */
 uint32_t node_monitor_impairments(const struct node_monitor *watch, const struct loop *only);
+
+/* Whether no loop is stalled. A stalled writer counts only while the node releases its clients:
+ * otherwise a restart would end their sessions, and not repair the disk. */
+bool node_monitor_is_live(const struct node_monitor *watch);
+void node_monitor_set_releasing(struct node_monitor *watch, bool is_releasing);
 
 /* Adds a TLS context, to watch its files and rotate its ticket keys. */
 void node_monitor_add_context(struct node_monitor *watch, struct tls_context *ctx);

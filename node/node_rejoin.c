@@ -32,14 +32,13 @@ static void node_rejoin_path(struct strbuf *path, const char *data_dir, uint64_t
     strbuf_printf(path, "%s/former-%016" PRIx64, data_dir, id);
 }
 
-/* Lists the entries of data_dir that begin with the prefix. Release the list with globfree().
- */
-static void node_rejoin_list(const char *data_dir, const char *prefix, glob_t *ret_found)
+/* Lists the paths in data_dir that match the wildcard. Release the list with globfree(). */
+static void node_rejoin_list(const char *data_dir, const char *wildcard, glob_t *ret_found)
 {
     CLEANUP(strbuf_done) struct strbuf pattern = {0};
     for (const char *c = data_dir; *c; c++)
         strbuf_printf(&pattern, "%s%c", strchr("*?[\\", *c) ? "\\" : "", *c);
-    strbuf_printf(&pattern, "/%s*", prefix);
+    strbuf_printf(&pattern, "/%s", wildcard);
     *ret_found = (glob_t){0};
     (void)glob(pattern.data, 0, NULL, ret_found);
 }
@@ -56,9 +55,10 @@ void node_rejoin_begin(const struct node_config *config, const char *why)
     CLEANUP(strbuf_done) struct strbuf dir = {0}, error = {0};
     CLEANUP(globfree) glob_t earlier;
     uint64_t id = 0;
-    node_rejoin_list(config->data_dir, "former-", &earlier);
+    node_rejoin_list(config->data_dir, "former-*/cluster/reason", &earlier);
     if (!config->listeners.link.is_enabled || !rejoin_has_members(config->data_dir)) {
-        log_error("node: the log is lost, and no other node has a copy", LOG_STR("why", why),
+        log_error("node: the Raft log is lost, and no other node has a copy",
+                  LOG_STR("why", why),
                   LOG_STR("hint", "move data_dir away, start the node, and run `presencectl "
                                   "cluster restore` with the last backup"));
         return;
@@ -78,12 +78,12 @@ void node_rejoin_begin(const struct node_config *config, const char *why)
     if (rc == 0)
         rc = dir_tree_sync(config->data_dir);
     if (rc < 0) {
-        log_error("node: the log is lost, and the node cannot join again", LOG_STR("why", why),
-                  LOG_STR("cause", strbuf_span(&error).ptr), LOG_RC(rc),
+        log_error("node: the Raft log is lost, and the node cannot join again",
+                  LOG_STR("why", why), LOG_STR("cause", strbuf_span(&error).ptr), LOG_RC(rc),
                   LOG_STR("hint", "repair or replace the disk, and replace the node"));
         return;
     }
-    log_error("node: the log is lost, restarting to join again under a new id",
+    log_error("node: the Raft log is lost, restarting to join again under a new id",
               LOG_STR("why", why));
     node_rejoin_step_done();
     restart_process(config->file);
@@ -138,11 +138,11 @@ static int node_rejoin_ask(const struct node_config *config, const char *version
     return node_identity_save(dir, self.node_id, why);
 }
 
-static int node_rejoin_move(const char *data_dir, const char *prefix, const char *dir,
+static int node_rejoin_move(const char *data_dir, const char *wildcard, const char *dir,
                             struct strbuf *why)
 {
     CLEANUP(globfree) glob_t found;
-    node_rejoin_list(data_dir, prefix, &found);
+    node_rejoin_list(data_dir, wildcard, &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         CLEANUP(strbuf_done) struct strbuf target = {0};
         strbuf_printf(&target, "%s%s", dir, strrchr(found.gl_pathv[i], '/'));
@@ -162,9 +162,9 @@ static int node_rejoin_install(const char *data_dir, const char *dir, struct str
     node_rejoin_step_done();
     int rc = node_identity_load(dir, &id, why);
     if (rc == 0)
-        rc = node_rejoin_move(data_dir, "raftdb", dir, why);
+        rc = node_rejoin_move(data_dir, "raftdb*", dir, why);
     if (rc == 0)
-        rc = node_rejoin_move(data_dir, "statedb", dir, why);
+        rc = node_rejoin_move(data_dir, "statedb*", dir, why);
     if (rc == 0)
         rc = node_cert_load(dir, &cert, why);
     if (rc == 1)
@@ -185,7 +185,7 @@ int node_rejoin_run(const struct node_config *config, const char *version)
     if (rc == 0)
         return 0;
     (void)signal(SIGTERM, node_rejoin_stopped);
-    (void)sd_notify(0, "READY=1\nSTATUS=joining again: its log is lost");
+    (void)sd_notify(0, "READY=1\nSTATUS=joining again: its Raft log is lost");
     strbuf_printf(&id_path, "%s/node-id", dir.data);
     if (rc > 0 && access(id_path.data, F_OK) != 0)
         rc = node_rejoin_ask(config, version, dir.data, &why, &hint);
@@ -195,7 +195,7 @@ int node_rejoin_run(const struct node_config *config, const char *version)
         log_info("node: it has a new id", LOG_STR("old_files", dir.data));
         return 0;
     }
-    log_error("node: the log is lost, and the node cannot join again",
+    log_error("node: the Raft log is lost, and the node cannot join again",
               LOG_STR("why", strbuf_span(&reason).ptr), LOG_STR("cause", strbuf_span(&why).ptr),
               LOG_STR("hint", strbuf_span(&hint).ptr), LOG_RC(rc));
     return rc == ERR_DENIED ? PRESENCE_NODE_EXIT_STORE_DAMAGED
@@ -204,18 +204,65 @@ int node_rejoin_run(const struct node_config *config, const char *version)
 
 /* ---- The old files ----------------------------------------------------------------------- */
 
+static void node_rejoin_keep(const char *dir)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    int rc = node_file_write(dir, "keep", SPAN("a member reported a damaged state\n"), &why);
+    if (rc < 0)
+        log_error("node: cannot mark the old files as kept", LOG_STR("path", dir), LOG_RC(rc));
+}
+
+void node_rejoin_look(struct node_rejoin *r, const char *data_dir, enum cluster_damage damage)
+{
+    if (damage && !atomic_cell_get(&r->is_over) && !atomic_cell_get(&r->is_kept)) {
+        CLEANUP(globfree) glob_t found;
+        node_rejoin_list(data_dir, "former-*/statedb", &found);
+        for (size_t i = 0; i < found.gl_pathc; i++) {
+            char *dir = found.gl_pathv[i];
+            log_warn(
+                "node: another node's state is damaged, so the old state is kept",
+                LOG_STR("path", dir),
+                LOG_STR("hint", "it may be the only intact copy: try it before a salvage"));
+            *strrchr(dir, '/') = '\0';
+            node_rejoin_keep(dir);
+            (void)snprintf(r->hint, sizeof(r->hint),
+                           "its old state in data_dir%.32s/statedb may be intact; before a "
+                           "salvage, see \"The last copy\" in the manual's damage.md",
+                           strrchr(dir, '/'));
+        }
+        atomic_cell_set(found.gl_pathc > 0 ? &r->is_kept : &r->is_over, true);
+    }
+    atomic_cell_set(&r->is_blocked, damage == CLUSTER_DAMAGE_ALL &&
+                                        atomic_cell_get(&r->is_kept) &&
+                                        !atomic_cell_get(&r->is_over));
+}
+
 struct node_rejoin_cleanup {
     struct pool_job job;
     glob_t found;
+    bool is_kept;
 };
 
 static void node_rejoin_delete(struct pool_job *job)
 {
-    const glob_t *found = &CONTAINER_OF(job, struct node_rejoin_cleanup, job)->found;
-    for (size_t i = 0; i < found->gl_pathc; i++) {
-        const int rc = dir_tree_remove(found->gl_pathv[i]);
-        log_info("node: joined again, deleted the old files",
-                 LOG_STR("path", found->gl_pathv[i]), LOG_RC(rc));
+    const struct node_rejoin_cleanup *cleanup =
+        CONTAINER_OF(job, struct node_rejoin_cleanup, job);
+    for (size_t i = 0; i < cleanup->found.gl_pathc; i++) {
+        CLEANUP(strbuf_done) struct strbuf mark = {0}, reason = {0}, why = {0};
+        const char *dir = cleanup->found.gl_pathv[i];
+        const bool is_marked = node_file_read(dir, "keep", &mark, &why) != 0;
+        if (!is_marked && !cleanup->is_kept) {
+            const int rc = dir_tree_remove(dir);
+            log_info("node: joined again, deleted the old files", LOG_STR("path", dir),
+                     LOG_RC(rc));
+            continue;
+        }
+        if (!is_marked)
+            node_rejoin_keep(dir);
+        strbuf_printf(&reason, "%s/cluster/reason", dir);
+        (void)unlink(reason.data);
+        log_warn("node: the old files are kept, because another node's state was damaged",
+                 LOG_STR("path", dir), LOG_STR("hint", "delete them if no data was lost"));
     }
 }
 
@@ -233,16 +280,18 @@ static void node_rejoin_deleted(struct message *done, void *owner)
     node_rejoin_discard(done);
 }
 
-void node_rejoin_finish(const struct node_config *config, uint64_t node_id, struct pool *pool,
-                        struct loop *home)
+void node_rejoin_finish(struct node_rejoin *r, const struct node_config *config,
+                        uint64_t node_id, struct pool *pool, struct loop *home)
 {
     struct node_rejoin_cleanup *cleanup = mem_zeroed(1, sizeof(*cleanup));
     cleanup->job = (struct pool_job){
         .done = {.deliver = node_rejoin_deleted, .discard = node_rejoin_discard},
         .work = node_rejoin_delete,
         .home = home};
+    atomic_cell_set(&r->is_over, true);
+    cleanup->is_kept = atomic_cell_get(&r->is_kept);
     CLEANUP(strbuf_done) struct strbuf own = {0};
-    node_rejoin_list(config->data_dir, "former-", &cleanup->found);
+    node_rejoin_list(config->data_dir, "former-*", &cleanup->found);
     node_rejoin_path(&own, config->data_dir, node_id);
     /* With a directory for its present id, the node is about to restart. */
     if (cleanup->found.gl_pathc == 0 || access(own.data, F_OK) == 0 ||

@@ -10,15 +10,28 @@
  *   4. raftdb, statedb  moved here from data_dir
  *   5. The credentials and then the id are copied to data_dir.
  *
- * The directory is deleted once the node has caught up. The spool and the uploads stay in
- * place. All functions block on the disk. */
+ * The directory is deleted once the node has caught up. If a member has reported a damaged
+ * state meanwhile, it may hold the only intact one: it gets the file cluster/keep, and loses
+ * only cluster/reason. The spool and the uploads stay in place. All functions block on the
+ * disk. */
 #pragma once
 
 #include <stdint.h>
 
+#include "base/event/atomic_cell.h"
+#include "cluster/cluster_damage.h"
+
 struct loop;
 struct node_config;
 struct pool;
+
+/* What a running node knows about its old files. Zeroed is ready. */
+struct node_rejoin {
+    struct atomic_cell is_over;    /* it has caught up, or has no old state */
+    struct atomic_cell is_kept;    /* the old files must stay */
+    struct atomic_cell is_blocked; /* no member can give it a state */
+    char hint[160];                /* names the old state; constant once is_kept is set */
+};
 
 /* Step 1. Any thread. Returns only if the node cannot join again, and has then logged what to
  * do. */
@@ -28,9 +41,12 @@ void node_rejoin_begin(const struct node_config *config, const char *why);
  * status after logging what to do. */
 int node_rejoin_run(const struct node_config *config, const char *version);
 
-/* Deletes the old files, on the pool. */
-void node_rejoin_finish(const struct node_config *config, uint64_t node_id, struct pool *pool,
-                        struct loop *home);
+/* Takes note of the other nodes' damage, until the node has caught up. The cluster thread. */
+void node_rejoin_look(struct node_rejoin *r, const char *data_dir, enum cluster_damage damage);
+
+/* Deletes the old files unless they must stay, on the pool. */
+void node_rejoin_finish(struct node_rejoin *r, const struct node_config *config,
+                        uint64_t node_id, struct pool *pool, struct loop *home);
 
 /* Undoes step 1, after a recovery has made this node's log the cluster's. */
 void node_rejoin_cancel(const struct node_config *config, uint64_t node_id);

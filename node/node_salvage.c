@@ -26,6 +26,7 @@ struct node_salvage {
     struct raftdb *raftdb; /* its lock keeps the node from running */
     struct strbuf state, draft, original, why;
     struct salvage_report report;
+    uint64_t snapshot_index;
     bool is_log_whole;
 };
 
@@ -48,15 +49,14 @@ static int node_salvage_open(struct node_salvage *s, const struct node_config *c
 {
     CLEANUP(strbuf_done) struct strbuf path = {0}, log_fault = {0};
     struct raftdb_boot boot;
-    uint64_t snapshot_index = 0;
     strbuf_printf(&path, "%s/raftdb", config->data_dir);
     struct raftdb_config log = {.path = path.data, .node_name = config->name};
     int rc = node_recovery_begin(config, &log.node_id, &s->why);
     if (rc == 0)
         rc = raftdb_open(&log, &s->raftdb, &s->why);
     if (rc == 0)
-        rc = raftdb_get_snapshot_index(s->raftdb, &snapshot_index, &s->why);
-    s->is_log_whole = rc == 0 && snapshot_index == 0 &&
+        rc = raftdb_get_snapshot_index(s->raftdb, &s->snapshot_index, &s->why);
+    s->is_log_whole = rc == 0 && s->snapshot_index == 0 &&
                       raftdb_load(s->raftdb, node_salvage_skip, NULL, &boot, &log_fault) == 0;
     return rc < 0 ? rc : statedb_dir_settle(config->data_dir, s->raftdb, &s->why);
 }
@@ -97,7 +97,7 @@ int node_salvage_run(const struct node_config *config)
                   utc_time_format(monoclock_wall_us(), UTC_TIME_NAME, time));
     int rc = node_salvage_open(&s, config);
     if (rc == 0 && !s.is_log_whole)
-        rc = salvage_copy(s.state.data, s.draft.data, &s.report, &s.why);
+        rc = salvage_copy(s.state.data, s.draft.data, s.snapshot_index, &s.report, &s.why);
     if (rc == 0)
         rc = node_salvage_exchange(&s, config->data_dir);
     if (rc == 0) {

@@ -114,7 +114,7 @@ static void node_try_serving(void *arg)
     node_notify(node);
     replica_status(node->replica, &status);
     if (status.is_ready && !node->was_ready)
-        node_rejoin_finish(node->config, status.node_id, node->pool, node->main);
+        node_rejoin_finish(&node->rejoin, node->config, status.node_id, node->pool, node->main);
     node->was_ready |= status.is_ready;
     if (node_phase_of(node) != NODE_WAITING ||
         !(status.is_ready || node_may_serve_alone(node, &status)))
@@ -334,7 +334,9 @@ static void node_want_state(uint64_t index, uint64_t from, void *arg)
 
 static void node_look(struct cluster_report *report, void *arg)
 {
-    const struct presence_node *node = arg;
+    struct presence_node *node = arg;
+    node_rejoin_look(&node->rejoin, node->config->data_dir,
+                     cluster_damage_of_others(node->cluster));
     report->up_seconds = (monoclock_ms() - node->started_ms) / 1000;
     report->is_serving = node_phase_of(node) == NODE_SERVING;
     report->stall_ms = atomic_cell_get(&node->stall_ms);

@@ -4,6 +4,7 @@
 
 #include "admin/core/admin_hooks.h"
 #include "base/event/atomic_cell.h"
+#include "node/node_rejoin.h"
 #include "node/node_report.h"
 #include "node/presence_node.h"
 #include "node/xmpp/c2s/c2s.h"
@@ -24,6 +25,7 @@ struct presence_node {
     enum presence_node_exit exit;
     bool is_waiting_logged; /* the wait for `cluster init` was logged */
     bool was_ready;         /* the replica has caught up once */
+    struct node_rejoin rejoin;
     struct node_report report;
     uint64_t started_ms;
 

@@ -19,6 +19,7 @@
 #include "replication/checkpoint_source.h"
 #include "replication/log/log_writer.h"
 #include "replication/log/raftdb.h"
+#include "replication/log/raftdb_error.h"
 #include "replication/raft/command.h"
 #include "replication/raft/proposal_queue.h"
 #include "replication/raft/raft_rpc.h"
@@ -99,6 +100,8 @@ static int open_databases(struct replica *r, struct strbuf *why)
                                          .may_create = r->config.may_create,
                                          .loaded_max = 2 * r->config.keep_entries};
     int rc = raftdb_open(&config, &r->raftdb, why);
+    if (rc == ERR_CORRUPT && raftdb_error_is_first(log_path.data, strbuf_span(why).ptr))
+        return ERR_STORAGE;
     if (rc == ERR_CORRUPT && r->events.log_lost)
         r->events.log_lost(why->data, r->events.arg);
     if (rc < 0)

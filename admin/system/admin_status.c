@@ -55,6 +55,18 @@ static void report_checks(const struct admin_hooks *hooks, struct cluster_report
         }
 }
 
+/* False unless the node joins again and no member can give it a state. */
+static bool report_blocked_rejoin(const struct admin_hooks *hooks,
+                                  struct cluster_report *report)
+{
+    struct admin_hooks_check checks[ADMIN_HOOKS_CHECKS_MAX];
+    if (!hooks->checks || hooks->checks(checks, COUNT_OF(checks), hooks->arg) == 0 ||
+        strcmp(checks[0].name, "rejoin") != 0)
+        return false;
+    report_trouble(report, STATE_REPAIR_NO_SOURCE, checks[0].text);
+    return true;
+}
+
 static void report_no_leader(const struct replica_status *status, struct cluster_report *report)
 {
     const char *text = status->is_stuck ? "the leader cannot commit: changes are refused"
@@ -88,6 +100,8 @@ void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
         return;
     report->impairment = status.health.reason;
     report->is_releasing = status.health.is_releasing;
+    if (!status.is_failed && !report->impairment && report_blocked_rejoin(hooks, report))
+        return;
     if (status.is_failed)
         report_trouble(report, "the store has failed",
                        "check the log, repair the disk, restart the node");

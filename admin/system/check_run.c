@@ -286,10 +286,14 @@ static void check_raft(struct check_report *c)
     check_report_add(c, "raft.leader", status.is_ready ? PASS : FAIL, run->health.worst.hint,
                      "%s",
                      status.is_ready ? "there is a leader" : "no leader: changes are refused");
-    check_report_add(c, "raft.cluster", run->domain ? PASS : FAIL,
-                     "presencectl cluster init --domain DOMAIN", "%s%s",
-                     run->domain ? "the cluster serves " : "the cluster is not initialised",
-                     run->domain ? run->domain : "");
+    if (!run->domain && run->all.is_joined)
+        check_report_add(c, "raft.cluster", FAIL, run->health.worst.hint,
+                         "this node is waiting for the cluster's data");
+    else
+        check_report_add(c, "raft.cluster", run->domain ? PASS : FAIL,
+                         "presencectl cluster init --domain DOMAIN", "%s%s",
+                         run->domain ? "the cluster serves " : "the cluster is not initialised",
+                         run->domain ? run->domain : "");
     scrub_module_check(c);
     check_quorum(c);
     check_spool(c);
@@ -340,7 +344,9 @@ static void check_node(struct check_report *c)
             check_report_add(c, "node.impaired", FAIL, node->report.hint, "%s: %s", node->name,
                              node->report.trouble);
         if (node->report.duplicate[0] && node->silent_ms <= CLUSTER_HEALTH_SILENT_MS)
-            check_report_add(c, "node.duplicate", FAIL, "stop the copy, and empty its data_dir",
+            check_report_add(c, "node.duplicate", FAIL,
+                             "stop the copy, and empty its data_dir; if the refused node is "
+                             "the original, stop the other one and restart it",
                              "%s refuses a duplicate of %s", node->name,
                              node->report.duplicate);
     }

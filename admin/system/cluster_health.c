@@ -162,7 +162,10 @@ static void judge_no_leader(const struct cluster_node *nodes, size_t count,
                                      size ? " " : "", nodes[i].name);
     word_set(h->worst.text, "no quorum: %zu of %zu voters %s up, changes are refused",
              h->voters_up, h->voter_count, h->voters_up == 1 ? "is" : "are");
-    word_set(h->worst.hint, "restart: %s; " SERVICES_PROPOSE_RECOVERY_HINT, names);
+    word_set(h->worst.hint,
+             "restart: %s; " SERVICES_PROPOSE_RECOVERY_HINT
+             ". Do the same if they log \"waiting to join again\", then run node join on them",
+             names);
     for (size_t i = 0; i < count; i++) /* node remove needs a quorum */
         if (!observed_state_answers(&nodes[i]) && !judge_is_impaired(&nodes[i]))
             word_set(h->nodes[i].why.hint, "restart %s; " SERVICES_PROPOSE_RECOVERY_HINT,

@@ -55,6 +55,13 @@ static enum impairment self_check_cause(struct self_check *s, const struct self_
     return all ? (enum impairment)__builtin_ctz(all) : IMPAIRMENT_NONE;
 }
 
+/* Whether the other nodes may have this cause too, and not have reported it yet. */
+static bool self_check_may_be_shared(enum impairment cause)
+{
+    return cause == IMPAIRMENT_DISK_HUNG || cause == IMPAIRMENT_STALLED ||
+           cause == IMPAIRMENT_DISK_RESERVE;
+}
+
 void self_check_step(struct self_check *s, const struct self_check_input *in)
 {
     struct impairment_verdict *v = &s->verdict;
@@ -71,6 +78,10 @@ void self_check_step(struct self_check *s, const struct self_check_input *in)
     if (cause || s->clear_ms >=
                      (v->reason == IMPAIRMENT_STATE_DAMAGED ? SELF_CHECK_STEP_MS : s->hold_ms))
         v->reason = cause;
-    v->is_releasing = v->reason == IMPAIRMENT_DUPLICATE || (v->reason && o.can_serve);
+    s->served_ms = cause && o.can_serve ? s->served_ms + SELF_CHECK_STEP_MS : 0;
+    const bool may_begin =
+        cause && (!self_check_may_be_shared(cause) || s->served_ms >= SELF_CHECK_SHARED_MS);
+    v->is_releasing = v->reason == IMPAIRMENT_DUPLICATE ||
+                      (v->reason && o.can_serve && (v->is_releasing || may_begin));
     v->has_quorum_elsewhere = o.has_quorum;
 }

@@ -16,6 +16,16 @@ static bool repair_is_damaged(const struct state_repair_node *n)
            n->integrity == CLUSTER_INTEGRITY_REPAIRING;
 }
 
+bool state_repair_has_state(const Store__NodeRow *row, const struct cluster_report *report)
+{
+    if (report->applied_index == 0)
+        return false;
+    if (row)
+        return row->role != STORE__NODE_ROLE__NODE_WITNESS;
+    /* A witness never serves. Release 0.3 does not report that. */
+    return report->is_serving || report->integrity == CLUSTER_INTEGRITY_UNKNOWN;
+}
+
 /* Prefers a node that verifies what it sends, then the one that is furthest ahead. */
 uint64_t state_repair_source(const struct state_repair_node *others, size_t count)
 {
@@ -32,7 +42,7 @@ void state_repair_plan(struct state_repair *r, uint64_t self,
                        const struct state_repair_node *others, size_t count, uint64_t now_ms)
 {
     const uint64_t source = state_repair_source(others, count);
-    bool must_wait = false, is_source_damaged = false;
+    bool must_wait = r->is_backing_off, is_source_damaged = false;
     for (const struct state_repair_node *n = others; n < others + count; n++) {
         /* Of two that began at once, the one with the higher id steps back. */
         must_wait |=
@@ -59,12 +69,11 @@ static size_t repair_others(const struct node_view *view, const struct replica_g
             now_ms - seen->heard_ms >= STATE_REPAIR_TIMEOUT_MS)
             continue;
         const Store__NodeRow *row = node_view_find(view, seen->id);
-        const bool is_witness = row && row->role == STORE__NODE_ROLE__NODE_WITNESS;
-        ret_others[count++] = (struct state_repair_node){
-            .id = seen->id,
-            .applied_index = seen->report.applied_index,
-            .integrity = seen->report.integrity,
-            .has_state = !is_witness && seen->report.applied_index > 0};
+        ret_others[count++] =
+            (struct state_repair_node){.id = seen->id,
+                                       .applied_index = seen->report.applied_index,
+                                       .integrity = seen->report.integrity,
+                                       .has_state = state_repair_has_state(row, &seen->report)};
     }
     return count;
 }
@@ -113,9 +122,9 @@ bool state_repair_describe(struct replica *replica, struct cluster_report *repor
         status.state_file[0] ? ": " : "", status.state_file,
         is_replaceable ? "it is being repaired" : "no node with an intact copy is up");
     (void)snprintf(report->hint, sizeof(report->hint), "%s",
-                   is_replaceable
-                       ? "wait for the repair, then check this node's disk"
-                       : "start a node with an intact copy; if there is none, restore a "
-                         "backup, or stop this node and run presenced --salvage");
+                   is_replaceable ? "wait for the repair, then check this node's disk"
+                                  : "start a node with an intact copy; if there is none, and "
+                                    "no node has data_dir/former-ID, restore a "
+                                    "backup, or stop this node and run presenced --salvage");
     return true;
 }

@@ -7,12 +7,17 @@
 #pragma once
 
 #include "cluster/ha/cluster_status.h"
+#include "presenced/store/v1/row.pb-c.h"
 
 struct node_view;
 struct replica;
 struct replica_group;
 
 enum { STATE_REPAIR_TIMEOUT_MS = 5000 }; /* for a source or a report that is missing */
+
+/* The trouble of a node that joins again while every other state is damaged. */
+#define STATE_REPAIR_NO_SOURCE                                                                 \
+    "it cannot finish joining again: no node with an intact state is up"
 
 /* Another member that reports to this node. */
 struct state_repair_node {
@@ -25,8 +30,12 @@ struct state_repair {
     uint64_t source;  /* of the running repair; 0: none */
     uint64_t seen_ms; /* when that node was last usable */
     bool is_damaged;
+    bool is_backing_off;  /* set by the owner: the copy has failed, and waits to try again */
     uint64_t impaired_ms; /* when the node was taken out of service; 0: it is not */
 };
+
+/* Whether a node is a full node that has started. row: NULL if it cannot be read. Pure. */
+bool state_repair_has_state(const Store__NodeRow *row, const struct cluster_report *report);
 
 /* The best source, or 0. Pure. */
 uint64_t state_repair_source(const struct state_repair_node *others, size_t count);

@@ -40,8 +40,8 @@ bool rejoin_has_members(const char *data_dir)
 /* Returns the final result, or ERR_TIMEOUT if another attempt may succeed. */
 static int rejoin_judge(struct rejoin *r, const struct cluster_join *join)
 {
-    const char *hint =
-        "start the other nodes, then this one. If no quorum is left: " JOIN_SERVER_RECOVER_HINT;
+    const char *hint = "start the other nodes, then this one. If no quorum is left, or most "
+                       "nodes wait like this one: " JOIN_SERVER_RECOVER_HINT;
     int rc = ERR_TIMEOUT;
     if (join->status == RPC_STATUS_ABORTED) {
         rc = ERR_FOREIGN;
@@ -54,7 +54,8 @@ static int rejoin_judge(struct rejoin *r, const struct cluster_join *join)
         rc = ERR_DENIED;
     } else if (join->status == RPC_STATUS_ALREADY_EXISTS &&
                ++r->duplicate_count == REJOIN_DUPLICATE_ANSWERS) {
-        hint = "this is a duplicate: empty its data_dir";
+        hint = "if this is the original, stop the other one and start this one; otherwise this "
+               "is a duplicate: empty its data_dir";
         rc = ERR_DENIED;
     }
     strbuf_clear(r->why);

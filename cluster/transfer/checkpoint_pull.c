@@ -170,7 +170,10 @@ static void pull_resume(struct checkpoint_pull *p, uint64_t source, uint64_t siz
 
 static void pull_unusable(struct checkpoint_pull *p, int rc)
 {
-    log_warn("cluster: the received snapshot is unusable", LOG_RC(rc));
+    if (rc == ERR_NO_SPACE)
+        log_warn("cluster: the disk lacks space for a snapshot", LOG_RC(rc));
+    else
+        log_warn("cluster: the received snapshot is unusable", LOG_RC(rc));
     /* It is likely to fail again, and each try may copy everything: wait up to a minute. */
     p->not_before_ms =
         loop_now_ms(p->loop) +

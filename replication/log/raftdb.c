@@ -8,7 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "replication/log/rocks.h"
+#include "replication/log/raftdb_error.h"
 #include "replication/log/wal_check.h"
 
 enum { FAMILY_DEFAULT, FAMILY_LOG, FAMILY_META, FAMILY_COUNT };
@@ -60,7 +60,7 @@ static int raftdb_get_meta(const struct raftdb *db, char what, struct strbuf *ke
     char *found = rocksdb_get_cf(db->rocks.db, db->reading, db->rocks.families[FAMILY_META],
                                  key->data, key->size, &size, &error);
     if (error)
-        return raftdb_result(db, rocks_error(&db->rocks, error, NULL));
+        return raftdb_result(db, raftdb_error(&db->rocks, error, NULL));
     strbuf_clear(value);
     if (!found)
         return 0;
@@ -82,7 +82,7 @@ static int raftdb_write_synced(const struct raftdb *db, rocksdb_writebatch_t *ba
         return ERR_STORAGE;
     char *error = NULL;
     rocksdb_write(db->rocks.db, db->synced, batch, &error);
-    return raftdb_result(db, rocks_error(&db->rocks, error, NULL));
+    return raftdb_result(db, raftdb_error(&db->rocks, error, NULL));
 }
 
 static void raftdb_add_vote(const struct raftdb *db, rocksdb_writebatch_t *batch,
@@ -241,7 +241,7 @@ int raftdb_read(const struct raftdb *db, uint64_t index, struct strbuf *buffer,
     rocksdb_pinnableslice_t *found = rocksdb_get_pinned_cf(
         db->rocks.db, db->reading, db->rocks.families[FAMILY_LOG], key, sizeof(key), &error);
     if (!found)
-        return raftdb_result(db, error ? rocks_error(&db->rocks, error, NULL) : ERR_CORRUPT);
+        return raftdb_result(db, error ? raftdb_error(&db->rocks, error, NULL) : ERR_CORRUPT);
     size_t size = 0;
     const char *value = rocksdb_pinnableslice_value(found, &size);
     strbuf_clear(buffer);
@@ -284,7 +284,7 @@ int raftdb_read_run(const struct raftdb *db, uint64_t from, uint64_t to, struct 
     char *error = NULL;
     rocksdb_iter_get_error(it, &error);
     rocksdb_iter_destroy(it);
-    const int rc = rocks_error(&db->rocks, error, NULL);
+    const int rc = raftdb_error(&db->rocks, error, NULL);
     return raftdb_result(db, rc == 0 && run->count == 0 ? ERR_CORRUPT : rc);
 }
 
@@ -387,7 +387,7 @@ static int raftdb_walk(struct raftdb *db,
     rocksdb_iter_get_error(it, &error);
     rocksdb_iter_destroy(it);
     if (rc == 0)
-        rc = rocks_error(&db->rocks, error, why);
+        rc = raftdb_error(&db->rocks, error, why);
     else if (error)
         rocksdb_free(error);
     boot->last_index = walk.next - 1;
@@ -582,7 +582,7 @@ uint64_t raftdb_size_from(const struct raftdb *db, uint64_t index)
     rocksdb_approximate_sizes_cf(db->rocks.db, db->rocks.families[FAMILY_LOG], 1,
                                  (const char *[]){lower}, &key_size, (const char *[]){upper},
                                  &key_size, &size, &error);
-    return rocks_error(&db->rocks, error, NULL) < 0 ? raftdb_size(db) : size;
+    return raftdb_error(&db->rocks, error, NULL) < 0 ? raftdb_size(db) : size;
 }
 
 /* No dropped entry can reappear: the last raftdb_compact() covers them all, and its file
@@ -595,5 +595,5 @@ void raftdb_free_space(const struct raftdb *db, uint64_t first_index)
     log_record_key(upper, db->group, first_index - 1);
     rocksdb_delete_file_in_range_cf(db->rocks.db, db->rocks.families[FAMILY_LOG], lower,
                                     sizeof(lower), upper, sizeof(upper), &error);
-    (void)rocks_error(&db->rocks, error, NULL); /* the next write reports a failed database */
+    (void)raftdb_error(&db->rocks, error, NULL); /* the next write reports a failed database */
 }

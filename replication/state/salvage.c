@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/state/salvage.h"
 
+#include <inttypes.h>
+
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/utc_time.h"
 #include "presenced/store/v1/compliance_store.pb-c.h"
 #include "presenced/store/v1/row.pb-c.h"
+#include "replication/log/wal_check.h"
 #include "replication/state/statedb_disk.h"
 
 enum {
@@ -266,12 +269,33 @@ static void salvage_finish(struct salvage *s)
     s->rc = rocks_error(NULL, error, s->why);
 }
 
-int salvage_copy(const char *from, const char *to, struct salvage_report *report,
-                 struct strbuf *why)
+/* Checks for the losses that no scan meets. */
+static int salvage_check_changes(const struct salvage *s, uint64_t snapshot_index)
+{
+    CLEANUP(strbuf_done) struct strbuf fault = {0};
+    if (s->from->applied.index < snapshot_index) {
+        strbuf_printf(s->why,
+                      "entries %" PRIu64 " to %" PRIu64 " are neither in the state nor in the "
+                      "Raft log, as after damage to the state's write-ahead log",
+                      s->from->applied.index + 1, snapshot_index);
+        return ERR_CORRUPT;
+    }
+    if (wal_check_directory(s->from->path, &fault) < 0) {
+        s->report->gap_count++;
+        strbuf_add_text(&s->report->gaps,
+                        "recent changes of any kind, in the damaged write-ahead log\n");
+    }
+    return 0;
+}
+
+int salvage_copy(const char *from, const char *to, uint64_t snapshot_index,
+                 struct salvage_report *report, struct strbuf *why)
 {
     CLEANUP(salvage_done)
     struct salvage s = {.report = report, .why = why, .batch = rocksdb_writebatch_create()};
     s.rc = statedb_disk_open_damaged(from, &s.from, why);
+    if (s.rc == 0)
+        s.rc = salvage_check_changes(&s, snapshot_index);
     if (s.rc == 0)
         s.rc = statedb_disk_open(to, true, &s.to, why);
     if (s.rc == 0 && statedb_disk_has_family(s.from, KEYSPACE_COMPLIANCE))

@@ -16,6 +16,7 @@ struct salvage_report {
 };
 
 /* Reads the database at `from` without changing it, and creates one at `to`, synced. On failure
- * a sentence is added to why: ERR_CORRUPT (it cannot be opened at all), ERR_STORAGE. */
-int salvage_copy(const char *from, const char *to, struct salvage_report *report,
-                 struct strbuf *why);
+ * a sentence is added to why: ERR_CORRUPT (it cannot be opened at all, or it ends before the
+ * Raft log's snapshot, so that no node could start from it), ERR_STORAGE. */
+int salvage_copy(const char *from, const char *to, uint64_t snapshot_index,
+                 struct salvage_report *report, struct strbuf *why);

@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -18,6 +19,8 @@ import cases
 import damage
 from cases import case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, Writer, says
+from disk_faults import damage_log
+from machine_faults import resize_disk
 from server import DOMAIN, Cluster
 from wire import CLIENT, Ended, signed_in
 
@@ -293,6 +296,76 @@ def nodes_that_are_all_damaged_repair_from_a_salvaged_one():
         for user in ("alice", "bob"):  # their archives refer to the lost messages
             second.insist("user", "remove", user, "--erase", "--yes")
         made.wait_well()
+
+
+@case
+def a_salvage_that_lacks_entries_fails():
+    with contextlib.closing(Cluster(1, extra=SHORT_LOG)) as made:
+        node = made.nodes[0]
+        node.add_users("alice", "bob")
+        for name in ("xmpp.rate", "xmpp.burst"):
+            node.ctl("setting", "set", name, "1GiB")
+        for _ in range(3):
+            Writer(node, "alice", 1200, to="bob").finish(LIMIT_S)
+            time.sleep(2.2)  # the Raft log is compacted after a flush of the state
+        node.kill()
+        damage.flip_bit(max(node.folder.glob("data/statedb/*.log"),
+                            key=lambda path: path.stat().st_size), 0.1)
+        node.spawn()
+        node.process.expect_end(3, LIMIT_S)
+        says(offline(node, "--salvage", node.config), 3,
+             "neither in the state nor in the Raft log", "restore a backup")
+        expect(not list(node.folder.glob("data/damaged-*")))
+
+
+@case
+def a_rejoin_keeps_the_last_intact_state():
+    with own_cluster(2) as made:
+        joining, damaged = made.nodes
+        made.add(role="witness")
+        made.wait_well(LIMIT_S)
+        Writer(joining, "carol", 300).finish()
+        joining.kill()
+        damage_log(joining)
+        flip(damaged)
+        scrub(damaged)
+        joining.spawn()
+        old = wait_for("old state", lambda: list(joining.folder.glob("data/former-*/statedb")),
+                       LIMIT_S)[0]
+        for node in (damaged, joining):
+            wait_for(f"hint on {node.name}", lambda n=node: f"{old.parent.name}/statedb" in n.ctl(
+                "cluster", "status", may_fail=True).stderr, LIMIT_S)
+        findings = joining.ctl("check", "node", "raft", may_fail=True).stdout
+        expect("waiting for the cluster's data" in findings and "cluster init" not in findings,
+               findings)
+        expect(logged(joining, str(old)), joining.tail())
+
+        joining.stop()  # it remembers
+        damaged.stop()
+        state = damaged.folder / "data/statedb"
+        shutil.move(state, damaged.folder / "original")
+        shutil.copytree(old, state)
+        damaged.start()
+        joining.spawn()
+        wait_for("end of the rejoin", lambda: logged(joining, "the old files are kept"), LIMIT_S)
+        joining.wait_clients()
+        made.wait_well(LIMIT_S)
+        expect(old.exists() and archived(joining) == archived(damaged) == COUNT)
+
+
+@case
+def a_repair_without_space_does_not_block_others():
+    with contextlib.closing(Cluster(3, extra=SHORT_LOG, disk_mib=4096)) as made:
+        full, other = fill(made).followers()
+        resize_disk(full, 900 << 20)
+        flip(full)
+        full.ctl("diag", "scrub", full.name)
+        wait_for("failed copy", lambda: logged(full, "lacks space for a snapshot"), LIMIT_S)
+        flip(other)
+        other.ctl("diag", "scrub", other.name)
+        wait_for("repair", lambda: logged(other, REPAIRED), LIMIT_S)
+        with repaired(made, full):
+            resize_disk(full, 4096 << 20)
 
 
 @case

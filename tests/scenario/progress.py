@@ -173,19 +173,20 @@ def every_report_agrees_on_a_hung_disk():
         with chat_on(made, sick) as chat:
             hang(sick)
             wait_reported(made, sick, HUNG, made.nodes)
-            pings = sick.notified.count("WATCHDOG=1")
+            wait_for("release", lambda: metric(sick, "node_releasing_clients") == 1, LIMIT_S)
             wait_moved(chat, sick)
+            pings = sick.notified.count("WATCHDOG=1")
             expect_refusals(sick)
             for node in (sick, made.nodes[0]):
                 says(node.ctl("check", "node", "disk", may_fail=True), DEGRADED, HUNG)
             for path in ("/readyz", "/livez"):
                 expect(http_status(sick, ADMIN_PORT, path) == 503, path)
             expect(metric(sick, 'node_impaired{reason="disk_hung"}') == 1)
-            expect(metric(sick, "node_releasing_clients") == 1)
             wait_for("failover", lambda: row(made, sick, made.nodes[0])["state"].startswith(
                 "Failed Over"), LIMIT_S)
             expect(pings > 0 and sick.notified.count("WATCHDOG=1") == pings, sick.notified)
-            expect(HUNG in sick.notified[-1] and HUNG in sick.tail(200), sick.notified)
+            statuses = [text for text in sick.notified if text != "WATCHDOG=1"]
+            expect(HUNG in statuses[-1] and HUNG in sick.tail(200), sick.notified)
 
             end_hang(sick)
             made.wait_well()
@@ -228,6 +229,26 @@ def only_node_keeps_its_clients():
         expect(alice.ask("<ping xmlns='urn:xmpp:ping'/>").get("type") == "result")
         end_hang(node)
         made.wait_well()
+
+
+@case
+def shared_storage_hangs():
+    """No node releases its clients, or lets the watchdog restart it."""
+    with nodes(3) as made, watched_by_systemd(made.nodes[1]):
+        watched = made.nodes[1]
+        made.wait_well()
+        for node in made.nodes:
+            hang(node)
+        for node in made.nodes:
+            wait_reported(made, node, HUNG, [node])
+        pings = watched.notified.count("WATCHDOG=1")
+        wait_for("pings", lambda: watched.notified.count("WATCHDOG=1") >= pings + 5, LIMIT_S)
+        expect(http_status(watched, ADMIN_PORT, "/livez") == 200)
+        for node in made.nodes:
+            end_hang(node)
+        made.wait_well()
+        for node in made.nodes:
+            expect('"clients":"released"' not in node.log.read_text(), node.tail())
 
 
 def block_one_way(count, is_inbound, words):

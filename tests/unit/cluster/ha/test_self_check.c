@@ -48,7 +48,7 @@ static void clients_go_only_to_a_node_that_can_serve(void **state)
         struct self_check_input in = pair();
         nodes.nodes[1] = rows[i].other;
         in.impairments = DISK;
-        self_check_step(&s, &in);
+        pass(&s, &in, SELF_CHECK_SHARED_MS);
         if (s.verdict.reason != IMPAIRMENT_DISK_HUNG ||
             s.verdict.is_releasing != rows[i].is_releasing)
             fail_msg("%s", rows[i].name);
@@ -93,7 +93,29 @@ static void the_other_nodes_reports_give_a_reason(void **state)
     }
 }
 
-/* A disk that hangs and recovers at random. */
+/* The other node finds the cause up to 3.5 s later, and may recover first. */
+static void a_shared_cause_releases_nothing(void **state)
+{
+    static const enum impairment causes[] = {IMPAIRMENT_DISK_HUNG, IMPAIRMENT_STALLED,
+                                             IMPAIRMENT_DISK_RESERVE};
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(causes); i++) {
+        struct self_check s = {0};
+        struct self_check_input in = pair();
+        for (uint64_t ms = 0; ms < 20000; ms += SELF_CHECK_STEP_MS) {
+            in.impairments = ms < 10000 ? IMPAIRMENT_BIT(causes[i]) : 0;
+            nodes.nodes[1].report.impairment =
+                ms >= 3500 && ms < 9000 ? causes[i] : IMPAIRMENT_NONE;
+            self_check_step(&s, &in);
+            assert_false(s.verdict.is_releasing);
+        }
+        in.impairments = IMPAIRMENT_BIT(causes[i]);
+        pass(&s, &in, SELF_CHECK_SHARED_MS);
+        assert_true(s.verdict.is_releasing);
+    }
+}
+
+/* A link that fails and recovers at random. */
 static void a_reason_covers_its_cause_and_does_not_flap(void **state)
 {
     (void)state;
@@ -105,7 +127,8 @@ static void a_reason_covers_its_cause_and_does_not_flap(void **state)
         prng_seed(&prng, seed);
         for (int second = 0; second < 120; second++) {
             const bool was_releasing = s.verdict.is_releasing;
-            in.impairments = prng_below(&prng, 5) == 0 ? DISK : 0;
+            in.impairments =
+                prng_below(&prng, 5) == 0 ? IMPAIRMENT_BIT(IMPAIRMENT_UNREACHABLE) : 0;
             pass(&s, &in, 1000);
             assert_true(s.verdict.is_releasing || !in.impairments);
             release_count += s.verdict.is_releasing && !was_releasing;
@@ -126,6 +149,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(clients_go_only_to_a_node_that_can_serve),
         cmocka_unit_test(the_other_nodes_reports_give_a_reason),
+        cmocka_unit_test(a_shared_cause_releases_nothing),
         cmocka_unit_test(a_reason_covers_its_cause_and_does_not_flap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

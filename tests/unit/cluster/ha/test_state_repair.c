@@ -48,8 +48,35 @@ static void chooses_the_source(void **state)
     }
 }
 
+static void a_failed_copy_gives_up_its_turn(void **state)
+{
+    const struct state_repair_node intact = NODE(1, INTACT, 7);
+    struct state_repair r = {.source = 1, .is_backing_off = true};
+    (void)state;
+    state_repair_plan(&r, SELF, &intact, 1, NOW_MS);
+    assert_int_equal(r.source, 0);
+    r.is_backing_off = false;
+    state_repair_plan(&r, SELF, &intact, 1, NOW_MS);
+    assert_int_equal(r.source, 1);
+}
+
+static void a_witness_is_recognised_without_the_node_table(void **state)
+{
+    struct cluster_report report = {.applied_index = 7, .integrity = CLUSTER_INTEGRITY_INTACT};
+    Store__NodeRow row = {.role = STORE__NODE_ROLE__NODE_FULL};
+    (void)state;
+    assert_false(state_repair_has_state(NULL, &report));
+    assert_true(state_repair_has_state(&row, &report));
+    report.is_serving = true;
+    assert_true(state_repair_has_state(NULL, &report));
+    row.role = STORE__NODE_ROLE__NODE_WITNESS;
+    assert_false(state_repair_has_state(&row, &report));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(chooses_the_source)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(chooses_the_source), cmocka_unit_test(a_failed_copy_gives_up_its_turn),
+        cmocka_unit_test(a_witness_is_recognised_without_the_node_table)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -196,7 +196,7 @@ static void the_salvage_copies_every_readable_row(void **state)
         const struct statedb_applied applied = *statedb_get_applied(s->db);
         assert_in_range(readable, ROWS - 2 * BLOCK_ROWS_MAX, ROWS - 2);
         (void)snprintf(s->copy, sizeof(s->copy), "%s/copy-%u", s->dir.path, seed);
-        assert_int_equal(salvage_copy(s->path, s->copy, &report, &why), 0);
+        assert_int_equal(salvage_copy(s->path, s->copy, 0, &report, &why), 0);
         assert_int_equal(report.gap_count, 2);
         assert_int_equal(report.row_count, readable);
         assert_non_null(strstr(report.gaps.data, "user accounts from user0"));
@@ -217,19 +217,36 @@ static void the_salvage_reports_a_missing_table(void **state)
     statedb_close(STEAL(s->db));
     assert_int_equal(unlink(s->table), 0);
     (void)snprintf(s->copy, sizeof(s->copy), "%s/copy", s->dir.path);
-    assert_int_equal(salvage_copy(s->path, s->copy, &report, &why), 0);
+    assert_int_equal(salvage_copy(s->path, s->copy, 0, &report, &why), 0);
     assert_string_equal(report.gaps.data, "user accounts\n");
     strbuf_done(&report.gaps);
+}
+
+static void the_salvage_refuses_a_state_that_ends_before_the_snapshot(void **state)
+{
+    struct store *s = *state;
+    struct salvage_report report = {0};
+    struct strbuf why = {0};
+    const uint64_t applied = statedb_get_applied(s->db)->index;
+    statedb_close(STEAL(s->db));
+    (void)snprintf(s->copy, sizeof(s->copy), "%s/copy", s->dir.path);
+    assert_int_equal(salvage_copy(s->path, s->copy, applied + 1, &report, &why), ERR_CORRUPT);
+    assert_non_null(strstr(why.data, "neither in the state nor in the Raft log"));
+    assert_int_equal(salvage_copy(s->path, s->copy, applied, &report, &why), 0);
+    assert_int_equal(report.gap_count, 0);
+    strbuf_done(&why);
 }
 
 #define STORE_TEST(name) cmocka_unit_test_setup_teardown(name, store_setup, store_teardown)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {STORE_TEST(a_scan_ends_at_the_damage),
-                                       STORE_TEST(a_compaction_reports_the_damage),
-                                       STORE_TEST(a_scrub_resumes_and_finds_the_damage),
-                                       STORE_TEST(the_salvage_copies_every_readable_row),
-                                       STORE_TEST(the_salvage_reports_a_missing_table)};
+    const struct CMUnitTest tests[] = {
+        STORE_TEST(a_scan_ends_at_the_damage),
+        STORE_TEST(a_compaction_reports_the_damage),
+        STORE_TEST(a_scrub_resumes_and_finds_the_damage),
+        STORE_TEST(the_salvage_copies_every_readable_row),
+        STORE_TEST(the_salvage_refuses_a_state_that_ends_before_the_snapshot),
+        STORE_TEST(the_salvage_reports_a_missing_table)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
