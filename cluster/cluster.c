@@ -270,7 +270,7 @@ static void cluster_link_changed(uint64_t peer, bool is_up, int rc, const char *
                            c->config.arg);
     if (rc == ERR_EXISTS) {
         c->is_duplicate = true;
-        replica_impair(c->replica, IMPAIRMENT_DUPLICATE, true);
+        replica_status_impair(c->replica, IMPAIRMENT_DUPLICATE, true);
         cluster_hurry(c);
     }
     if (is_up)

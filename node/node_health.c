@@ -42,7 +42,8 @@ static void health_check_reserve(struct replica *replica)
     if (cluster_settings_load(&settings, replica_view(replica)) == 0)
         free_space_set_reserve(settings.disk_reserve);
     replica_status(replica, &status);
-    replica_impair(replica, IMPAIRMENT_DISK_RESERVE, status.disk_free < status.free_space_min);
+    replica_status_impair(replica, IMPAIRMENT_DISK_RESERVE,
+                          status.disk_free < status.free_space_min);
 }
 
 /* Errors are left to the writers that matter. Only the time counts here. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Why a running node cannot serve. Any part of the node raises and clears a reason with
- * replica_impair(); cluster/ha/self_check.h decides what follows. Pure. */
+ * replica_status_impair(); cluster/ha/self_check.h decides what follows. Pure. */
 #pragma once
 
 #include <stdbool.h>

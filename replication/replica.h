@@ -202,7 +202,7 @@ struct replica_status {
     bool is_needed; /* no quorum can exist without this node: it is one of at most two voters */
     bool is_in_pair;      /* the cluster has two voters */
     bool is_stuck;        /* Raft has a leader, but nothing commits: leader_id is 0 */
-    uint32_t impairments; /* IMPAIRMENT_BIT()s from replica_impair() */
+    uint32_t impairments; /* IMPAIRMENT_BIT()s from replica_status_impair() */
     struct impairment_verdict health; /* from replica_status_set_health() */
     uint64_t node_id, epoch, leader_id, term;
     uint64_t first_index, last_index; /* of the log */
@@ -216,7 +216,7 @@ void replica_status(struct replica *r, struct replica_status *ret_status);
 
 /* Raises or clears a reason why this node cannot serve. The node then releases its clients if
  * another node can serve them, and all reports of its health show the reason. */
-void replica_impair(struct replica *r, enum impairment reason, bool is_present);
+void replica_status_impair(struct replica *r, enum impairment reason, bool is_present);
 void replica_status_set_health(struct replica *r, const struct impairment_verdict *verdict);
 
 /* Measures the disk and the databases, which may block. After the first call replica_status()

@@ -19,7 +19,7 @@ void replica_status_measure(struct replica *r)
     atomic_cell_set(&r->is_measured, true);
 }
 
-void replica_impair(struct replica *r, enum impairment reason, bool is_present)
+void replica_status_impair(struct replica *r, enum impairment reason, bool is_present)
 {
     atomic_cell_set(&r->impairments[reason], is_present);
 }

@@ -93,7 +93,7 @@ bool state_repair_look(struct state_repair *r, const struct node_view *view,
     /* Even a quick repair must release the clients, whose sessions may have met the damage. */
     if (r->is_damaged ? r->impaired_ms == 0
                       : r->impaired_ms > 0 && now_ms - r->impaired_ms > SELF_CHECK_STEP_MS) {
-        replica_impair(replica, IMPAIRMENT_STATE_DAMAGED, r->is_damaged);
+        replica_status_impair(replica, IMPAIRMENT_STATE_DAMAGED, r->is_damaged);
         r->impaired_ms = r->is_damaged ? now_ms : 0;
     }
     report->integrity = CLUSTER_INTEGRITY_INTACT;
