@@ -99,11 +99,13 @@ class MachineNemesis(Nemesis):
         """A verified backup, or None. It also writes the node's rows to table files."""
         path = node.folder / "backup"
         path.unlink(missing_ok=True)
-        for verb in ("backup", "verify"):
-            if node.ctl("cluster", verb, path, "--passphrase-file", self.passphrase,
-                        may_fail=True).returncode:
-                return None
-        return path
+        arguments = (path, "--passphrase-file", self.passphrase)
+        if node.ctl("cluster", "backup", *arguments, may_fail=True).returncode:
+            return None
+        # Without the node's libfaketime, under which the presenced that it starts would hang.
+        verified = subprocess.run([node.build / "presencectl", "cluster", "verify", *arguments],
+                                  capture_output=True, timeout=LIMIT_S, check=False)
+        return None if verified.returncode else path
 
     def expect_restores(self, path):
         with contextlib.closing(Server().start_blank()) as copy:
