@@ -479,14 +479,17 @@ ROWS = [
 
 
 def recovers(name, relay, use, limit_s, after_bytes):
-    use()
-    time.sleep(1)  # for the last response, which use() may not await
-    if after_bytes:
-        relay.cut()
-    accepted, begun = relay.accepted + bool(after_bytes), time.monotonic()
-    relay.silence(after_bytes)
-    use()
-    took_s = time.monotonic() - begun
+    for _ in range(3):  # the client may have changed its connection by itself
+        use()
+        time.sleep(1)  # for the last response, which use() may not await
+        if after_bytes:
+            relay.cut()
+        accepted, begun = relay.accepted + bool(after_bytes), time.monotonic()
+        relay.silence(after_bytes)
+        use()
+        took_s = time.monotonic() - begun
+        if relay.swallowed:
+            break
     print(f"# {name}: {took_s:.1f} s", flush=True)
     expect(relay.swallowed, "the silence did not hit the client")
     expect(relay.accepted > accepted, "there is no new connection")

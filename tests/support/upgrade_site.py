@@ -31,7 +31,8 @@ SASL2, FAST = "urn:xmpp:sasl:2", "urn:xmpp:fast:0"
 DEVICE = "ab" * 32  # the push token of pia's phone
 # Fields that the servers rewrite as they run, by noun.
 STATUS_FIELDS = {"telephony": {"version", "status", "reason", "synchronizedUs", "remoteVersion"},
-                 "trunk": {"status", "reason"}, "feed": {"state", "lagSeconds", "problem"}}
+                 "trunk": {"status", "reason"}, "feed": {"state", "lagSeconds", "problem"},
+                 "gateway": {"status", "lastError"}}
 # Listings of what is not a configuration object, by kind of cluster.
 CENTRAL_LISTINGS = (("apitoken", "list"), ("admincert", "list"), ("oauth", "keys"),
                     ("setting", "list"), ("job", "list"), ("user", "roster", "fay"))
@@ -340,6 +341,9 @@ class UpgradeSite(contextlib.ExitStack):
     def check_central(self, node):
         """What the node stores, and everything that it does with it."""
         expect_kept(self.contents[self.n1], contents_of(node), node.name)
+        # A probe that met the restart of t1 has marked it as down.
+        wait_for("gateway t1", lambda: "Up" in node.ctl("gateway", "list").stdout.split(),
+                 2 * LIMIT_S)
         records = ctl_json(node, "audit", "--limit", 1000)["records"]
         expect_kept(self.audit, records[-len(self.audit):], f"{node.name}/audit")
         for credential, status in self.admin_credentials:
