@@ -70,6 +70,7 @@ def site():
     home.add_users("erin", "frank", "twin")
     add_app_user(home, "axl", "axl-read-only")
     tokens.enable(home)
+    tokens.wait_for_keys(node)
     address = free_address()
     make_certificate(node.pki, "careless", "/CN=careless", f"subjectAltName=IP:{address}")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
