@@ -18,7 +18,7 @@ from machine_faults import resize_disk
 from people import bare, condition
 from server import ADMIN_PORT, Cluster, Server
 from sip_site import metric
-from wire import Ended
+from wire import SM, SM_NS, Ended, Wire, show, signed_in
 
 LIMIT_S = 60
 IN_RESERVE = 'node_impaired{reason="disk_reserve"}'
@@ -33,6 +33,29 @@ def is_ready(node, part=""):
     except urllib.error.HTTPError as error:
         expect(error.code == 503, error)
         return False
+
+
+def expect_refusal_survives_a_move(node, other):
+    """The client's connection breaks before it has read the error."""
+    before = signed_in(node, "bob", "mover", has_presence=False)
+    before.enable()
+    before.wait_acknowledged(0)
+    before.message(bare("alice"), "moved", "moved")
+    before.send(f"<r xmlns='{SM_NS}'/>")
+    while before.next().tag != SM + "r":  # the request to confirm the error
+        pass
+    before.cut()
+    after = Wire(other, is_direct=True)
+    after.login("bob")
+    answer = after.resume(before.sm_id, 0)
+    expect(answer.tag == SM + "resumed" and answer.get("h") == "0", show(answer))
+    for name in ("moved", "next"):
+        after.message(bare("alice"), name, name)
+    for name in ("moved", "next"):
+        answer = after.until(lambda e, name=name: e.get("id") == name)
+        expect(condition(answer) == "resource-constraint", show(answer))
+    after.wait_acknowledged(2)
+    after.leave()
 
 
 @case
@@ -60,6 +83,7 @@ def all_disks_reach_their_reserve():
             wire.message(bare("carol"), "refused", "refused")
             answer = wire.until(lambda e: e.get("id") == "refused")
             expect(condition(answer) == "resource-constraint", condition(answer))
+        expect_refusal_survives_a_move(leader, follower)
         for command in (("setting", "set", "archive.days", 30), ("user", "disable", "dave"),
                         ("node", "token"), ("user", "remove", "carol", "--erase", "--yes")):
             follower.ctl(*command)

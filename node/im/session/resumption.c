@@ -123,6 +123,7 @@ static void resumption_claimed(struct session_request *r)
     store__session_row__free_unpacked(row, NULL);
     resumption_renumber(s, r->h);
     s->resume = r;
+    inbound_seq_confirm_refusals(&s->inbound, UINT64_MAX); /* this node resends the errors */
     s->safe_wanted = s->inbound.last_n;
     session_teardown_wait(s);
     session_input_pump(s);

@@ -321,9 +321,14 @@ int session_acked(struct session *s, uint32_t h)
     const uint64_t seq = outbound_queue_full_count(&s->outbound, h);
     if (seq == UINT64_MAX)
         return h - (uint32_t)s->outbound.acked_seq > UINT32_MAX / 2 ? 0 : ERR_PROTOCOL;
-    session_output_confirmed(s, outbound_queue_confirm(&s->outbound, seq));
+    const uint64_t refused_n =
+        session_output_confirmed(s, outbound_queue_confirm(&s->outbound, seq));
     progress_touch(s);
     session_output_pump(s);
+    if (refused_n && !s->is_ending) {
+        inbound_seq_confirm_refusals(&s->inbound, refused_n);
+        session_input_continue(s);
+    }
     return 0;
 }
 
@@ -331,7 +336,7 @@ void session_delivered(struct session *s, uint64_t seq)
 {
     if (s->outbound.has_acks || s->is_ending)
         return;
-    session_output_confirmed(s, outbound_queue_confirm(&s->outbound, seq));
+    (void)session_output_confirmed(s, outbound_queue_confirm(&s->outbound, seq));
     session_output_pump(s);
 }
 

@@ -83,6 +83,34 @@ static void inbound_seq_effective(struct inbound_seq *in, struct inbound_seq_ent
     inbound_seq_advance(in);
 }
 
+static void inbound_seq_refuse(struct inbound_seq *in, struct inbound_seq_entry *e)
+{
+    inbound_seq_note_refusal(in, e->n);
+    e->op = NULL;
+    e->state = INBOUND_SEQ_REFUSED;
+    if (!e->needs_confirmation)
+        inbound_seq_effective(in, e);
+}
+
+void inbound_seq_need_confirmation(struct inbound_seq *in, uint64_t n)
+{
+    struct inbound_seq_entry *e = inbound_seq_find(in, n);
+    assert(e);
+    e->needs_confirmation = true;
+}
+
+void inbound_seq_confirm_refusals(struct inbound_seq *in, uint64_t n)
+{
+    for (size_t i = 0; i < in->count && inbound_seq_at(in, i)->n <= n; i++) {
+        struct inbound_seq_entry *e = inbound_seq_at(in, i);
+        if (e->state == INBOUND_SEQ_REFUSED) {
+            e->state = INBOUND_SEQ_EFFECTIVE;
+            in->open_count--;
+        }
+    }
+    inbound_seq_advance(in);
+}
+
 void inbound_seq_restore(struct inbound_seq *in, uint64_t safe, uint64_t durable_n)
 {
     *in = (struct inbound_seq){.last_n = safe, .safe = safe, .proposed_n = durable_n};
@@ -206,8 +234,7 @@ void inbound_seq_refused(struct inbound_seq *in, uint64_t n)
 {
     struct inbound_seq_entry *e = inbound_seq_find(in, n);
     assert(e && e->state == INBOUND_SEQ_WAITING);
-    inbound_seq_note_refusal(in, n);
-    inbound_seq_effective(in, e);
+    inbound_seq_refuse(in, e);
 }
 
 void inbound_seq_withdraw(struct inbound_seq *in, uint64_t n)
@@ -250,8 +277,8 @@ void inbound_seq_answered(struct inbound_seq *in, uint64_t n, enum inbound_seq_v
     if (verdict != INBOUND_SEQ_APPLIED)
         in->is_repairing = true;
     if (verdict == INBOUND_SEQ_NEVER)
-        inbound_seq_note_refusal(in, n);
-    if (verdict == INBOUND_SEQ_LATER)
+        inbound_seq_refuse(in, e);
+    else if (verdict == INBOUND_SEQ_LATER)
         e->tries = 0;
     else if (verdict != INBOUND_SEQ_AGAIN)
         inbound_seq_effective(in, e);

@@ -30,6 +30,7 @@ enum inbound_seq_state {
     INBOUND_SEQ_WAITING,   /* durable, to be proposed */
     INBOUND_SEQ_FLIGHT,    /* proposed, not answered */
     INBOUND_SEQ_RETRY,     /* answered but not applied; to be proposed again */
+    INBOUND_SEQ_REFUSED,   /* the client has not confirmed the error yet */
     INBOUND_SEQ_EFFECTIVE, /* has taken effect, or was refused with an error */
 };
 
@@ -44,7 +45,8 @@ struct inbound_seq_entry {
     uint64_t n;
     enum inbound_seq_state state;
     unsigned tries;
-    void *op; /* durable stanzas only; owned by the caller */
+    bool needs_confirmation; /* a refusal leads to REFUSED, not to EFFECTIVE */
+    void *op;                /* durable stanzas only; owned by the caller */
 };
 
 struct inbound_seq {
@@ -99,6 +101,11 @@ void inbound_seq_refused(struct inbound_seq *in, uint64_t n);
 /* Takes a durable stanza off the log's path: it is OPEN again, and its answer is not awaited.
  */
 void inbound_seq_withdraw(struct inbound_seq *in, uint64_t n);
+/* An error that is not in the log is lost when the session moves to another node, so the safe
+ * count must not cover the refused stanza until the client has the error. Call the first before
+ * the refusal. The second makes the REFUSED entries up to n effective. */
+void inbound_seq_need_confirmation(struct inbound_seq *in, uint64_t n);
+void inbound_seq_confirm_refusals(struct inbound_seq *in, uint64_t n);
 /* Records a refusal that is not in the log. The applier treats every resent stanza before the
  * session's last logged one as applied, so no later one may be proposed with a safe count below
  * the refusal. */

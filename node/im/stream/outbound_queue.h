@@ -49,10 +49,11 @@ struct outbound_queue_limits {
 
 struct outbound_queue_item {
     struct outbound_queue_item *next, *previous;
-    uint64_t number;  /* insertion order */
-    uint64_t seq;     /* 0: in the backlog */
-    uint64_t message; /* log index of an inbox row to delete on confirmation, or 0 */
-    uint64_t stored;  /* log index to load the packet from if packet is NULL, or 0 */
+    uint64_t number;    /* insertion order */
+    uint64_t seq;       /* 0: in the backlog */
+    uint64_t message;   /* log index of an inbox row to delete on confirmation, or 0 */
+    uint64_t stored;    /* log index to load the packet from if packet is NULL, or 0 */
+    uint64_t refused_n; /* of the client's stanza, for a bounce that is not in the log; or 0 */
     struct packet *packet;
     enum packet_wrap wrap;
     const char *bounce; /* if set, packet is rendered as an error with this reason */

@@ -147,7 +147,8 @@ void session_input_refuse(struct pending_op *op, int rc)
     struct session *s = op->session;
     if (op->packet) {
         hold_queue_unreserve(op);
-        session_input_bounce(s, op->packet, "resource-constraint");
+        if (op->packet->kind != PACKET_FAULT)
+            session_output_refusal(s, op->packet, op->n);
     } else if (op->presence) {
         const struct presence fault = {.kind = PRESENCE_FAULT,
                                        .from = op->presence->to,
@@ -160,6 +161,15 @@ void session_input_refuse(struct pending_op *op, int rc)
     } else if (op->done && !s->is_ending) {
         op->done(s, strbuf_span(&op->ticket), rc, NULL);
     }
+}
+
+/* Before a message is refused. A session that resumes or ends cannot wait for its client. */
+static void session_input_will_refuse(const struct pending_op *op)
+{
+    struct session *s = op->session;
+    if (op->packet && op->packet->kind != PACKET_FAULT && s->is_resumable &&
+        s->outbound.has_acks && !s->worker->is_alone && !s->resume && !s->is_ending)
+        inbound_seq_need_confirmation(&s->inbound, op->n);
 }
 
 void session_input_settle(struct pending_op *op)
@@ -292,6 +302,8 @@ static void session_input_answered(struct proposal *p, void *owner)
     if (p->rc == ERR_UNKNOWN)
         session_input_forget_reserved(op);
     const enum inbound_seq_verdict verdict = session_input_judge(op);
+    if (verdict == INBOUND_SEQ_NEVER)
+        session_input_will_refuse(op);
     inbound_seq_answered(&s->inbound, op->n, verdict);
     switch (verdict) {
     case INBOUND_SEQ_APPLIED:
@@ -440,6 +452,7 @@ void session_input_pump(struct session *s)
             return;
         }
         if (rc < 0) {
+            session_input_will_refuse(op);
             inbound_seq_refused(&s->inbound, op->n);
             session_input_refuse(op, rc);
             session_input_settle(op);
@@ -506,6 +519,8 @@ static bool session_input_keeps(uint64_t n, void *arg)
 
 void session_input_abandon(struct session *s)
 {
+    if (s->is_ending)
+        inbound_seq_confirm_refusals(&s->inbound, UINT64_MAX);
     inbound_seq_abandon(&s->inbound, session_input_keeps, s);
 }
 

@@ -126,6 +126,15 @@ void session_output_bounce(struct session *s, struct packet *p, const char *reas
     session_output_add(s, item);
 }
 
+void session_output_refusal(struct session *s, struct packet *p, uint64_t n)
+{
+    struct outbound_queue_item *item = outbound_queue_item_new();
+    item->packet = packet_ref(p);
+    item->bounce = "resource-constraint";
+    item->refused_n = n;
+    session_output_add(s, item);
+}
+
 /* ---- Writing -------------------------------------------------------------------------- */
 
 static void session_output_render_roster(struct session *s,
@@ -258,8 +267,9 @@ void session_output_pump(struct session *s)
     pep_notify_send_written(s);
 }
 
-void session_output_confirmed(struct session *s, struct outbound_queue_item *items)
+uint64_t session_output_confirmed(struct session *s, struct outbound_queue_item *items)
 {
+    uint64_t refused_n = 0;
     while (items) {
         struct outbound_queue_item *item = items;
         items = item->next;
@@ -272,8 +282,10 @@ void session_output_confirmed(struct session *s, struct outbound_queue_item *ite
         if (item->stored)
             trace_acknowledged(s->worker, item->stored, s->live.bare, s->live.resource);
         early_delivery_confirmed(s, item);
+        refused_n = MAX(item->refused_n, refused_n);
         outbound_queue_item_free(item);
     }
+    return refused_n;
 }
 
 /* A push has either blocked or unblocked JIDs, so a change with both is sent as two. */

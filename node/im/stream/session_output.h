@@ -39,7 +39,10 @@ void session_output_bounce(struct session *s, struct packet *p, const char *reas
 void session_output_pump(struct session *s);
 
 /* Handles items that the client has confirmed, and frees them. */
-void session_output_confirmed(struct session *s, struct outbound_queue_item *items);
+uint64_t session_output_confirmed(struct session *s, struct outbound_queue_item *items);
+/* Bounces the client's stanza n, which the log did not take. session_output_confirmed() returns
+ * the highest such n among its items, or 0. */
+void session_output_refusal(struct session *s, struct packet *p, uint64_t n);
 
 /* Pushes a block list change to a session. */
 void session_output_block_change(struct session *s, const Store__FeedRow *row);
