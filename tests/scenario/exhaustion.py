@@ -35,6 +35,14 @@ def is_ready(node, part=""):
         return False
 
 
+def expect_resumes_from_the_start(node, user, before):
+    after = Wire(node, is_direct=True)
+    after.login(user)
+    answer = after.resume(before.sm_id, 0)
+    expect(answer.tag == SM + "resumed" and answer.get("h") == "0", show(answer))
+    return after
+
+
 def expect_refusal_survives_a_move(node, other):
     """The client's connection breaks before it has read the error."""
     before = signed_in(node, "bob", "mover", has_presence=False)
@@ -44,11 +52,9 @@ def expect_refusal_survives_a_move(node, other):
     before.send(f"<r xmlns='{SM_NS}'/>")
     while before.next().tag != SM + "r":  # the request to confirm the error
         pass
+    before.message(bare("alice"), "next", "next")
     before.cut()
-    after = Wire(other, is_direct=True)
-    after.login("bob")
-    answer = after.resume(before.sm_id, 0)
-    expect(answer.tag == SM + "resumed" and answer.get("h") == "0", show(answer))
+    after = expect_resumes_from_the_start(other, "bob", before)
     for name in ("moved", "next"):
         after.message(bare("alice"), name, name)
     for name in ("moved", "next"):
@@ -83,7 +89,8 @@ def all_disks_reach_their_reserve():
             wire.message(bare("carol"), "refused", "refused")
             answer = wire.until(lambda e: e.get("id") == "refused")
             expect(condition(answer) == "resource-constraint", condition(answer))
-        expect_refusal_survives_a_move(leader, follower)
+        for other in (follower, leader):
+            expect_refusal_survives_a_move(leader, other)
         for command in (("setting", "set", "archive.days", 30), ("user", "disable", "dave"),
                         ("node", "token"), ("user", "remove", "carol", "--erase", "--yes")):
             follower.ctl(*command)
@@ -103,10 +110,16 @@ def a_node_in_its_reserve_sends_its_clients_away():
         full, other = cluster.nodes
         full.add_users("alice", "carol")
         cluster.wait_well()
-        alice = online(full, "alice", "a")
+        alice = signed_in(full, "alice", "a", has_presence=False)
+        alice.enable()
         resize_disk(full, 900 << 20)
+        wait_for("reserve", lambda: metric(full, IN_RESERVE), LIMIT_S)
         with contextlib.suppress(Ended, ConnectionError):
-            alice.until(lambda _: False, LIMIT_S)
+            for name in ("first", "second"):
+                alice.message(bare("carol"), name, name)
+            while True:  # without confirming the errors
+                alice.next(LIMIT_S)
+        expect_resumes_from_the_start(other, "alice", alice)
         expect(metric(full, "node_releasing_clients") == 1)
         Writer(other, "alice", 3).finish()
 

@@ -86,7 +86,6 @@ struct session {
     bool is_close_scheduled;
     bool is_orderly; /* closed by its client, so the last count is final */
     bool is_fenced;  /* the store rejects its commands */
-    bool is_dropped; /* ending, and input not in the log is discarded: see session_input_drop()
-                      */
+    bool is_dropped; /* input that is not in the log is discarded: session_input_drop() */
     bool is_teardown_sent;
 };

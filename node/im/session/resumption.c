@@ -35,7 +35,7 @@ enum {
 
 /* ---- Resuming a local session ----------------------------------------------------------- */
 
-void resumption_complete(struct session *s)
+static void resumption_complete(struct session *s)
 {
     struct session_request *r = s->resume;
     s->resume = NULL;
@@ -63,6 +63,37 @@ void resumption_complete(struct session *s)
     }
 }
 
+/* The client lacks the error of a refused message, so h must stay below that message. As in a
+ * takeover, the input after the safe count is discarded, and the client resends it. */
+static void resumption_rewind(struct session *s)
+{
+    Store__SessionRow *row = NULL;
+    session_input_drop(s);
+    if (!TAILQ_EMPTY(&s->ops)) /* in flight */
+        return;
+    if (read_session(im_view(s->worker->im), session_info_id(s), &row) < 1) {
+        session_teardown_fence(s);
+        return;
+    }
+    const uint64_t safe = MAX(s->inbound.safe, MAX(s->safe_local, row->safe));
+    inbound_seq_done(&s->inbound);
+    inbound_seq_restore(&s->inbound, safe, row->durable_n);
+    store__session_row__free_unpacked(row, NULL);
+    outbound_queue_forget_refusals(&s->outbound);
+    s->is_dropped = false;
+    s->safe_wanted = safe;
+    progress_safe_moved(s);
+}
+
+void resumption_continue(struct session *s)
+{
+    if (s->is_dropped || inbound_seq_awaits_confirmation(&s->inbound))
+        resumption_rewind(s);
+    if (s->resume && inbound_seq_is_quiet(&s->inbound) &&
+        session_info_known(s) >= s->inbound.safe)
+        resumption_complete(s);
+}
+
 void resumption_failed(struct session *s)
 {
     struct session_request *r = s->resume;
@@ -79,6 +110,8 @@ static void resumption_renumber(struct session *s, uint64_t h)
     while (items) {
         struct outbound_queue_item *item = items;
         items = item->next;
+        if (item->refused_n)
+            inbound_seq_confirm_refusals(&s->inbound, item->refused_n);
         if (item->message) {
             user_row_confirm(s->user, item->message);
             if (item->is_marked)
@@ -123,7 +156,6 @@ static void resumption_claimed(struct session_request *r)
     store__session_row__free_unpacked(row, NULL);
     resumption_renumber(s, r->h);
     s->resume = r;
-    inbound_seq_confirm_refusals(&s->inbound, UINT64_MAX); /* this node resends the errors */
     s->safe_wanted = s->inbound.last_n;
     session_teardown_wait(s);
     session_input_pump(s);

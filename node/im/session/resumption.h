@@ -17,6 +17,6 @@ void resumption_start(struct im_worker *w, struct span user, struct span session
                       session_resumed_fn resumed, struct session_request **ret_request);
 
 /* Answers the resume once the claimed session has no stanza in progress. */
-void resumption_complete(struct session *s);
+void resumption_continue(struct session *s);
 /* The session ended while a resume was waiting for it. */
 void resumption_failed(struct session *s);

@@ -111,6 +111,14 @@ void inbound_seq_confirm_refusals(struct inbound_seq *in, uint64_t n)
     inbound_seq_advance(in);
 }
 
+bool inbound_seq_awaits_confirmation(const struct inbound_seq *in)
+{
+    for (size_t i = 0; i < in->count; i++)
+        if (in->entries[in->first + i].state == INBOUND_SEQ_REFUSED)
+            return true;
+    return false;
+}
+
 void inbound_seq_restore(struct inbound_seq *in, uint64_t safe, uint64_t durable_n)
 {
     *in = (struct inbound_seq){.last_n = safe, .safe = safe, .proposed_n = durable_n};

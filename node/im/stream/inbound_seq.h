@@ -106,6 +106,7 @@ void inbound_seq_withdraw(struct inbound_seq *in, uint64_t n);
  * the refusal. The second makes the REFUSED entries up to n effective. */
 void inbound_seq_need_confirmation(struct inbound_seq *in, uint64_t n);
 void inbound_seq_confirm_refusals(struct inbound_seq *in, uint64_t n);
+bool inbound_seq_awaits_confirmation(const struct inbound_seq *in);
 /* Records a refusal that is not in the log. The applier treats every resent stanza before the
  * session's last logged one as applied, so no later one may be proposed with a safe count below
  * the refusal. */

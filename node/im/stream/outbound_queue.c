@@ -438,6 +438,14 @@ struct outbound_queue_item *outbound_queue_resume(struct outbound_queue *o, uint
     return confirmed;
 }
 
+void outbound_queue_forget_refusals(struct outbound_queue *o)
+{
+    for (struct outbound_queue_item *item = o->sent.head; item; item = item->next)
+        item->refused_n = 0;
+    for (struct outbound_queue_item *item = o->backlog.head; item; item = item->next)
+        item->refused_n = 0;
+}
+
 void outbound_queue_freeze(struct outbound_queue *o)
 {
     o->is_frozen = true;

@@ -97,3 +97,11 @@ void pending_op_finish(struct session *s, uint64_t n)
     if (n && !pending_op_exists(s, n))
         inbound_seq_finish(&s->inbound, n);
 }
+
+void pending_op_will_refuse(const struct pending_op *op)
+{
+    struct session *s = op->session;
+    if (op->packet && op->packet->kind != PACKET_FAULT && s->is_resumable &&
+        s->outbound.has_acks && !s->worker->is_alone && !s->is_orderly)
+        inbound_seq_need_confirmation(&s->inbound, op->n);
+}

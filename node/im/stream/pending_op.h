@@ -86,3 +86,6 @@ void pending_op_finish(struct session *s, uint64_t n);
 uint64_t pending_op_barrier(const struct session *s, struct span bare, uint64_t before);
 /* The same for any recipient. */
 uint64_t pending_op_newest_message(const struct session *s);
+/* Call before an operation is refused: a message may have to wait for the client's
+ * confirmation of the error (inbound_seq.h). */
+void pending_op_will_refuse(const struct pending_op *op);

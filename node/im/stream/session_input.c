@@ -163,15 +163,6 @@ void session_input_refuse(struct pending_op *op, int rc)
     }
 }
 
-/* Before a message is refused. A session that resumes or ends cannot wait for its client. */
-static void session_input_will_refuse(const struct pending_op *op)
-{
-    struct session *s = op->session;
-    if (op->packet && op->packet->kind != PACKET_FAULT && s->is_resumable &&
-        s->outbound.has_acks && !s->worker->is_alone && !s->resume && !s->is_ending)
-        inbound_seq_need_confirmation(&s->inbound, op->n);
-}
-
 void session_input_settle(struct pending_op *op)
 {
     struct session *s = op->session;
@@ -303,7 +294,7 @@ static void session_input_answered(struct proposal *p, void *owner)
         session_input_forget_reserved(op);
     const enum inbound_seq_verdict verdict = session_input_judge(op);
     if (verdict == INBOUND_SEQ_NEVER)
-        session_input_will_refuse(op);
+        pending_op_will_refuse(op);
     inbound_seq_answered(&s->inbound, op->n, verdict);
     switch (verdict) {
     case INBOUND_SEQ_APPLIED:
@@ -428,6 +419,10 @@ void session_input_pump(struct session *s)
     degraded_send_divert(s);
     while (!s->is_resuming && !s->is_fenced && !s->is_dropped) {
         struct inbound_seq_origin origin;
+        if (s->is_ending && inbound_seq_awaits_confirmation(&s->inbound)) {
+            session_input_drop(s); /* unacknowledged, so the client resends it */
+            return;
+        }
         if (inbound_seq_wants_repair(&s->inbound))
             session_input_repair(s);
         struct pending_op *op = inbound_seq_next(&s->inbound, &origin);
@@ -452,7 +447,7 @@ void session_input_pump(struct session *s)
             return;
         }
         if (rc < 0) {
-            session_input_will_refuse(op);
+            pending_op_will_refuse(op);
             inbound_seq_refused(&s->inbound, op->n);
             session_input_refuse(op, rc);
             session_input_settle(op);
@@ -519,7 +514,7 @@ static bool session_input_keeps(uint64_t n, void *arg)
 
 void session_input_abandon(struct session *s)
 {
-    if (s->is_ending)
+    if (s->is_orderly)
         inbound_seq_confirm_refusals(&s->inbound, UINT64_MAX);
     inbound_seq_abandon(&s->inbound, session_input_keeps, s);
 }
@@ -591,9 +586,8 @@ void session_input_moved(struct session *s)
         s->frontend->safe_moved(s->arg, safe);
     }
     session_input_notify_window(s);
-    if (s->resume && inbound_seq_is_quiet(&s->inbound) &&
-        session_info_known(s) >= s->inbound.safe)
-        resumption_complete(s);
+    if (s->resume)
+        resumption_continue(s);
     if (s->is_ending)
         session_teardown_settle(s);
 }
