@@ -77,8 +77,7 @@ static void judge_node(const struct cluster_node *node, uint64_t up_ms,
 {
     const bool is_unheard = node->silent_ms == UINT64_MAX;
     const struct cluster_report *report = &node->report;
-    const bool is_late = node->clock_ahead_ms < 0;
-    const int64_t apart_ms = is_late ? -node->clock_ahead_ms : node->clock_ahead_ms;
+    const int64_t apart_ms = imaxabs(node->clock_ahead_ms);
 
     if (node->is_removed && !node->is_self) {
         ret->state = CLUSTER_HEALTH_DEGRADED;
@@ -120,7 +119,7 @@ static void judge_node(const struct cluster_node *node, uint64_t up_ms,
                  "wait for it to catch up; if it never does, its disk is too slow");
     } else if (apart_ms > CLUSTER_HEALTH_CLOCK_MS) {
         word_set(ret->why.text, "its clock is %.1f s %s", (double)apart_ms / 1000,
-                 is_late ? "late" : "ahead");
+                 node->clock_ahead_ms < 0 ? "late" : "ahead");
         word_set(ret->why.hint, "run a time service such as chrony on every node");
     } else {
         ret->state = CLUSTER_HEALTH_OK;

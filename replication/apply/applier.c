@@ -171,6 +171,14 @@ static bool applier_is_known(struct apply *a, const struct command_header *h)
 
 /* ---- Dispatch --------------------------------------------------------------------------- */
 
+static const Store__Origin *applier_room_origin(const Store__Command *c)
+{
+    if (c->body_case == STORE__COMMAND__BODY_ROOM_ENTER)
+        return c->room_enter->origin;
+    return c->body_case == STORE__COMMAND__BODY_ROOM_LEAVE ? c->room_leave->origin
+                                                           : c->room_change->origin;
+}
+
 /* The session that requested the command, or NULL. */
 static const Store__Origin *applier_origin(const Store__Command *c)
 {
@@ -194,11 +202,9 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     case STORE__COMMAND__BODY_ITEM_SUBSCRIBE:
         return c->item_subscribe->origin;
     case STORE__COMMAND__BODY_ROOM_ENTER:
-        return c->room_enter->origin;
     case STORE__COMMAND__BODY_ROOM_LEAVE:
-        return c->room_leave->origin;
     case STORE__COMMAND__BODY_ROOM_CHANGE:
-        return c->room_change->origin;
+        return applier_room_origin(c);
     case STORE__COMMAND__BODY_UPLOAD_GRANT:
         return c->upload_grant->origin;
     case STORE__COMMAND__BODY__NOT_SET:

@@ -23,23 +23,23 @@ static const struct {
     const char *what;
     bool has_name; /* keys begin with an address or a name */
 } salvage_families[KEYSPACE_CF_COUNT] = {
-    [KEYSPACE_CLUSTER] = {"nodes, groups, teams and keys of the cluster"},
+    [KEYSPACE_CLUSTER] = {"nodes, groups, teams and keys of the cluster", false},
     [KEYSPACE_SETTINGS] = {"settings", true},
     [KEYSPACE_USERS] = {"user accounts", true},
     [KEYSPACE_COUNTERS] = {"quota counters of users", true},
     [KEYSPACE_ROSTER] = {"contacts of users", true},
     [KEYSPACE_BLOCKS] = {"block lists of users", true},
     [KEYSPACE_PREFS] = {"archive preferences of users", true},
-    [KEYSPACE_MENTIONS] = {"configuration objects and indexes"},
-    [KEYSPACE_MESSAGES] = {"messages"},
+    [KEYSPACE_MENTIONS] = {"configuration objects and indexes", false},
+    [KEYSPACE_MESSAGES] = {"messages", false},
     [KEYSPACE_ARCHIVE] = {"archive entries of users and rooms", true},
     [KEYSPACE_ARCHIVE_BOTH] = {"conversation indexes of users", true},
     [KEYSPACE_ARCHIVE_WITH] = {"conversation indexes of users", true},
     [KEYSPACE_INBOX] = {"offline messages of users", true},
     [KEYSPACE_TOKENS] = {"login tokens of users", true},
     [KEYSPACE_ITEMS] = {"profiles, bookmarks and other published items of users", true},
-    [KEYSPACE_ROOMS] = {"rooms and their members"},
-    [KEYSPACE_COMPLIANCE] = {"compliance records"},
+    [KEYSPACE_ROOMS] = {"rooms and their members", false},
+    [KEYSPACE_COMPLIANCE] = {"compliance records", false},
 };
 
 struct salvage {

@@ -95,6 +95,18 @@ static void schedule_print_result(const Admin__BackupRun *run)
         cli_output_line("hint: %s", run->hint);
 }
 
+static void schedule_add_state(const Admin__BackupScheduleStatus *s, struct strbuf *state)
+{
+    if (s->run)
+        schedule_describe(s->run, state);
+    else if (s->last_backup && s->last_backup->error[0])
+        strbuf_add_text(state, s->last_backup->is_cancelled ? "cancelled" : "failed");
+    else if (s->n_damaged_backups > 0 && s->enabled && !s->is_overdue)
+        strbuf_printf(state, "%zu damaged", s->n_damaged_backups);
+    else
+        strbuf_add_text(state, !s->enabled ? "disabled" : s->is_overdue ? "overdue" : "ok");
+}
+
 static int schedule_status(struct cli_command *command)
 {
     static const char *const headers[] = {"SCHEDULE", "NEWEST BACKUP", "NEXT", "STATE",
@@ -109,16 +121,7 @@ static int schedule_status(struct cli_command *command)
     for (size_t i = 0; i < status->n_schedules; i++) {
         const Admin__BackupScheduleStatus *s = status->schedules[i];
         CLEANUP(strbuf_done) struct strbuf state = {0};
-        if (s->run)
-            schedule_describe(s->run, &state);
-        else if (s->last_backup && s->last_backup->error[0])
-            strbuf_add_text(&state, s->last_backup->is_cancelled ? "cancelled" : "failed");
-        else if (s->n_damaged_backups > 0 && s->enabled && !s->is_overdue)
-            strbuf_printf(&state, "%zu damaged", s->n_damaged_backups);
-        else
-            strbuf_add_text(&state, !s->enabled     ? "disabled"
-                                    : s->is_overdue ? "overdue"
-                                                    : "ok");
+        schedule_add_state(s, &state);
         cli_output_row(
             table, (const char *[]){s->name,
                                     s->last_success_us
