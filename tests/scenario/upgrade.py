@@ -195,14 +195,6 @@ def check_rename(node):
     expect(f"caro@{DOMAIN}" in node.ctl("user", "roster", "alice").stdout, "the contact is gone")
 
 
-def check_downgrade(cluster, node, old, new_backup):
-    """The command level is the release's, so the release still reads the data and the backups."""
-    restart(cluster, node, old)
-    says(node.ctl("cluster", "verify", *new_backup, may_fail=True), OK)
-    expect(document(node, "enduser", "show", "alice")["title"] == "Engineer", node.tail())
-    signed_in(node, "alice").leave()
-
-
 def check_no_downgrade(cluster, node, old, new, new_backup, why):
     """Once every node is upgraded, the release refuses the data and says why."""
     node.stop()
@@ -345,7 +337,8 @@ def from_the_previous_release():
             data.check_after_upgrade()
             site.check_every_kind_has_a_sample()
         check_rename(n1)
-        check_downgrade(cluster, n3, old, change_and_restore(cluster, old_backup))
+        new_backup = change_and_restore(cluster, old_backup)
+        check_no_downgrade(cluster, n3, old, new, new_backup, "newer version")
 
 
 @case

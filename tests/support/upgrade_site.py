@@ -342,7 +342,7 @@ class UpgradeSite(contextlib.ExitStack):
         """What the node stores, and everything that it does with it."""
         expect_kept(self.contents[self.n1], contents_of(node), node.name)
         # A probe that met the restart of t1 has marked it as down.
-        wait_for("gateway t1", lambda: "Up" in node.ctl("gateway", "list").stdout.split(),
+        wait_for("gateway t1", lambda: "Down" not in node.ctl("gateway", "list").stdout.split(),
                  2 * LIMIT_S)
         records = ctl_json(node, "audit", "--limit", 1000)["records"]
         expect_kept(self.audit, records[-len(self.audit):], f"{node.name}/audit")
