@@ -40,6 +40,7 @@ static void node_salvage_done(struct node_salvage *s)
     strbuf_done(&s->report.gaps);
 }
 
+/* Opening the log requires a callback for its records; salvage needs none of them. */
 static void node_salvage_skip(uint64_t index, const struct log_record *record, void *arg)
 {
     (void)index, (void)record, (void)arg;

@@ -2,7 +2,7 @@
 /* Free space on the store's disk.
  *
  * Below the reserve, a node refuses what users would store, and keeps the rest of the space for
- * logins, administration and deletion. Below the floor it refuses everything, because RocksDB
+ * logins, administration and deletion. Below the minimum it refuses everything, because RocksDB
  * may abort the process on a full disk. Threads: any. */
 #pragma once
 
@@ -27,7 +27,8 @@ void free_space_set_reserve(uint64_t reserve);
 uint64_t free_space_reserve(uint64_t size);
 uint64_t free_space_floor(uint64_t reserve);
 
-/* Returns 0; FREE_SPACE_IN_RESERVE; ERR_NO_SPACE below the floor; or ERR_STORAGE if the kernel
- * query fails. reserve 0: free_space_reserve(). Stores the values read in free and size. */
+/* Returns 0; FREE_SPACE_IN_RESERVE; ERR_NO_SPACE below the minimum; or ERR_STORAGE if the
+ * kernel query fails. reserve 0: free_space_reserve(). Stores the values read in free and size.
+ */
 int free_space_check(const char *path, uint64_t reserve, struct atomic_cell *free,
                      struct atomic_cell *size);

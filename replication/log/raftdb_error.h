@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tells a failed read of the Raft log from damage. A read error may be transient, and a log
- * that counts as lost is given up for good. So the first one is an ordinary storage error,
+ * that counts as lost is discarded permanently. So the first one is an ordinary storage error,
  * recorded in the database's file UNREADABLE. It is damage if a later process fails on the same
  * file.
  *

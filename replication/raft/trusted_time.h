@@ -5,9 +5,9 @@
  *  1. Where most members' clocks agree, and these are at least two, it is theirs.
  *  2. A time that a majority or an operator has confirmed is taken from any member that has it.
  *  3. A running node follows its clock in small steps, and ignores a jump.
- *  4. After a start, the log gives the earliest possible time, the floor. The node takes the
- *     earliest clock above the floor: as the time if the gap is short, and otherwise as a
- *     guess. If all clocks are below the floor, it counts on from the log's time.
+ *  4. After a start, the log gives a lower bound of the time. The node takes the
+ *     earliest clock above that bound: as the time if the gap is short, and otherwise as a
+ *     guess. If all clocks are below the bound, it counts on from the log's time.
  *
  * Times are microseconds. Pure: plain data of one thread; zeroed is ready. */
 #pragma once
@@ -56,7 +56,7 @@ struct trusted_time_facts {
 struct trusted_time {
     /* The outcome of the last update. */
     int64_t offset_us; /* the time minus the monotonic clock */
-    int64_t floor_us;  /* the same for the floor */
+    int64_t floor_us;  /* the same for the lower bound */
     int64_t error_us;  /* the system clock minus the time */
     enum trusted_time_basis basis;
     uint64_t decision; /* counts the confirmed changes of the time; the highest wins */
