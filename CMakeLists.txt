@@ -10,6 +10,19 @@ set(our_warnings
     -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes
     -Wvla -Wundef -Wpointer-arith -Wwrite-strings -Wimplicit-fallthrough -Wformat=2)
 
+# The release preset sets this option, and the hardening flags that every platform has.
+option(PRESENCED_HARDENING "Stack clash and control flow protection, where supported" OFF)
+if(PRESENCED_HARDENING)
+    include(CheckCCompilerFlag)
+    foreach(flag -fstack-clash-protection -fcf-protection)
+        string(MAKE_C_IDENTIFIER HAVE${flag} is_supported)
+        check_c_compiler_flag("-Werror ${flag}" ${is_supported})
+        if(${is_supported})
+            add_compile_options($<$<COMPILE_LANGUAGE:C>:${flag}>)
+        endif()
+    endforeach()
+endif()
+
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_C_COMPILER_LAUNCHER)
     set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
