@@ -22,6 +22,7 @@
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/link/http_io.h"
+#include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "proto/http/http_conn.h"
 #include "proto/rpc/rpc_call.h"
@@ -179,12 +180,14 @@ static void conn_wrote(void *arg)
 
 static void conn_start_http(struct admin_conn *conn, struct span alpn)
 {
+    const uint64_t hsts_ms = conn->is_local ? 0 : conn->home->services->node->tls.hsts_ms;
     const struct http_msg_events events = {.requested = conn_requested,
                                            .opened = conn_request_opened,
                                            .received = conn_request_received,
                                            .cancelled = conn_cancelled,
                                            .wrote = conn_wrote,
-                                           .arg = conn};
+                                           .arg = conn,
+                                           .hsts_s = (uint32_t)(hsts_ms / 1000)};
     conn->http = http_conn_new(BODY_MAX, alpn, &events);
     conn->endpoint.type = &http_io_server;
     conn->endpoint.machine = conn->http;

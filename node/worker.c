@@ -305,6 +305,7 @@ static void worker_opened(void *arg)
         .admit_arg = w,
         .web_port = (uint16_t)node->listeners.web.port,
         .services_port = (uint16_t)node->listeners.services.port,
+        .hsts_s = (uint32_t)(node->tls.hsts_ms / 1000),
         .sign_in = {.loop = w->config.loop,
                     .replica = w->config.replica,
                     .credentials = w->credentials,

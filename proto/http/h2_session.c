@@ -70,12 +70,16 @@ static void h2_respond(struct h2_stream *t, int status, const struct http_msg_fi
                        size_t count)
 {
     assert(count < ANSWER_FIELDS_MAX);
-    char digits[12];
+    char digits[12], age[HTTP_MSG_HSTS_SIZE];
     (void)snprintf(digits, sizeof(digits), "%d", status);
-    nghttp2_nv head[ANSWER_FIELDS_MAX];
+    nghttp2_nv head[ANSWER_FIELDS_MAX + 1];
     head[0] = h2_transfer_field(SPAN(":status"), span_text(digits));
     for (size_t i = 0; i < count; i++)
         head[i + 1] = h2_transfer_field(fields[i].name, fields[i].value);
+    if (t->session->events.hsts_s) {
+        const struct http_msg_field hsts = http_msg_hsts(t->session->events.hsts_s, age);
+        head[++count] = h2_transfer_field(hsts.name, hsts.value);
+    }
     const nghttp2_data_provider provider = h2_transfer_provider(&t->output);
     (void)nghttp2_submit_response(t->session->session, t->id, head, count + 1,
                                   t->is_ended ? NULL : &provider);

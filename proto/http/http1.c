@@ -208,11 +208,20 @@ static void http1_write_head(struct http1 *h, struct span length)
     strbuf_add(&h->out, SPAN("\r\n"));
 }
 
+static void http1_add_field(struct http1 *h, struct http_msg_field field)
+{
+    strbuf_add(&h->answer_head, field.name);
+    strbuf_add(&h->answer_head, SPAN(": "));
+    strbuf_add(&h->answer_head, field.value);
+    strbuf_add(&h->answer_head, SPAN("\r\n"));
+}
+
 static void http1_head(struct http_exchange *x, int status, const struct http_msg_field *fields,
                        size_t count)
 {
     struct http1 *h = http1_of(x);
     struct span length = SPAN_NONE;
+    char hsts[HTTP_MSG_HSTS_SIZE];
     h->answer_status = status;
     h->is_chunked = false;
     for (size_t i = 0; i < count; i++) {
@@ -221,11 +230,10 @@ static void http1_head(struct http_exchange *x, int status, const struct http_ms
             continue;
         }
         h->is_chunked = h->is_chunked || span_is(fields[i].name, "transfer-encoding");
-        strbuf_add(&h->answer_head, fields[i].name);
-        strbuf_add(&h->answer_head, SPAN(": "));
-        strbuf_add(&h->answer_head, fields[i].value);
-        strbuf_add(&h->answer_head, SPAN("\r\n"));
+        http1_add_field(h, fields[i]);
     }
+    if (h->events.hsts_s)
+        http1_add_field(h, http_msg_hsts(h->events.hsts_s, hsts));
     h->is_streamed = length.size > 0 || h->is_chunked;
     if (h->is_streamed)
         http1_write_head(h, length);

@@ -143,6 +143,12 @@ const char *http_msg_reason(int status)
     return "Status";
 }
 
+struct http_msg_field http_msg_hsts(uint32_t seconds, char buffer[HTTP_MSG_HSTS_SIZE])
+{
+    (void)snprintf(buffer, HTTP_MSG_HSTS_SIZE, "max-age=%u", (unsigned)seconds);
+    return (struct http_msg_field){SPAN("strict-transport-security"), span_text(buffer)};
+}
+
 void http_msg_head(struct http_exchange *x, int status, const struct http_msg_field *fields,
                    size_t count)
 {

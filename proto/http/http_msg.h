@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "base/util/arena.h"
 #include "base/util/span.h"
@@ -106,7 +107,15 @@ struct http_msg_events {
     /* There is output to be fetched; never called from within a receive. */
     void (*wrote)(void *arg);
     void *arg;
+    /* Not 0: every response has Strict-Transport-Security (RFC 6797) with this max-age. Only
+     * for a connection with TLS. */
+    uint32_t hsts_s;
 };
+
+enum { HTTP_MSG_HSTS_SIZE = sizeof("max-age=4294967295") };
+
+/* For the transports: that field, whose value is written to the buffer. */
+struct http_msg_field http_msg_hsts(uint32_t seconds, char buffer[HTTP_MSG_HSTS_SIZE]);
 
 /* To respond: send the head once, then any number of body chunks, then the end with its
  * trailers (HTTP/1 drops them). */

@@ -64,6 +64,9 @@ static const struct settings_key node_keys[] = {
                   "PEM file of the CA that signs users' certificates (SASL EXTERNAL)."),
     SETTINGS_TEXT(struct node_config, tls.admin_ca, "tls.admin_ca", "",
                   "PEM file of the CA that signs administrators' certificates."),
+    SETTINGS_DURATION(struct node_config, tls.hsts_ms, "tls.hsts", "365d", "0s", "730d",
+                      "How long browsers use only HTTPS for this node's host names, on any "
+                      "port (Strict-Transport-Security); 0s omits the header."),
     LISTENER_KEYS(xmpp, "true", "5222", "XMPP with STARTTLS", LISTENER_FIRST),
     LISTENER_KEYS(xmpps, "true", "5223", "XMPP with direct TLS", LISTENER_FIRST),
     LISTENER_KEYS(web, "true", "5443", "HTTPS: WebSocket, BOSH, uploaded files",

@@ -62,6 +62,7 @@ struct node_config {
         char sni_dir[NODE_CONFIG_PATH_SIZE];   /* optional: further certificates (tls_sni.h) */
         char client_ca[NODE_CONFIG_PATH_SIZE]; /* optional: CA of user certificates */
         char admin_ca[NODE_CONFIG_PATH_SIZE];  /* optional: CA of admin certificates */
+        uint64_t hsts_ms;                      /* 0: no Strict-Transport-Security */
     } tls;
     struct {
         struct node_config_listener xmpp;      /* STARTTLS, 5222; first of addresses */

@@ -436,13 +436,15 @@ static int httpd_connection_start(struct httpd_connection *c, int fd)
 {
     static const struct bytestream_events stream_events = {
         .received = httpd_on_bytes, .drained = httpd_on_drained, .closed = httpd_on_closed};
+    struct httpd *server = c->server;
     const struct http_msg_events events = {.requested = httpd_on_request,
                                            .opened = httpd_on_head,
                                            .received = httpd_on_body,
                                            .cancelled = httpd_on_cancel,
                                            .wrote = httpd_flush,
-                                           .arg = c};
-    struct httpd *server = c->server;
+                                           .arg = c,
+                                           .hsts_s =
+                                               server->config.tls ? server->config.hsts_s : 0};
     httpd_read_local_address(fd, &c->origin);
     const int rc = bytestream_open(server->config.loop, fd, &stream_events, c, &c->stream);
     if (rc < 0)

@@ -85,6 +85,7 @@ struct httpd_config {
     uint32_t connections_per_address_max; /* 0: no limit */
     uint32_t request_ms; /* to send one whole request, and to read one whole reply */
     uint32_t idle_ms;    /* between the requests of a connection */
+    uint32_t hsts_s;     /* with TLS: see http_msg_events */
     /* Why no request can be served now (the text of a 503), or NULL. The hook may be NULL. */
     const char *(*unavailable)(void *arg);
     void *arg;

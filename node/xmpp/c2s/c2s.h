@@ -60,6 +60,7 @@ struct c2s_config { /* everything borrowed for the lifetime of the service */
     struct tls_context *const *tls;  /* one per enum c2s_listener_kind */
     uint16_t web_port;               /* the same on all nodes */
     uint16_t services_port;          /* of UDS and OAuth, for the web client */
+    uint32_t hsts_s;                 /* of the web listener; see http_msg_events */
     struct bosh_shared *bosh_shared; /* NULL: no BOSH */
     unsigned index;                  /* this worker's index in bosh_shared */
     /* Connection limit for BOSH sessions, which have no connection of their own. Returns a

@@ -404,7 +404,8 @@ struct c2s_web *c2s_web_new(struct c2s *c)
                                            .received = web_received,
                                            .cancelled = web_cancelled,
                                            .wrote = web_wrote,
-                                           .arg = c};
+                                           .arg = c,
+                                           .hsts_s = c->service->config.hsts_s};
     struct c2s_web *w = mem_zeroed(1, sizeof(*w));
     w->http = http1_new(WEB_BODY_SLACK, &events);
     w->code = WEBSOCKET_NORMAL;
