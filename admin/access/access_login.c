@@ -40,15 +40,6 @@ static void login_answer(struct rpc_call *call, const char *user, enum rpc_role 
     rpc_call_finish(call, &answer.base);
 }
 
-/* While the console uses single sign-on, a password would bypass the provider's policy. */
-static bool login_allows_password(const struct statedb_view *view, const char *user,
-                                  struct arena *arena)
-{
-    const Admin__SingleSignOn *sso = sso_site_settings(view, arena);
-    return !sso->provider[0] || !sso->console ||
-           (sso->recovery_login && sso_site_is_recovery_user(view, span_text(user)));
-}
-
 /* Reports the outcome for a user whose credentials were accepted. */
 static void login_report(const struct admin_hooks_login *check, const char *user,
                          enum login_reason reason)
@@ -83,7 +74,7 @@ static void login_admit(struct admin_hooks_login *check, struct rpc_call *call,
         login_report(check, user, LOGIN_REASON_NO_ROLE);
         rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, "presencectl user role USER ROLE",
                       "%s has no administrative role", user);
-    } else if (!check->is_sso && !login_allows_password(view, user, &call->arena)) {
+    } else if (!check->is_sso && !sso_site_allows_admin_password(view, span_text(user))) {
         login_report(check, user, LOGIN_REASON_NOT_ALLOWED);
         rpc_call_fail(
             call, RPC_STATUS_PERMISSION_DENIED, "log in by single sign-on",

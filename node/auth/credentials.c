@@ -28,6 +28,7 @@ struct credentials_context {
     struct hashmap checks; /* number -> struct credentials_check that is not answered yet */
     uint64_t number;
     const struct login_event *refusal; /* credentials_refusal() */
+    bool is_sso;                       /* credentials_is_sso() */
 };
 
 /* One request of a SASL exchange; owned by the loop until answered or cancelled. */
@@ -221,8 +222,16 @@ static void check_authenticated(const struct auth_result *result, void *arg)
     struct credentials_context *context = check->context;
     check->auth = NULL;
     context->refusal = result->event.reason ? &result->event : NULL;
+    context->is_sso = result->verdict == AUTH_ACCEPTED && result->claims &&
+                      span_text(result->claims->provider).size > 0;
     check_deliver(check, next);
     context->refusal = NULL;
+    context->is_sso = false;
+}
+
+bool credentials_is_sso(const struct credentials_context *context)
+{
+    return context->is_sso;
 }
 
 const struct login_event *credentials_refusal(const struct credentials_context *context)

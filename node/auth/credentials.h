@@ -53,6 +53,9 @@ typedef void (*credentials_answered_fn)(enum sasl_exchange_action next, void *ar
 /* During that callback: why a password or token was refused. NULL for any other answer. */
 const struct login_event *credentials_refusal(const struct credentials_context *context);
 
+/* During that callback: whether a token was accepted that comes from a single sign-on login. */
+bool credentials_is_sso(const struct credentials_context *context);
+
 /* Serves the NEED_... action that the exchange has just returned, asynchronously and after at
  * least delay_ms (auth_penalty.h). x is borrowed until the answer or a cancel. */
 struct credentials_check *credentials_serve(struct credentials_context *context,

@@ -155,6 +155,14 @@ const char *sso_site_find_host(const struct sso_site *site, struct span host)
     return NULL;
 }
 
+bool sso_site_allows_admin_password(const struct statedb_view *view, struct span address)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const Admin__SingleSignOn *sso = sso_site_settings(view, &arena);
+    return !sso->provider[0] || !sso->console ||
+           (sso->recovery_login && sso_site_is_recovery_user(view, address));
+}
+
 bool sso_site_is_recovery_user(const struct statedb_view *view, struct span address)
 {
     CLEANUP(arena_done) struct arena arena = {0};

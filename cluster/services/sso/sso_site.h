@@ -87,3 +87,7 @@ static inline bool sso_site_lacks_email_rule(const Admin__IdentityProvider *prov
     return !sso_site_is_saml(provider) && !provider->unverified_email[0] &&
            strcmp(sso_site_attribute(provider), "email") == 0;
 }
+
+/* Whether the user's role holds after a login that was not by single sign-on. While the console
+ * uses single sign-on, such a login would bypass the provider's policy. */
+bool sso_site_allows_admin_password(const struct statedb_view *view, struct span address);

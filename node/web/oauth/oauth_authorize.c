@@ -172,10 +172,13 @@ static void authorize_show_form(struct oauth_call *call, int status, const char 
     oauth_page_reply(call->http, status, &page);
 }
 
-static void authorize_issue_code(struct oauth_call *call, const struct auth_account *account)
+/* provider: NULL after a password. */
+static void authorize_issue_code(struct oauth_call *call, const struct auth_account *account,
+                                 const char *provider)
 {
     const struct authorize *a = call->state;
     struct jwt_claims claims = auth_token_new_claims(account, call->arena);
+    claims.provider = provider;
     claims.client_id = call->client->name;
     claims.scope = a->fields[FIELD_SCOPE].value;
     claims.redirect_uri = a->fields[FIELD_REDIRECT_URI].value;
@@ -201,7 +204,7 @@ static void authorize_checked(const struct auth_result *result, void *arg)
             authorize_show_form(call, status == 401 ? 403 : status, result->reason);
         return;
     }
-    authorize_issue_code(call, result->account);
+    authorize_issue_code(call, result->account, NULL);
 }
 
 static void authorize_at_provider(struct oauth_call *call, const struct authorize *a)
@@ -226,7 +229,8 @@ void oauth_authorize_finish(struct oauth_call *call, const struct auth_account *
     if (!a->issuer[0]) /* the login began at a node of 0.2.0 */
         a->issuer = oauth_call_url(call->http, "");
     if (oauth_call_is_enabled(call) && authorize_read(call, a))
-        authorize_issue_code(call, account);
+        authorize_issue_code(call, account,
+                             sso_site_settings(call->view, call->arena)->provider);
 }
 
 void oauth_authorize_handle(struct httpd_request *request)

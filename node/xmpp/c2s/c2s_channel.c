@@ -179,6 +179,7 @@ static int c2s_open_channel(struct c2s *c)
     const struct xmpp_session_client client = {
         .user = user,
         .login_index = c->login_index,
+        .is_sso = c->is_sso,
         .lang = xmpp_stream_lang(c->xmpp),
         .address = span_text(address),
         .tls = c->listener_kind == C2S_LISTENER_BOSH

@@ -58,6 +58,7 @@ struct c2s_sasl {
     uint64_t login_index;
     struct fast_token_grant grant;
     bool has_grant;
+    bool is_sso;
     bool is_reported; /* its failure */
 
     X509 *certificate;
@@ -186,6 +187,11 @@ uint64_t c2s_sasl_login_index(const struct c2s_sasl *s)
     return s->login_index;
 }
 
+bool c2s_sasl_is_sso(const struct c2s_sasl *s)
+{
+    return s->is_sso;
+}
+
 /* Reports the attempt's outcome, once. account: NULL if the name is nobody's. */
 static void c2s_sasl_report(struct c2s_sasl *s, enum login_reason reason, const char *account,
                             const char *why)
@@ -309,6 +315,7 @@ static void c2s_sasl_answered(enum sasl_exchange_action action, void *arg)
     struct c2s_sasl *s = arg;
     const struct login_event *refusal = credentials_refusal(s->service->credentials);
     s->check = NULL;
+    s->is_sso = credentials_is_sso(s->service->credentials);
     if (refusal) /* now, because a client may leave before OAUTHBEARER's last step */
         c2s_sasl_report(s, refusal->reason, refusal->account, refusal->why);
     c2s_sasl_follow(s, action);
@@ -450,7 +457,7 @@ void c2s_sasl_start(struct c2s_sasl *s, struct span mechanism, struct span paylo
     strbuf_add(&s->agent, span_first(w->agent, USER_AGENT_ID_MAX));
     s->wanted = c2s_sasl_wanted(s, w->request);
     s->count = w->count;
-    s->is_reported = false;
+    s->is_reported = s->is_sso = false;
     s->is_invalidated = w->is_invalidated;
     sasl_exchange_expect(&s->exchange, w->from);
     const bool is_token = options && c2s_sasl_has_fast(s) && hashed_token_find(mechanism);

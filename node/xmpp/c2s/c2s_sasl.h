@@ -86,3 +86,6 @@ void c2s_sasl_abort(struct c2s_sasl *s);
 
 /* The applied index before the credentials were last read, for read_is_login_outdated(). */
 uint64_t c2s_sasl_login_index(const struct c2s_sasl *s);
+
+/* After a success: whether the client's token comes from a single sign-on login. */
+bool c2s_sasl_is_sso(const struct c2s_sasl *s);

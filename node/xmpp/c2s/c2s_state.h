@@ -66,6 +66,7 @@ struct c2s {
     struct sockaddr_storage peer;
     struct login_limit_place place;
     enum xmpp_stream_action batched; /* bind or resume, while in the login batch */
+    bool is_sso;                     /* c2s_sasl_is_sso() */
     bool is_coming;                  /* counted in the login batch's coming_count */
 
     /* Login deadline; after login, the idle timer that frees the parser. */

@@ -10,6 +10,8 @@
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/sso/sso_site.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
@@ -19,7 +21,6 @@
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/adhoc.h"
-#include "replication/read/read.h"
 
 /* A command in progress, as a sequence of admin API calls:
  *
@@ -198,12 +199,14 @@ void iq_command_remove_account(struct xmpp_iq *iq)
 
 enum rpc_role iq_command_role(const struct xmpp_iq *iq)
 {
-    Store__UserRow *row = NULL;
-    if (!iq->xmpp || !iq->xmpp->admin || read_user(xmpp_iq_view(iq), iq->requester, &row) != 1)
+    if (!iq->xmpp || !iq->xmpp->admin)
         return RPC_ROLE_UNSET;
-    const enum rpc_role role = rpc_table_role_parse(span_text(row->role));
-    store__user_row__free_unpacked(row, NULL);
-    return role >= RPC_ROLE_VIEWER ? role : RPC_ROLE_UNSET;
+    const struct statedb_view *view = xmpp_iq_view(iq);
+    const enum rpc_role role = directory_user_role(view, iq->requester);
+    return role == RPC_ROLE_UNSET || iq->xmpp->is_sso ||
+                   sso_site_allows_admin_password(view, iq->requester)
+               ? role
+               : RPC_ROLE_UNSET;
 }
 
 /* A random session id. Only the client needs it: the server keeps no command state. */

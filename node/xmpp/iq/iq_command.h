@@ -18,7 +18,8 @@ void iq_command_handle(struct xmpp_iq *iq, const struct xml_node *payload);
 /* Deletes the requester's account. The stream may end before the reply reaches the client. */
 void iq_command_remove_account(struct xmpp_iq *iq);
 
-/* The requester's admin role; RPC_ROLE_UNSET if none. */
+/* The requester's admin role; RPC_ROLE_UNSET if none, or if administrators must use single
+ * sign-on and this session has not. */
 enum rpc_role iq_command_role(const struct xmpp_iq *iq);
 
 /* Answers disco#items with the commands that the requester may run, including adhoc_groups.h.

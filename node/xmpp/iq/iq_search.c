@@ -9,12 +9,12 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_index.h"
+#include "cluster/services/directory/directory_user.h"
 #include "node/im/core/im.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
-#include "node/xmpp/iq/iq_command.h"
 #include "proto/xmpp/ext/search_stanza.h"
 
 struct search {
@@ -166,7 +166,8 @@ static bool search_is_allowed(const struct xmpp_iq *iq, const struct cluster_set
     case CLUSTER_SETTINGS_SEARCH_ALL:
         return true;
     case CLUSTER_SETTINGS_SEARCH_ADMINS:
-        return iq_command_role(iq) != RPC_ROLE_UNSET;
+        return iq->xmpp &&
+               directory_user_role(xmpp_iq_view(iq), iq->requester) != RPC_ROLE_UNSET;
     default:
         return false;
     }

@@ -9,6 +9,7 @@
  * Threads: xmpp_session_start() on the connection's loop; the rest on the user's worker. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"
@@ -24,6 +25,7 @@ struct xmpp_metrics;
 struct xmpp_session_client {
     struct span user;                    /* normalized bare JID */
     uint64_t login_index;                /* for read_is_login_outdated() */
+    bool is_sso;                         /* logged in by single sign-on */
     struct span lang;                    /* xml:lang of the stream, or SPAN_NONE */
     struct span address;                 /* of the client: "192.0.2.1:50000" */
     struct span tls;                     /* "TLSv1.3" */

@@ -41,6 +41,7 @@ static const struct jwt_claim {
     {"skid", offsetof(struct jwt_claims, source_key), false},
     {"src", offsetof(struct jwt_claims, source_cluster), false},
     {"app", offsetof(struct jwt_claims, application), false},
+    {"idp", offsetof(struct jwt_claims, provider), false},
     {"scope", offsetof(struct jwt_claims, scope), false},
     {"redirect_uri", offsetof(struct jwt_claims, redirect_uri), false},
     {"code_challenge", offsetof(struct jwt_claims, code_challenge), false},

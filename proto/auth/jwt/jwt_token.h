@@ -42,6 +42,7 @@ struct jwt_claims {
     const char *source_key;     /* skid: the key that signed the access token it comes from */
     const char *source_cluster; /* src: UUID of the telephony cluster entry with that key */
     const char *application;    /* app: application user who logged this user in */
+    const char *provider;       /* idp: the identity provider at which the user logged in */
     const char *scope;
     const char *redirect_uri;
     const char *code_challenge;
