@@ -193,6 +193,9 @@ static const struct settings_key keys[] = {
                   "Whether users may send messages; if not, only presence is available."),
     SETTINGS_BOOL(struct cluster_settings, has_offline, "messages.offline", "true",
                   "Whether messages to offline users are stored; if not, they bounce."),
+    SETTINGS_U32(struct cluster_settings, sender_rate, "messages.sender_per_minute", "600", "0",
+                 "1000000",
+                 "Calls per minute of one `sender` API token on each node; 0: no limit."),
     SETTINGS_CHOICE(struct cluster_settings, visibility, CLUSTER_SETTINGS_VISIBILITY,
                     "colleagues", visibilities,
                     "Who sees a user's vCard, and the name and photo from the directory. With "
@@ -259,6 +262,13 @@ static const struct settings_key keys[] = {
     SETTINGS_DURATION(struct cluster_settings, rename_forward_ms, "directory.rename_forward",
                       "90d", "0s", "3650d",
                       "How long the former address of a renamed user forwards messages."),
+    SETTINGS_BOOL(struct cluster_settings, locks_synced_fields, "directory.lock_synced_fields",
+                  "false",
+                  "Whether the fields that an LDAP sync fills are read-only for every role, "
+                  "and not only for the help desk."),
+    SETTINGS_BOOL(struct cluster_settings, overrides_vcard, "directory.override_vcard", "false",
+                  "Whether the directory's names, mail address and other fields replace those "
+                  "in a user's own vCard."),
     SETTINGS_U32(struct cluster_settings, backup_warning_days, "backup.warning_days", "7", "0",
                  "3650",
                  "Days for which `check` counts a `cluster backup`. 0 turns off the warnings "
@@ -292,7 +302,8 @@ static const struct settings_key keys[] = {
                  "100000000", "Maximum contacts in all Presence Web Service subscriptions."),
     SETTINGS_BOOL(struct cluster_settings, uds_requires_authentication,
                   "uds.require_authentication", "false",
-                  "Whether the UDS user search needs a login."),
+                  "Whether the UDS user search needs a login; also to find this cluster's "
+                  "users at a peer."),
     SETTINGS_BOOL(struct cluster_settings, has_web_chat, "webchat.enabled", "true",
                   "Whether central nodes serve the web client at /chat/ on port 5443."),
     SETTINGS_DURATION(struct cluster_settings, peering_outage_ms, "peering.outage_after", "15s",

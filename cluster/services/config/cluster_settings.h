@@ -183,6 +183,9 @@ struct cluster_settings {
     uint64_t rename_forward_ms;
     bool oauth_enabled;
     bool uds_requires_authentication;
+    bool locks_synced_fields; /* directory.lock_synced_fields */
+    bool overrides_vcard;     /* directory.override_vcard */
+    uint32_t sender_rate;     /* messages.sender_per_minute; 0: no limit */
     bool has_web_chat;
     uint64_t peering_outage_ms, peering_expiry_ms;
     uint32_t peering_queue_max;

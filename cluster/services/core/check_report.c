@@ -37,6 +37,18 @@ void check_report_add(struct check_report *report, const char *id, Admin__Findin
     report->findings[report->count++] = finding;
 }
 
+void check_report_note(struct check_report *report, const char *id, const char *fix,
+                       const char *text)
+{
+    const size_t position = report->count;
+
+    check_report_add(report, id, CHECK_REPORT_PASS, NULL, "%s", text);
+    if (position >= CHECK_REPORT_FINDINGS_MAX - 1)
+        return;
+    report->findings[position]->is_note = true;
+    report->findings[position]->fix = arena_text(&report->arena, span_text(fix));
+}
+
 void check_report_add_endpoint(struct check_report *report,
                                struct check_report_endpoint endpoint)
 {

@@ -57,6 +57,10 @@ void check_report_add(struct check_report *report, const char *id, Admin__Findin
                       const char *fix, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
 
+/* Adds a finding that passes, about a weak value. Only `check --strict` fails on it. */
+void check_report_note(struct check_report *report, const char *id, const char *fix,
+                       const char *text);
+
 /* Has the server resolved and contacted at the end of the run. use and host are copied. */
 void check_report_add_endpoint(struct check_report *report,
                                struct check_report_endpoint endpoint);

@@ -167,12 +167,16 @@ static void index_note_change(struct statedb_observer *observer, enum keyspace_c
     rwlock_leave(&index->changes_lock);
 }
 
-static void index_note_void(struct statedb_observer *observer)
+void directory_index_invalidate(struct directory_index *index)
 {
-    struct directory_index *index = CONTAINER_OF(observer, struct directory_index, observer);
     rwlock_write(&index->changes_lock);
     index->is_void = true;
     rwlock_leave(&index->changes_lock);
+}
+
+static void index_note_void(struct statedb_observer *observer)
+{
+    directory_index_invalidate(CONTAINER_OF(observer, struct directory_index, observer));
 }
 
 struct index_reading {

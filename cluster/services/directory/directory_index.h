@@ -22,6 +22,7 @@ enum directory_index_flag {
     DIRECTORY_INDEX_ENABLED = 1 << 1,
     DIRECTORY_INDEX_NO_IM = 1 << 2,
     DIRECTORY_INDEX_REMOTE = 1 << 3,
+    DIRECTORY_INDEX_NEEDS_LOGIN = 1 << 4, /* the user's peer has uds.require_authentication */
 };
 
 struct directory_index_user {
@@ -49,6 +50,8 @@ void directory_index_free(struct directory_index *index);
 
 bool directory_index_is_current(struct directory_index *index);
 void directory_index_refresh(struct directory_index *index);
+/* Has all users read again, after a change that the source depends on. */
+void directory_index_invalidate(struct directory_index *index);
 
 /* Runs a job on the index's thread, where callers take turns. Returns as pool_submit(). */
 int directory_index_submit(const struct statedb_view *view, struct pool_job *job,

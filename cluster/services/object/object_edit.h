@@ -27,6 +27,7 @@ struct object_edit {
     const struct password_hash *password; /* a new password, hashed; or NULL */
     enum rpc_role role;                   /* of the administrator */
     const struct node_config *node;       /* for a change through the API; else NULL */
+    bool is_sync;                         /* an LDAP sync makes the change */
 
     /* Results. */
     Store__ObjectOp *op; /* the operation on the object itself */
