@@ -118,7 +118,8 @@ enum login_reason auth_account_password_failure(const struct auth_account *accou
 {
     if (!account)
         return LOGIN_REASON_UNKNOWN_USER;
-    if (account->blocker == LOGIN_REASON_LDAP_MISSING)
+    if (account->blocker == LOGIN_REASON_LDAP_MISSING ||
+        account->blocker == LOGIN_REASON_LDAP_EXPIRED)
         return account->blocker;
     if (!account->uses_ldap && !account->verifier_kinds)
         return LOGIN_REASON_NO_PASSWORD;

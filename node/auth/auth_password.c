@@ -105,7 +105,10 @@ static void password_bound(enum ldap_auth_result result, void *arg)
 {
     struct auth_check *check = arg;
     check->bind = NULL;
-    if (result == LDAP_AUTH_ACCEPTED || result == LDAP_AUTH_REJECTED)
+    if (result == LDAP_AUTH_EXPIRED) /* the reason of the failure; no sync has seen it yet */
+        check->token.account.blocker = LOGIN_REASON_LDAP_EXPIRED;
+    if (result == LDAP_AUTH_ACCEPTED || result == LDAP_AUTH_REJECTED ||
+        result == LDAP_AUTH_EXPIRED)
         password_checked(check, result == LDAP_AUTH_ACCEPTED);
     else
         auth_service_finish(check, AUTH_UNAVAILABLE, LOGIN_REASON_LDAP_UNAVAILABLE,

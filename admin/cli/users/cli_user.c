@@ -93,7 +93,8 @@ const struct cli_flag cli_user_view_flags[] = {
 const struct cli_flag cli_user_list_flags[] = {
     {"entry", .help = "The directory entries instead of the accounts' state."},
     {"state", "STATE",
-     "active, blocked, disabled, ldap-missing, not-home-cluster, im-disabled or no-password.",
+     "active, blocked, disabled, ldap-missing, ldap-expired, not-home-cluster, im-disabled or "
+     "no-password.",
      NULL},
     {"role", "ROLE", "Only users with this role; also any and none.", NULL},
     {"sort", "ORDER", "address (the default), name or last-seen.", NULL},

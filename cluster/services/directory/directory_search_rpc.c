@@ -69,8 +69,9 @@ static void search_call_discarded(struct message *message)
 static bool search_take_state(struct directory_index_query *query, const char *text)
 {
     static const enum login_reason states[] = {
-        LOGIN_REASON_NONE,     LOGIN_REASON_DISABLED,    LOGIN_REASON_LDAP_MISSING,
-        LOGIN_REASON_NOT_HOME, LOGIN_REASON_IM_DISABLED, LOGIN_REASON_NO_PASSWORD};
+        LOGIN_REASON_NONE,        LOGIN_REASON_DISABLED,    LOGIN_REASON_LDAP_MISSING,
+        LOGIN_REASON_NOT_HOME,    LOGIN_REASON_IM_DISABLED, LOGIN_REASON_NO_PASSWORD,
+        LOGIN_REASON_LDAP_EXPIRED};
     if (strcmp(text, "blocked") == 0)
         query->without_states = 1U << LOGIN_REASON_NONE;
     for (size_t i = 0; i < COUNT_OF(states); i++)
@@ -96,8 +97,8 @@ static const char *search_take(struct directory_index_query *query,
     if (strlen(ask->search) > DIRECTORY_TERMS_TEXT_MAX)
         return "the search text is longer than 256 bytes";
     if (!search_take_state(query, ask->state))
-        return "the state must be active, blocked, disabled, ldap-missing, not-home-cluster, "
-               "im-disabled or no-password";
+        return "the state must be active, blocked, disabled, ldap-missing, ldap-expired, "
+               "not-home-cluster, im-disabled or no-password";
     if (!search_take_role(query, ask->role))
         return "the role must be viewer, auditor, helpdesk, operator, admin, any or none";
     if (strcmp(ask->sort, "name") == 0)

@@ -103,6 +103,7 @@ int directory_user_of_account(const struct statedb_view *view, struct span addre
     user->disabled = account->is_disabled;
     user->ldap_missing = user->ldap_missing && account->is_disabled &&
                          account->credentials_index <= user->version;
+    user->ldap_expired = user->ldap_expired && user->ldap_missing;
     *ret_user = user;
     return 1;
 }

@@ -71,6 +71,7 @@ struct ldap_auth_match {
     const struct ldap_schema *schema;
     size_t count;
     struct strbuf dn, id;
+    bool is_expired;
 };
 
 static void ldap_auth_match_done(struct ldap_auth_match *match)
@@ -88,6 +89,7 @@ static int ldap_auth_add_match(struct ldap_conn *c, LDAPMessage *entry, void *ar
     strbuf_add_text(&match->dn, dn ? dn : "");
     ldap_memfree(dn);
     (void)ldap_schema_entry_id(match->schema, c, entry, &match->id);
+    match->is_expired = ldap_schema_is_expired(match->schema, c, entry);
     return 0;
 }
 
@@ -203,10 +205,11 @@ static int ldap_auth_search(struct ldap_auth_attempt *a)
     strbuf_add_byte(&filter, ')');
     ldap_auth_match_done(&a->match);
     a->match = (struct ldap_auth_match){.schema = &schema};
+    const char *const attributes[] = {schema.id_attribute, schema.expiry_attribute, NULL};
     struct ldap_conn_search search = {.base = source.search_base,
                                       .scope = LDAP_SCOPE_SUBTREE,
                                       .filter = filter.data,
-                                      .attributes = (const char *[]){schema.id_attribute, NULL},
+                                      .attributes = attributes,
                                       .entry = ldap_auth_add_match,
                                       .arg = &a->match};
     rc = ldap_conn_search(c, &search);
@@ -296,10 +299,12 @@ static bool ldap_auth_ask_server(struct ldap_auth_request *r, const struct ldap_
         const bool is_other = (source->is_own_server || r->others) &&
                               !span_is(strbuf_span(&a.match.id), r->ldap_id);
         r->is_absent = a.match.count == 0 || (a.match.count == 1 && is_other);
-        if (a.match.count == 1 && !is_other)
-            rc = ldap_auth_bind(&a);
-        else
+        if (a.match.count != 1 || is_other)
             r->result = LDAP_AUTH_REJECTED;
+        else if (a.match.is_expired)
+            r->result = LDAP_AUTH_EXPIRED;
+        else
+            rc = ldap_auth_bind(&a);
     }
     if (rc == 0)
         atomic_cell_set(ldap_auth_retry_time(r, uri), 0);

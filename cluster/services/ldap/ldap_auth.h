@@ -26,6 +26,7 @@ enum { LDAP_AUTH_DEADLINE_MS = 10000 }; /* maximum from ldap_auth_check() to its
 enum ldap_auth_result {
     LDAP_AUTH_ACCEPTED,
     LDAP_AUTH_REJECTED,       /* wrong or empty password, or no single entry for the user */
+    LDAP_AUTH_EXPIRED,        /* the account has expired; the password was not sent */
     LDAP_AUTH_UNAVAILABLE,    /* no server answered in time, manager bind failed, queue full */
     LDAP_AUTH_NOT_CONFIGURED, /* LDAP authentication is not enabled for the user's directory */
 };

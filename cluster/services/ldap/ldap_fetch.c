@@ -167,16 +167,25 @@ static int ldap_fetch_search(struct ldap_fetch *f, struct ldap_conn *c,
 
 /* ---- Users ---------------------------------------------------------------------------- */
 
+static const char *ldap_fetch_id(struct ldap_fetch *f, struct ldap_conn *c, LDAPMessage *entry)
+{
+    strbuf_clear(&f->scratch);
+    if (ldap_schema_entry_id(&f->schema, c, entry, &f->scratch))
+        return ldap_fetch_copy(f, strbuf_span(&f->scratch));
+    ldap_fetch_mark_incomplete(f, "an entry has no readable ", f->schema.id_attribute);
+    return NULL;
+}
+
 static int ldap_fetch_add_user(struct ldap_conn *c, LDAPMessage *entry, void *arg)
 {
     struct ldap_fetch *f = arg;
     struct ldap_fetch_user *user = ldap_fetch_allocate(f, sizeof(*user), alignof(void *));
     user->dn = ldap_fetch_dn(f, c, entry);
-    strbuf_clear(&f->scratch);
-    if (ldap_schema_entry_id(&f->schema, c, entry, &f->scratch))
-        user->id = ldap_fetch_copy(f, strbuf_span(&f->scratch));
-    else
-        ldap_fetch_mark_incomplete(f, "an entry has no readable ", f->schema.id_attribute);
+    user->id = ldap_fetch_id(f, c, entry);
+    if (user->id && ldap_schema_is_expired(&f->schema, c, entry)) {
+        (void)hashmap_set(&f->expired_ids, span_text(user->id), user);
+        return ldap_fetch_check_limits(f, c);
+    }
     if (user->id && hashmap_find(&f->users_by_id, span_text(user->id)))
         return ldap_fetch_check_limits(f, c); /* paging can return a changed entry twice */
     if (user->id)
@@ -208,8 +217,9 @@ static int ldap_fetch_add_user(struct ldap_conn *c, LDAPMessage *entry, void *ar
 
 static int ldap_fetch_users(struct ldap_fetch *f, struct ldap_conn *c)
 {
-    const char *attributes[LDAP_SCHEMA_FIELD_COUNT + 4] = {f->schema.id_attribute};
-    size_t count = 1;
+    const char *attributes[LDAP_SCHEMA_FIELD_COUNT + 5] = {f->schema.id_attribute,
+                                                           f->schema.expiry_attribute};
+    size_t count = attributes[1] ? 2 : 1;
     for (const char *const *photo = f->schema.photo_attributes; *photo; photo++)
         attributes[count++] = *photo;
     for (size_t i = 0; i < LDAP_SCHEMA_FIELD_COUNT; i++)
@@ -267,6 +277,11 @@ static int ldap_fetch_add_group(struct ldap_conn *c, LDAPMessage *entry, void *a
     const char *name = ldap_fetch_value(f, c, entry, "cn");
     group->name = name ? name : "";
     group->dn = ldap_fetch_dn(f, c, entry);
+    group->id = ldap_fetch_id(f, c, entry);
+    if (group->id && hashmap_find(&f->groups_by_id, span_text(group->id)))
+        return ldap_fetch_check_limits(f, c);
+    if (group->id)
+        (void)hashmap_set(&f->groups_by_id, span_text(group->id), group);
     ldap_fetch_add_members(f, c, entry, group);
     (void)hashmap_set(&f->groups_by_dn, ldap_fetch_key(f, group->dn), group);
     f->groups = ldap_fetch_grow(f->groups, f->group_count);
@@ -349,8 +364,9 @@ static int ldap_fetch_groups(struct ldap_fetch *f, struct ldap_conn *c)
     const char *base = f->source->directory->group_search_base;
     struct ldap_fetch_range first = {.fetch = f};
     ldap_fetch_name_range(&first, 0);
-    const char *const ranged[] = {"cn", first.attribute, NULL};
-    const char *const plain[] = {"cn", "member", "uniqueMember", "memberUid", NULL};
+    const char *const ranged[] = {"cn", f->schema.id_attribute, first.attribute, NULL};
+    const char *const plain[] = {
+        "cn", f->schema.id_attribute, "member", "uniqueMember", "memberUid", NULL};
     struct ldap_conn_search search = {.base = base[0] ? base : f->source->search_base,
                                       .filter = f->schema.group_filter,
                                       .attributes =
@@ -379,6 +395,8 @@ static void ldap_fetch_clear(struct ldap_fetch *f)
     f->is_incomplete = false;
     strbuf_clear(&f->message);
     hashmap_done(&f->users_by_id);
+    hashmap_done(&f->expired_ids);
+    hashmap_done(&f->groups_by_id);
     hashmap_done(&f->users_by_name);
     hashmap_done(&f->groups_by_dn);
     arena_done(&f->arena);

@@ -17,11 +17,13 @@ enum {
 
 struct ldap_fetch_group {
     const char *dn, *name;
+    const char *id;                 /* NULL: the server returned none */
     struct ldap_fetch_user **users; /* also those of nested groups */
     size_t user_count;
 
     /* For the caller, which may also replace the name. */
     bool is_team, is_shared;
+    const char *contact_name; /* of a team's group in contact lists */
 
     /* Private. */
     struct ldap_fetch_link *members;
@@ -64,7 +66,8 @@ struct ldap_fetch {
     size_t user_count;
     struct ldap_fetch_group **groups;
     size_t group_count;
-    struct hashmap users_by_id;
+    struct hashmap users_by_id, groups_by_id;
+    struct hashmap expired_ids; /* of the entries that were left out for that reason */
 
     /* Private. */
     struct arena arena;

@@ -63,6 +63,8 @@ static int lookup_take_id(struct ldap_conn *c, LDAPMessage *entry, void *arg)
     CLEANUP(strbuf_done) struct strbuf id = {0};
     if (!ldap_schema_entry_id(&v->schema, c, entry, &id))
         return ERR_PROTOCOL;
+    if (ldap_schema_is_expired(&v->schema, c, entry))
+        return 0;
     for (size_t i = 0; i < v->count; i++)
         if (span_is(strbuf_span(&id), v->batch[i]->key))
             v->batch[i]->found = v->source->directory->name;
@@ -78,11 +80,11 @@ static int lookup_search_ids(struct lookup_visit *v)
     for (size_t i = 0; i < v->count; i++)
         ldap_schema_id_filter(&v->schema, v->batch[i]->key, &filter);
     strbuf_add_text(&filter, "))");
+    const char *const attributes[] = {v->schema.id_attribute, v->schema.expiry_attribute, NULL};
     struct ldap_conn_search search = {.base = v->source->search_base,
                                       .scope = LDAP_SCOPE_SUBTREE,
                                       .filter = filter.data,
-                                      .attributes =
-                                          (const char *[]){v->schema.id_attribute, NULL},
+                                      .attributes = attributes,
                                       .entry = lookup_take_id,
                                       .arg = v};
     return ldap_conn_search(&v->conn, &search);

@@ -2,8 +2,10 @@
 #include "cluster/services/ldap/ldap_schema.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <strings.h>
 
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 
@@ -32,6 +34,7 @@ static const struct ldap_schema_preset {
 static const struct ldap_schema ldap_schema_active_directory = {
     .is_active_directory = true,
     .id_attribute = "objectGUID",
+    .expiry_attribute = "accountExpires",
     /* Bit 2 of userAccountControl marks a disabled account. */
     .user_filter = "(&(objectClass=user)(!(objectClass=computer))"
                    "(!(userAccountControl:1.2.840.113556.1.4.803:=2)))",
@@ -146,6 +149,19 @@ bool ldap_schema_entry_id(const struct ldap_schema *schema, struct ldap_conn *c,
         strbuf_printf(out, "%s%02x", i >= 4 && i <= 10 && i % 2 == 0 ? "-" : "",
                       (uint8_t)raw.data[guid_order[i]]);
     return raw.size == sizeof(guid_order);
+}
+
+/* accountExpires counts 100 ns since 1601. Both 0 and INT64_MAX mean never. */
+bool ldap_schema_is_expired(const struct ldap_schema *schema, struct ldap_conn *c,
+                            LDAPMessage *entry)
+{
+    const uint64_t unix_epoch_us = UINT64_C(11644473600) * 1000000;
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    if (!schema->expiry_attribute ||
+        !ldap_conn_value(c, entry, schema->expiry_attribute, &text))
+        return false;
+    const long long expiry = strtoll(strbuf_span(&text).ptr, NULL, 10);
+    return expiry > 0 && (uint64_t)expiry / 10 <= unix_epoch_us + wallclock_us();
 }
 
 void ldap_schema_id_filter(const struct ldap_schema *schema, const char *id,

@@ -23,6 +23,7 @@ enum {
 struct ldap_schema {
     bool is_active_directory;
     const char *id_attribute;
+    const char *expiry_attribute; /* NULL: accounts do not expire */
     const char *user_filter, *group_filter;
     const char *attributes[LDAP_SCHEMA_FIELD_COUNT]; /* NULL: the field is not synced */
     const char *photo_attributes[3]; /* in order of preference; ends with NULL */
@@ -39,6 +40,10 @@ int ldap_schema_resolve(struct ldap_conn *c, const struct ldap_source *source,
 /* Appends an entry's objectGUID or entryUUID as a lower-case UUID; false if it has none. */
 bool ldap_schema_entry_id(const struct ldap_schema *schema, struct ldap_conn *c,
                           LDAPMessage *entry, struct strbuf *out);
+
+/* Whether an entry's account has expired. The search must have requested expiry_attribute. */
+bool ldap_schema_is_expired(const struct ldap_schema *schema, struct ldap_conn *c,
+                            LDAPMessage *entry);
 
 /* Appends the filter for the entry with an ID of ldap_schema_entry_id(). */
 void ldap_schema_id_filter(const struct ldap_schema *schema, const char *id,

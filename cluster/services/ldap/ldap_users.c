@@ -24,6 +24,18 @@ static bool ldap_users_is_missing(const struct ldap_sync *s, const Admin__EndUse
            !hashmap_find(&s->fetch.users_by_id, span_text(user->ldap_id));
 }
 
+static bool ldap_users_is_expired(const struct ldap_sync *s, const Admin__EndUser *user)
+{
+    return hashmap_find(&s->fetch.expired_ids, span_text(user->ldap_id)) != NULL;
+}
+
+/* Whether a missing user is enabled, or was disabled for the other reason. */
+static bool ldap_users_needs_disabling(const struct ldap_sync *s, const Admin__EndUser *user)
+{
+    return !user->disabled ||
+           (user->ldap_missing && user->ldap_expired != ldap_users_is_expired(s, user));
+}
+
 /* ---- Users who have left -------------------------------------------------------------- */
 
 struct ldap_users_scan {
@@ -53,13 +65,14 @@ static bool ldap_users_visit(const void *object, void *arg)
         hashmap_find(&s->by_user_id,
                      span_text(object_rules_fold(span_text(user->name), &run->scratch))))
         return scan->count < LDAP_SYNC_STEP_USERS;
-    if (!user->disabled) {
+    if (ldap_users_needs_disabling(s, user)) {
         struct ldap_fetch_link *link = arena_zeroed(&s->arena, sizeof(*link));
         *link = (struct ldap_fetch_link){s->missing,
                                          arena_text(&s->arena, span_text(user->address))};
         s->missing = link;
-        s->missing_count++;
-        ldap_lookup_add(&s->lookup, &s->lookup.ids, user->ldap_id, NULL);
+        s->missing_count += !user->disabled;
+        if (!user->disabled)
+            ldap_lookup_add(&s->lookup, &s->lookup.ids, user->ldap_id, NULL);
     } else if (user->ldap_missing && job_run_wrote(run, user->version)) {
         run->job->disabled++; /* disabled before a leader change */
     }
@@ -92,7 +105,7 @@ bool ldap_users_disable(struct ldap_sync *s)
         Admin__EndUser *former = NULL;
         if (directory_user_by_address(run->view, span_text(s->missing->item), &run->scratch,
                                       &former) != 1 ||
-            former->disabled || !ldap_users_is_missing(s, former))
+            !ldap_users_needs_disabling(s, former) || !ldap_users_is_missing(s, former))
             continue;
         Admin__EndUser *user = object_value_clone(former, &run->scratch);
         const char *directory = ldap_sync_moved_to(s, user->ldap_id);
@@ -100,7 +113,9 @@ bool ldap_users_disable(struct ldap_sync *s)
             user->ldap_directory = UNCONST(directory);
         else
             user->disabled = user->ldap_missing = true;
-        uint32_t *counter = directory ? &run->job->updated : &run->job->disabled;
+        user->ldap_expired = !directory && ldap_users_is_expired(s, user);
+        uint32_t *counter =
+            directory || former->disabled ? &run->job->updated : &run->job->disabled;
         (void)job_run_edit(run, (struct job_item){0, user->name, counter}, former, user);
         if (!directory)
             ldap_photos_remove(s, former);
@@ -209,7 +224,7 @@ static Admin__EndUser *ldap_users_merge(struct ldap_sync *s,
     user->ldap_directory = s->source.directory->name;
     user->ldap_id = UNCONST(entry->id);
     if (user->ldap_missing)
-        user->disabled = user->ldap_missing = false;
+        user->disabled = user->ldap_missing = user->ldap_expired = false;
     if (!former && ldap_users_is_at_peer(s, user))
         user->home_cluster = false;
     else if (!former)

@@ -16,6 +16,8 @@ static const struct login_reason_row reasons[LOGIN_REASON_COUNT] = {
     [LOGIN_REASON_DISABLED] = {"disabled", "the account is disabled", "Enable the user."},
     [LOGIN_REASON_LDAP_MISSING] = {"ldap-missing", "missing or disabled in LDAP",
                                    "Restore the entry in the LDAP directory, then sync."},
+    [LOGIN_REASON_LDAP_EXPIRED] = {"ldap-expired", "the LDAP account has expired",
+                                   "Extend the account in Active Directory, then sync."},
     [LOGIN_REASON_NOT_HOME] =
         {"not-home-cluster", "this is not the home cluster",
          "Use the user's home cluster, or make this one the home cluster."},
@@ -59,6 +61,8 @@ const struct login_reason_row *login_reason_row(enum login_reason reason)
 
 enum login_reason login_reason_of_entry(const Admin__EndUser *user)
 {
+    if (user->disabled && user->ldap_missing && user->ldap_expired)
+        return LOGIN_REASON_LDAP_EXPIRED;
     if (user->disabled)
         return user->ldap_missing ? LOGIN_REASON_LDAP_MISSING : LOGIN_REASON_DISABLED;
     if (!user->home_cluster)

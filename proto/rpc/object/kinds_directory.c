@@ -82,6 +82,8 @@ static const struct object_field user_fields[] = {
      .flags = OBJECT_READ_ONLY | OBJECT_UNIQUE},
     {"ldap_missing", "Whether a sync disabled the user because the LDAP entry is gone.",
      .flags = OBJECT_READ_ONLY},
+    {"ldap_expired", "Whether a sync disabled the user because the LDAP account has expired.",
+     .flags = OBJECT_READ_ONLY},
 };
 
 const struct object_kind kinds_directory_user = {

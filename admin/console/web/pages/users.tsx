@@ -17,8 +17,8 @@ const SORTS = new Map([["user", "address"], ["name", "name"], ["lastSeenUs", "la
 /** The values of User.state; the user's own page knows two more. */
 function states(): [string, string][] {
   return [
-    ["active", t("Can log in")], ["disabled", t("Disabled")], ["ldap-missing", t("Missing from LDAP")], ["no-password", t("No password")],
-    ["im-disabled", t("IM is off")], ["not-home-cluster", t("Other home cluster")],
+    ["active", t("Can log in")], ["disabled", t("Disabled")], ["ldap-missing", t("Missing from LDAP")], ["ldap-expired", t("Expired in LDAP")],
+    ["no-password", t("No password")], ["im-disabled", t("IM is off")], ["not-home-cluster", t("Other home cluster")],
   ];
 }
 
