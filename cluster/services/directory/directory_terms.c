@@ -10,7 +10,6 @@
 #define TERMS_ANYONE "*"
 
 enum {
-    SYLLABLE_SIZE = 3,        /* bytes of UTF-8 */
     SYLLABLES_MAX = 8,        /* of a word that is found from each syllable on */
     EXTENSION_DIGITS_MIN = 3, /* in text that may also be a name */
     TERMS_REVERSED = DIRECTORY_TERMS_PHONE_REVERSED | DIRECTORY_TERMS_PAGER_REVERSED,
@@ -134,46 +133,73 @@ static void terms_add_number(struct directory_terms *terms, bool is_pager, const
               number.national);
 }
 
-/* Whether all characters are in U+3000 to U+DFFF: kana, ideographs and Hangul syllables. */
-static bool terms_is_syllabic(struct span word)
+static struct span terms_join(const struct span *words, size_t count, struct arena *arena)
 {
-    for (size_t i = 0; i < word.size; i += SYLLABLE_SIZE)
-        if ((uint8_t)word.ptr[i] < 0xe3 || (uint8_t)word.ptr[i] > 0xed)
-            return false;
-    return true;
+    CLEANUP(strbuf_done) struct strbuf joined = {0};
+
+    for (size_t i = 0; i < count; i++)
+        strbuf_add(&joined, words[i]);
+    return arena_copy(arena, strbuf_span(&joined));
 }
 
-/* Adds the words, and returns those of syllables as one. */
+/* Adds a word of syllables from its second character on, from its third, and so on. */
+static void terms_add_suffixes(struct directory_terms *terms, uint32_t fields, struct span word)
+{
+    for (size_t at = 1, count = 1; at < word.size && count < SYLLABLES_MAX; at++) {
+        if (((uint8_t)word.ptr[at] & 0xc0U) == 0x80U)
+            continue;
+        terms_add(terms, fields, span_from(word, at));
+        count++;
+    }
+}
+
+/* Adds the words, and returns those of syllables as one. Without part_fields, the text is no
+ * name but an ID. */
 static struct span terms_add_words(struct directory_terms *terms, uint32_t fields,
                                    uint32_t part_fields, struct span text)
 {
-    CLEANUP(strbuf_done) struct strbuf joined = {0};
-    struct search_words words = {0};
+    struct search_words words = {0}, syllabic = {0};
 
     search_words_add(&words, text, terms->arena);
     for (size_t i = 0; i < words.count; i++) {
-        const struct span word = words.words[i];
-        terms_add(terms, fields, word);
-        if (!part_fields || !terms_is_syllabic(word))
+        terms_add(terms, fields, words.words[i]);
+        if (!part_fields || !search_words_is_syllabic(words.words[i]))
             continue;
-        strbuf_add(&joined, word);
-        for (size_t k = SYLLABLE_SIZE; k < word.size && k / SYLLABLE_SIZE < SYLLABLES_MAX;
-             k += SYLLABLE_SIZE)
-            terms_add(terms, part_fields, span_from(word, k));
+        syllabic.words[syllabic.count++] = words.words[i];
+        terms_add_suffixes(terms, part_fields, words.words[i]);
     }
-    const struct span whole = arena_copy(terms->arena, strbuf_span(&joined));
+    const struct span whole = terms_join(syllabic.words, syllabic.count, terms->arena);
     terms_add(terms, part_fields, whole);
+    if (!part_fields || words.count < 2)
+        return whole;
+    /* "van Dijk" is one name. In a display name, only punctuation joins words. */
+    if (fields & (DIRECTORY_TERMS_FIRST_WORD | DIRECTORY_TERMS_LAST_WORD))
+        terms_add(terms, fields, terms_join(words.words, words.count, terms->arena));
+    words.count = 0;
+    search_words_add_compounds(&words, text, terms->arena);
+    for (size_t i = 0; i < words.count; i++)
+        terms_add(terms, fields, words.words[i]);
     return whole;
 }
 
 static void terms_add_joined(struct directory_terms *terms, struct span one, struct span other)
 {
-    if (one.size == 0 || other.size == 0)
-        return;
-    char *both = arena_zeroed(terms->arena, one.size + other.size);
-    memcpy(both, one.ptr, one.size);
-    memcpy(both + one.size, other.ptr, other.size);
-    terms_add(terms, DIRECTORY_TERMS_NAME_PART, span_of(both, one.size + other.size));
+    if (one.size > 0 && other.size > 0)
+        terms_add(terms, DIRECTORY_TERMS_NAME_PART,
+                  terms_join((struct span[]){one, other}, 2, terms->arena));
+}
+
+/* Not from person->words, which an earlier release may have folded and split in another way. */
+static void terms_add_profile(struct directory_terms *terms, const Store__Person *person)
+{
+    const char *const fields[] = {person->name, person->given, person->family, person->nick,
+                                  person->email};
+    struct search_words words = {0};
+
+    for (size_t i = 0; i < COUNT_OF(fields); i++)
+        search_words_add(&words, span_text(fields[i]), terms->arena);
+    for (size_t i = 0; i < words.count; i++)
+        terms_add(terms, DIRECTORY_TERMS_PROFILE_WORD, words.words[i]);
 }
 
 static void terms_add_names(struct directory_terms *terms, const Admin__EndUser *user,
@@ -223,9 +249,8 @@ void directory_terms_of(const Admin__EndUser *user, const Store__Person *person,
     terms_add_number(terms, false, user->mobile_number);
     terms_add_number(terms, false, user->home_number);
     terms_add_number(terms, true, user->pager_number);
-    for (size_t i = 0; person && i < person->n_words; i++)
-        terms_add(terms, DIRECTORY_TERMS_PROFILE_WORD,
-                  arena_copy(arena, span_text(person->words[i])));
+    if (person)
+        terms_add_profile(terms, person);
     terms_add_names(terms, user, person);
 }
 
@@ -254,8 +279,17 @@ void directory_terms_want_words(struct directory_terms_clause *clause, uint32_t 
 {
     if (words->count == 0)
         (void)terms_append(clause, arena);
-    for (size_t i = 0; i < words->count; i++)
-        directory_terms_want_value(clause, fields, words->words[i], false, arena);
+    /* A name that is stored as one word may be typed as two or more: De Luca, O'Dowling. */
+    for (size_t i = 0; i < words->count; i++) {
+        struct directory_terms_condition *condition = terms_append(clause, arena);
+        terms_probe(condition, fields, terms_lower(words->words[i], arena), false);
+        if (i > 0)
+            terms_probe(condition, fields, terms_join(words->words + i - 1, 2, arena), true);
+        if (i + 1 < words->count)
+            terms_probe(condition, fields, terms_join(words->words + i, 2, arena), true);
+        if (words->count > 2)
+            terms_probe(condition, fields, terms_join(words->words, words->count, arena), true);
+    }
 }
 
 void directory_terms_want_value(struct directory_terms_clause *clause, uint32_t fields,

@@ -22,7 +22,7 @@ enum directory_terms_field {
     DIRECTORY_TERMS_DISPLAY_WORD = 1 << 3,
     DIRECTORY_TERMS_ID_WORD = 1 << 4,
     DIRECTORY_TERMS_NICK_WORD = 1 << 5,    /* also of the local part of the IM address */
-    DIRECTORY_TERMS_PROFILE_WORD = 1 << 6, /* Person.words: of the entry or the user's vCard */
+    DIRECTORY_TERMS_PROFILE_WORD = 1 << 6, /* of Person: the entry or the user's vCard */
     /* Korean, Chinese and Japanese names: joined, and from each syllable on. */
     DIRECTORY_TERMS_NAME_PART = 1 << 7,
     DIRECTORY_TERMS_DISPLAY_PART = 1 << 8,

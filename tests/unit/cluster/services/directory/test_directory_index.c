@@ -10,6 +10,7 @@
 static struct store store;
 static struct directory_index *directory;
 static size_t read_count;
+static const char *carol_name = "";
 
 /* Accounts from the store, with names and numbers from here. */
 static int source_read(const struct statedb_view *view, struct span address,
@@ -26,6 +27,8 @@ static int source_read(const struct statedb_view *view, struct span address,
         ret_user->entry->first_name = store_text(&store, "민수");
         ret_user->entry->middle_name = store_text(&store, "Alan Albert");
         ret_user->entry->home_number = store_text(&store, "(408) 555-0100");
+    } else if (rc == 1 && span_is(address, STORE_CAROL)) {
+        ret_user->entry->last_name = store_text(&store, carol_name);
     }
     return rc;
 }
@@ -119,6 +122,34 @@ static void searches_match_names_and_numbers(void **state)
             fail_msg("%s: %s", rows[i][0], found(rows[i][0]));
 }
 
+static void names_are_found_however_they_are_typed(void **state)
+{
+    static const struct {
+        const char *stored, *found[4], *not_found;
+    } rows[] = {
+        {"山田\u3000太郎", {"山田", "太郎", "山田\u3000太郎", "山田太郎"}, "山本"},
+        {"𠮷田花子", {"𠮷田", "花子", "𠮷田 花子"}, "花田"},
+        {"Maren\u00a0Oakhurst", {"Maren", "oakh", "oakhurst, maren"}, "hurst"},
+        {"O’Dowling", {"O'Dowling", "Dowling", "odowl", "O Dowling"}, "owling"},
+        {"ODowling", {"O'Dowling", "carol o’dowling"}, "o dow"},
+        {"van der Berg", {"vanderberg", "berg"}, "anderberg"},
+        {"Vanderberg", {"van der Berg"}, "van berg"},
+        {"Núñez", {"nunez", "NÚÑ"}, "nunes"},
+        {"Ipek", {"İpek", "ıpek"}, "epek"},
+        {"박지훈（영업）", {"영업", "지훈"}, "영어"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        carol_name = rows[i].stored;
+        directory_index_invalidate(directory);
+        for (size_t k = 0; k < COUNT_OF(rows[i].found) && rows[i].found[k]; k++)
+            if (strcmp(found(rows[i].found[k]), "1 carol") != 0)
+                fail_msg("%s does not find %s", rows[i].found[k], carol_name);
+        assert_string_equal(found(rows[i].not_found), "0");
+    }
+    carol_name = "";
+}
+
 static void pages_keep_the_order(void **state)
 {
     (void)state;
@@ -160,6 +191,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(searches_match_names_and_numbers, setup, teardown),
+        cmocka_unit_test_setup_teardown(names_are_found_however_they_are_typed, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(pages_keep_the_order, setup, teardown),
         cmocka_unit_test_setup_teardown(only_changed_users_are_read_again, setup, teardown),
         cmocka_unit_test_setup_teardown(a_snapshot_replaces_all_users, setup, teardown),
