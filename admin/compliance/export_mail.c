@@ -10,6 +10,7 @@
 #include "base/util/mem.h"
 #include "base/util/utc_time.h"
 #include "base/util/utf8.h"
+#include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/directory/directory_user.h"
 #include "proto/archive/mail_writer.h"
 #include "proto/archive/transcript.h"
@@ -97,7 +98,8 @@ static struct span mail_name(const struct statedb_view *view, struct span addres
         if (span_equal(own.list[i].address, address) && index > own.list[i].after &&
             index <= own.list[i].until &&
             directory_user_of_account(view, now, account, arena, &user) == 1)
-            name = span_text(directory_user_full_name(user, account->person, arena));
+            name = directory_profile_full_name(arena, user->display_name, user->first_name,
+                                               user->last_name);
     store__user_row__free_unpacked(account, NULL);
     return name;
 }

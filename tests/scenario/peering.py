@@ -196,6 +196,12 @@ def search_and_uds_find_peer_users():
     for who, found in (("admins", 0), ("all", 1)):
         west.ctl("setting", "set", "search.allowed", who)
         wait_for(who, lambda found=found: len(get_xml(web_session(east), url)) == found)
+    east.add_users("searcher")
+    for value, found in (("true", 0), ("false", 1)):
+        west.ctl("setting", "set", "uds.require_authentication", value)
+        wait_for(value, lambda found=found: len(get_xml(web_session(east), url)) == found, 60)
+        login = ("searcher", PASSWORD.format("searcher"))
+        expect(len(get_xml(web_session(east), url, auth=login)) == 1, "with a login")
     wait_state(east, "west", "up")
 
 

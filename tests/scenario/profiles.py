@@ -15,7 +15,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import events
 import occupant
-from cases import case, expect
+from cases import case, expect, wait_for
 from federated import Client, Presenced, dns_of, records
 from jobs import add_directory, document, report
 from peers import peer, subscribe, wait_drained
@@ -251,6 +251,35 @@ def what_the_user_sets_wins():
     frank.ask(f"<pubsub xmlns='{PUBSUB}#owner'><delete node='{METADATA}'/></pubsub>", "set")
     wait_hash(reader, frank.jid, sha1(JPEG))
     expect(face(reader, frank.bare) == ("Frank Married", JPEG))
+
+
+@case
+def a_setting_lets_the_directory_win():
+    frank = Client(home(), hire(sn="Genuine", mail=(mail := f"{new_name()}@corp.test")))
+    readers = colleague(), colleague(branch())
+    frank.ask("<vCard xmlns='vcard-temp'><FN>Forged</FN><FN>Forged</FN><N><GIVEN>Forged</GIVEN></N>"
+              "<EMAIL><USERID>Forged@corp.test</USERID></EMAIL><DESC>own</DESC></vCard>", "set")
+    frank.ask(f"<pubsub xmlns='{PUBSUB}'><publish node='urn:xmpp:vcard4'><item id='current'>"
+              f"<vcard xmlns='{V4[1:-1]}'><fn><text>Forged</text></fn></vcard></item></publish>"
+              "</pubsub>", "set")
+
+    def search(reader, word):
+        return show(reader.ask(f"<query xmlns='jabber:iq:search'><last>{word}</last></query>",
+                               "set", reader.bare.partition("@")[2]))
+
+    for reader in readers:
+        wait_for("the user's own name", lambda r=reader: frank.bare in search(r, "Forged"), 60)
+    home().ctl("setting", "set", "directory.override_vcard", "true")
+    try:
+        for reader in readers:
+            wait_for("the index", lambda r=reader: frank.bare not in search(r, "Forged"), 60)
+            card = show(ask_vcard(reader, frank.bare))
+            card4 = show(items(reader, frank.bare, "urn:xmpp:vcard4"))
+            for text in (card, card4, search(reader, "Genuine")):
+                expect("Forged" not in text and "Genuine" in text and mail in text, text)
+            expect(">own<" in card, card)
+    finally:
+        home().ctl("setting", "set", "directory.override_vcard", "false")
 
 
 @case

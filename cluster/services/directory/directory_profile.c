@@ -2,6 +2,7 @@
 #include "cluster/services/directory/directory_profile.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_user.h"
 #include "replication/read/read.h"
@@ -103,6 +104,11 @@ struct span directory_profile_photo_node(const struct statedb_view *view, struct
 
 /* ---- Names ------------------------------------------------------------------------------ */
 
+static char *profile_cut(struct span text, struct arena *arena)
+{
+    return arena_text(arena, utf8_cut(text, DIRECTORY_PROFILE_PERSON_MAX));
+}
+
 struct span directory_profile_full_name(struct arena *arena, const char *display_name,
                                         const char *first_name, const char *last_name)
 {
@@ -113,6 +119,35 @@ struct span directory_profile_full_name(struct arena *arena, const char *display
     strbuf_printf(&name, "%s%s%s", first_name, first_name[0] && last_name[0] ? " " : "",
                   last_name);
     return arena_copy(arena, strbuf_span(&name));
+}
+
+bool directory_profile_overrides_vcard(const struct statedb_view *view)
+{
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, view);
+    return settings.overrides_vcard;
+}
+
+const Store__Person *directory_profile_person(const struct statedb_view *view,
+                                              const Admin__EndUser *user,
+                                              const Store__Person *person, struct arena *arena)
+{
+    if (!person || !directory_profile_overrides_vcard(view))
+        return person;
+    Store__Person *shown = arena_zeroed(arena, sizeof(*shown));
+    *shown = *person;
+    shown->n_words = 0; /* searches use the fields */
+    if (user->display_name[0] || user->first_name[0] || user->last_name[0]) {
+        shown->name =
+            profile_cut(directory_profile_full_name(arena, user->display_name, user->first_name,
+                                                    user->last_name),
+                        arena);
+        shown->given = profile_cut(span_text(user->first_name), arena);
+        shown->family = profile_cut(span_text(user->last_name), arena);
+    }
+    if (user->mail[0])
+        shown->email = profile_cut(span_text(user->mail), arena);
+    return shown;
 }
 
 enum cluster_settings_visibility directory_profile_roster_mode(const struct statedb_view *view)

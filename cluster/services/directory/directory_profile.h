@@ -14,6 +14,8 @@
 
 #include "base/util/arena.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "presenced/admin/v1/directory.pb-c.h"
+#include "presenced/store/v1/store.pb-c.h"
 
 struct statedb_view;
 
@@ -21,6 +23,8 @@ struct statedb_view;
 #define DIRECTORY_PROFILE_PHOTO_METADATA  "presenced:photo:metadata"
 #define DIRECTORY_PROFILE_AVATAR_DATA     "urn:xmpp:avatar:data"
 #define DIRECTORY_PROFILE_AVATAR_METADATA "urn:xmpp:avatar:metadata"
+
+enum { DIRECTORY_PROFILE_PERSON_MAX = 256 }; /* bytes of a field of Store__Person */
 
 enum cluster_settings_visibility directory_profile_visibility(const struct statedb_view *view);
 
@@ -42,6 +46,14 @@ struct span directory_profile_photo_node(const struct statedb_view *view, struct
 /* The display name, or else the first and last name. It may be empty. */
 struct span directory_profile_full_name(struct arena *arena, const char *display_name,
                                         const char *first_name, const char *last_name);
+
+/* The setting directory.override_vcard. */
+bool directory_profile_overrides_vcard(const struct statedb_view *view);
+/* The names of a local user that searches use. They are those of the account, which a vCard
+ * sets; with that setting, the entry's win. Accepts a person that is NULL. */
+const Store__Person *directory_profile_person(const struct statedb_view *view,
+                                              const Admin__EndUser *user,
+                                              const Store__Person *person, struct arena *arena);
 
 /* The visibility of roster names: off until all nodes follow their changes. */
 enum cluster_settings_visibility directory_profile_roster_mode(const struct statedb_view *view);

@@ -13,6 +13,7 @@
 #include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_ldap.h"
 #include "cluster/services/directory/directory_password.h"
+#include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/directory/directory_search_rpc.h"
 #include "cluster/services/directory/directory_team_rpc.h"
 #include "cluster/services/directory/directory_user.h"
@@ -63,7 +64,8 @@ static Admin__User *user_make(struct rpc_call *call, struct span name,
     user->waiting_messages = row->inbox_count;
     user->role = arena_text(arena, span_text(row->role));
     user->last_seen_us = row->last_seen_us;
-    user->name = directory_user_full_name(entry, row->person, arena);
+    user->name = directory_user_full_name(
+        entry, directory_profile_person(view, entry, row->person, arena), arena);
     user->state = arena_text(arena, span_text(directory_login_state_name(state)));
     user->user_id = entry->name;
     user->mail = entry->mail;

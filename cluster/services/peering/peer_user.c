@@ -4,10 +4,13 @@
 #include <ctype.h>
 
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/directory/directory_profile.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer.h"
 
-#define PEER_USER_NO_SEARCH "no_search" /* an attribute */
+/* Attributes; an entry has at most one of the two. */
+#define PEER_USER_NO_SEARCH  "no_search"
+#define PEER_USER_LOGIN_ONLY "search_needs_login"
 
 #define SHARED(field, is_key)                                                                  \
     {                                                                                          \
@@ -43,19 +46,31 @@ static char *shared_key(struct span text, struct arena *arena)
     return key;
 }
 
-bool peer_user_allows_search(const struct statedb_view *view)
+unsigned peer_user_policy(const struct statedb_view *view)
 {
     struct cluster_settings settings;
     cluster_settings_get(&settings, view);
-    return settings.search_allowed == CLUSTER_SETTINGS_SEARCH_ALL;
+    return (settings.search_allowed != CLUSTER_SETTINGS_SEARCH_ALL ? PEER_USER_HIDDEN : 0U) |
+           (settings.uds_requires_authentication ? PEER_USER_NEEDS_LOGIN : 0U) |
+           (settings.overrides_vcard ? PEER_USER_OVERRIDES_VCARD : 0U);
+}
+
+static bool shared_has(const Peering__DirectoryEntry *entry, const char *attribute)
+{
+    for (size_t i = 0; i < entry->n_attributes; i++)
+        if (strcmp(entry->attributes[i]->name, attribute) == 0)
+            return true;
+    return false;
 }
 
 bool peer_user_is_searchable(const Peering__DirectoryEntry *entry)
 {
-    for (size_t i = 0; i < entry->n_attributes; i++)
-        if (strcmp(entry->attributes[i]->name, PEER_USER_NO_SEARCH) == 0)
-            return false;
-    return !entry->is_hidden;
+    return !entry->is_hidden && !shared_has(entry, PEER_USER_NO_SEARCH);
+}
+
+bool peer_user_needs_login(const Peering__DirectoryEntry *entry)
+{
+    return shared_has(entry, PEER_USER_LOGIN_ONLY);
 }
 
 static void shared_add(Peering__DirectoryEntry *entry, const char *name, const char *value,
@@ -92,8 +107,12 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
         if (shared_fields[i].is_key)
             entry->keys[entry->n_keys++] = shared_key(span_text(value), arena);
     }
-    if (!peer_user_allows_search(view))
-        shared_add(entry, PEER_USER_NO_SEARCH, "true", arena);
+    const unsigned policy = peer_user_policy(view);
+    if (policy & (PEER_USER_HIDDEN | PEER_USER_NEEDS_LOGIN))
+        shared_add(entry,
+                   policy & PEER_USER_HIDDEN ? PEER_USER_NO_SEARCH : PEER_USER_LOGIN_ONLY,
+                   "true", arena);
+    entry->person = UNCONST(directory_profile_person(view, user, entry->person, arena));
 }
 
 Admin__EndUser *peer_user_of_entry(const Peering__DirectoryEntry *entry, struct arena *arena)

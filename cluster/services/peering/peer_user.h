@@ -18,9 +18,15 @@ Admin__EndUser *peer_user_of_entry(const Peering__DirectoryEntry *entry, struct 
 uint64_t peer_user_find(const struct statedb_view *view, struct span name, struct arena *arena,
                         Admin__EndUser **ret_user);
 
-/* Whether `search.allowed` lets peers' users find ours. Each entry that is sent says so. */
-bool peer_user_allows_search(const struct statedb_view *view);
+/* The settings that decide how peers find our users. Each entry that is sent follows them. */
+enum peer_user_policy {
+    PEER_USER_HIDDEN = 1 << 0,          /* search.allowed is not `all` */
+    PEER_USER_NEEDS_LOGIN = 1 << 1,     /* uds.require_authentication */
+    PEER_USER_OVERRIDES_VCARD = 1 << 2, /* directory.override_vcard */
+};
+unsigned peer_user_policy(const struct statedb_view *view);
 bool peer_user_is_searchable(const Peering__DirectoryEntry *entry);
+bool peer_user_needs_login(const Peering__DirectoryEntry *entry);
 
 /* The address of another user of the peer who has one of the user's names, which is then in
  * *ret_name; or NULL. */

@@ -12,6 +12,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_index.h"
+#include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/jobs/job_module.h"
 #include "cluster/services/peering/peer_info.h"
 #include "cluster/services/peering/peer_user.h"
@@ -34,10 +35,12 @@ static int search_read_remote(const struct statedb_view *view, struct span addre
 
     if (!entry || !peer_user_is_searchable(entry))
         return 0;
-    *ret_user = (struct directory_index_user){.entry = peer_user_of_entry(entry, arena),
-                                              .person = entry->person,
-                                              .peer = peer,
-                                              .flags = DIRECTORY_INDEX_REMOTE};
+    *ret_user = (struct directory_index_user){
+        .entry = peer_user_of_entry(entry, arena),
+        .person = entry->person,
+        .peer = peer,
+        .flags = DIRECTORY_INDEX_REMOTE |
+                 (peer_user_needs_login(entry) ? DIRECTORY_INDEX_NEEDS_LOGIN : 0U)};
     return 1;
 }
 
@@ -66,8 +69,11 @@ static int search_read(const struct statedb_view *view, struct span address,
         .flags = (account->is_disabled ? DIRECTORY_INDEX_DISABLED : DIRECTORY_INDEX_ENABLED) |
                  (account->is_im_disabled ? DIRECTORY_INDEX_NO_IM : 0U)};
     rc = directory_user_of_account(view, address, account, arena, &ret_user->entry);
-    if (rc == 1)
+    if (rc == 1) {
         ret_user->login = directory_login_facts(ret_user->entry, account);
+        ret_user->person =
+            directory_profile_person(view, ret_user->entry, ret_user->person, arena);
+    }
     store__user_row__free_unpacked(account, NULL);
     return rc;
 }
@@ -107,7 +113,7 @@ struct search_keeper {
     struct services_context *services;
     struct directory_index *index;
     struct wheel_timer timer;
-    bool allows_peers; /* at the last poll */
+    unsigned policy; /* peer_user_policy() at the last poll */
     bool is_closed;
 };
 
@@ -141,21 +147,22 @@ static void search_sync_answered(int rc, const Store__Result *result, void *arg)
 {
     (void)result, (void)arg;
     if (rc < 0)
-        log_warn("search: a peer may not know of search.allowed; run presencectl peer sync",
+        log_warn("search: a peer may not know of a setting; run presencectl peer sync",
                  LOG_STR("why", err_name(rc)));
 }
 
-/* Peers search their copies of our entries, so they need these again when the setting changes.
+/* Peers search their copies of our entries, so they need these again when a setting changes.
  */
 static void search_follow_setting(struct search_keeper *k)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct statedb_view *view = replica_view(k->services->replica);
+    const unsigned changed = peer_user_policy(view) ^ k->policy;
 
-    if (peer_user_allows_search(view) == k->allows_peers)
-        return;
-    k->allows_peers = !k->allows_peers;
-    if (!job_module_is_runner(k->services))
+    k->policy ^= changed;
+    if (changed & PEER_USER_OVERRIDES_VCARD)
+        directory_index_invalidate(k->index);
+    if (!changed || !job_module_is_runner(k->services))
         return;
     const struct read_peer_list peers = read_peer_all(view, &arena);
     for (size_t i = 0; i < peers.count; i++) {
@@ -191,7 +198,7 @@ static void *search_open(struct services_context *services)
 
     k->services = services;
     k->index = directory_index_new(replica_view(services->replica), &source);
-    k->allows_peers = peer_user_allows_search(replica_view(services->replica));
+    k->policy = peer_user_policy(replica_view(services->replica));
     k->timer = (struct wheel_timer){.expired = search_poll, .arg = k};
     search_wait(k);
     return k;

@@ -170,10 +170,11 @@ void uds_search_users(struct uds_call *call)
         return;
     }
     q->max = MIN(q->max, UDS_PAGE_MAX);
-    q->search = (struct directory_index_query){.without = DIRECTORY_INDEX_DISABLED,
-                                               .order = DIRECTORY_INDEX_BY_CLAUSE,
-                                               .start = q->start,
-                                               .max = q->max};
+    q->search = (struct directory_index_query){
+        .without = DIRECTORY_INDEX_DISABLED | (call->login ? 0U : DIRECTORY_INDEX_NEEDS_LOGIN),
+        .order = DIRECTORY_INDEX_BY_CLAUSE,
+        .start = q->start,
+        .max = q->max};
     for (size_t i = 0; i < COUNT_OF(uds_filters); i++) {
         struct span term = SPAN_NONE;
         if (http_params_find(call->request->message.query, uds_filters[i].parameter,

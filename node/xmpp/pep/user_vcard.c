@@ -45,6 +45,8 @@ static struct xml_node *vcard_merged(const struct statedb_view *view, struct spa
 
     if (!vcard)
         vcard = xml_node_new(arena, "vCard", XMPP_NS_VCARD);
+    if (supplied && directory_profile_overrides_vcard(view))
+        vcard_remove_overridden(vcard, supplied);
     if (supplied)
         vcard_add_supplied(arena, vcard, supplied);
     return vcard;
@@ -72,8 +74,8 @@ struct xml_node *user_vcard_as_vcard4(const struct statedb_view *view, struct sp
                                       struct span reader, struct arena *arena)
 {
     Store__ItemNodeRow *node = NULL;
-    const bool is_published =
-        read_item_node(view, owner, SPAN(VCARD4_NODE), &node) == 1 && node->count > 0;
+    const bool is_published = read_item_node(view, owner, SPAN(VCARD4_NODE), &node) == 1 &&
+                              node->count > 0 && !directory_profile_overrides_vcard(view);
 
     store__item_node_row__free_unpacked(node, NULL);
     const struct xml_node *supplied =

@@ -161,3 +161,15 @@ void vcard_remove_supplied(struct xml_node *vcard, const struct xml_node *suppli
             xml_node_remove(vcard, own);
     }
 }
+
+void vcard_remove_overridden(struct xml_node *vcard, const struct xml_node *supplied)
+{
+    const bool has_name = xml_node_child(supplied, "FN", XMPP_NS_VCARD) != NULL;
+
+    for (struct xml_node *own = xml_node_child(vcard, NULL, NULL), *next = NULL; own;
+         own = next) {
+        next = xml_node_next(own, NULL, NULL);
+        if (vcard_counterpart(supplied, own) || (has_name && xml_node_is(own, "N", NULL)))
+            xml_node_remove(vcard, own);
+    }
+}

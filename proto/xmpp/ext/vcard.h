@@ -30,3 +30,7 @@ struct xml_node *vcard_of_entry(struct arena *arena, const struct vcard_entry *e
 void vcard_add_supplied(struct arena *arena, struct xml_node *vcard,
                         const struct xml_node *supplied);
 void vcard_remove_supplied(struct xml_node *vcard, const struct xml_node *supplied);
+
+/* Removes every element of which `supplied` has a counterpart, whatever its value. A supplied
+ * <FN/> also removes <N/>. */
+void vcard_remove_overridden(struct xml_node *vcard, const struct xml_node *supplied);
