@@ -367,6 +367,7 @@ struct audit_search {
     Admin__AuditRecordList list;
     size_t max, size, seen;
     char last[AUDIT_NAME_SIZE];
+    bool sees_criteria; /* the caller may search messages */
 };
 
 static bool audit_matches(const Admin__ListAuditRecordsRequest *ask, const audit_record *r)
@@ -381,10 +382,20 @@ static bool audit_matches(const Admin__ListAuditRecordsRequest *ask, const audit
            (!ask->refused_only || strcmp(r->code, "OK") != 0);
 }
 
+/* The record as the caller may see it. The filters get this too, so that they reveal no more.
+ */
+static audit_record audit_visible(const struct audit_search *s, const audit_record *stored)
+{
+    audit_record r = *stored;
+    if (!s->sees_criteria && span_has_prefix(span_text(r.method), SPAN("ComplianceService/")))
+        r.request = r.users = r.message = UNCONST("");
+    return r;
+}
+
 static bool audit_visit(const void *object, void *arg)
 {
     struct audit_search *s = arg;
-    const audit_record *r = object;
+    const audit_record visible = audit_visible(s, object), *r = &visible;
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     ProtobufCMessage *copy = NULL;
     if (r->time_us < s->ask->since_us)
@@ -414,7 +425,9 @@ static void audit_list(struct rpc_call *call, const ProtobufCMessage *request)
     struct audit_search s = {.ask = ask,
                              .arena = &call->arena,
                              .list = ADMIN__AUDIT_RECORD_LIST__INIT,
-                             .max = MIN(requested, AUDIT_PAGE_MAX)};
+                             .max = MIN(requested, AUDIT_PAGE_MAX),
+                             .sees_criteria =
+                                 rpc_table_includes(call->caller.role, RPC_ROLE_AUDITOR)};
     const char *after = ask->page_token[0] || !ask->until_us
                             ? ask->page_token
                             : audit_name(ask->until_us, "", &call->arena);

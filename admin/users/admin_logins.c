@@ -210,8 +210,8 @@ static void logins_unblock(struct rpc_call *call, const ProtobufCMessage *reques
     if (!user)
         return;
     /* The caller could otherwise guess that user's password without delay. */
-    if (directory_user_role(replica_view(services_context_of(call)->replica), span_text(user)) >
-        call->caller.role) {
+    if (!rpc_table_includes(call->caller.role, directory_user_role(services_context_view(call),
+                                                                   span_text(user)))) {
         rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, "ask an administrator with that role",
                       "%s has a role above yours", user);
         return;

@@ -8,6 +8,7 @@
 #include "cluster/ha/placement.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_account.h"
+#include "cluster/services/directory/directory_guard.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "cluster/services/ldap/ldap_auth.h"
@@ -148,6 +149,8 @@ static void person_add_ldap(struct rpc_call *call, person_details *p)
         return;
     p->ldap = object_value_new(&admin__person_ldap__descriptor, &call->arena);
     p->ldap->directory = p->entry->ldap_directory;
+    p->ldap->n_read_only_fields = directory_guard_read_only_fields(
+        view, p->entry, call->caller.role, &call->arena, &p->ldap->read_only_fields);
     p->ldap->checks_password = ldap_auth_is_enabled(view, p->ldap->directory);
     if (object_store_read(view, &kinds_ldap_directory, span_text(p->ldap->directory),
                           &call->arena, &directory) == 1)

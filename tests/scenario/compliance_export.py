@@ -99,6 +99,9 @@ def site():
     node.ctl("setting", "set", "auth.iterations", "4096")
     node.add_users("alice", "bob", "carol", "dave", ODD_USER, "auditor", "helpdesk")
     node.ctl("enduser", "update", "alice", "--first-name", "철수", "--last-name", "김")
+    forger = signed_in(node, "bob")  # exports do not use a name that the user has chosen
+    forger.ask("<vCard xmlns='vcard-temp'><FN>The Boss</FN></vCard>", "set")
+    forger.leave()
     for role in ("auditor", "helpdesk"):
         node.ctl("user", "role", role, role)
     room = talk(node)
@@ -345,6 +348,16 @@ def roles_and_the_audit_trail():
         for verb in ("searched", "started a search of", "exported")
     }
     wait_for("the audit records", lambda: summaries() == wanted)
+
+    def trail(role, **filters):
+        return web_session(n3()).get(
+            f"https://{n3().address}:9443/v1/auditRecords", params=filters, timeout=60,
+            headers={"Authorization": f"Bearer {token(role)}"}).json()["records"]
+
+    expect(trail("auditor", text="비밀") and not trail("helpdesk", text="비밀"), "by a filter")
+    hidden = trail("helpdesk", method="ComplianceService/")
+    expect("started a search of messages" in {r["summary"] for r in hidden}, hidden)
+    expect(not any(r["request"] or r["users"] or r["message"] for r in hidden), hidden)
 
 
 @case

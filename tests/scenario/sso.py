@@ -31,6 +31,7 @@ from identity_provider import (
 from jwcrypto import jwk
 from provisioning import Telephony, ctl_json
 from server import ADMIN_PORT, DOMAIN, PASSWORD, Cluster
+from wire import signed_in
 
 started = contextlib.ExitStack()
 saml = SamlProvider()
@@ -355,8 +356,18 @@ def bad_providers_are_refused():
         expect(answer.returncode == 1 and words in answer.stderr, words, answer.stderr)
 
 
+def has_commands(wire):
+    """Whether the session may run the admin commands of XEP-0133. It ends the session."""
+    answer = wire.ask("<command xmlns='http://jabber.org/protocol/commands' node='"
+                      "http://jabber.org/protocol/admin#get-registered-users-num'/>", "set", DOMAIN)
+    wire.leave()
+    return answer.get("type") == "result"
+
+
 @case
 def console_login_and_recovery():
+    cluster().nodes[0].ctl("sso", "update", "--provider", "")
+    earlier_token = tokens.get_tokens(cluster().nodes[0], "root")["access_token"]
     node = use("corp", "--console")
     origin = f"https://{node.address}:{ADMIN_PORT}"
     session = tokens.trust(requests.Session(), node)
@@ -389,15 +400,23 @@ def console_login_and_recovery():
     for other in ("https://other.test:9443", f"{origin}.other.test", f"{origin}/x", origin[:-1]):
         expect_refusal(node, session.get(start_url(other), timeout=60), "not a console", 400)
     expect((by_password("bob"), by_password("root")) == (403, 200))
+    expect([has_commands(signed_in(node, user)) for user in ("bob", "root")] == [False, True])
     recovery = tokens.http(node, "GET", "/ssosp/local/login").headers["location"]
     expect(recovery == f"{origin}/#recovery", recovery)
     node.ctl("user", "role", "root", "none")
     expect(findings(node)["sso.recovery"] == "WARN")
     node.ctl("user", "role", "root", "admin")
     node.ctl("sso", "update", "--recovery-login", "false")
-    expect(by_password("root") == 403)
+    expect(by_password("root") == 403 and not has_commands(signed_in(node, "root")))
+    login = Login(node)
+    token = login.redeem(login.post(saml.answer(login, "root")))
+    expect(has_commands(tokens.token_login(node, token)), "after single sign-on")
+    expect(not has_commands(tokens.token_login(node, earlier_token)), "a token of a password")
+    key = epas.login(node, "root", PASSWORD.format("root"))
+    exchange = tokens.vtg(epas.one_time_password(node, key), f"root@{DOMAIN}")
+    expect(not has_commands(tokens.bound(node, exchange)), "a one-time password")
     node.ctl("sso", "update", "--console", "false")
-    expect(by_password("bob") == 200)
+    expect(by_password("bob") == 200 and has_commands(signed_in(node, "bob")))
 
 
 @case

@@ -5,16 +5,15 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_grant.h"
+#include "cluster/services/directory/directory_guard.h"
 #include "cluster/services/directory/directory_ldap.h"
 #include "cluster/services/directory/directory_name.h"
 #include "cluster/services/directory/directory_password.h"
+#include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "cluster/services/directory/phone_credential.h"
 #include "proto/auth/search_words.h"
-#include "replication/read/read.h"
-
-enum { CHANGE_PERSON_FIELD_MAX = 256 };
 
 static bool change_apply_template(struct object_edit *edit, Admin__EndUser *user)
 {
@@ -48,23 +47,6 @@ static bool change_has_good_password(struct object_edit *edit, const Admin__EndU
                                     user->address, &edit->error);
 }
 
-/* Changing how an administrator logs in requires that administrator's role; otherwise the
- * caller could take over the account. */
-static bool change_is_allowed(struct object_edit *edit, const Admin__EndUser *user)
-{
-    Store__UserRow *account = NULL;
-
-    if (!user || read_user(edit->view, span_text(user->address), &account) != 1)
-        return true;
-    const enum rpc_role role = rpc_table_role_parse(span_text(account->role));
-    store__user_row__free_unpacked(account, NULL);
-    return rpc_table_includes(edit->role, role) ||
-           object_value_fail(&edit->error, RPC_STATUS_PERMISSION_DENIED,
-                             "ask an administrator with that role",
-                             "%.200s has the role %s, which is above yours", user->address,
-                             rpc_table_role_name(role));
-}
-
 /* The names by which XMPP clients search for the user; NULL when they did not change. */
 static Store__Person *change_person(const struct object_edit *edit, struct arena *arena)
 {
@@ -79,7 +61,7 @@ static Store__Person *change_person(const struct object_edit *edit, struct arena
             span_text(object_value_text(edit->object, sources[i], 0, NULL));
         is_changed |= edit->former ? !object_value_equal(edit->former, edit->object, sources[i])
                                    : text.size > 0;
-        *targets[i] = arena_text(arena, utf8_cut(text, CHANGE_PERSON_FIELD_MAX));
+        *targets[i] = arena_text(arena, utf8_cut(text, DIRECTORY_PROFILE_PERSON_MAX));
         search_words_add(&words, span_text(*targets[i]), arena);
     }
     person->words = arena_zeroed(arena, words.count * sizeof(char *));
@@ -121,7 +103,7 @@ bool directory_change_stage(struct object_edit *edit)
     if (!directory_ldap_stage(edit) || (!edit->former && !change_apply_template(edit, user)) ||
         !directory_address_stage(edit))
         return false;
-    if (!directory_name_check(edit) || !change_is_allowed(edit, edit->former) ||
+    if (!directory_guard_allows(edit) || !directory_name_check(edit) ||
         !change_has_good_password(edit, user))
         return false;
     directory_grant_prepare(edit);

@@ -33,6 +33,7 @@ export function LoginActions({ person: { account, entry, login, history, ldap } 
 
 export function ProfileActions({ person: { account: { user, role }, entry, ldap } }: { person: Person }) {
   const current = role || "none";
+  const syncedFields = (ldap?.readOnlyFields ?? []).map((field) => field.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase()));
   const rename = async ({ address }: EndUserInput) => {
     const renamed = await call("EndUserService_Update", { name: entry.name }, { address });
     history.replaceState(null, "", href("user", renamed.address));
@@ -42,7 +43,7 @@ export function ProfileActions({ person: { account: { user, role }, entry, ldap 
     t("This is your own role. You cannot give it back to yourself; another admin, or presencectl on a node, can.");
   return (
     <>
-      <EditObject kind={kindOf("enduser")} object={entry} without={["address", "password", "disabled", ...(ldap ? [] : ["convertToLocal"])]} />
+      <EditObject kind={kindOf("enduser")} object={entry} without={["address", "password", "disabled", ...(ldap ? syncedFields : ["convertToLocal"])]} />
       <Action id="EndUserService_Update" name={t("Rename")} subject={user} submit={rename} verb={t("Rename")}
               ask={{ address: { title: t("New address"), "x-required": true } }}
               text={t("Contacts, rooms and history stay with the user. Sessions and tokens end, and clients must log in with the new name.")} />

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/directory/directory_guard.h"
+
+#include <strings.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/directory/directory_ldap.h"
+#include "proto/rpc/object/kinds_ldap.h"
+#include "proto/rpc/object/kinds_sso.h"
+#include "proto/rpc/object/kinds_telephony.h"
+#include "replication/read/read.h"
+
+#define GUARD_HINT "ask an administrator with that role"
+
+static bool guard_allows_account(struct object_edit *edit)
+{
+    const Admin__EndUser *user = edit->former;
+    Store__UserRow *account = NULL;
+    const int rc = read_user(edit->view, span_text(user->address), &account);
+
+    if (rc != 1)
+        return rc == 0 || object_value_fail(&edit->error, rpc_status_of_err(rc), NULL,
+                                            "the store cannot be read: %s", err_name(rc));
+    const enum rpc_role role = rpc_table_role_parse(span_text(account->role));
+    store__user_row__free_unpacked(account, NULL);
+    return rpc_table_includes(edit->role, role) ||
+           object_value_fail(&edit->error, RPC_STATUS_PERMISSION_DENIED, GUARD_HINT,
+                             "%.200s has the role %s, which is above yours", user->address,
+                             rpc_table_role_name(role));
+}
+
+/* ---- Synced fields ---------------------------------------------------------------------- */
+
+/* The fields of the attribute map (ldap_schema.c). */
+static const char *const guard_mapped_fields[] = {
+    "name",          "mail",        "directory_uri", "user_principal_name",
+    "first_name",    "middle_name", "last_name",     "display_name",
+    "title",         "department",  "manager",       "telephone_number",
+    "mobile_number", "home_number", "pager_number"};
+
+static bool guard_is_synced(const Admin__LdapDirectory *directory, const Admin__EndUser *user,
+                            const char *field)
+{
+    const size_t size = strlen(field);
+    const char *attribute = strcmp(field, "mail") == 0 ? directory->mail_attribute
+                            : strcmp(field, "directory_uri") == 0
+                                ? directory->directory_uri_attribute
+                                : "";
+
+    for (size_t i = 0; i < directory->n_attribute_map; i++)
+        if (strncmp(directory->attribute_map[i], field, size) == 0 &&
+            directory->attribute_map[i][size] == '=')
+            attribute = directory->attribute_map[i] + size + 1;
+    if (attribute[0] || strcmp(field, "user_principal_name") != 0)
+        return strcasecmp(attribute, "none") != 0;
+    /* Only Active Directory has a UPN, and the type "auto" is resolved during a sync. */
+    return strcmp(directory->server_type, "openldap") != 0 && user->user_principal_name[0];
+}
+
+size_t directory_guard_read_only_fields(const struct statedb_view *view,
+                                        const Admin__EndUser *user, enum rpc_role role,
+                                        struct arena *arena, char ***ret_fields)
+{
+    CLEANUP(arena_wipe) struct arena scratch = {0};
+    const Admin__LdapDirectory *directory = NULL;
+    struct cluster_settings settings;
+    size_t count = 0;
+
+    *ret_fields = arena_zeroed(arena, sizeof(guard_mapped_fields));
+    if (!user->ldap_directory[0])
+        return 0;
+    cluster_settings_get(&settings, view);
+    if ((role >= RPC_ROLE_OPERATOR && (!settings.locks_synced_fields || user->ldap_missing)) ||
+        object_store_read(view, &kinds_ldap_directory, span_text(user->ldap_directory),
+                          &scratch, &directory) != 1)
+        return 0;
+    for (size_t i = 0; i < COUNT_OF(guard_mapped_fields); i++)
+        if (guard_is_synced(directory, user, guard_mapped_fields[i]))
+            (*ret_fields)[count++] = UNCONST(guard_mapped_fields[i]);
+    return count;
+}
+
+static bool guard_allows_fields(struct object_edit *edit)
+{
+    const Admin__EndUser *user = edit->object, *former = edit->former;
+    char **fields = NULL;
+    const size_t count = user->ldap_directory[0] /* not after convert_to_local */
+                             ? directory_guard_read_only_fields(edit->view, former, edit->role,
+                                                                edit->arena, &fields)
+                             : 0;
+
+    for (size_t i = 0; i < count; i++)
+        if (!object_value_equal(former, user, fields[i]))
+            return object_value_fail(&edit->error,
+                                     edit->role < RPC_ROLE_OPERATOR
+                                         ? RPC_STATUS_PERMISSION_DENIED
+                                         : RPC_STATUS_FAILED_PRECONDITION,
+                                     "change it in the directory, then sync",
+                                     "%s of %.150s is synced from the LDAP directory %.128s",
+                                     fields[i], former->address, former->ldap_directory);
+    return true;
+}
+
+/* ---- Names and passwords that log in ---------------------------------------------------- */
+
+static bool guard_note_any(const void *object, void *arg)
+{
+    (void)object;
+    *(bool *)arg = true;
+    return false;
+}
+
+/* Also true if the store cannot be read. */
+static bool guard_has_any(const struct statedb_view *view, const struct object_kind *kind)
+{
+    bool has = false;
+    return object_store_list(view, kind, SPAN(""), SPAN(""), guard_note_any, &has) < 0 || has;
+}
+
+/* The system that finds an account by this field, or NULL. */
+static const char *guard_login_source(const struct object_edit *edit, const char *field)
+{
+    const bool is_id = strcmp(field, "name") == 0;
+
+    if (guard_has_any(edit->view, &kinds_sso_provider))
+        return "an identity provider";
+    if (edit->node && edit->node->tls.client_ca[0])
+        return "a client certificate";
+    if ((is_id || strcmp(field, "directory_uri") == 0) &&
+        guard_has_any(edit->view, &kinds_telephony_cluster))
+        return "a telephony cluster";
+    return is_id && guard_has_any(edit->view, &kinds_ldap_directory) ? "an LDAP directory"
+                                                                     : NULL;
+}
+
+static bool guard_allows_names(struct object_edit *edit)
+{
+    static const char *const names[] = {"name", "address", "directory_uri",
+                                        "user_principal_name", "mail"};
+    const Admin__EndUser *former = edit->former;
+
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        const char *source = object_value_equal(former, edit->object, names[i])
+                                 ? NULL
+                                 : guard_login_source(edit, names[i]);
+        if (source)
+            return object_value_fail(
+                &edit->error, RPC_STATUS_PERMISSION_DENIED, GUARD_HINT,
+                "changing %s of %.150s needs the role operator, because %s logs users in by it",
+                i == 0 ? "the user ID" : names[i], former->address, source);
+    }
+    return true;
+}
+
+static bool guard_allows_sip_password(struct object_edit *edit)
+{
+    const Admin__EndUser *user = edit->object;
+
+    return !user->sip_password[0] ||
+           directory_ldap_allows_password(edit->view, user, &edit->error) ||
+           object_value_fail(
+               &edit->error, RPC_STATUS_PERMISSION_DENIED, GUARD_HINT,
+               "setting the SIP password of an LDAP user needs the role operator");
+}
+
+bool directory_guard_allows(struct object_edit *edit)
+{
+    if (!edit->former || edit->is_sync)
+        return true;
+    return guard_allows_account(edit) && guard_allows_fields(edit) &&
+           (edit->role >= RPC_ROLE_OPERATOR ||
+            (guard_allows_names(edit) && guard_allows_sip_password(edit)));
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which changes of an existing user a role may make, so that no role leads to a higher one or
+ * to another person's messages. The exception is the reset of a local password (SECURITY.md).
+ *
+ * - An account with a role needs that role.
+ * - The fields that an LDAP sync fills need the role operator. With the setting
+ *   directory.lock_synced_fields, only the sync changes them.
+ * - A name by which another system logs a user in needs the role operator. The caller could
+ *   otherwise give the account a name that the caller has in that system.
+ * - A SIP password needs the role operator if LDAP checks the user's password.
+ *
+ * Threads: any. */
+#pragma once
+
+#include "cluster/services/object/object_edit.h"
+#include "proto/rpc/object/kinds_directory.h"
+
+/* For the stage hook, once the new address and the names that follow it are known. */
+bool directory_guard_allows(struct object_edit *edit);
+
+/* The user's synced fields that the role may not change. The list lives in the arena. */
+size_t directory_guard_read_only_fields(const struct statedb_view *view,
+                                        const Admin__EndUser *user, enum rpc_role role,
+                                        struct arena *arena, char ***ret_fields);
