@@ -15,6 +15,8 @@
 
 /* rpc_call_begin() reads the request only before the handler runs, so a synchronous response
  * may free this struct. */
+enum { REST_CALL_OPEN_BODY_MAX = 16 * 1024 };
+
 struct rest_call {
     struct http_exchange inner; /* the gRPC layer's exchange */
     struct http_exchange *outer;
@@ -232,6 +234,14 @@ static bool rest_call_prepare(struct rest_call *c, const struct rpc_host *host,
             .code = RPC_STATUS_FAILED_PRECONDITION,
             .detail = c->method ? "a stream needs GET, and HTTP/1.1 or later"
                                 : "this node does not serve that method"};
+        return false;
+    }
+    /* A JSON tree can take 70 times the size of its text. */
+    if (c->method->role == RPC_ROLE_ANYONE && m->body.size > REST_CALL_OPEN_BODY_MAX) {
+        r->problem = (struct rest_problem){
+            .code = RPC_STATUS_INVALID_ARGUMENT,
+            .status = 413,
+            .detail = "the body of a request that needs no login has at most 16 KiB"};
         return false;
     }
     /* The gRPC layer refuses a caller without the role, so such a request is not parsed. */

@@ -3,8 +3,12 @@
 
 #include "admin/users/admin_room.h"
 #include "admin/users/room_options.h"
+#include "base/event/loop.h"
 #include "base/sys/entropy.h"
+#include "base/sys/token_bucket.h"
+#include "base/util/hashmap.h"
 #include "base/util/hex.h"
+#include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
@@ -20,7 +24,8 @@ enum {
     MESSAGE_TEXT_MAX = 10000, /* bytes */
     MESSAGE_ID_MAX = 128,
     MESSAGE_RECIPIENTS_MAX = 5000,
-    MESSAGE_WINDOW = 32, /* commands in flight; users' commands queue behind them */
+    MESSAGE_CALL_COST = 60000, /* so that a bucket refills every millisecond */
+    MESSAGE_WINDOW = 32,       /* commands in flight; users' commands queue behind them */
 };
 
 /* A call in progress; in its arena. Each recipient is one command. */
@@ -43,7 +48,8 @@ struct message_step {
 static const char *message_reason(const char *code)
 {
     static const char *const texts[][2] = {
-        {"over-quota", "too many messages are waiting for the user (inbox.max)"},
+        {"over-quota", "too many messages are waiting for the user (inbox.max; half of it for "
+                       "a sender token)"},
         {"offline", "the user is offline, and messages.offline is false"},
         {"blocked", "the user blocks the cluster's domain"},
         {"homed-at-peer", "it belongs to a peer cluster; send the message there"},
@@ -208,6 +214,34 @@ static char *message_stanza_id(struct arena *arena)
     return arena_text(arena, hex_write(span_of(bytes, sizeof(bytes)), digits));
 }
 
+/* Takes a call from the allowance of a `sender` token, or fails the call. The module's state
+ * maps each holder to a bucket. */
+static bool message_is_within_rate(struct rpc_call *call, uint32_t per_minute)
+{
+    struct services_context *services = services_context_of(call);
+    struct hashmap *buckets = services_module_state(services, &admin_message_module);
+    const uint64_t now_ms = loop_now_ms(services->loop);
+
+    if (call->caller.role != RPC_ROLE_SENDER || per_minute == 0)
+        return true;
+    struct token_bucket *bucket = hashmap_find(buckets, span_text(call->caller.name));
+    if (!bucket) {
+        bucket = mem_zeroed(1, sizeof(*bucket));
+        *bucket = (struct token_bucket){.left = UINT32_MAX, .at_ms = now_ms};
+        (void)hashmap_set(buckets, span_text(call->caller.name), bucket);
+    }
+    const uint64_t wait_ms =
+        token_bucket_charge(bucket, per_minute * (MESSAGE_CALL_COST / 60),
+                            per_minute * MESSAGE_CALL_COST, MESSAGE_CALL_COST, now_ms);
+    if (wait_ms == 0)
+        return true;
+    bucket->left += MESSAGE_CALL_COST; /* a refused call costs nothing */
+    rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED,
+                  "send fewer messages, or raise messages.sender_per_minute",
+                  "this token may send %u messages a minute", (unsigned)per_minute);
+    return false;
+}
+
 static void message_send(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Admin__SendMessageRequest *ask = (const void *)request;
@@ -222,6 +256,8 @@ static void message_send(struct rpc_call *call, const ProtobufCMessage *request)
         object_rpc_fail(call, &error);
         return;
     }
+    if (!message_is_within_rate(call, settings.sender_rate))
+        return;
     s->call = call;
     store__message_put__init(&s->put);
     admin__send_message_response__init(&s->answer);
@@ -234,7 +270,9 @@ static void message_send(struct rpc_call *call, const ProtobufCMessage *request)
     s->put.body = room_options_element("body", ask->text, &call->arena);
     s->put.id = message_stanza_id(&call->arena);
     s->put.origin_id = ask->id;
-    s->put.inbox_max = settings.inbox_max;
+    /* A looping alert leaves half of an inbox for the messages of colleagues. */
+    s->put.inbox_max = call->caller.role == RPC_ROLE_SENDER ? (settings.inbox_max + 1) / 2
+                                                            : settings.inbox_max;
     s->put.is_unarchived = !settings.has_archive;
     s->put.is_online_only = !settings.has_offline;
     message_continue(s);
@@ -245,4 +283,22 @@ static const struct rpc_method message_methods[] = {
                     SENDER, message_send),
 };
 
-const struct services_module admin_message_module = {SERVICES_METHODS(message_methods)};
+static void *message_module_open(struct services_context *services)
+{
+    (void)services;
+    return mem_zeroed(1, sizeof(struct hashmap));
+}
+
+static void message_module_free(void *state)
+{
+    void *bucket = NULL;
+
+    for (size_t at = 0; hashmap_next(state, &at, NULL, &bucket);)
+        free(bucket);
+    hashmap_done(state);
+    free(state);
+}
+
+const struct services_module admin_message_module = {SERVICES_METHODS(message_methods),
+                                                     .open = message_module_open,
+                                                     .free = message_module_free};
