@@ -31,6 +31,7 @@
 #include "admin/system/admin_status.h"
 #include "admin/system/capacity_alarm.h"
 #include "admin/system/check_monitor.h"
+#include "admin/system/check_security.h"
 #include "admin/system/diag_module.h"
 #include "admin/system/disk_monitor.h"
 #include "admin/system/restore_module.h"
@@ -228,6 +229,7 @@ enum { METHOD_COUNT = COUNT_OF(methods) };
 /* The order decides that of methods and checks, and of starting and stopping. */
 static const struct services_module *const modules[] = {
     &audit_trail_module,
+    &check_security_module,
     &access_credential_module,
     &access_login_module,
     &directory_module,

@@ -31,6 +31,7 @@ from server import (ADMIN_PORT, DOMAIN, PASSWORD, ROOT, START_LIMIT_S, free_addr
 from wire import Wire
 
 APT_INSTALL = "apt-get install -y --no-install-recommends"
+MANUAL_PASSWORD = "long enough for setup --secure"
 
 
 class Node:
@@ -230,7 +231,7 @@ class Administrator:
         if root.release != "bookworm":
             command = re.sub(r".*backports.list.*|libraft0/\S+", "", command)
         if user := re.search(r"(?:--admin|user add) (\w+)", command):
-            command, stdin = command + " --password-stdin", PASSWORD.format(user[1])
+            command, stdin = command + " --password-stdin", MANUAL_PASSWORD
         elif "--join" in command:
             stdin = re.search(r"(?m)^\S{80,}$", self.said)[0]
         self.said = root.run("cd /root; " + command.replace("MIRROR", mirror("Debian")), stdin)
@@ -282,8 +283,8 @@ def chat_in_the_browser(admin, alice_host, bob_host, text):
         admin.get(name, ADMIN_PORT, "/")
     with admin.browser() as browser:
         alice, bob = (browser.open_url(chat.url(name)) for name in (alice_host, bob_host))
-        chat.log_in(alice, "alice", PASSWORD.format("alice"))
-        chat.log_in(bob, "bob", PASSWORD.format("bob"))
+        chat.log_in(alice, "alice", MANUAL_PASSWORD)
+        chat.log_in(bob, "bob", MANUAL_PASSWORD)
         alice.type("directory-search input", "bob")
         alice.click("directory-search .person")
         chat.say(alice, text)

@@ -348,7 +348,7 @@ def users_are_found_filtered_and_sorted():
 
 @case
 def administrators_have_stricter_rules():
-    expect("consider the settings" in n1().ctl("check", "passwords").stdout)
+    expect("setting set password.admin_length_min 15" in n1().ctl("check", "passwords").stdout)
     n1().add_users("boss")
     n1().ctl("user", "role", "boss", "admin")
     n1().ctl("setting", "set", "password.admin_length_min", "15")

@@ -104,8 +104,12 @@ void cli_install_node_file(const struct cli_install *node, struct strbuf *out)
                   "addresses: [\"%s\"]\ntls:\n  cert: " INSTALL_FOLDER "/%s.pem\n"
                   "  key: " INSTALL_FOLDER "/%s.key\n",
                   node->host, node->name, node->name);
+    if (!node->is_console_local || node->is_secure)
+        strbuf_add_text(out, "listeners:\n");
     if (!node->is_console_local)
-        strbuf_printf(out, "listeners:\n  admin: {address: \"%s\"}\n", node->address);
+        strbuf_printf(out, "  admin: {address: \"%s\"}\n", node->address);
+    if (node->is_secure)
+        strbuf_add_text(out, "  sip: {enabled: false}\n");
 }
 
 static const char *install_path(char buffer[INSTALL_PATH_SIZE], const struct cli_install *node,

@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "admin/cli/cli_verbs.h"
@@ -10,7 +11,9 @@
 #include "admin/cli/cluster/cli_install.h"
 #include "base/util/cleanup.h"
 #include "proto/auth/address.h"
+#include "proto/auth/saslprep.h"
 #include "proto/rpc/rpc_status.h"
+#include "proto/rpc/secure_values.h"
 
 #define SETUP_LABEL "abcdefghijklmnopqrstuvwxyz0123456789-"
 
@@ -64,6 +67,7 @@ static const char *setup_read_options(struct setup *s)
         .key_file = cli_command_flag(command, "key"),
         .is_witness = cli_command_flag(command, "witness") != NULL,
         .is_telephony = cli_command_flag(command, "telephony") != NULL,
+        .is_secure = cli_command_flag(command, "secure") != NULL,
         .is_console_local = cli_command_flag(command, "local-console") != NULL};
     if (!s->node.cert_file || !s->node.key_file)
         return "--cert and --key are required";
@@ -101,32 +105,66 @@ static int setup_read_secret(struct setup *s)
 
 /* ---- The cluster ------------------------------------------------------------------------ */
 
-/* Returns an exit code. What an earlier run has created is no error. */
+/* Returns an exit code. */
 static int setup_call(const struct setup *s, const char *path, const void *request,
                       const ProtobufCMessageDescriptor *type)
 {
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
 
     cli_client_call(s->command->client, path, request, type, &reply);
-    if (reply.status == RPC_STATUS_ALREADY_EXISTS)
-        (void)printf("%s exists already, and keeps its password\n", s->admin);
-    if (reply.status == RPC_STATUS_OK || reply.status == RPC_STATUS_ALREADY_EXISTS)
+    if (reply.status == RPC_STATUS_OK)
         return CLI_EXIT_OK;
     cli_output_error(reply.hint.size ? reply.hint.data : "correct it and repeat this command",
                      "%s", strbuf_span(&reply.message).ptr);
     return CLI_EXIT_REFUSED;
 }
 
+/* The cluster applies password.admin_length_min only to an account that has a role already. */
+static bool setup_has_short_password(const struct setup *s)
+{
+    struct saslprep_text prepared;
+    size_t length = 0;
+
+    if (saslprep_apply(span_text(s->secret), &prepared) < 0)
+        return false; /* the cluster names the fault */
+    for (size_t i = 0; i < prepared.size; i++)
+        length += ((unsigned char)prepared.bytes[i] & 0xc0U) != 0x80U;
+    explicit_bzero(&prepared, sizeof(prepared));
+    return length < strtoul(SECURE_VALUES_ADMIN_LENGTH, NULL, 10);
+}
+
+/* An earlier run may have created the user. */
+static int setup_add_user(struct setup *s)
+{
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    Admin__GetUserRequest known = ADMIN__GET_USER_REQUEST__INIT;
+    Admin__CreateUserRequest user = ADMIN__CREATE_USER_REQUEST__INIT;
+
+    known.user = user.user = UNCONST(s->admin);
+    user.password = s->secret;
+    cli_client_call(s->command->client, "/presenced.admin.v1.UserService/Get", &known.base,
+                    &admin__user__descriptor, &reply);
+    if (reply.status == RPC_STATUS_OK) {
+        (void)printf("%s exists already, and keeps its password\n", s->admin);
+        return CLI_EXIT_OK;
+    }
+    if (s->node.is_secure && setup_has_short_password(s)) {
+        cli_output_error("repeat this command with another password",
+                         "the password must have at least " SECURE_VALUES_ADMIN_LENGTH
+                         " characters");
+        return CLI_EXIT_REFUSED;
+    }
+    return setup_call(s, "/presenced.admin.v1.UserService/Create", &user,
+                      &admin__user__descriptor);
+}
+
 static int setup_add_admin(struct setup *s)
 {
-    Admin__CreateUserRequest user = ADMIN__CREATE_USER_REQUEST__INIT;
     Admin__SetUserRoleRequest role = ADMIN__SET_USER_ROLE_REQUEST__INIT;
+    const int exit_code = setup_add_user(s);
 
-    user.user = role.user = UNCONST(s->admin);
-    user.password = s->secret;
+    role.user = UNCONST(s->admin);
     role.role = UNCONST("admin");
-    const int exit_code = setup_call(s, "/presenced.admin.v1.UserService/Create", &user,
-                                     &admin__user__descriptor);
     return exit_code != CLI_EXIT_OK ? exit_code
                                     : setup_call(s, "/presenced.admin.v1.UserService/SetRole",
                                                  &role, &admin__user__descriptor);
@@ -138,17 +176,39 @@ static void setup_add_url(const struct setup *s, const char *rest, struct strbuf
                   rest);
 }
 
-static bool setup_has_upload_url(const struct setup *s)
+static bool setup_is_set(const struct setup *s, const char *name)
 {
     Admin__GetSettingRequest request = ADMIN__GET_SETTING_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
 
-    request.name = UNCONST("upload.url");
+    request.name = UNCONST(name);
     CLEANUP(cli_command_release)
     Admin__Setting *setting =
         cli_command_call(s->command, "/presenced.admin.v1.SettingService/Get", &request.base,
                          &admin__setting__descriptor, &exit_code);
-    return setting && setting->value[0];
+    return setting && setting->is_set && setting->value[0];
+}
+
+static int setup_set(const struct setup *s, const char *name, const char *value)
+{
+    Admin__SetSettingRequest request = ADMIN__SET_SETTING_REQUEST__INIT;
+
+    request.name = UNCONST(name);
+    request.value = UNCONST(value);
+    return setup_call(s, "/presenced.admin.v1.SettingService/Set", &request,
+                      &admin__setting__descriptor);
+}
+
+/* A repeated setup keeps what an administrator has set since the first. */
+static int setup_secure(const struct setup *s)
+{
+    const struct secure_value *row = NULL;
+    int exit_code = CLI_EXIT_OK;
+
+    for (size_t n = 0; exit_code == CLI_EXIT_OK && (row = secure_values_at(n)); n++)
+        if (!setup_is_set(s, row->setting))
+            exit_code = setup_set(s, row->setting, row->value);
+    return exit_code;
 }
 
 /* Links to uploaded files name upload.DOMAIN, which any node serves. If the certificate lacks
@@ -156,19 +216,15 @@ static bool setup_has_upload_url(const struct setup *s)
 static int setup_place_uploads(const struct setup *s)
 {
     CLEANUP(strbuf_done) struct strbuf shared = {0}, url = {0};
-    Admin__SetSettingRequest setting = ADMIN__SET_SETTING_REQUEST__INIT;
 
     strbuf_printf(&shared, "upload.%s", s->domain.bytes);
     if (s->node.is_telephony || cli_install_covers(&s->node, shared.data) ||
-        setup_has_upload_url(s))
+        setup_is_set(s, "upload.url"))
         return CLI_EXIT_OK;
     setup_add_url(s, "5443", &url);
-    setting.name = UNCONST("upload.url");
-    setting.value = url.data;
     (void)printf("the certificate does not cover %s, so upload.url is set to %s\n", shared.data,
                  url.data);
-    return setup_call(s, "/presenced.admin.v1.SettingService/Set", &setting,
-                      &admin__setting__descriptor);
+    return setup_set(s, "upload.url", url.data);
 }
 
 static int setup_enter_cluster(struct setup *s)
@@ -198,6 +254,8 @@ static int setup_enter_cluster(struct setup *s)
         if (exit_code == CLI_EXIT_OK)
             exit_code = setup_place_uploads(s);
     }
+    if (exit_code == CLI_EXIT_OK && !s->join && s->node.is_secure)
+        exit_code = setup_secure(s);
     return exit_code != CLI_EXIT_OK || s->join ? exit_code : setup_add_admin(s);
 }
 
@@ -273,6 +331,7 @@ static const struct cli_flag setup_flags[] = {
     {"key", "FILE", "Its private key, PEM.", NULL},
     {"admin", "USER", "With --domain: the first administrator; asks for a password.", NULL},
     {"join", "HOST[:PORT]", "Join this node's cluster; asks for a token unless --token.", NULL},
+    {"secure", NULL, "No SIP without TLS; a new cluster also gets the safe settings.", NULL},
     {"name", "NAME", "The node's name; default: the first label of HOST.", NULL},
     {"witness", NULL, "The node votes but serves no clients.", NULL},
     {"telephony", NULL, "The node belongs to a telephony cluster.", NULL},

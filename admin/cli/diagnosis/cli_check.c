@@ -16,6 +16,7 @@
 const struct cli_flag cli_check_flags[] = {
     {"local", NULL, "Check only the node that answers.", NULL},
     {"only", "NODE", "Check only this node.", NULL},
+    {"strict", NULL, "Also fail on notes, which are about weak values.", NULL},
     {0},
 };
 
@@ -32,8 +33,15 @@ static const char *check_place(const Admin__Finding *finding)
     return finding->is_cluster_wide ? "cluster" : finding->node;
 }
 
-/* Prints one line per finding. Without -o wide, a passed finding is shown only if it is the
- * first of its family. */
+static const char *check_state(const Admin__Finding *finding)
+{
+    if (finding->state == PASS)
+        return finding->is_note ? "note" : "ok";
+    return finding->state == WARN ? "WARN" : "FAIL";
+}
+
+/* Prints one line per finding. Without -o wide, a passed finding is shown only if it is a note
+ * or the first of its family. */
 static void check_print(const struct cli_command *command,
                         const Admin__RunChecksResponse *answer)
 {
@@ -46,12 +54,10 @@ static void check_print(const struct cli_command *command,
         const Admin__Finding *finding = answer->findings[i];
         const bool is_new = strcmp(family, finding->family) != 0;
         family = finding->family;
-        if (finding->state == PASS && !is_new && command->format != CLI_WIDE)
+        if (finding->state == PASS && !finding->is_note && !is_new &&
+            command->format != CLI_WIDE)
             continue;
-        cli_output_line("%-11s %-5s %-*s  %s", is_new ? family : "",
-                        finding->state == PASS   ? "ok"
-                        : finding->state == WARN ? "WARN"
-                                                 : "FAIL",
+        cli_output_line("%-11s %-5s %-*s  %s", is_new ? family : "", check_state(finding),
                         width, check_place(finding), finding->seen);
         if (finding->fix[0])
             cli_output_line("%*sfix: %s", 20 + width, "", finding->fix);
@@ -73,16 +79,24 @@ int cli_check_run(struct cli_command *command)
                          &admin__run_checks_response__descriptor, &exit_code);
     if (!answer)
         return exit_code;
-    size_t counts[4] = {0};
-    for (size_t i = 0; i < answer->n_findings; i++)
+    const bool is_strict = cli_command_flag(command, "strict") != NULL;
+    size_t counts[4] = {0}, note_count = 0;
+    for (size_t i = 0; i < answer->n_findings; i++) {
         counts[(unsigned)answer->findings[i]->state & 3]++;
+        note_count += answer->findings[i]->is_note != 0;
+    }
     if (!cli_command_print(command, answer)) {
         check_print(command, answer);
+        if (note_count > 0)
+            (void)printf("Notes on weak values: %zu, which %s.\n", note_count,
+                         is_strict ? "--strict does not accept" : "count only with --strict");
         if (counts[PASS] == answer->n_findings)
             (void)printf("All %zu checks passed.\n", answer->n_findings);
         else
             (void)printf("%zu checks: %zu passed, %zu warnings, %zu failed\n",
                          answer->n_findings, counts[PASS], counts[WARN], counts[FAIL]);
     }
-    return counts[PASS] == answer->n_findings ? CLI_EXIT_OK : CLI_EXIT_DEGRADED;
+    return counts[PASS] == answer->n_findings && !(is_strict && note_count > 0)
+               ? CLI_EXIT_OK
+               : CLI_EXIT_DEGRADED;
 }

@@ -5,7 +5,6 @@
 #include "cluster/services/directory/directory_change.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_name.h"
-#include "cluster/services/directory/directory_password.h"
 #include "cluster/services/directory/directory_search_rpc.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
@@ -58,7 +57,7 @@ static const struct object_hooks directory_hooks[] = {
 };
 
 static const struct check_report_family directory_checks[] = {
-    {"users", directory_name_report, false}, {"passwords", directory_password_report, false}};
+    {"users", directory_name_report, false}};
 
 const struct services_module directory_module = {SERVICES_HOOKS(directory_hooks),
                                                  SERVICES_CHECKS(directory_checks)};

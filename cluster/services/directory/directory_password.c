@@ -5,11 +5,8 @@
 #include <strings.h>
 
 #include "cluster/services/config/cluster_settings.h"
-#include "cluster/services/core/check_report.h"
-#include "cluster/services/core/services_context.h"
 #include "proto/auth/saslprep.h"
 #include "replication/read/read.h"
-#include "replication/replica.h"
 
 /* Shorter names occur in passwords by chance, so only a password that equals one is refused. */
 enum { PASSWORD_NAME_MIN = 3 };
@@ -28,24 +25,6 @@ void directory_password_settings(const struct statedb_view *view, const char *ad
     if (is_privileged &&
         ret_settings->password_admin_length_min > ret_settings->password_length_min)
         ret_settings->password_length_min = ret_settings->password_admin_length_min;
-}
-
-void directory_password_report(struct check_report *report)
-{
-    const struct statedb_view *view = replica_view(report->services->replica);
-    struct cluster_settings settings;
-
-    directory_password_settings(view, "", &settings);
-    const uint32_t users = settings.password_length_min;
-    directory_password_settings(view, NULL, &settings);
-    if (users > 0)
-        check_report_add(report, "passwords.length", CHECK_REPORT_PASS, NULL,
-                         "new passwords need %u characters, those of administrators %u", users,
-                         settings.password_length_min);
-    else
-        check_report_add(report, "passwords.length", CHECK_REPORT_PASS, NULL,
-                         "a password may have one character; consider the settings "
-                         "password.length_min 8 and password.admin_length_min 15");
 }
 
 static size_t password_characters(struct span text)

@@ -6,7 +6,6 @@
 
 #include "proto/rpc/object/object_value.h"
 
-struct check_report;
 struct cluster_settings;
 struct statedb_view;
 
@@ -14,9 +13,6 @@ struct statedb_view;
  * address or, for NULL, an application user. */
 void directory_password_settings(const struct statedb_view *view, const char *address,
                                  struct cluster_settings *ret_settings);
-
-/* The finding passwords.length. It advises, but passes without a policy too. */
-void directory_password_report(struct check_report *report);
 
 /* Whether the password is allowed for the account with this user ID and IM address. Either may
  * be empty. Otherwise ret_error names the rule. */

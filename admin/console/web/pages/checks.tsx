@@ -13,7 +13,7 @@ const LEVELS = ["error", "warn", "info", "debug"];
 
 function Findings() {
   const query = useLoad("checks", () => call("CheckService_Run", {}), []);
-  const rank = ({ state }: Finding) => ["FAIL", "WARN", "PASS"].indexOf(state);
+  const rank = ({ state, isNote }: Finding) => ["FAIL", "WARN", "note", "PASS"].indexOf(isNote ? "note" : state);
   return (
     <Loaded query={query}>{({ findings }) => {
       const count = (state: Finding["state"]) => findings.filter((finding) => finding.state === state).length;
@@ -23,7 +23,7 @@ function Findings() {
             {t("Failed: {0}. Warnings: {1}. Passed: {2}.", count("FAIL"), count("WARN"), count("PASS"))}
           </p>
           <Table rows={findings.toSorted((a, b) => rank(a) - rank(b))} pageRows={findings.length} empty={t("Nothing was checked.")}
-            columns={["state", [t("Check"), ({ id }) => id], [t("Node"), (f) => (f.isClusterWide ? t("All") : f.node)],
+            columns={[[t("State"), (f) => (f.isNote ? <Badge state={t("Note")} tone="plain" /> : <Badge state={f.state} />)], [t("Check"), ({ id }) => id], [t("Node"), (f) => (f.isClusterWide ? t("All") : f.node)],
                       [t("Finding"), ({ seen, fix }) => <div class="long">{capitalize(seen)}<Hint text={fix} /></div>]]} />
         </>
       );

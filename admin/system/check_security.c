@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/check_security.h"
+
+#include <stdlib.h>
+
+#include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/check_report.h"
+#include "cluster/services/core/services_context.h"
+#include "proto/rpc/secure_values.h"
+#include "replication/replica.h"
+
+static bool security_is_weak(const struct secure_value *row,
+                             const struct cluster_settings *settings)
+{
+    CLEANUP(strbuf_done) struct strbuf value = {0};
+    const struct settings_key *key =
+        settings_find(&cluster_settings_table, span_text(row->setting));
+
+    settings_get_text(key, settings, &value);
+    return key->type == SETTINGS_TYPE_BOOL
+               ? strcmp(value.data, row->value) != 0
+               : strtoul(value.data, NULL, 10) < strtoul(row->value, NULL, 10);
+}
+
+/* Notes the weak settings whose finding begins with the prefix. */
+static void security_note_settings(struct check_report *report, struct span prefix,
+                                   const struct cluster_settings *settings)
+{
+    const struct secure_value *row = NULL;
+
+    for (size_t n = 0; (row = secure_values_at(n)); n++) {
+        CLEANUP(strbuf_done) struct strbuf fix = {0};
+        if (!span_has_prefix(span_text(row->check), prefix) || !security_is_weak(row, settings))
+            continue;
+        strbuf_printf(&fix, "presencectl setting set %s %s", row->setting, row->value);
+        check_report_note(report, row->check, fix.data, row->risk);
+    }
+}
+
+static void security_check_passwords(struct check_report *report)
+{
+    struct cluster_settings settings;
+
+    cluster_settings_get(&settings, replica_view(report->services->replica));
+    settings.password_admin_length_min =
+        MAX(settings.password_admin_length_min, settings.password_length_min);
+    if (settings.password_length_min > 0)
+        check_report_add(report, "passwords.length", CHECK_REPORT_PASS, NULL,
+                         "new passwords need %u characters, those of administrators %u",
+                         settings.password_length_min, settings.password_admin_length_min);
+    security_note_settings(report, SPAN("passwords."), &settings);
+}
+
+static void security_check_rest(struct check_report *report)
+{
+    const size_t count = report->count;
+    struct cluster_settings settings;
+
+    cluster_settings_get(&settings, replica_view(report->services->replica));
+    settings.uds_requires_authentication |=
+        settings.search_allowed != CLUSTER_SETTINGS_SEARCH_ALL;
+    security_note_settings(report, SPAN("security."), &settings);
+    if (report->services->node->listeners.sip.is_enabled)
+        check_report_note(report, "security.sip",
+                          "set listeners.sip.enabled to false in the node file, and restart",
+                          "SIP is accepted without TLS");
+    if (report->count == count)
+        check_report_add(report, "security.values", CHECK_REPORT_PASS, NULL,
+                         "no value is weaker than those of setup --secure");
+}
+
+static const struct check_report_family security_checks[] = {
+    {"passwords", security_check_passwords, false}, {"security", security_check_rest, false}};
+
+const struct services_module check_security_module = {SERVICES_CHECKS(security_checks)};
