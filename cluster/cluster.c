@@ -107,6 +107,7 @@ static void cluster_look_at_self(const struct cluster *c, struct cluster_report 
     replica_status(c->replica, &status);
     health_report_fill(&status, c->config.version, ret);
     c->config.look(ret, c->config.arg);
+    ret->authority_index = c->identity.authority_index;
     if (strcmp(ret->trouble, STATE_REPAIR_NO_SOURCE) != 0)
         checkpoint_pull_report(&c->pull, ret);
     (void)snprintf(ret->duplicate, sizeof(ret->duplicate), "%s", links_duplicate(c->links));
@@ -199,7 +200,7 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
     if (c->is_duplicate)
         links_set_duplicate(c->links);
     cert_renewal_look(&c->identity, node_view_find(&c->view, c->config.node_id),
-                      node_view_known_index(&c->view),
+                      node_view_authority_index(&c->view),
                       c->group.is_leader && !c->repair.is_damaged, c->links);
     member_cache_apply_view(&c->book, &c->view, report->applied_index, c->links);
     cluster_set_live_nodes(c);

@@ -39,6 +39,7 @@ struct cluster_report {
     uint64_t reached[CLUSTER_NODES_MAX]; /* ids of the nodes that it has a link to */
     size_t reached_count;
     uint64_t check_index, check_hash; /* replication/state/state_check.h */
+    uint64_t authority_index;         /* cert_renewal.h */
     uint64_t stall_ms;                /* longest stall of a critical thread */
     uint64_t gone[LIVENESS_GONE_MAX]; /* nodes that it considers dead */
     size_t gone_count;

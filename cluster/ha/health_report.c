@@ -64,6 +64,7 @@ void health_report_pack(const struct cluster_report *report, uint64_t now_us,
     wire.stalled_ms = report->stall_ms;
     wire.gone = UNCONST(report->gone);
     wire.n_gone = report->gone_count;
+    wire.authority_index = report->authority_index;
     wire.integrity = report->integrity;
     wire.is_leaving = report->is_leaving;
     wire.impairment = report->impairment;
@@ -102,6 +103,7 @@ int health_report_unpack(struct span message, struct cluster_report *ret_report,
                                           .spooled_count = wire->spooled,
                                           .check_index = wire->check_index,
                                           .check_hash = wire->check_hash,
+                                          .authority_index = wire->authority_index,
                                           .stall_ms = wire->stalled_ms,
                                           .is_leaving = wire->is_leaving,
                                           .is_releasing = wire->is_releasing,

@@ -168,14 +168,13 @@ void node_view_report(struct node_view *v, uint64_t id, const struct cluster_rep
     seen->heard_ms = now_ms;
 }
 
-uint64_t node_view_known_index(const struct node_view *v)
+uint64_t node_view_authority_index(const struct node_view *v)
 {
     uint64_t known = UINT64_MAX;
     for (size_t i = 0; i < v->row_count; i++) {
         const struct node_view_sighting *seen = node_view_sighting(v, v->rows[i]->node_id);
-        const uint64_t applied = seen ? seen->report.applied_index : 0;
-        if (v->rows[i]->node_id != v->self && !v->rows[i]->is_removed && applied < known)
-            known = applied;
+        if (v->rows[i]->node_id != v->self && !v->rows[i]->is_removed)
+            known = MIN(known, seen ? seen->report.authority_index : 0);
     }
     return known;
 }

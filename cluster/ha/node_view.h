@@ -55,9 +55,9 @@ bool node_view_link(struct node_view *v, uint64_t id, bool is_up, const char *wh
 void node_view_report(struct node_view *v, uint64_t id, const struct cluster_report *report,
                       int64_t clock_ahead_ms, uint64_t now_ms);
 
-/* The last log entry that all other nodes report as applied; 0 while one is not reporting,
- * UINT64_MAX if there are no others. */
-uint64_t node_view_known_index(const struct node_view *v);
+/* The lowest authority_index of the other nodes; 0 while one has not reported, UINT64_MAX if
+ * there are no others. */
+uint64_t node_view_authority_index(const struct node_view *v);
 
 /* The observations of a node, or NULL. */
 const struct node_view_sighting *node_view_sighting(const struct node_view *v, uint64_t id);

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/join/cert_renewal.h"
 
+#include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
+#include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
@@ -10,15 +12,13 @@
 #include "cluster/pki/cluster_ca.h"
 #include "cluster/pki/node_subject.h"
 #include "cluster/pki/pem.h"
+#include "replication/apply/apply_authority.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
-enum {
-    CERT_RENEWAL_RETRY_S = 60,  /* after failing to create or save a certificate */
-    CERT_RENEWAL_SWAP_S = 3600, /* time for an offline node to return and learn of a new CA */
-};
+enum { CERT_RENEWAL_RETRY_S = 60 }; /* after failing to create or save a certificate */
 
 static int64_t cert_renewal_now_s(void)
 {
@@ -63,7 +63,8 @@ int cert_renewal_open(struct cert_renewal *i, const struct join_client_self *sel
     /* This happens after a power loss between writing two of the files. */
     log_warn("cluster: the node certificate on disk is unusable, a new one is needed",
              LOG_STR("why", strbuf_span(&trouble).ptr));
-    node_cert_done(&i->cert);
+    strbuf_wipe(&i->cert.key);
+    strbuf_clear(&i->cert.certificate);
     return 0;
 }
 
@@ -91,21 +92,11 @@ static void cert_renewal_free_authority(struct cluster_ca **a)
     cluster_ca_free(*a);
 }
 
-static int64_t cert_renewal_age_s(const Store__AuthorityRow *row)
+/* Appends the trusted CAs, beginning with the one that signs. */
+static void cert_renewal_add_trusted(const Store__AuthorityRow *row, struct strbuf *out)
 {
-    return cert_renewal_now_s() - (int64_t)(row->created_us / 1000000);
-}
-
-/* Appends the trusted CAs: first the issuer of this node's certificate, then its replacement
- * or, for a limited time, its predecessor. */
-static void cert_renewal_add_trusted(const Store__AuthorityRow *row, bool is_by_former,
-                                     struct strbuf *out)
-{
-    if (is_by_former)
-        strbuf_add_text(out, row->former);
-    strbuf_add_text(out, row->certificate);
-    if (!is_by_former && cert_renewal_age_s(row) < 2 * (int64_t)CERT_RENEWAL_SWAP_S)
-        strbuf_add_text(out, row->former);
+    strbuf_printf(out, "%s%s%s", row->certificate, row->former,
+                  row->next ? row->next->certificate : "");
 }
 
 int cert_renewal_certify(const Store__AuthorityRow *row, const struct cluster_ca_node *node,
@@ -120,7 +111,7 @@ int cert_renewal_certify(const Store__AuthorityRow *row, const struct cluster_ca
     rc = cluster_ca_sign_node(authority, node, request, cert_renewal_now_s(),
                               &ret_cert->certificate, why);
     if (rc == 0)
-        cert_renewal_add_trusted(row, false, &ret_cert->authority);
+        cert_renewal_add_trusted(row, &ret_cert->authority);
     return rc;
 }
 
@@ -141,9 +132,9 @@ static void cert_renewal_renew(struct cert_renewal *i, int rc, struct node_cert 
 }
 
 /* Issues this node's own certificate. Any node with the store can, because it has the CA's
- * key. */
+ * key. A row that may be outdated takes no CA away from the trusted ones. */
 static void cert_renewal_sign(struct cert_renewal *i, const Store__AuthorityRow *row,
-                              struct links *links)
+                              bool is_current, struct links *links)
 {
     CLEANUP(node_cert_done) struct node_cert fresh = {0};
     CLEANUP(strbuf_done) struct strbuf request = {0}, why = {0};
@@ -153,24 +144,26 @@ static void cert_renewal_sign(struct cert_renewal *i, const Store__AuthorityRow 
                                          .address_count = i->self->address_count};
     cluster_ca_request(&request, &fresh.key);
     const int rc = cert_renewal_certify(row, &node, strbuf_span(&request), &fresh, &why);
+    if (!is_current &&
+        !span_equal(strbuf_span(&fresh.authority), strbuf_span(&i->cert.authority)))
+        strbuf_add(&fresh.authority, strbuf_span(&i->cert.authority));
     cert_renewal_renew(i, rc, &fresh, links, &why);
 }
 
 /* Updates the list of trusted CAs, keeping the key and certificate. */
 static void cert_renewal_trust(struct cert_renewal *i, const Store__AuthorityRow *row,
-                               bool is_by_former, struct links *links)
+                               struct links *links)
 {
     CLEANUP(node_cert_done) struct node_cert fresh = {0};
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    cert_renewal_add_trusted(row, is_by_former, &fresh.authority);
-    if (span_equal(strbuf_span(&fresh.authority), strbuf_span(&i->cert.authority)))
+    cert_renewal_add_trusted(row, &fresh.authority);
+    if (span_equal(strbuf_span(&fresh.authority), strbuf_span(&i->cert.authority))) {
+        i->failed_s = 0;
         return;
-    const bool is_fewer = fresh.authority.size < i->cert.authority.size;
+    }
     strbuf_add(&fresh.certificate, strbuf_span(&i->cert.certificate));
     strbuf_add(&fresh.key, strbuf_span(&i->cert.key));
     cert_renewal_renew(i, 0, &fresh, links, &why);
-    if (is_fewer) /* a connection may have used a certificate forged with the old CA */
-        links_cut_callers(links);
 }
 
 /* ---- Proposals --------------------------------------------------------------------------- */
@@ -193,24 +186,46 @@ static void cert_renewal_propose(struct cert_renewal *i, const Store__Command *c
         proposal_release(&i->proposal);
 }
 
-static void cert_renewal_make_authority(struct cert_renewal *i)
+bool cert_renewal_new_authority(const struct statedb_view *view, struct arena *arena,
+                                Store__AuthorityPut *put)
 {
-    CLEANUP(strbuf_done) struct strbuf certificate = {0};
-    CLEANUP(strbuf_wipe) struct strbuf key = {0};
-    uint8_t fingerprint[CLUSTER_CA_FINGERPRINT_SIZE];
+    CLEANUP(strbuf_wipe) struct strbuf certificate = {0}, key = {0};
     Store__ClusterRow *cluster = NULL;
-    if (read_cluster(replica_view(i->replica), &cluster) != 1)
-        return;
+    if (read_cluster(view, &cluster) != 1)
+        return false;
     cluster_ca_make(span_of(cluster->cluster_id.data, cluster->cluster_id.len),
                     cert_renewal_now_s(), &certificate, &key);
     store__cluster_row__free_unpacked(cluster, NULL);
-    (void)cluster_ca_fingerprint(strbuf_span(&certificate), fingerprint);
+    put->certificate = arena_text(arena, strbuf_span(&certificate));
+    put->key = arena_text(arena, strbuf_span(&key));
+    put->fingerprint.len = CLUSTER_CA_FINGERPRINT_SIZE;
+    put->fingerprint.data = arena_zeroed(arena, CLUSTER_CA_FINGERPRINT_SIZE);
+    return cluster_ca_fingerprint(strbuf_span(&certificate), put->fingerprint.data) == 0;
+}
 
+static void cert_renewal_make_authority(struct cert_renewal *i)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
     Store__AuthorityPut put = STORE__AUTHORITY_PUT__INIT;
-    put.certificate = certificate.data;
-    put.key = key.data;
-    put.fingerprint = (ProtobufCBinaryData){.len = sizeof(fingerprint), .data = fingerprint};
+    if (cert_renewal_new_authority(replica_view(i->replica), &arena, &put))
+        cert_renewal_propose(i, STORE_COMMAND(AUTHORITY_PUT, authority_put, &put));
+}
+
+static void cert_renewal_take_step(struct cert_renewal *i, const Store__AuthorityRow *row)
+{
+    uint8_t secrets[2][APPLY_AUTHORITY_SECRET_SIZE];
+    Store__AuthorityPut put = STORE__AUTHORITY_PUT__INIT;
+    put.step = apply_authority_next_step(row);
+    put.after = row->index;
+    if (put.step == STORE__AUTHORITY_PUT__STEP__PREPARE)
+        return;
+    if (put.step == STORE__AUTHORITY_PUT__STEP__FINISH) {
+        entropy_fill(secrets, sizeof(secrets));
+        put.ticket_secret = (ProtobufCBinaryData){sizeof(secrets[0]), secrets[0]};
+        put.dialback_secret = (ProtobufCBinaryData){sizeof(secrets[1]), secrets[1]};
+    }
     cert_renewal_propose(i, STORE_COMMAND(AUTHORITY_PUT, authority_put, &put));
+    explicit_bzero(secrets, sizeof(secrets));
 }
 
 static bool cert_renewal_is_reported(const struct join_client_self *self,
@@ -264,22 +279,36 @@ static bool cert_renewal_is_by(const struct cert_renewal *i, const char *authori
     return strncmp(strbuf_span(&i->cert.authority).ptr, authority, strlen(authority)) == 0;
 }
 
-/* Renews the certificate or updates the trusted CAs. It switches to a new CA only once the
- * other nodes know it: a node that trusts only the old CA would refuse our links, and so could
- * never learn of the new one. */
-static void cert_renewal_keep(struct cert_renewal *i, const Store__AuthorityRow *row,
-                              uint64_t known_index, struct links *links)
+static size_t cert_renewal_trusted_count(const struct cert_renewal *i)
 {
-    const bool is_by_former = row->former[0] && cert_renewal_is_by(i, row->former);
-    const bool is_known =
-        known_index >= row->index || cert_renewal_age_s(row) >= CERT_RENEWAL_SWAP_S;
-    const bool is_ours = is_by_former ? !is_known : cert_renewal_is_by(i, row->certificate);
-    if (cert_renewal_is_resting(i, cert_renewal_now_s()))
+    size_t count = 0;
+    for (const char *at = strbuf_span(&i->cert.authority).ptr; (at = strstr(at, "-----BEGIN"));
+         at++)
+        count++;
+    return count;
+}
+
+/* Renews the certificate or updates the trusted CAs. After a crash or a repair, the state may
+ * be older than the credentials on disk. Following it then could lock this node out. */
+static void cert_renewal_keep(struct cert_renewal *i, const Store__AuthorityRow *row,
+                              struct links *links)
+{
+    const bool is_good = cert_renewal_is_good(i, cert_renewal_now_s());
+    const size_t trusted_count = cert_renewal_trusted_count(i);
+    struct replica_status status;
+    replica_status(i->replica, &status);
+    const bool is_current = status.is_ready && row->index >= i->authority_index;
+    if (cert_renewal_is_resting(i, cert_renewal_now_s()) || (is_good && !is_current))
         return;
-    if (cert_renewal_is_good(i, cert_renewal_now_s()) && is_ours)
-        cert_renewal_trust(i, row, is_by_former, links);
+    if (is_good && cert_renewal_is_by(i, row->certificate))
+        cert_renewal_trust(i, row, links);
     else
-        cert_renewal_sign(i, row, links);
+        cert_renewal_sign(i, row, is_current, links);
+    if (i->failed_s || !is_current)
+        return;
+    i->authority_index = row->index;
+    if (cert_renewal_trusted_count(i) < trusted_count)
+        links_reconnect(links); /* a connection may rest on the former CA */
 }
 
 void cert_renewal_look(struct cert_renewal *i, const Store__NodeRow *row, uint64_t known_index,
@@ -288,14 +317,14 @@ void cert_renewal_look(struct cert_renewal *i, const Store__NodeRow *row, uint64
     CLEANUP(read_node_authority_done) Store__AuthorityRow *authority = NULL;
     if (!row || row->is_removed)
         return;
-    /* Do this even while a proposal is pending: our health report already shows the other nodes
-     * that we have applied the new CA. */
     if (read_node_authority(replica_view(i->replica), &authority) == 1)
-        cert_renewal_keep(i, authority, known_index, links);
+        cert_renewal_keep(i, authority, links);
     if (i->is_proposed)
         return;
     if (!authority && is_leader)
         cert_renewal_make_authority(i);
     else if (authority && !cert_renewal_is_reported(i->self, row))
         cert_renewal_report(i, row);
+    else if (authority && is_leader && MIN(known_index, i->authority_index) >= authority->index)
+        cert_renewal_take_step(i, authority);
 }

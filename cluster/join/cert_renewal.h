@@ -6,11 +6,15 @@
  * node that admits it (join_client.h). At each start the node updates its addresses, port and
  * version in the table if they changed.
  *
- * When the CA is replaced (AuthorityPut; ADR 14), each node that applies the change trusts
- * both. Once all nodes have applied it, or after an hour, they get certificates from the new
- * CA. After another hour the old CA is no longer trusted and connections that used it must
- * reconnect. A node that was down all that time can no longer connect: remove it and join it as
- * a new node.
+ * A replacement of the CA (ADR 14) has steps in the log, and the leader proposes each only once
+ * all nodes report that their credentials on disk follow the previous one:
+ *
+ *   PREPARE  nodes trust the next CA too
+ *   SWITCH   they get certificates from it
+ *   FINISH   they stop trusting the former CA, and replace their connections
+ *   CONFIRM  the replacement is over
+ *
+ * So a node that is down delays the replacement, and is never locked out.
  *
  * Plain data of the cluster thread. */
 #pragma once
@@ -23,9 +27,11 @@
 #include "presenced/store/v1/store.pb-c.h"
 #include "replication/raft/proposal.h"
 
+struct arena;
 struct cluster_ca_node;
 struct links;
 struct replica;
+struct statedb_view;
 
 struct cert_renewal {
     const struct join_client_self *self;
@@ -34,6 +40,7 @@ struct cert_renewal {
     bool has_cert;             /* cert is set */
     int64_t from_s, renewal_s; /* valid from, and due for renewal */
     int64_t failed_s;          /* time of a failed renewal; 0: none was needed */
+    uint64_t authority_index;  /* the AuthorityRow.index that `cert` follows */
     struct proposal proposal;  /* AuthorityPut or NodePut */
     bool is_proposed;
 };
@@ -47,9 +54,14 @@ void cert_renewal_done(struct cert_renewal *i);
 bool cert_renewal_is_known(const struct cert_renewal *i);
 
 /* Does the work that is due. row is this node's, or NULL if there is none yet. known_index: the
- * last log entry that all other nodes have applied. */
+ * lowest authority_index of the other nodes. */
 void cert_renewal_look(struct cert_renewal *i, const Store__NodeRow *row, uint64_t known_index,
                        bool is_leader, struct links *links);
+
+/* Fills in a new CA for this cluster, in the arena, which the caller wipes. Returns false if
+ * there is no cluster yet. Threads: any. */
+bool cert_renewal_new_authority(const struct statedb_view *view, struct arena *arena,
+                                Store__AuthorityPut *put);
 
 /* Adopts the credentials from a join, which are already on disk. */
 int cert_renewal_take(struct cert_renewal *i, struct node_cert *cert, struct links *links,

@@ -344,6 +344,12 @@ void link_close(struct link *l)
     link_free_closed(l);
 }
 
+void link_reconnect(struct link *l)
+{
+    if (l && l->client)
+        node_client_close(l->client, ERR_CLOSED, "the trusted CAs have changed");
+}
+
 uint64_t link_peer(const struct link *l)
 {
     return l->peer_id;

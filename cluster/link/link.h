@@ -56,6 +56,9 @@ struct link *link_open(const struct link_home *home, uint64_t peer_id,
 /* Stops events; pending calls still complete. The link frees itself. NULL is fine. */
 void link_close(struct link *l);
 
+/* Replaces the connection, if there is one. NULL is fine. */
+void link_reconnect(struct link *l);
+
 uint64_t link_peer(const struct link *l);
 bool link_is_up(const struct link *l);
 

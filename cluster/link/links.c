@@ -220,9 +220,11 @@ int links_set_credentials(struct links *l, const struct tls_pem *pem, struct str
     return 0;
 }
 
-void links_cut_callers(struct links *l)
+void links_reconnect(struct links *l)
 {
     link_server_cut(l->server);
+    for (size_t i = 0; i < l->member_count; i++)
+        link_reconnect(l->members[i].link);
 }
 
 void links_set_duplicate(struct links *l)

@@ -85,8 +85,8 @@ uint16_t links_port(const struct links *l);
  * ERR_DENIED (not a node certificate) and why, without changing anything. */
 int links_set_credentials(struct links *l, const struct tls_pem *pem, struct strbuf *ret_why);
 
-/* Closes all incoming connections; authorized nodes reconnect at once. */
-void links_cut_callers(struct links *l);
+/* Closes all connections in both directions; authorized nodes reconnect at once. */
+void links_reconnect(struct links *l);
 
 /* This node is a duplicate. Ends its links, and has every member refuse it from now on, so that
  * it cannot take the original's place while that restarts. Not from inside an event. */

@@ -27,6 +27,7 @@ struct peering_calls_conn {
     struct peering_calls *calls;
     uint64_t peer;
     size_t endpoint;
+    uint64_t authority; /* read_peer_digest() of the peer's CA when the connection began */
     struct tls_context *tls;
     struct node_client *client;
     struct peering_call *waiting;
@@ -130,11 +131,11 @@ static struct peering_calls_conn *calls_connect(struct peering_calls *calls,
     const char *host = to->host;
     struct peering_calls_conn *c = mem_zeroed(1, sizeof(*c));
 
-    *c = (struct peering_calls_conn){
-        .calls = calls,
-        .peer = row->id,
-        .endpoint = endpoint,
-        .tls = peering_context_tls(calls->context, span_text(row->cluster->authority), true)};
+    *c = (struct peering_calls_conn){.calls = calls,
+                                     .peer = row->id,
+                                     .endpoint = endpoint,
+                                     .authority = read_peer_digest(row->cluster->authority),
+                                     .tls = peering_context_client_tls(calls->context, row)};
     const struct node_client_config config = {.loop = calls->context->loop,
                                               .tls = c->tls,
                                               .addresses = &host,
@@ -170,6 +171,10 @@ static void calls_attempt(struct peering_call *call)
         return;
     }
     struct peering_calls_conn *c = calls_find(calls, call->peer);
+    if (c && c->authority != read_peer_digest(row->cluster->authority)) {
+        c->is_closing = true;
+        node_client_close(STEAL(c)->client, UV_ECANCELED, "the peer has replaced its CA");
+    }
     c = c ? c : calls_connect(calls, row, call->endpoint);
     if (c)
         call->endpoint = c->endpoint;

@@ -10,6 +10,7 @@
 #include "cluster/pki/cluster_ca.h"
 #include "cluster/services/peering/peer_info.h"
 #include "node/im/core/im.h"
+#include "replication/read/read_peer.h"
 
 void peering_context_hold(struct peering_context *c)
 {
@@ -57,10 +58,12 @@ bool peering_context_renew(struct peering_context *c, const Store__PeeringRow *i
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     const int64_t now_s = (int64_t)(monoclock_wall_us() / 1000000);
+    const uint64_t issuer = read_peer_digest(identity->certificate);
     int64_t from_s = 0;
 
-    if (now_s < c->renewal_s)
+    if (now_s < c->renewal_s && issuer == c->issuer)
         return false;
+    c->issuer = issuer;
     strbuf_wipe(&c->key);
     strbuf_clear(&c->certificate);
     int rc =
@@ -92,4 +95,13 @@ struct tls_context *peering_context_tls(const struct peering_context *c, struct 
     if (tls_context_new(&config, &tls, &why) < 0)
         log_error("peering: cannot set up TLS", LOG_STR("why", strbuf_span(&why).ptr));
     return tls;
+}
+
+struct tls_context *peering_context_client_tls(const struct peering_context *c,
+                                               const Store__PeerRow *row)
+{
+    CLEANUP(strbuf_done) struct strbuf trusted = {0};
+
+    peer_info_add_trusted(row, &trusted);
+    return peering_context_tls(c, strbuf_span(&trusted), true);
 }

@@ -36,8 +36,9 @@ struct peering_context {
     uint64_t node_id;
     uint64_t outage_ms, expiry_ms; /* the settings peering.* */
     uint32_t queue_max;
-    struct strbuf info; /* this cluster's packed ClusterInfo */
+    struct strbuf info; /* a packed Frame with this cluster's `cluster` and `authorities` */
     struct strbuf certificate, key;
+    uint64_t issuer; /* read_peer_digest() of the certificate's CA */
     int64_t renewal_s;
     struct metric *sent, *received, *refused, *expired;
     size_t holds;
@@ -60,10 +61,13 @@ void peering_context_limits(const struct im_worker *w, const Peering__Item *item
                             uint8_t secret[APPLY_ROOM_SECRET_SIZE],
                             Store__PeerLimits *ret_limits);
 
-/* Issues this node a certificate from the cluster's peering CA if it has none or it is due for
- * renewal. Returns whether there is a new one. */
+/* Issues this node a certificate from the cluster's peering CA if it has none from that CA, or
+ * it is due for renewal. Returns whether there is a new one. */
 bool peering_context_renew(struct peering_context *c, const Store__PeeringRow *identity);
 
 /* A TLS context that trusts these CAs (PEM). The caller frees it. NULL after a logged error. */
 struct tls_context *peering_context_tls(const struct peering_context *c, struct span trusted,
                                         bool is_client);
+/* The same for a connection to this peer. */
+struct tls_context *peering_context_client_tls(const struct peering_context *c,
+                                               const Store__PeerRow *row);

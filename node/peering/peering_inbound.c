@@ -16,6 +16,7 @@
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 
 #define INBOUND_NOT_HOME "the peer is not home to the sender"
@@ -301,21 +302,25 @@ static void inbound_described(int rc, const Store__Result *result, void *arg)
     inbound_advance(s);
 }
 
-static void inbound_describe(struct peering_inbound *s, Peering__ClusterInfo *info)
+static void inbound_describe(struct peering_inbound *s, const Peering__Frame *frame)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf known = {0}, given = {0};
     const Store__PeerRow *row = read_peer(s->context->view, s->peer, &arena);
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
 
-    rpc_message_pack(&info->base, &given);
-    if (row)
-        rpc_message_pack(&row->cluster->base, &known);
-    if (span_equal(strbuf_span(&known), strbuf_span(&given)))
-        return;
     change.step = STORE__PEER_CHANGE__STEP__DESCRIBE;
     change.peer_id = s->peer;
-    change.cluster = info;
+    Store__PeerChange stored = change;
+    change.cluster = frame->cluster;
+    if (read_node_has_level(s->context->view, PEER_INFO_AUTHORITIES_LEVEL))
+        change.authorities = frame->authorities;
+    stored.cluster = row ? row->cluster : NULL;
+    stored.authorities = row ? row->authorities : NULL;
+    rpc_message_pack(&change.base, &given);
+    rpc_message_pack(&stored.base, &known);
+    if (span_equal(strbuf_span(&known), strbuf_span(&given)))
+        return;
     s->proposals++;
     peering_context_propose(s->context, &change, inbound_described, s);
 }
@@ -338,6 +343,9 @@ static const Peering__Frame *inbound_unpack(struct peering_inbound *s, struct sp
                      "this cluster speaks peering version 1");
     else if (frame->cluster && peer_info_fault(frame->cluster))
         inbound_fail(s, RPC_STATUS_INVALID_ARGUMENT, peer_info_fault(frame->cluster));
+    else if (frame->authorities && peer_info_authorities_fault(frame->authorities))
+        inbound_fail(s, RPC_STATUS_INVALID_ARGUMENT,
+                     peer_info_authorities_fault(frame->authorities));
     else if (s->count + frame->n_items > 2 * (size_t)PEERING_CONTEXT_WINDOW_ITEMS ||
              s->size > 2 * (size_t)PEERING_CONTEXT_WINDOW_SIZE ||
              s->proposals > 2 * (size_t)INBOUND_PROPOSALS_MAX ||
@@ -361,7 +369,7 @@ static void inbound_take_frame(struct peering_inbound *s, struct span packed)
     s->size += frame->size = packed.size;
     s->snapshot = frame->frame->snapshot;
     if (frame->frame->cluster)
-        inbound_describe(s, frame->frame->cluster);
+        inbound_describe(s, frame->frame);
     metric_add(s->context->received, (int64_t)frame->frame->n_items);
     for (size_t i = 0; i < frame->frame->n_items; i++)
         inbound_append(s, frame, frame->frame->items[i]);

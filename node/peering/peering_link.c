@@ -47,6 +47,7 @@ struct peering_link {
     struct gate *gate;       /* set once the stream has been acknowledged */
     struct strbuf info;      /* as last sent */
     struct strbuf endpoints; /* the peer's at the last tick, each as " HOST:PORT " */
+    uint64_t authority;      /* read_peer_digest() of the peer's CA when the connection began */
     uint64_t frames_sent, frames_acked;
     struct link_totals totals[LINK_FRAMES_MAX]; /* cumulative, per frame */
     uint64_t acked;                             /* last acknowledged position */
@@ -153,18 +154,19 @@ static void peering_link_beat(struct peering_link *l)
     CLEANUP(arena_done) struct arena arena = {0};
     const struct span info = strbuf_span(&l->context->info);
     Peering__Frame frame = PEERING__FRAME__INIT;
-    ProtobufCMessage *cluster = NULL;
+    ProtobufCMessage *known = NULL;
 
     /* Repeated, because a restored copy of this cluster may have replaced it at the peer. */
     if (!span_equal(info, strbuf_span(&l->info)) ||
         peering_link_now(l) - l->info_ms >= l->context->outage_ms) {
         l->info_ms = peering_link_now(l);
-        (void)rpc_message_unpack(&peering__cluster_info__descriptor, info, &arena, &cluster);
+        (void)rpc_message_unpack(&peering__frame__descriptor, info, &arena, &known);
         strbuf_clear(&l->info);
         strbuf_add(&l->info, info);
     }
+    if (known)
+        frame = *(Peering__Frame *)known;
     frame.version = PEER_INFO_VERSION;
-    frame.cluster = (Peering__ClusterInfo *)cluster;
     frame.wants_snapshot = l->gate && l->wants_snapshot;
     frame.is_snapshot_complete =
         l->gate && !l->outbound.first &&
@@ -311,7 +313,8 @@ static void peering_link_connect(struct peering_link *l, const Store__PeerRow *r
     const Peering__Endpoint *to =
         row->seed && n == count - 1 ? row->seed : row->cluster->endpoints[n];
     const char *host = to->host;
-    l->tls = peering_context_tls(l->context, span_text(row->cluster->authority), true);
+    l->tls = peering_context_client_tls(l->context, row);
+    l->authority = read_peer_digest(row->cluster->authority);
     const struct node_client_config config = {.loop = l->context->loop,
                                               .tls = l->tls,
                                               .addresses = &host,
@@ -492,6 +495,8 @@ void peering_link_tick(struct peering_link *l, const Store__PeerRow *row)
     l->was_scanning = row->is_scanning;
     l->pages = 0;
     peering_link_follow_move(l, row);
+    if (l->authority != read_peer_digest(row->cluster->authority))
+        peering_link_fail(l, SPAN("the peer has replaced its CA"));
     peering_link_trim(l);
     if (refusal && l->client)
         peering_link_fail(l, span_text(refusal));

@@ -77,13 +77,30 @@ static void peering_joined(int rc, const Store__Result *result, void *arg)
 }
 
 /* Checked before proposing, so that unauthenticated clients cannot write to the log. */
-static bool peering_knows_token(const Store__PeeringRow *identity, const uint8_t *hash)
+static const Store__PeerToken *peering_find_token(const Store__PeeringRow *identity,
+                                                  const uint8_t *hash)
 {
     for (size_t i = 0; identity && i < identity->n_tokens; i++)
         if (span_equal(span_of(identity->tokens[i]->hash.data, identity->tokens[i]->hash.len),
                        span_of(hash, JOIN_TOKEN_HASH_SIZE)))
-            return true;
-    return false;
+            return identity->tokens[i];
+    return NULL;
+}
+
+/* Returns 0 for a CA that a peer has replaced: its key may be in other hands. */
+static uint64_t peering_joiner_id(struct rpc_call *call, const Store__PeerToken *token,
+                                  const char *authority)
+{
+    const struct statedb_view *view = peering_context_of(call)->view;
+
+    if (token->is_renewal)
+        return token->peer_id;
+    const uint64_t id = peer_info_find(view, authority, &call->arena);
+    const Store__PeerRow *row = read_peer(view, id, &call->arena);
+    return !row || peer_info_id(row->cluster->authority) == peer_info_id(authority) ||
+                   strcmp(read_peer_next_authority(row), authority) == 0
+               ? id
+               : 0;
 }
 
 static void peering_handle_join(struct rpc_call *call, const ProtobufCMessage *request)
@@ -98,20 +115,25 @@ static void peering_handle_join(struct rpc_call *call, const ProtobufCMessage *r
 
     if (ask->secret.len == JOIN_TOKEN_SECRET_SIZE)
         join_token_hash(ask->secret.data, hash);
+    const Store__PeerToken *known = peering_find_token(identity, hash);
+    if (known && !fault)
+        change.peer_id = peering_joiner_id(call, known, ask->cluster->authority);
     if (ask->version != PEER_INFO_VERSION) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
                       "this cluster speaks peering version %d", PEER_INFO_VERSION);
-    } else if (!peering_knows_token(identity, hash)) {
+    } else if (!known) {
         rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL, "%s",
                       peer_setup_refusal("token-unknown"));
     } else if (fault ||
                peer_info_id(ask->cluster->authority) == peer_info_id(identity->certificate)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s",
                       fault ? fault : "a cluster cannot be its own peer");
+    } else if (!change.peer_id) {
+        rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL, "%s",
+                      peer_setup_refusal("other-authority"));
     } else {
         token.hash = (ProtobufCBinaryData){sizeof(hash), hash};
         change.step = STORE__PEER_CHANGE__STEP__ADD;
-        change.peer_id = peer_info_id(ask->cluster->authority);
         change.name = peer_info_name(context->view, ask->cluster, &call->arena);
         change.cluster = ask->cluster;
         change.token = &token;
@@ -260,20 +282,28 @@ static struct peering_context *peering_conn_context(const struct rpc_conn *c)
     return ((const struct peering_server *)c->list->server)->context;
 }
 
-/* TLS has checked the certificate against the CAs of all peers. */
+static bool peering_is_issued_by(X509 *leaf, const char *authority)
+{
+    CLEANUP(pem_release_certificate)
+    X509 *ca = authority[0] ? pem_read_certificate(span_text(authority)) : NULL;
+    return ca && X509_NAME_cmp(X509_get_issuer_name(leaf), X509_get_subject_name(ca)) == 0 &&
+           X509_verify(leaf, X509_get0_pubkey(ca)) == 1;
+}
+
+/* TLS has checked the certificate against the CAs of all peers. Current CAs come first, so that
+ * no peer gets another's connections by announcing that one's CA as its next. */
 static uint64_t peering_conn_find_peer(const struct rpc_conn *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(pem_release_certificate) X509 *leaf = bytestream_peer_certificate(c->io.stream);
     const struct read_peer_list all = read_peer_all(peering_conn_context(c)->view, &arena);
 
-    for (size_t i = 0; leaf && i < all.count; i++) {
-        CLEANUP(pem_release_certificate)
-        X509 *ca = pem_read_certificate(span_text(all.rows[i]->cluster->authority));
-        if (ca && !all.rows[i]->is_removing &&
-            X509_NAME_cmp(X509_get_issuer_name(leaf), X509_get_subject_name(ca)) == 0 &&
-            X509_verify(leaf, X509_get0_pubkey(ca)) == 1)
-            return all.rows[i]->id;
+    for (size_t i = 0; leaf && i < 2 * all.count; i++) {
+        const Store__PeerRow *row = all.rows[i % all.count];
+        if (!row->is_removing &&
+            peering_is_issued_by(leaf, i < all.count ? row->cluster->authority
+                                                     : read_peer_next_authority(row)))
+            return row->id;
     }
     return 0;
 }
@@ -337,7 +367,7 @@ void peering_server_refresh(struct peering_server *s, bool is_renewed)
             rpc_conn_abort(c);
     for (size_t i = 0; i < all.count; i++)
         if (!all.rows[i]->is_removing)
-            strbuf_printf(&trusted, "%s\n", all.rows[i]->cluster->authority);
+            peer_info_add_trusted(all.rows[i], &trusted);
     if (s->tls && !is_renewed && span_equal(strbuf_span(&trusted), strbuf_span(&s->trusted)))
         return;
     tls_context_free(s->tls);
@@ -345,12 +375,9 @@ void peering_server_refresh(struct peering_server *s, bool is_renewed)
                                  false);
     strbuf_clear(&s->trusted);
     strbuf_add(&s->trusted, strbuf_span(&trusted));
-    LIST_EACH (c, &s->conns.open, entry) {
-        const Store__PeerRow *row =
-            c->caller.node_id ? read_peer(s->context->view, c->caller.node_id, &arena) : NULL;
-        if (c->caller.node_id && (!row || row->is_removing))
+    LIST_EACH (c, &s->conns.open, entry)
+        if (c->caller.node_id && peering_conn_find_peer(c) != c->caller.node_id)
             rpc_conn_abort(c);
-    }
 }
 
 int peering_server_open(struct peering_context *context, struct peering_server **ret_server)

@@ -196,10 +196,13 @@ static void service_load(struct peering_service *s, bool has_links, struct arena
     c->outage_ms = settings.peering_outage_ms;
     c->expiry_ms = settings.peering_expiry_ms;
     c->queue_max = settings.peering_queue_max;
-    const Peering__ClusterInfo *info = has_links ? peer_info_own(c->view, arena) : NULL;
+    Peering__Frame info = PEERING__FRAME__INIT;
+    if (has_links) { /* in this order, a switch in between omits neither CA */
+        info.authorities = peer_info_authorities(c->view, arena);
+        info.cluster = peer_info_own(c->view, arena);
+    }
     strbuf_clear(&c->info);
-    if (info)
-        rpc_message_pack(&info->base, &c->info);
+    rpc_message_pack(&info.base, &c->info);
 }
 
 static void service_ticked(struct wheel_timer *timer, void *arg)

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_authority.h"
 #include "replication/apply/apply_group.h"
 #include "replication/apply/apply_node.h"
 #include "replication/apply/apply_object.h"
@@ -358,7 +359,6 @@ static void applier_dispatch_cluster(struct apply *a, const Store__Command *c)
     case STORE__COMMAND__BODY_CLUSTER_INIT:
     case STORE__COMMAND__BODY_NODE_UP:
     case STORE__COMMAND__BODY_NODE_DOWN:
-    case STORE__COMMAND__BODY_AUTHORITY_PUT:
     case STORE__COMMAND__BODY_JOIN_TOKEN_PUT:
     case STORE__COMMAND__BODY_NODE_JOIN:
     case STORE__COMMAND__BODY_NODE_PUT:
@@ -376,6 +376,9 @@ static void applier_dispatch_cluster(struct apply *a, const Store__Command *c)
     case STORE__COMMAND__BODY_TOKEN_USE:
     case STORE__COMMAND__BODY_TOKENS_REVOKE:
         apply_token_command(a, c);
+        return;
+    case STORE__COMMAND__BODY_AUTHORITY_PUT:
+        apply_authority_put(a, c->authority_put);
         return;
     case STORE__COMMAND__BODY_TICKET_KEY_PUT:
         apply_ticket_put(a, c->ticket_key_put);

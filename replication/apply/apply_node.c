@@ -10,8 +10,6 @@ enum {
     NODE_DOMAIN_MAX = 1023, /* RFC 6122, 2.2 */
     NODE_ADDRESS_MAX = 45,  /* an IPv6 address with an IPv4 tail */
     NODE_VERSION_MAX = 64,
-    NODE_PEM_MAX = 16 << 10,
-    NODE_FINGERPRINT_SIZE = 32,
     NODE_ADDRESSES_MAX = 16, /* count per node */
     NODE_PORT_MAX = 65535,
 };
@@ -487,51 +485,6 @@ static void node_recover(struct apply *a, const Store__ClusterRecover *c)
     }
 }
 
-/* ---- The CA ----------------------------------------------------------------------------- */
-
-static bool node_is_pem(const char *text)
-{
-    const size_t size = strlen(text);
-    return size > 0 && size <= NODE_PEM_MAX;
-}
-
-static void node_put_authority(struct apply *a, const Store__AuthorityPut *c)
-{
-    if (!node_is_pem(c->certificate) || !node_is_pem(c->key) ||
-        c->fingerprint.len != NODE_FINGERPRINT_SIZE) {
-        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
-        return;
-    }
-    keyspace_cluster(&a->key, a->group, 'a');
-    const Store__AuthorityRow *former =
-        apply_get(a, KEYSPACE_CLUSTER, &store__authority_row__descriptor);
-    const struct span replaces = span_of(c->replaces.data, c->replaces.len);
-    if (former && replaces.size == 0) {
-        apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
-        return;
-    }
-    if (!span_equal(replaces, former
-                                  ? span_of(former->fingerprint.data, former->fingerprint.len)
-                                  : SPAN(""))) {
-        apply_refuse(a, "other-authority");
-        return;
-    }
-    Store__AuthorityRow row = STORE__AUTHORITY_ROW__INIT;
-    row.certificate = c->certificate;
-    row.key = c->key;
-    row.fingerprint = c->fingerprint;
-    row.created_us = a->stamp_us;
-    if (former) {
-        row.former = former->certificate;
-        row.index = a->index;
-    }
-    apply_put(a, KEYSPACE_CLUSTER, &row.base);
-
-    Store__FeedRow feed = STORE__FEED_ROW__INIT;
-    feed.kind = STORE__FEED_ROW__KIND__AUTHORITY;
-    apply_feed(a, &feed);
-}
-
 /* ---- Dispatch --------------------------------------------------------------------------- */
 
 void apply_node_command(struct apply *a, const Store__Command *c)
@@ -554,8 +507,6 @@ void apply_node_command(struct apply *a, const Store__Command *c)
         node_remove(a, c->node_remove);
     else if (c->body_case == STORE__COMMAND__BODY_CLUSTER_RECOVER)
         node_recover(a, c->cluster_recover);
-    else if (c->body_case == STORE__COMMAND__BODY_AUTHORITY_PUT)
-        node_put_authority(a, c->authority_put);
     else
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
 }

@@ -98,6 +98,8 @@ void read_node_authority_done(Store__AuthorityRow **row)
     if (!*row)
         return;
     explicit_bzero((*row)->key, strlen((*row)->key));
+    if ((*row)->next)
+        explicit_bzero((*row)->next->key, strlen((*row)->next->key));
     store__authority_row__free_unpacked(*row, NULL);
 }
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/read/read_peer.h"
 
+#include <openssl/sha.h>
+
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "replication/state/keyspace.h"
@@ -215,4 +217,25 @@ void read_peer_duplicates(const struct statedb_view *view, struct span after,
         if (!each(span_from(span_first(key, key.size - 1), PEER_TAG_SIZE), arg))
             break;
     (void)statedb_scan_close(scan);
+}
+
+uint64_t read_peer_digest(const char *authority)
+{
+    uint8_t hash[SHA256_DIGEST_LENGTH];
+
+    (void)SHA256((const uint8_t *)authority, strlen(authority), hash);
+    return keyspace_tail_u64(span_of(hash, sizeof(hash)), sizeof(hash));
+}
+
+bool read_peer_trusts(const Store__PeerRow *row, uint64_t digest)
+{
+    for (size_t i = 0; row->authorities && i < row->authorities->n_trusted; i++)
+        if (row->authorities->trusted[i] == digest)
+            return true;
+    return false;
+}
+
+const char *read_peer_next_authority(const Store__PeerRow *row)
+{
+    return row->authorities ? row->authorities->next : "";
 }

@@ -65,6 +65,13 @@ Peering__DirectoryEntry *read_peer_entry(const struct statedb_view *view, uint64
                                          Peering__DirectoryEntry__Kind kind,
                                          struct span address, struct arena *arena);
 
+/* Identifies a CA by its PEM text, as in Authorities.trusted. */
+uint64_t read_peer_digest(const char *authority);
+/* Whether the peer has said that it trusts that CA. */
+bool read_peer_trusts(const Store__PeerRow *row, uint64_t digest);
+/* The CA that the peer has announced as its next one, or "". */
+const char *read_peer_next_authority(const Store__PeerRow *row);
+
 struct read_peer_list {
     Store__PeerRow *rows[READ_PEER_COUNT_MAX];
     size_t count;

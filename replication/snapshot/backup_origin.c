@@ -90,7 +90,8 @@ static int origin_add_cluster(struct origin_builder *b, struct strbuf *authoriti
     store__cluster_row__free_unpacked(cluster, NULL);
     rc = read_node_authority(b->view, &authority);
     if (rc == 1)
-        strbuf_printf(authorities, "%s%s", authority->certificate, authority->former);
+        strbuf_printf(authorities, "%s%s%s", authority->certificate, authority->former,
+                      authority->next ? authority->next->certificate : "");
     if (rc >= 0)
         rc = read_node_table(b->view, origin_add_node, b);
     return rc < 0 ? rc : read_group_table(b->view, origin_add_group, b);

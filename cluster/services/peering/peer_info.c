@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/peering/peer_info.h"
 
+#include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
@@ -160,13 +161,77 @@ uint64_t peer_info_id(const char *authority)
     return keyspace_tail_u64(span_of(fingerprint, sizeof(fingerprint)), sizeof(fingerprint));
 }
 
+uint64_t peer_info_find(const struct statedb_view *view, const char *authority,
+                        struct arena *arena)
+{
+    const struct read_peer_list all = read_peer_all(view, arena);
+
+    for (size_t i = 0; i < all.count; i++)
+        if (strcmp(all.rows[i]->cluster->authority, authority) == 0 ||
+            strcmp(read_peer_next_authority(all.rows[i]), authority) == 0)
+            return all.rows[i]->id;
+    return peer_info_id(authority);
+}
+
+void peer_info_add_trusted(const Store__PeerRow *row, struct strbuf *out)
+{
+    strbuf_printf(out, "%s\n%s\n", row->cluster->authority, read_peer_next_authority(row));
+}
+
+Peering__Authorities *peer_info_authorities(const struct statedb_view *view,
+                                            struct arena *arena)
+{
+    const Store__PeeringRow *identity = read_peer_identity(view, arena);
+
+    if (!identity || !read_node_has_level(view, PEER_INFO_AUTHORITIES_LEVEL))
+        return NULL;
+    const struct read_peer_list all = read_peer_all(view, arena);
+    Peering__Authorities *own = arena_zeroed(arena, sizeof(*own));
+    peering__authorities__init(own);
+    own->next = identity->next_certificate;
+    own->trusted = arena_zeroed(arena, (2 * all.count + 1) * sizeof(*own->trusted));
+    for (size_t i = 0; i < all.count; i++) {
+        const char *next = read_peer_next_authority(all.rows[i]);
+        own->trusted[own->n_trusted++] = read_peer_digest(all.rows[i]->cluster->authority);
+        if (next[0])
+            own->trusted[own->n_trusted++] = read_peer_digest(next);
+    }
+    return own;
+}
+
+void peer_info_new_authority(struct arena *arena, char **ret_certificate, char **ret_key)
+{
+    CLEANUP(strbuf_wipe) struct strbuf certificate = {0}, key = {0};
+    uint8_t id[CLUSTER_CA_CLUSTER_ID_SIZE];
+
+    entropy_fill(id, sizeof(id));
+    cluster_ca_make(span_of(id, sizeof(id)), (int64_t)(monoclock_wall_us() / 1000000),
+                    &certificate, &key);
+    *ret_certificate = arena_text(arena, strbuf_span(&certificate));
+    *ret_key = arena_text(arena, strbuf_span(&key));
+}
+
+static bool info_is_one_certificate(const char *pem)
+{
+    const char *first = strstr(pem, "-----BEGIN");
+    return strlen(pem) <= INFO_CA_MAX && peer_info_id(pem) && first &&
+           !strstr(first + 1, "-----BEGIN");
+}
+
+const char *peer_info_authorities_fault(const Peering__Authorities *authorities)
+{
+    if (authorities->next[0] && !info_is_one_certificate(authorities->next))
+        return "the next authority must be one PEM certificate";
+    return authorities->n_trusted > 2 * (size_t)READ_PEER_COUNT_MAX
+               ? "more than 128 authorities are trusted"
+               : NULL;
+}
+
 const char *peer_info_fault(const Peering__ClusterInfo *info)
 {
     if (!info)
         return "the cluster's description is missing";
-    const char *first = strstr(info->authority, "-----BEGIN");
-    if (strlen(info->authority) > INFO_CA_MAX || !peer_info_id(info->authority) || !first ||
-        strstr(first + 1, "-----BEGIN"))
+    if (!info_is_one_certificate(info->authority))
         return "authority must be one PEM certificate";
     if (info->n_domains > INFO_DOMAINS_MAX || info->n_endpoints > INFO_ENDPOINTS_MAX)
         return "there are more than 256 domains or 64 endpoints";
@@ -199,7 +264,7 @@ char *peer_info_name(const struct statedb_view *view, const Peering__ClusterInfo
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
     const struct read_peer_list all = read_peer_all(view, arena);
-    const uint64_t id = peer_info_id(info->authority);
+    const uint64_t id = peer_info_find(view, info->authority, arena);
     bool is_taken = false;
 
     strbuf_add_text(&name, peer_info_is_name(info->name) ? info->name : "peer");

@@ -2,7 +2,8 @@
 /* What peer clusters know of each other: identity, name, domains and addresses.
  *
  * Each cluster has a CA only for peering, so its certificates open no other port, and replacing
- * the cluster's own CA breaks no peering. A peer's id is derived from that CA.
+ * the cluster's own CA breaks no peering. A peer's id is derived from the CA that it had when
+ * it was added.
  *
  * Results live in the arena. Threads: any. */
 #pragma once
@@ -19,7 +20,7 @@ struct statedb_view;
 #define PEER_INFO_SERVICE    "/presenced.peering.v1.PeeringService/"
 #define PEER_INFO_LINK_STATE "/presenced.peering.v1.LinkStateService/Get"
 
-enum { PEER_INFO_VERSION = 1, PEER_INFO_NAME_MAX = 63 };
+enum { PEER_INFO_VERSION = 1, PEER_INFO_NAME_MAX = 63, PEER_INFO_AUTHORITIES_LEVEL = 3 };
 
 /* This cluster. NULL: it has no peering CA yet. */
 Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct arena *arena);
@@ -38,6 +39,22 @@ uint32_t peer_info_sender(const struct statedb_view *view);
 
 /* Returns 0 if it is not a certificate. */
 uint64_t peer_info_id(const char *authority);
+
+/* The id of the peer that has this CA, or else the id that it would get. */
+uint64_t peer_info_find(const struct statedb_view *view, const char *authority,
+                        struct arena *arena);
+
+/* Appends the CAs of which a peer's certificates may be. */
+void peer_info_add_trusted(const Store__PeerRow *row, struct strbuf *out);
+
+/* What this cluster tells its peers about CAs. NULL: a node has an earlier release. */
+Peering__Authorities *peer_info_authorities(const struct statedb_view *view,
+                                            struct arena *arena);
+/* Validates a peer's. Returns NULL or an error text. */
+const char *peer_info_authorities_fault(const Peering__Authorities *authorities);
+
+/* Makes a peering CA in the arena, which the caller wipes. */
+void peer_info_new_authority(struct arena *arena, char **ret_certificate, char **ret_key);
 
 /* Validates a peer's description. Returns NULL or an error text. */
 const char *peer_info_fault(const Peering__ClusterInfo *info);

@@ -99,17 +99,11 @@ static void setup_identity_stored(struct rpc_call *call, const Store__Result *re
 /* Creates the peering CA if needed. The store keeps an existing one. */
 static void setup_ensure_identity(struct rpc_call *call, void (*listening)(struct rpc_call *))
 {
-    CLEANUP(strbuf_wipe) struct strbuf certificate = {0}, key = {0};
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
     Store__PeeringRow identity = STORE__PEERING_ROW__INIT;
     const Store__Command command = peer_info_command(&change);
-    uint8_t id[CLUSTER_CA_CLUSTER_ID_SIZE];
 
-    entropy_fill(id, sizeof(id));
-    cluster_ca_make(span_of(id, sizeof(id)), (int64_t)(monoclock_wall_us() / 1000000),
-                    &certificate, &key);
-    identity.certificate = certificate.data;
-    identity.key = key.data;
+    peer_info_new_authority(&call->arena, &identity.certificate, &identity.key);
     change.step = STORE__PEER_CHANGE__STEP__IDENTITY;
     change.identity = &identity;
     ((struct peer_setup *)call->user)->listening = listening;
@@ -123,6 +117,8 @@ const char *peer_setup_refusal(const char *reason)
         {"name-taken", "another peer has that name"},
         {"too-many-peers", "the cluster already has 64 peers"},
         {"too-many-tokens", "100 tokens are still valid"},
+        {"other-authority", "that cluster knows the caller under another CA; make the token "
+                            "with presencectl peer token NAME --renew"},
         {"removing", "the removal of that peer is not finished; repeat peer remove"},
     };
     for (size_t i = 0; i < COUNT_OF(texts); i++)
@@ -182,9 +178,25 @@ static void setup_make_token(struct rpc_call *call)
     token.hash = (ProtobufCBinaryData){sizeof(hash), hash};
     token.expires_us = setup->expires_us;
     token.name = ask->name;
+    token.peer_id = setup->peer;
+    token.is_renewal = ask->renew;
     change.step = STORE__PEER_CHANGE__STEP__TOKEN;
     change.token = &token;
     services_propose(call, &command, setup_token_stored);
+}
+
+static bool setup_find_renewed(struct peer_setup *setup, const char *name)
+{
+    struct rpc_call *call = setup->call;
+    const struct read_peer_list all = read_peer_all(services_context_view(call), &call->arena);
+
+    for (size_t i = 0; i < all.count; i++)
+        if (strcmp(all.rows[i]->name, name) == 0)
+            setup->peer = all.rows[i]->id;
+    if (!setup->peer)
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl peer list",
+                      "a renewal needs the name of an existing peer");
+    return setup->peer != 0;
 }
 
 void peer_setup_token(struct rpc_call *call, const ProtobufCMessage *request)
@@ -194,7 +206,8 @@ void peer_setup_token(struct rpc_call *call, const ProtobufCMessage *request)
     if (ask->valid_seconds > SETUP_VALID_MAX_S)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "a token is valid for 7 days at most");
-    else if (setup_begin(call, ask->name))
+    else if (setup_begin(call, ask->name) &&
+             (!ask->renew || setup_find_renewed(call->user, ask->name)))
         setup_ensure_identity(call, setup_make_token);
 }
 
@@ -236,7 +249,8 @@ static void setup_store_peer(struct peer_setup *setup, struct span packed)
         return;
     }
     change.step = STORE__PEER_CHANGE__STEP__ADD;
-    change.peer_id = setup->peer = peer_info_id(change.cluster->authority);
+    change.peer_id = setup->peer =
+        peer_info_find(services_context_view(call), change.cluster->authority, &call->arena);
     change.name = ask->name[0] ? ask->name
                                : peer_info_name(services_context_view(call), change.cluster,
                                                 &call->arena);

@@ -200,9 +200,11 @@ static void probe_ask_peer(struct restore_probe *p, const Store__PeerRow *row,
 {
     struct restore_verdict_peer *peer = &p->evidence.peers[p->evidence.peer_count++];
     const Peering__ClusterInfo *info = row->cluster;
+    CLEANUP(strbuf_done) struct strbuf trusted = {0};
 
     *peer = (struct restore_verdict_peer){.id = row->id, .name = row->name};
-    pem.ca = span_text(info->authority);
+    peer_info_add_trusted(row, &trusted);
+    pem.ca = strbuf_span(&trusted);
     for (size_t i = 0; i < info->n_endpoints + (row->seed != NULL); i++) {
         const Peering__Endpoint *to = i < info->n_endpoints ? info->endpoints[i] : row->seed;
         probe_connect((struct probe_visit){.probe = p, .peer = peer, .is_waiting = is_waiting},

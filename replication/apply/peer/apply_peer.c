@@ -24,12 +24,42 @@ static void peering_row_put(struct apply *a, const Store__PeeringRow *row)
     apply_put(a, KEYSPACE_MENTIONS, &row->base);
 }
 
+/* Goes over to the next CA if all peers trust it. Tokens name the former one. */
+static void peer_switch_authority(struct apply *a)
+{
+    Store__PeeringRow *row = peering_row_get(a);
+
+    if (!row || !row->next_certificate[0])
+        return;
+    const struct read_peer_list all = read_peer_all(a->view, a->arena);
+    const uint64_t digest = read_peer_digest(row->next_certificate);
+    for (size_t i = 0; i < all.count; i++)
+        if (!all.rows[i]->is_removing && !read_peer_trusts(all.rows[i], digest))
+            return;
+    row->former_digest = read_peer_digest(row->certificate);
+    row->certificate = row->next_certificate;
+    row->key = row->next_key;
+    row->next_certificate = row->next_key = arena_text(a->arena, SPAN(""));
+    row->n_tokens = 0;
+    peering_row_put(a, row);
+}
+
 static void peer_step_identity(struct apply *a, const Store__PeerChange *c)
 {
-    if (!c->identity)
+    Store__PeeringRow *row = peering_row_get(a);
+
+    if (!c->identity || (!row && c->identity->next_certificate[0])) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
-    else if (!peering_row_get(a))
+    } else if (!row) {
         peering_row_put(a, c->identity);
+    } else if (c->identity->next_certificate[0] && row->next_certificate[0]) {
+        apply_refuse(a, "replacing");
+    } else if (c->identity->next_certificate[0]) {
+        row->next_certificate = c->identity->next_certificate;
+        row->next_key = c->identity->next_key;
+        peering_row_put(a, row);
+        peer_switch_authority(a);
+    }
 }
 
 static void peer_step_token(struct apply *a, const Store__PeerChange *c)
@@ -152,6 +182,7 @@ static void peer_step_add(struct apply *a, const Store__PeerChange *c)
     }
     if (token) {
         token->peer_id = c->peer_id;
+        token->is_renewal = false;
         peering_row_put(a, identity);
     }
     Store__PeerRow *row = peer_row_find(a, c->peer_id);
@@ -167,6 +198,7 @@ static void peer_step_add(struct apply *a, const Store__PeerChange *c)
     row->name = name;
     row->cluster = c->cluster;
     row->seed = c->seed;
+    row->authorities = NULL;
     apply_homes_begin_scan(row);
     apply_outbox_peer_put(a, row);
     apply_homes_domains(a, row, former);
@@ -180,6 +212,7 @@ static void peer_step_remove(struct apply *a, Store__PeerRow *row)
         apply_homes_domains(a, row, NULL);
         apply_room_mirror_forget_peer(a, row->id);
         apply_move_forget_peer(a, row->id);
+        peer_switch_authority(a);
     }
     a->result->has_more = !apply_outbox_drain(a, row->id) || !apply_homes_purge(a, row);
     apply_outbox_peer_put(a, row);
@@ -201,10 +234,14 @@ static void peer_step_describe(struct apply *a, Store__PeerRow *row, const Store
         return;
     Peering__ClusterInfo *cluster = arena_zeroed(a->arena, sizeof(*cluster));
     *cluster = *c->cluster;
-    cluster->authority = former->authority;
+    if (!cluster->authority[0] ||
+        strcmp(cluster->authority, read_peer_next_authority(row)) != 0)
+        cluster->authority = former->authority;
     row->cluster = cluster;
+    row->authorities = c->authorities;
     apply_outbox_peer_put(a, row);
     apply_homes_domains(a, row, former);
+    peer_switch_authority(a);
 }
 
 static void peer_step_link(struct apply *a, Store__PeerRow *row, const Store__PeerChange *c)

@@ -273,7 +273,7 @@ static void links_are_cut_under_traffic(void **state)
         else
             mend(all, a, b);
         if (changes % 5 == 0)
-            links_cut_callers(all->links.nodes[b].links); /* they reconnect at once */
+            links_reconnect(all->links.nodes[b].links); /* they reconnect at once */
     }
     LINKWORLD_UNTIL(&all->links, all_received_all(all));
     for (size_t i = 0; i < NODES; i++) {
