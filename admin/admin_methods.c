@@ -29,6 +29,7 @@
 #include "admin/system/admin_restore.h"
 #include "admin/system/admin_setting.h"
 #include "admin/system/admin_status.h"
+#include "admin/system/authority_module.h"
 #include "admin/system/capacity_alarm.h"
 #include "admin/system/check_monitor.h"
 #include "admin/system/check_security.h"
@@ -257,6 +258,7 @@ static const struct services_module *const modules[] = {
     &capacity_alarm_module,
     &restore_module,
     &time_module,
+    &authority_module,
     &disk_monitor_module,
     &backup_module,
     &upload_restore_module,

@@ -45,6 +45,8 @@ static const struct summary_row summary_rows[] = {
     {"AuthService/Logout", NULL, "log out", "logged out", ""},
     {"AXL/executeSQLQuery", NULL, "run", "ran", " an SQL query[: {sql}]"},
     {"AXL/login", NULL, "log in", "logged in", " to AXL"},
+    {"AuthorityService/List", NULL, "list", "listed", " the CAs"},
+    {"AuthorityService/Replace", NULL, "begin", "began", " to replace the[ {name}] CA"},
     {"BackupService/BeginRestore", NULL, "begin", "began", " to restore a backup"},
     {"BackupService/ContinueRestore", NULL, "upload", "uploaded", " a part of a backup"},
     {"BackupService/Open", NULL, "make", "made", " a backup for download"},

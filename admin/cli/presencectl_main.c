@@ -9,6 +9,7 @@
 #include "admin/cli/auth/cli_sso.h"
 #include "admin/cli/chat/cli_compliance.h"
 #include "admin/cli/cli_verbs.h"
+#include "admin/cli/cluster/cli_authority.h"
 #include "admin/cli/cluster/cli_backup.h"
 #include "admin/cli/cluster/cli_clock.h"
 #include "admin/cli/cluster/cli_cluster.h"
@@ -196,7 +197,8 @@ static struct cli_verb_table verbs_collect(struct arena *arena)
         cli_telephony_verbs, cli_access_verbs,     cli_config_verbs,     cli_completion_verbs,
         cli_sso_verbs,       cli_federation_verbs, cli_push_verbs,       cli_calendar_verbs,
         cli_ils_verbs,       cli_pws_verbs,        cli_restored_verbs,   cli_schedule_verbs,
-        cli_diag_verbs,      cli_setup_verbs,      cli_compliance_verbs, cli_clock_verbs};
+        cli_diag_verbs,      cli_setup_verbs,      cli_compliance_verbs, cli_clock_verbs,
+        cli_authority_verbs};
     const size_t table_count = COUNT_OF(tables);
     size_t max = 0, count = 0;
 

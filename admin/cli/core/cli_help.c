@@ -14,7 +14,7 @@ static const struct {
     {"Users", " user login session team contact-group domain template bulk job migrate "},
     {"Chat", " room message announce archive compliance feed push push-app "},
     {"Settings", " setting config completion "},
-    {"Access", " apitoken admincert appuser audit syslog "},
+    {"Access", " apitoken admincert ca appuser audit syslog "},
     {"LDAP", " ldap ldapauth ldapfilter ldapsystem "},
     {"Client login", " oauth oauthclient sso idp edge "},
     {"Telephony",
