@@ -19,6 +19,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/object/audit_row.h"
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/kinds_access.h"
 #include "replication/replica.h"
@@ -30,8 +31,6 @@ enum {
     SYSLOG_BATCH_MAX = 500,
     SYSLOG_COUNT_MAX = 10000,
     SYSLOG_LATE_S = 60,
-    SYSLOG_TIME_DIGITS =
-        16, /* a copy's name is its time in hexadecimal, then its record's name */
 };
 
 typedef Admin__AuditRecord audit_record;
@@ -54,36 +53,7 @@ struct audit_syslog {
     struct metric *sent, *failures, *delay;
 };
 
-/* NULL if no server is set. */
-static const syslog_config *syslog_read(const struct statedb_view *view, struct arena *arena)
-{
-    const syslog_config *config = NULL;
-    return object_store_version(view, &kinds_access_syslog) != 0 &&
-                   object_store_read(view, &kinds_access_syslog, SPAN(OBJECT_SINGLETON_NAME),
-                                     arena, &config) == 1 &&
-                   config->host[0]
-               ? config
-               : NULL;
-}
-
 /* ---- The queue -------------------------------------------------------------------------- */
-
-bool audit_syslog_is_enabled(const struct statedb_view *view)
-{
-    CLEANUP(arena_wipe) struct arena arena = {0};
-    return syslog_read(view, &arena) != NULL;
-}
-
-void audit_syslog_stage(struct object_batch *batch, const audit_record *record)
-{
-    CLEANUP(strbuf_done) struct strbuf name = {0};
-    audit_record copy = *record;
-
-    strbuf_printf(&name, "%0*" PRIx64 "%s", SYSLOG_TIME_DIGITS, record->time_us, record->name);
-    copy.name = name.data;
-    object_batch_put(batch, &kinds_access_unsent, &copy, OBJECT_BATCH_PUT)->row->expires_us =
-        record->time_us + (uint64_t)AUDIT_SYSLOG_KEEP_DAYS * 86400 * 1000000;
-}
 
 struct syslog_backlog {
     size_t count, max;
@@ -217,7 +187,7 @@ static bool syslog_take(const void *object, void *arg)
 
     object_batch_delete(&s->deletions, &kinds_access_unsent, span_text(record.name))
         ->is_required = false;
-    record.name += strnlen(record.name, SYSLOG_TIME_DIGITS);
+    record.name += strnlen(record.name, AUDIT_ROW_COPY_DIGITS);
     record.summary = audit_summary_of(&record, &arena);
     syslog_client_frame(&record, s->facility, &s->frames);
     return s->deletions.count < SYSLOG_BATCH_MAX;
@@ -228,7 +198,7 @@ static void syslog_poll(struct wheel_timer *timer, void *arg)
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct audit_syslog *s = arg;
     const struct statedb_view *view = replica_view(s->services->replica);
-    const syslog_config *config = syslog_read(view, &arena);
+    const syslog_config *config = audit_row_syslog(view, &arena);
     struct replica_status status;
 
     (void)timer;
@@ -288,7 +258,7 @@ static void syslog_check(struct check_report *report)
     const struct audit_syslog *s =
         services_module_state(report->services, &audit_syslog_module);
     const struct statedb_view *view = replica_view(report->services->replica);
-    const syslog_config *config = syslog_read(view, &arena);
+    const syslog_config *config = audit_row_syslog(view, &arena);
 
     if (!config) {
         check_report_add(report, "audit.syslog", CHECK_REPORT_PASS, NULL,

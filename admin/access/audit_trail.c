@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/access/audit_trail.h"
 
-#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 
 #include "admin/access/audit_request.h"
 #include "admin/access/audit_summary.h"
-#include "admin/access/audit_syslog.h"
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
@@ -16,12 +14,11 @@
 #include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/jobs/job_store.h"
-#include "cluster/services/object/object_batch.h"
+#include "cluster/services/object/audit_row.h"
 #include "cluster/services/object/object_store.h"
 #include "presenced/admin/v1/access.pb-c.h"
 #include "proto/rpc/object/kinds_access.h"
@@ -39,7 +36,6 @@ enum {
     AUDIT_PAGE_MAX = 1000,
     AUDIT_PAGE_BYTES = 512 * 1024,
     AUDIT_SCAN_MAX = 20000, /* records scanned per call */
-    AUDIT_NAME_SIZE = 96,
 };
 
 typedef Admin__AuditRecord audit_record;
@@ -71,15 +67,6 @@ struct audit_trail {
     } import;
     bool is_closed;
 };
-
-/* Names sort from the newest to the oldest. */
-static char *audit_name(uint64_t time_us, const char *node, struct arena *arena)
-{
-    char *name = arena_zeroed(arena, AUDIT_NAME_SIZE);
-    (void)snprintf(name, AUDIT_NAME_SIZE, "%016" PRIx64 "%s%s", UINT64_MAX - time_us,
-                   *node ? "-" : "", node);
-    return name;
-}
 
 /* ---- Writing ---------------------------------------------------------------------------- */
 
@@ -115,7 +102,6 @@ static void audit_flush(struct wheel_timer *timer, void *arg)
     struct audit_trail *t = arg;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     const struct statedb_view *view = replica_view(t->services->replica);
-    struct cluster_settings settings;
     struct replica_status status;
     replica_status(t->services->replica, &status);
     if (t->flight_count || !t->first)
@@ -125,14 +111,10 @@ static void audit_flush(struct wheel_timer *timer, void *arg)
         audit_wake(t, AUDIT_RETRY_MS);
         return;
     }
-    cluster_settings_get(&settings, view);
-    const bool has_syslog = audit_syslog_is_enabled(view);
+    const struct audit_row_options options = audit_row_options(view);
     for (const struct audit_entry *e = t->first; e && !object_batch_is_full(&batch);
          e = e->next) {
-        object_batch_put(&batch, &kinds_access_audit, &e->record, OBJECT_BATCH_PUT)
-            ->row->expires_us = e->record.time_us + settings.audit_retention_ms * 1000;
-        if (has_syslog)
-            audit_syslog_stage(&batch, &e->record);
+        audit_row_stage(&batch, &e->record, options);
         t->flight_count++;
     }
     services_propose_for(t->services, object_batch_command(&batch), audit_written, t);
@@ -190,7 +172,7 @@ static void audit_store(struct services_context *services,
     const bool is_taken = now_us <= t->last_us && t->last_us - now_us < AUDIT_EARLY_MAX_US;
     r->time_us = t->last_us = is_taken ? t->last_us + 1 : now_us;
     r->node = arena_text(&e->arena, span_text(services->node->name));
-    r->name = audit_name(r->time_us, r->node, &e->arena);
+    r->name = audit_row_name(r->time_us, r->node, &e->arena);
     r->caller = arena_text(&e->arena, span_text(event->caller.name));
     r->address = arena_text(&e->arena, span_text(event->caller.address));
     r->method = arena_text(&e->arena, span_text(event->operation));
@@ -366,7 +348,7 @@ struct audit_search {
     struct arena *arena;
     Admin__AuditRecordList list;
     size_t max, size, seen;
-    char last[AUDIT_NAME_SIZE];
+    char last[AUDIT_ROW_NAME_SIZE];
     bool sees_criteria; /* the caller may search messages */
 };
 
@@ -430,7 +412,7 @@ static void audit_list(struct rpc_call *call, const ProtobufCMessage *request)
                                  rpc_table_includes(call->caller.role, RPC_ROLE_AUDITOR)};
     const char *after = ask->page_token[0] || !ask->until_us
                             ? ask->page_token
-                            : audit_name(ask->until_us, "", &call->arena);
+                            : audit_row_name(ask->until_us, "", &call->arena);
     if (!services_context_has_directory(call))
         return;
     s.list.records = arena_zeroed(&call->arena, s.max * sizeof(void *));

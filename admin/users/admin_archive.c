@@ -3,11 +3,16 @@
 
 #include "admin/users/admin_room.h"
 #include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/raft/command.h"
+#include "replication/read/read_account.h"
+#include "replication/read/read_room.h"
+#include "replication/read/read_team.h"
 
 enum { ARCHIVE_USERS_MAX = 1000, ARCHIVE_STEP_ROWS = 32 };
 
@@ -18,7 +23,56 @@ struct archive_keep {
     Store__ArchivePolicy policy;
     char **rooms;
     size_t room_count, next;
+    const char **held; /* the named users, rooms and "@teams" that were on hold */
+    size_t held_count;
 };
+
+static bool archive_is_held(struct rpc_call *call, const char *name)
+{
+    const struct statedb_view *view = services_context_view(call);
+    Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
+    Store__TeamRow *team = NULL;
+    Store__RoomRow *room = NULL;
+    if (name[0] == '@' && read_team(view, name + 1, &team) == 1 && team->archive)
+        policy.kind = team->archive->kind;
+    else if (name[0] != '@' && read_room(view, span_text(name), &room) != 1)
+        (void)read_account_policy(view, span_text(name), &policy);
+    const bool is_held =
+        room ? read_room_is_held(room) : policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD;
+    store__team_row__free_unpacked(team, NULL);
+    store__room_row__free_unpacked(room, NULL);
+    return is_held;
+}
+
+static void archive_note_holds(struct rpc_call *call, struct archive_keep *keep,
+                               char *const *names, size_t count, const char *prefix)
+{
+    for (size_t i = 0; i < count && keep->policy.kind != STORE__ARCHIVE_POLICY__KIND__HOLD;
+         i++) {
+        CLEANUP(strbuf_done) struct strbuf name = {0};
+        strbuf_printf(&name, "%s%s", prefix, names[i]);
+        if (archive_is_held(call, name.data))
+            keep->held[keep->held_count++] = arena_text(&call->arena, strbuf_span(&name));
+    }
+}
+
+/* The warning is also in the call's audit record. */
+static void archive_keep_finish(struct rpc_call *call, const struct archive_keep *keep)
+{
+    Admin__KeepArchiveResponse answer = ADMIN__KEEP_ARCHIVE_RESPONSE__INIT;
+    CLEANUP(strbuf_done) struct strbuf released = {0}, kept = {0};
+    for (size_t i = 0; i < keep->held_count; i++) {
+        struct strbuf *list = archive_is_held(call, keep->held[i]) ? &kept : &released;
+        const char *title =
+            list == &kept ? "still on hold through a team: " : "released from the hold: ";
+        strbuf_printf(list, "%s%s", list->size ? ", " : title, keep->held[i]);
+    }
+    if (kept.size > 0)
+        strbuf_printf(&released, "%s%s", released.size ? "; " : "", kept.data);
+    if (released.size > 0)
+        call->warning = answer.warning = arena_text(&call->arena, strbuf_span(&released));
+    rpc_call_finish(call, &answer.base);
+}
 
 static void archive_keep_next(struct rpc_call *call);
 
@@ -34,8 +88,7 @@ static void archive_keep_next(struct rpc_call *call)
     struct archive_keep *keep = call->user;
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
     if (keep->next == keep->room_count) {
-        Admin__KeepArchiveResponse answer = ADMIN__KEEP_ARCHIVE_RESPONSE__INIT;
-        rpc_call_finish(call, &answer.base);
+        archive_keep_finish(call, keep);
         return;
     }
     change.room = keep->rooms[keep->next];
@@ -91,6 +144,10 @@ void admin_archive_keep(struct rpc_call *call, const ProtobufCMessage *request)
     }
     if (!archive_keep_resolve(call, keep, &body))
         return;
+    keep->held = arena_zeroed(&call->arena, (ask->n_users + ask->n_teams) * sizeof(char *));
+    archive_note_holds(call, keep, body.users, body.n_users, "");
+    archive_note_holds(call, keep, keep->rooms, keep->room_count, "");
+    archive_note_holds(call, keep, ask->teams, ask->n_teams, "@");
     call->user = keep;
     body.teams = ask->teams;
     body.n_teams = ask->n_teams;

@@ -57,6 +57,13 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_token__descriptor, "is_renewal", 3},
     {STORE__COMMAND__BODY_TIME_SET, &store__command__descriptor, "time_set", 3},
     {STORE__COMMAND__BODY_TIME_REPAIR, &store__command__descriptor, "time_repair", 3},
+    {STORE__COMMAND__BODY_TEAM_CHANGE, &store__team_change__descriptor, "link", 3},
+    {STORE__COMMAND__BODY_TEAM_CHANGE, &store__team_change__descriptor, "unlink", 3},
+    {STORE__COMMAND__BODY_TEAM_CHANGE, &store__team_change__descriptor, "role", 3},
+    {STORE__COMMAND__BODY_TEAM_CHANGE, &store__team_change__descriptor, "merged_into", 3},
+    {STORE__COMMAND__BODY_TEAM_CHANGE, &store__team_change__descriptor, "is_new", 3},
+    {STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE, &store__contact_group_options__descriptor,
+     "ldap_id", 3},
 };
 
 const struct command_level_table command_level_rules = {

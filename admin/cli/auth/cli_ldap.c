@@ -16,6 +16,11 @@ static int ldapcli_sync(struct cli_command *command)
     request.dry_run = strcmp(command->verb->word, "preview") == 0;
     request.confirm_disable = cli_command_flag(command, "confirm-disable") != NULL;
     request.relink = cli_command_flag(command, "relink") != NULL;
+    char *users[CLI_GIVEN_MAX];
+    request.take_over = users;
+    for (size_t i = 0; i < command->given_count; i++)
+        if (strcmp(command->given[i].flag->name, "take-over") == 0)
+            users[request.n_take_over++] = UNCONST(command->given[i].value);
     return cli_job_submit(command, LDAP_SERVICE "Sync", &request.base);
 }
 
@@ -56,6 +61,10 @@ static int ldapcli_status(struct cli_command *command)
 static const struct cli_flag ldapcli_sync_flags[] = {
     {"confirm-disable", NULL, "Disable missing users even beyond the directory's limit.", NULL},
     {"relink", NULL, "Let a new entry take over the missing user with its user ID.", NULL},
+    {"take-over", "USER",
+     "Let an entry take over this local user despite a role, a hold or other names; may be "
+     "repeated. '*': all.",
+     NULL},
     CLI_JOB_NO_WAIT,
     {0},
 };

@@ -31,6 +31,8 @@ int cli_archive_keep(struct cli_command *command)
     Admin__KeepArchiveResponse *answer =
         cli_command_call(command, SERVICE "Keep", &request.base,
                          &admin__keep_archive_response__descriptor, &exit_code);
+    if (answer && answer->warning[0])
+        cli_output_error(NULL, "warning: %s", answer->warning);
     if (answer && !cli_command_print(command, answer))
         (void)printf("archives of %zu %s and %zu teams: %s\n", request.n_users,
                      has_room ? "users or rooms" : "users", request.n_teams, request.policy);

@@ -8,7 +8,35 @@
 
 #define SERVICE "/presenced.admin.v1.TeamService/"
 
-/* ---- team join, team leave -------------------------------------------------------------- */
+/* ---- Changes ---------------------------------------------------------------------------- */
+
+/* "corporate: Sales, branch: Sales"; "-" for a local team. */
+static const char *team_groups(const Admin__Team *team, struct strbuf *text)
+{
+    for (size_t i = 0; i < team->n_ldap_groups; i++)
+        strbuf_printf(text, "%s%s: %s", i ? ", " : "", team->ldap_groups[i]->directory,
+                      team->ldap_groups[i]->name);
+    return text->size ? text->data : "-";
+}
+
+static int team_call(struct cli_command *command, const char *path,
+                     const ProtobufCMessage *request)
+{
+    CLEANUP(strbuf_done) struct strbuf groups = {0};
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Admin__Team *team =
+        cli_command_call(command, path, request, &admin__team__descriptor, &exit_code);
+    if (team && team->warning[0])
+        cli_output_error(NULL, "warning: %s", team->warning);
+    if (!team || cli_command_print(command, team))
+        return exit_code;
+    (void)printf("%s: %u users, archive %s%s%s\n", team->team, team->users, team->archive,
+                 team->role[0] ? ", role " : "", team->role);
+    if (team->n_ldap_groups > 0)
+        cli_output_line("each sync sets its LDAP users from %s", team_groups(team, &groups));
+    return exit_code;
+}
 
 static int team_change(struct cli_command *command, bool is_leaving)
 {
@@ -18,13 +46,7 @@ static int team_change(struct cli_command *command, bool is_leaving)
     request.team = UNCONST(command->args[0]);
     request.joining = request.leaving = users;
     *(is_leaving ? &request.n_leaving : &request.n_joining) = command->arg_count - 1;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__Team *team = cli_command_call(command, SERVICE "Change", &request.base,
-                                         &admin__team__descriptor, &exit_code);
-    if (team && !cli_command_print(command, team))
-        (void)printf("%s: %u users, archive %s\n", team->team, team->users, team->archive);
-    return exit_code;
+    return team_call(command, SERVICE "Change", &request.base);
 }
 
 int cli_team_join(struct cli_command *command)
@@ -35,6 +57,31 @@ int cli_team_join(struct cli_command *command)
 int cli_team_leave(struct cli_command *command)
 {
     return team_change(command, true);
+}
+
+int cli_team_link(struct cli_command *command)
+{
+    Admin__LinkTeamRequest request = ADMIN__LINK_TEAM_REQUEST__INIT;
+    request.team = UNCONST(command->args[0]);
+    request.other = UNCONST(command->args[1]);
+    return team_call(command, SERVICE "Link", &request.base);
+}
+
+int cli_team_unlink(struct cli_command *command)
+{
+    Admin__UnlinkTeamRequest request = ADMIN__UNLINK_TEAM_REQUEST__INIT;
+    request.team = UNCONST(command->args[0]);
+    if (command->arg_count > 1)
+        request.directory = UNCONST(command->args[1]);
+    return team_call(command, SERVICE "Unlink", &request.base);
+}
+
+int cli_team_role(struct cli_command *command)
+{
+    Admin__SetTeamRoleRequest request = ADMIN__SET_TEAM_ROLE_REQUEST__INIT;
+    request.team = UNCONST(command->args[0]);
+    request.role = UNCONST(command->args[1]);
+    return team_call(command, SERVICE "SetRole", &request.base);
 }
 
 /* ---- team list, team show --------------------------------------------------------------- */
@@ -56,15 +103,21 @@ static void team_rows(struct cli_table *table, const void *answer)
     for (size_t i = 0; i < page->n_teams; i++) {
         const Admin__Team *team = page->teams[i];
         char users[CLI_OUTPUT_CELL], rooms[CLI_OUTPUT_CELL];
-        const char *cells[] = {team->team, cli_output_number(users, team->users), team->archive,
-                               cli_output_number(rooms, team->rooms)};
+        CLEANUP(strbuf_done) struct strbuf groups = {0};
+        const char *cells[] = {team->team,
+                               cli_output_number(users, team->users),
+                               team->archive,
+                               cli_output_number(rooms, team->rooms),
+                               team->role[0] ? team->role : "-",
+                               team_groups(team, &groups)};
         cli_output_row(table, cells);
     }
 }
 
 int cli_team_list(struct cli_command *command)
 {
-    static const char *const headers[] = {"TEAM", ">USERS", "ARCHIVE", ">ROOMS"};
+    static const char *const headers[] = {"TEAM",   ">USERS", "ARCHIVE",
+                                          ">ROOMS", "ROLE",   "LDAP GROUPS"};
     Admin__ListTeamsRequest request = ADMIN__LIST_TEAMS_REQUEST__INIT;
     request.search = team_search(command);
     return cli_pages_print(
@@ -73,7 +126,7 @@ int cli_team_list(struct cli_command *command)
                                      .answer = &admin__list_teams_response__descriptor,
                                      .name = "teams",
                                      .headers = headers,
-                                     .header_count = 4,
+                                     .header_count = COUNT_OF(headers),
                                      .add_rows = team_rows});
 }
 
@@ -116,6 +169,8 @@ int cli_team_remove(struct cli_command *command)
     Admin__RemoveTeamResponse *answer =
         cli_command_call(command, SERVICE "Remove", &request.base,
                          &admin__remove_team_response__descriptor, &exit_code);
+    if (answer && answer->warning[0])
+        cli_output_error(NULL, "warning: %s", answer->warning);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("team %s removed\n", name);

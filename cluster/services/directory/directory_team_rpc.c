@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/directory/directory_team_rpc.h"
 
+#include <strings.h>
+
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 #include "cluster/services/core/services_context.h"
@@ -9,8 +11,10 @@
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/team.pb-c.h"
 #include "replication/apply/chat/apply_room_team.h"
+#include "replication/apply/user/apply_team.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_account.h"
+#include "replication/read/read_node.h"
 #include "replication/read/read_team.h"
 
 enum { TEAM_PAGE_MAX = 1000 };
@@ -34,6 +38,27 @@ static Admin__Team *team_make(struct rpc_call *call, struct span name,
     (void)read_team_rooms(services_context_view(call), team->team, team_count_room,
                           &team->rooms);
     team->archive = archive_policy_format(arena, row->archive ? row->archive : &standard);
+    team->role = arena_text(arena, span_text(row->role));
+    team->ldap_groups = arena_zeroed(arena, (row->n_links + 1) * sizeof(void *));
+    for (size_t i = 0; i < row->n_links; i++) {
+        Admin__TeamGroup *group = arena_zeroed(arena, sizeof(*group));
+        admin__team_group__init(group);
+        group->directory = arena_text(arena, span_text(row->links[i]->directory));
+        group->name = arena_text(arena, span_text(row->links[i]->cn));
+        group->ldap_id = arena_text(arena, span_text(row->links[i]->ldap_id));
+        team->ldap_groups[team->n_ldap_groups++] = group;
+    }
+    return team;
+}
+
+/* NULL if there is no such team. */
+static Admin__Team *team_read(struct rpc_call *call, const char *name)
+{
+    Store__TeamRow *row = NULL;
+    if (read_team(services_context_view(call), name, &row) != 1)
+        return NULL;
+    Admin__Team *team = team_make(call, span_text(name), row);
+    store__team_row__free_unpacked(row, NULL);
     return team;
 }
 
@@ -52,10 +77,38 @@ static void team_propose(struct rpc_call *call, const Store__TeamChange *change,
     services_propose(call, command, answered);
 }
 
+static void team_answer(struct rpc_call *call, const char *name)
+{
+    Admin__Team *team = team_read(call, name);
+    if (!team) {
+        team_fail_unknown(call, name); /* removed meanwhile */
+        return;
+    }
+    if (call->warning)
+        team->warning = UNCONST(call->warning);
+    rpc_call_finish(call, &team->base);
+}
+
+/* Call before users leave a team. Warns if it is on hold, or fails the call if the hold would
+ * end for them. */
+static bool team_may_lose_users(struct rpc_call *call, const char *name)
+{
+    const Admin__Team *team = team_read(call, name);
+    if (!team || team->users == 0 || strcmp(team->archive, "hold") != 0)
+        return true;
+    if (read_node_has_level(services_context_view(call), APPLY_TEAM_LINK_LEVEL)) {
+        call->warning = "the team's former users stay on hold, until presencectl archive keep "
+                        "releases each of them";
+        return true;
+    }
+    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                  "finish the upgrade, or release the hold",
+                  "until all nodes are upgraded, no user can leave a team that is on hold");
+    return false;
+}
+
 static void team_changed(struct rpc_call *call, const Store__Result *result)
 {
-    const char *name = call->user;
-    Store__TeamRow *row = NULL;
     if (result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl user list",
                       "there is no user %s; nothing was changed", result->reason);
@@ -66,11 +119,8 @@ static void team_changed(struct rpc_call *call, const Store__Result *result)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "a team name has 1 to 512 bytes (64 until all nodes are upgraded), and "
                       "one call changes at most 1,000 users");
-    } else if (read_team(services_context_view(call), name, &row) != 1) {
-        team_fail_unknown(call, name); /* removed meanwhile */
     } else {
-        rpc_call_finish(call, &team_make(call, span_text(name), row)->base);
-        store__team_row__free_unpacked(row, NULL);
+        team_answer(call, call->user);
     }
 }
 
@@ -85,7 +135,7 @@ void directory_team_rpc_change(struct rpc_call *call, const ProtobufCMessage *re
         return;
     change.leaving = directory_account_jids(call, ask->leaving, ask->n_leaving);
     change.n_leaving = ask->n_leaving;
-    if (!change.leaving)
+    if (!change.leaving || (ask->n_leaving > 0 && !team_may_lose_users(call, ask->team)))
         return;
     call->user = ask->team;
     team_propose(call, &change, team_changed);
@@ -131,14 +181,136 @@ static bool team_note_room(struct span room, void *arg)
 void directory_team_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Admin__RemoveTeamRequest *ask = (const void *)request;
+    if (!team_may_lose_users(call, ask->team))
+        return;
     struct team_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
     *removal = (struct team_removal){
         .arena = &call->arena, .team = ask->team, .answer = ADMIN__REMOVE_TEAM_RESPONSE__INIT};
+    if (call->warning)
+        removal->answer.warning = UNCONST(call->warning);
     removal->answer.rooms =
         arena_zeroed(&call->arena, APPLY_ROOM_TEAM_ROOMS_MAX * sizeof(char *));
     (void)read_team_rooms(services_context_view(call), ask->team, team_note_room, removal);
     call->user = removal;
     team_remove_next(call);
+}
+
+/* ---- LDAP groups and roles -------------------------------------------------------------- */
+
+/* The team for a change that needs links or roles. On error, fails the call. */
+static const Admin__Team *team_for_links(struct rpc_call *call, const char *name)
+{
+    const Admin__Team *team = team_read(call, name);
+    if (!team)
+        team_fail_unknown(call, name);
+    else if (!read_node_has_level(services_context_view(call), APPLY_TEAM_LINK_LEVEL))
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
+                      "teams have no links or roles until all nodes are upgraded");
+    else
+        return team;
+    return NULL;
+}
+
+static void team_step_applied(struct rpc_call *call, const Store__Result *result)
+{
+    const Store__TeamChange *change = call->user;
+    if (result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND)
+        team_fail_unknown(call, change->team);
+    else if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED)
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "a team name has 1 to 512 bytes");
+    else if (strcmp(result->reason, "too-many-groups") == 0)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl team unlink",
+                      "a team has at most %d LDAP groups", (int)APPLY_TEAM_LINKS_MAX);
+    else if (result->outcome != STORE__RESULT__OUTCOME__DONE)
+        rpc_call_fail(call, RPC_STATUS_ABORTED, "repeat that command, or sync",
+                      "a rename or merge of one of the teams has not finished");
+    else if (result->has_more)
+        team_propose(call, change, team_step_applied);
+    else
+        team_answer(call, change->merged_into[0] ? change->merged_into : change->team);
+}
+
+static void team_begin_steps(struct rpc_call *call, Store__TeamChange change)
+{
+    call->user = memcpy(arena_zeroed(&call->arena, sizeof(change)), &change, sizeof(change));
+    team_propose(call, call->user, team_step_applied);
+}
+
+void directory_team_rpc_link(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Admin__LinkTeamRequest *ask = (const void *)request;
+    const Admin__Team *other = team_for_links(call, ask->other);
+    const Admin__Team *team = team_read(call, ask->team);
+    Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
+    if (!other)
+        return;
+    if (!ask->team[0] || strcmp(ask->team, ask->other) == 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "two different names are needed");
+    } else if (team && strcmp(other->archive, "standard") != 0 &&
+               strcmp(other->archive, team->archive) != 0) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "give both the same one: presencectl archive keep POLICY @TEAM",
+                      "%s would lose its archive policy (%s)", other->team, other->archive);
+    } else if (team && other->role[0] && strcmp(other->role, team->role) != 0) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "give both the same one: presencectl team role TEAM ROLE",
+                      "%s would lose its role (%s)", other->team, other->role);
+    } else if (team && team->rooms + other->rooms > APPLY_ROOM_TEAM_ROOMS_MAX) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                      "a team is a member of at most %d rooms", (int)APPLY_ROOM_TEAM_ROOMS_MAX);
+    } else {
+        change.team = ask->other;
+        change.merged_into = ask->team;
+        change.is_new = !team;
+        team_begin_steps(call, change);
+    }
+}
+
+void directory_team_rpc_unlink(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Admin__UnlinkTeamRequest *ask = (const void *)request;
+    const Admin__Team *team = team_for_links(call, ask->team);
+    Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
+    bool has_group = false;
+    if (!team)
+        return;
+    for (size_t i = 0; i < team->n_ldap_groups; i++)
+        has_group = has_group || !ask->directory[0] ||
+                    strcasecmp(team->ldap_groups[i]->directory, ask->directory) == 0;
+    if (!has_group) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl team list",
+                      "the team %s has no LDAP group%s%.128s", team->team,
+                      ask->directory[0] ? " in " : "", ask->directory);
+        return;
+    }
+    change.team = ask->team;
+    change.unlink = arena_zeroed(&call->arena, sizeof(*change.unlink));
+    store__team_link__init(change.unlink);
+    change.unlink->directory = ask->directory;
+    team_begin_steps(call, change);
+}
+
+void directory_team_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Admin__SetTeamRoleRequest *ask = (const void *)request;
+    const bool is_none = strcmp(ask->role, "none") == 0;
+    Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
+    if (!is_none && rpc_table_role_parse(span_text(ask->role)) < RPC_ROLE_VIEWER) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
+                      "use viewer, auditor, helpdesk, operator, admin or none",
+                      "\"%.40s\" is not a valid role", ask->role);
+        return;
+    }
+    if (!team_for_links(call, ask->team))
+        return;
+    change.team = ask->team;
+    change.role = arena_zeroed(&call->arena, sizeof(*change.role));
+    store__user_role__init(change.role);
+    if (!is_none)
+        change.role->role = ask->role;
+    team_begin_steps(call, change);
 }
 
 /* ---- Lists ------------------------------------------------------------------------------ */

@@ -7,6 +7,9 @@
 #include "proto/rpc/rpc_call.h"
 
 void directory_team_rpc_change(struct rpc_call *call, const ProtobufCMessage *request);
+void directory_team_rpc_link(struct rpc_call *call, const ProtobufCMessage *request);
+void directory_team_rpc_unlink(struct rpc_call *call, const ProtobufCMessage *request);
+void directory_team_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *request);
 void directory_team_rpc_list(struct rpc_call *call, const ProtobufCMessage *request);
 void directory_team_rpc_list_users(struct rpc_call *call, const ProtobufCMessage *request);
 void directory_team_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request);

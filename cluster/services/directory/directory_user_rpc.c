@@ -269,7 +269,11 @@ static void user_changed(struct rpc_call *call, const Store__Result *result)
                       change->name);
         return;
     case STORE__RESULT__OUTCOME__REFUSED:
-        if (!user_fail_if_remote(call, change->name))
+        if (strcmp(result->reason, "team-role") == 0)
+            rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                          "take the user out of that team or its LDAP group",
+                          "%s has the role through a team", change->name);
+        else if (!user_fail_if_remote(call, change->name))
             rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
                           "the store refused it: %s", result->reason);
         return;

@@ -56,6 +56,49 @@ void ldap_contacts_send(struct job_run *run, const char *subject,
 
 /* ---- Groups that the directory has ------------------------------------------------------ */
 
+static bool contacts_note_id(uint64_t id, const Store__ContactGroupRow *row, void *arg)
+{
+    const struct ldap_sync *s = arg;
+    struct ldap_fetch_group *group =
+        hashmap_find(&s->fetch.groups_by_id, span_text(row->options->ldap_id));
+    if (group && strcmp(row->options->directory, s->source.directory->name) == 0)
+        group->contact_id = id;
+    return true;
+}
+
+/* A stored group without an LDAP ID has its ID from the name of its team. */
+bool ldap_contacts_identify(struct ldap_sync *s)
+{
+    const Admin__LdapDirectory *directory = s->source.directory;
+    if (read_contact_group_search(s->run->view, SPAN(""), contacts_note_id, s) < 0) {
+        job_run_pause(s->run); /* and try again */
+        return false;
+    }
+    for (size_t i = 0; i < s->fetch.group_count; i++) {
+        struct ldap_fetch_group *group = s->fetch.groups[i];
+        Store__ContactGroupRow *row = NULL;
+        if (!group->is_team || group->contact_id)
+            continue;
+        group->contact_id = contacts_id(directory, group->name);
+        if (s->has_links && (read_contact_group(s->run->view, group->contact_id, &row) != 1 ||
+                             row->options->ldap_id[0]))
+            group->contact_id = contacts_id(directory, group->id);
+        store__contact_group_row__free_unpacked(row, NULL);
+    }
+    return true;
+}
+
+static Store__ContactGroupChange *
+contacts_change_of(struct ldap_sync *s, const struct ldap_fetch_group *group, size_t user_max)
+{
+    Store__ContactGroupChange *change = ldap_contacts_change(
+        s->source.directory, group->contact_name, user_max, &s->run->scratch);
+    change->id = group->contact_id;
+    if (s->has_links)
+        change->options->ldap_id = UNCONST(group->id);
+    return change;
+}
+
 struct contacts_step {
     struct ldap_sync *sync;
     bool has_names; /* the directory supplies roster names, so none is stored */
@@ -88,9 +131,7 @@ static bool contacts_send_leavers(struct contacts_step *step,
     struct ldap_sync *s = step->sync;
     const size_t max = MIN(member_count, READ_CONTACT_GROUP_STEP_MAX);
     struct contacts_leavers leavers = {
-        .change = ldap_contacts_change(s->source.directory, group->name, max, &s->run->scratch),
-        .max = max,
-        .arena = &s->run->scratch};
+        .change = contacts_change_of(s, group, max), .max = max, .arena = &s->run->scratch};
     for (size_t i = 0; i < group->user_count; i++) {
         char *address = ldap_teams_address(s, group->users[i]);
         if (address)
@@ -141,8 +182,7 @@ static void contacts_send_members(struct contacts_step *step,
     const Admin__LdapDirectory *directory = s->source.directory;
     const size_t left = group->user_count - s->member_position;
     const size_t count = MIN(left, READ_CONTACT_GROUP_STEP_MAX);
-    Store__ContactGroupChange *change =
-        ldap_contacts_change(directory, group->name, count, &s->run->scratch);
+    Store__ContactGroupChange *change = contacts_change_of(s, group, count);
     Store__ContactGroupOptions *options = change->options;
     /* An incomplete result says nothing about the size. */
     options->has_presence =
@@ -160,7 +200,9 @@ static void contacts_send_members(struct contacts_step *step,
     step->changed += change->n_joining;
     if (change->n_joining > 0 || !stored || stored->options->is_open != options->is_open ||
         stored->options->is_shared != options->is_shared ||
-        stored->options->has_presence != options->has_presence)
+        stored->options->has_presence != options->has_presence ||
+        strcmp(stored->options->name, options->name) != 0 ||
+        strcmp(stored->options->ldap_id, options->ldap_id) != 0)
         ldap_contacts_send(s->run, group->name, change);
 }
 
@@ -170,9 +212,9 @@ static bool contacts_sync_group(struct contacts_step *step,
 {
     struct ldap_sync *s = step->sync;
     const Admin__LdapDirectory *directory = s->source.directory;
-    const uint64_t id = contacts_id(directory, group->name);
+    const uint64_t id = group->contact_id;
     Store__ContactGroupRow *stored = NULL;
-    if (!group->is_team || strcmp(group->name, LDAP_TEAMS_PERSONAL) == 0 ||
+    if (!group->is_team || strcmp(group->contact_name, LDAP_TEAMS_PERSONAL) == 0 ||
         !(directory->enterprise_groups ||
           (directory->shared_contact_groups && group->user_count > 1)))
         return true;

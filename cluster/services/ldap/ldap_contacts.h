@@ -8,6 +8,7 @@
 #include "cluster/services/ldap/ldap_sync.h"
 
 /* Each call does one step, and returns true when the phase is complete. */
+bool ldap_contacts_identify(struct ldap_sync *s);
 bool ldap_contacts_apply(struct ldap_sync *s);
 bool ldap_contacts_remove(struct ldap_sync *s);
 

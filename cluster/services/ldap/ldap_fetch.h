@@ -23,7 +23,9 @@ struct ldap_fetch_group {
 
     /* For the caller, which may also replace the name. */
     bool is_team, is_shared;
-    const char *contact_name; /* of a team's group in contact lists */
+    const char *cn;           /* shortened as a team's name */
+    const char *contact_name; /* in contact lists */
+    uint64_t contact_id;
 
     /* Private. */
     struct ldap_fetch_link *members;

@@ -8,6 +8,8 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/directory/directory_user.h"
+#include "cluster/services/ldap/ldap_audit.h"
+#include "cluster/services/ldap/ldap_links.h"
 #include "cluster/services/ldap/ldap_teams.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/raft/command.h"
@@ -49,8 +51,52 @@ struct groups_step {
     struct hashmap leaving, joining;
     char *current[APPLY_TEAM_TEAMS_MAX]; /* teams of the current user */
     size_t current_count, teams_max;
+    struct strbuf joined, left; /* for the current user's audit record */
     uint32_t roster_max;
 };
+
+/* Until all nodes are upgraded, leaving would end the hold, so the user is given one first. */
+static void groups_keep_hold(struct ldap_sync *s, const char *team, char *address)
+{
+    const struct job_item item = {0, address, NULL};
+    Store__ArchivePolicy hold = STORE__ARCHIVE_POLICY__INIT;
+    Store__ArchivePolicySet set = STORE__ARCHIVE_POLICY_SET__INIT;
+
+    job_run_report(s->run, item, "warning",
+                   "leaves the team %s, and stays on hold until presencectl archive keep "
+                   "releases the user",
+                   team);
+    hold.kind = STORE__ARCHIVE_POLICY__KIND__HOLD;
+    set.policy = &hold;
+    set.users = &address;
+    set.n_users = 1;
+    if (!s->has_links)
+        job_run_send(s->run, item, STORE_COMMAND(ARCHIVE_POLICY_SET, archive_policy_set, &set));
+}
+
+static void groups_note_for_audit(struct groups_step *step, struct strbuf *list,
+                                  const char *name, char *address)
+{
+    const struct ldap_links_team *team = ldap_links_by_name(step->sync, name);
+
+    strbuf_printf(list, "%s%s", list->size ? ", " : "", name);
+    if (team && team->role[0])
+        strbuf_printf(list, " (role %s)", team->role);
+    if (team && team->is_held && list == &step->left) {
+        strbuf_add_text(list, " (the hold stays)");
+        groups_keep_hold(step->sync, name, address);
+    }
+}
+
+static void groups_audit_user(struct groups_step *step, const char *address)
+{
+    if (step->joined.size + step->left.size > 0)
+        ldap_audit_add(step->sync, "teams", address,
+                       (const char *[]){"joining", strbuf_span(&step->joined).ptr, "leaving",
+                                        strbuf_span(&step->left).ptr, NULL});
+    strbuf_clear(&step->joined);
+    strbuf_clear(&step->left);
+}
 
 static void groups_note_member(struct groups_step *step, struct hashmap *changes,
                                const char *team, char *address)
@@ -66,6 +112,8 @@ static void groups_note_member(struct groups_step *step, struct hashmap *changes
     }
     change->joining[changes == &step->joining ? change->n_joining++ : change->n_leaving++] =
         address;
+    groups_note_for_audit(step, changes == &step->joining ? &step->joined : &step->left, team,
+                          address);
 }
 
 static bool groups_note_current(struct span team, void *arg)
@@ -83,6 +131,24 @@ static bool groups_is_member(const struct ldap_fetch_user *entry, const char *te
             return true;
     }
     return false;
+}
+
+/* Whether only the groups of this directory can keep its users in the team. */
+static bool groups_decides(const struct ldap_sync *s, const char *name)
+{
+    const struct ldap_links_team *team = ldap_links_by_name(s, name);
+    if (team && team->is_own)
+        return s->source.directory->sync_groups;
+    return (team && team->is_foreign) || ldap_teams_has(&s->teams, name);
+}
+
+static bool groups_decides_any(const struct ldap_sync *s)
+{
+    void *team = NULL;
+    for (size_t at = 0; hashmap_next(&s->links.by_name, &at, NULL, &team);)
+        if (groups_decides(s, ((const struct ldap_links_team *)team)->name))
+            return true;
+    return hashmap_count(&s->teams) > 0;
 }
 
 static int groups_compare(const void *left, const void *right)
@@ -113,6 +179,15 @@ static void groups_join_teams(struct groups_step *step, const struct ldap_fetch_
             groups[count++] = group;
     }
     qsort(groups, count, sizeof(void *), groups_compare);
+    size_t unique = 0; /* several groups may be linked to one team */
+    for (size_t i = 0; i < count; i++) {
+        size_t k = 0;
+        while (k < MIN(unique, capacity) && groups[k]->name != groups[i]->name)
+            k++;
+        if (k == MIN(unique, capacity))
+            groups[unique++] = groups[i];
+    }
+    count = unique;
     for (size_t i = 0; i < count; i++)
         if (i < capacity)
             groups_note_member(step, &step->joining, groups[i]->name, address);
@@ -133,14 +208,32 @@ static void groups_sync_teams(struct groups_step *step, const struct ldap_fetch_
     (void)read_team_of(s->run->view, span_text(address), groups_note_current, step);
     size_t count = step->current_count;
     for (size_t i = 0; i < step->current_count && !s->fetch.is_incomplete; i++) {
-        if (groups_is_member(entry, step->current[i]) ||
-            !ldap_teams_has(&s->teams, step->current[i]))
+        if (groups_is_member(entry, step->current[i]) || !groups_decides(s, step->current[i]))
             continue;
         groups_note_member(step, &step->leaving, step->current[i], address);
         count--;
     }
     groups_join_teams(step, entry, address,
                       count < step->teams_max ? step->teams_max - count : 0);
+    groups_audit_user(step, address);
+}
+
+/* A user of another directory stays only in the teams that have a group there too. */
+static void groups_release_moved(struct groups_step *step, char *address)
+{
+    struct ldap_sync *s = step->sync;
+    Admin__EndUser *user = NULL;
+    step->current_count = 0;
+    if (directory_user_by_address(s->run->view, span_text(address), &s->run->scratch, &user) ==
+        1)
+        (void)read_team_of(s->run->view, span_text(address), groups_note_current, step);
+    for (size_t i = 0; i < step->current_count; i++) {
+        const struct ldap_links_team *team = ldap_links_by_name(s, step->current[i]);
+        if (team && groups_decides(s, team->name) &&
+            !ldap_links_has_directory(team, user->ldap_directory))
+            groups_note_member(step, &step->leaving, team->name, address);
+    }
+    groups_audit_user(step, address);
 }
 
 static void groups_send_teams(struct job_run *run, struct hashmap *changes)
@@ -296,7 +389,7 @@ static size_t groups_sync_roster(struct groups_step *step, const struct ldap_fet
 
 bool ldap_groups_apply(struct ldap_sync *s)
 {
-    if (hashmap_count(&s->teams) == 0 || s->run->job->dry_run)
+    if (s->run->job->dry_run || !groups_decides_any(s))
         return true;
     struct cluster_settings settings;
     cluster_settings_get(&settings, s->run->view);
@@ -306,10 +399,15 @@ bool ldap_groups_apply(struct ldap_sync *s)
                                .roster_max = settings.roster_max};
     size_t compared = 0;
     for (size_t n = 0;
-         n < GROUPS_STEP_USERS && s->position < s->fetch.user_count &&
+         n < GROUPS_STEP_USERS && (s->moved || s->position < s->fetch.user_count) &&
          compared < 10 * (size_t)LDAP_SYNC_STEP_USERS && !job_run_is_full(s->run) &&
          hashmap_count(&step.joining) + hashmap_count(&step.leaving) < GROUPS_STEP_TEAMS;
          n++) {
+        if (s->moved) {
+            groups_release_moved(&step, s->moved->item);
+            s->moved = s->moved->next;
+            continue;
+        }
         struct ldap_fetch_user *entry = s->fetch.users[s->position++];
         char *address = ldap_teams_address(s, entry);
         if (address)
@@ -320,5 +418,7 @@ bool ldap_groups_apply(struct ldap_sync *s)
     }
     groups_send_teams(s->run, &step.leaving); /* first, to free team slots */
     groups_send_teams(s->run, &step.joining);
-    return s->position == s->fetch.user_count;
+    strbuf_done(&step.joined);
+    strbuf_done(&step.left);
+    return !s->moved && s->position == s->fetch.user_count;
 }

@@ -2,9 +2,10 @@
 /* The phase of a sync that fills teams. Until ldap_contacts.h takes over, it also stores the
  * members of shared groups in each other's rosters.
  *
- * Only the directory's own users are changed, and only in teams and contact groups whose names
- * the directory has or had. A user who has left the directory keeps the teams, because they
- * decide how long the user's messages are retained. */
+ * Only the directory's own users are changed, and those whom it has just handed to another
+ * directory. They leave each synced team whose group they are not in, also that of another
+ * directory. A user whose entry is gone is disabled and keeps the teams, because they decide
+ * how long the user's messages are retained. */
 #pragma once
 
 #include "cluster/services/ldap/ldap_sync.h"

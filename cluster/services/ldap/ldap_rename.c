@@ -6,6 +6,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/ldap/ldap_audit.h"
 #include "cluster/services/ldap/ldap_values.h"
 #include "proto/auth/address.h"
 
@@ -189,7 +190,7 @@ static void change_leaver(struct ldap_sync *s, const struct ldap_rename_change *
     change_set_aside(s, former, user, change->new_address);
     user->ldap_missing = user->ldap_missing || !user->disabled;
     user->disabled = true;
-    Store__ObjectOp *op = job_run_edit(run, item, former, user);
+    Store__ObjectOp *op = ldap_audit_edit(s, item, NULL, former, user);
     if (op)
         op->rename->forward_s = 0;
 }
@@ -237,7 +238,7 @@ static bool change_entry_user(struct ldap_sync *s, struct ldap_rename_change *ch
         if (!directory_address_is_derived(user, user->address, &run->scratch) &&
             strcmp(user->address, former->address) != 0)
             user->directory_uri = sources.directory_uri;
-        (void)job_run_edit(run, item, former, user);
+        (void)ldap_audit_edit(s, item, change->entry, former, user);
     }
     return true;
 }
@@ -271,7 +272,8 @@ static bool change_break_cycle(struct ldap_sync *s)
         c->is_parked = true;
         c->address = change_spare_address(former, "renaming", &s->arena);
         change_set_aside(s, former, user, c->address);
-        (void)job_run_edit(run, (struct job_item){0, c->entry->dn, NULL}, former, user);
+        (void)ldap_audit_edit(s, (struct job_item){0, c->entry->dn, NULL}, c->entry, former,
+                              user);
         return true;
     }
     return false;

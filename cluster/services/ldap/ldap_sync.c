@@ -8,12 +8,15 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/ldap/ldap_contacts.h"
 #include "cluster/services/ldap/ldap_groups.h"
+#include "cluster/services/ldap/ldap_links.h"
 #include "cluster/services/ldap/ldap_photos.h"
 #include "cluster/services/ldap/ldap_rename.h"
 #include "cluster/services/ldap/ldap_sync_module.h"
 #include "cluster/services/ldap/ldap_teams.h"
 #include "cluster/services/ldap/ldap_users.h"
 #include "cluster/services/ldap/ldap_values.h"
+#include "replication/apply/user/apply_team.h"
+#include "replication/read/read_node.h"
 
 Admin__LdapSyncState *ldap_sync_state(const struct statedb_view *view,
                                       const Admin__LdapDirectory *directory,
@@ -41,6 +44,8 @@ static void sync_free(struct message *message)
     hashmap_done(&s->renames.wanted);
     hashmap_done(&s->renames.by_address);
     hashmap_done(&s->group_names);
+    hashmap_done(&s->links.by_name);
+    hashmap_done(&s->links.by_id);
     hashmap_done(&s->teams);
     hashmap_done(&s->contact_groups);
     hashmap_done(&s->contact_group_ids);
@@ -121,6 +126,8 @@ static bool sync_begin(struct ldap_sync *s)
         return sync_fail(s, "the directory has been removed");
     sync_reset_counts(run->job);
     job_run_set_cursor(run, "");
+    s->has_level_2 = read_node_has_level(run->view, 2);
+    s->has_links = read_node_has_level(run->view, APPLY_TEAM_LINK_LEVEL);
     s->fetch.source = &s->source;
     s->lookup.cancel = &s->fetch.cancel;
     s->lookup.source_count =
@@ -247,10 +254,15 @@ static const struct sync_phase {
     {ldap_rename_apply, NULL},
     {ldap_users_apply, NULL},
     {ldap_users_disable, "disabling users who have left"},
-    {ldap_teams_begin, "updating groups"},
+    {ldap_links_load, "updating groups"},
+    {ldap_teams_begin, NULL},
+    {ldap_links_rename, NULL},
+    {ldap_links_reload, NULL},
     {ldap_teams_name, NULL},
+    {ldap_links_reload, NULL},
     {ldap_teams_store, NULL},
     {ldap_groups_apply, NULL},
+    {ldap_contacts_identify, NULL},
     {ldap_contacts_apply, NULL},
     {ldap_contacts_remove, NULL},
     {sync_photos, "updating photos"},
@@ -272,6 +284,7 @@ static void sync_step(struct job_run *run)
         (void)sync_fail(s, "the directory has been removed");
         return;
     }
+    s->audit = audit_row_options(run->view);
     if (!sync_phases[s->phase].step(s))
         return;
     s->position = 0;

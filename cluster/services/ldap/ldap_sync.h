@@ -11,6 +11,7 @@
 #include "cluster/services/jobs/job_run.h"
 #include "cluster/services/ldap/ldap_fetch.h"
 #include "cluster/services/ldap/ldap_lookup.h"
+#include "cluster/services/object/audit_row.h"
 
 extern const struct job_type ldap_sync_type;
 
@@ -32,6 +33,13 @@ struct ldap_sync_renames {
     struct ldap_rename_change *pending, *blocked;
 };
 
+/* The state of ldap_links.h. */
+struct ldap_sync_links {
+    struct hashmap by_name, by_id;   /* struct ldap_links_team, by name and by LDAP ID */
+    struct ldap_fetch_link *merging; /* names of teams whose merge may need further steps */
+    bool is_changed, has_progress;
+};
+
 /* The state of ldap_photos.h. */
 struct ldap_sync_photos {
     struct ldap_image_batch batch;
@@ -50,11 +58,14 @@ struct ldap_sync {
     struct ldap_lookup lookup;
     bool is_fetching; /* or looking up */
     size_t phase, position;
+    struct audit_row_options audit;
+    uint64_t audited_us; /* the time of the last record */
 
     size_t active_count;             /* enabled users of the directory */
     struct ldap_fetch_link *missing; /* addresses of users whose entry is gone */
     size_t missing_count;
-    struct hashmap by_user_id; /* entries, for a relink */
+    struct ldap_fetch_link *moved; /* addresses of users who went to another directory */
+    struct hashmap by_user_id;     /* entries, for a relink */
 
     const char *domain;               /* the default one */
     struct hashmap names;             /* of all entries; see ldap_values.h */
@@ -63,9 +74,11 @@ struct ldap_sync {
     struct ldap_sync_photos photos;
 
     bool has_level_2; /* all nodes accept long team names and many teams */
+    bool has_links;   /* all nodes know the links of teams */
+    struct ldap_sync_links links;
     size_t team_count;
     struct hashmap group_names;           /* see ldap_teams.h */
-    struct hashmap teams, contact_groups; /* names that this directory manages, by digest */
+    struct hashmap teams, contact_groups; /* names that it manages without links, by digest */
     bool stores_groups_once;              /* ldap_contacts.h fills the contact lists */
     struct hashmap contact_group_ids;     /* that it has stored in this sync */
     size_t member_position;               /* in the group at `position` */

@@ -5,6 +5,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
 #include "cluster/services/jobs/job_api.h"
 #include "cluster/services/ldap/ldap_migration.h"
 #include "cluster/services/ldap/ldap_schedule.h"
@@ -13,6 +14,7 @@
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
+enum { SYNC_TAKE_OVER_MAX = 1000 };
 enum { SYNC_FUTURE_US = 60000000 }; /* beyond any difference between good clocks */
 
 static char *sync_lock(const Admin__LdapDirectory *directory, bool is_dry_run,
@@ -45,6 +47,8 @@ static const char *sync_stage(struct object_batch *batch, const struct statedb_v
     job->checkpoint->directory_uuid = directory->uuid;
     job->checkpoint->confirm_disable = ask->confirm_disable;
     job->checkpoint->relink = ask->relink;
+    job->checkpoint->take_over = ask->take_over;
+    job->checkpoint->n_take_over = ask->n_take_over;
     (void)job_store_put(batch, job);
     if (!ask->dry_run) {
         Admin__LdapSyncState *state = ldap_sync_state(view, directory, &batch->arena);
@@ -53,6 +57,26 @@ static const char *sync_stage(struct object_batch *batch, const struct statedb_v
         (void)object_batch_put(batch, &kinds_ldap_sync_state, state, OBJECT_BATCH_PUT);
     }
     return job->name;
+}
+
+/* Replaces the names in take_over with IM addresses. On error, fails the call. */
+static bool sync_resolve_users(struct rpc_call *call, Admin__LdapSyncRequest *ask)
+{
+    char *const *names = ask->take_over;
+    if (ask->n_take_over > SYNC_TAKE_OVER_MAX) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "--take-over '*' means all users",
+                      "a sync takes over at most %d named users", (int)SYNC_TAKE_OVER_MAX);
+        return false;
+    }
+    ask->take_over = arena_zeroed(&call->arena, (ask->n_take_over + 1) * sizeof(char *));
+    for (size_t i = 0; i < ask->n_take_over; i++) {
+        ask->take_over[i] = strcmp(names[i], "*") == 0
+                                ? names[i]
+                                : UNCONST(directory_account_existing(call, names[i]));
+        if (!ask->take_over[i])
+            return false;
+    }
+    return true;
 }
 
 void ldap_sync_api_sync(struct rpc_call *call, const ProtobufCMessage *request)
@@ -81,7 +105,10 @@ void ldap_sync_api_sync(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     }
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    job_api_submit(call, &batch, sync_stage(&batch, view, directory, ask, call->caller.name));
+    Admin__LdapSyncRequest order = *ask;
+    if (sync_resolve_users(call, &order))
+        job_api_submit(call, &batch,
+                       sync_stage(&batch, view, directory, &order, call->caller.name));
 }
 
 static const Admin__LdapDirectory *sync_directory_of(struct rpc_call *call)

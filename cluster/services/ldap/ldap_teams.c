@@ -8,8 +8,8 @@
 #include "base/util/utf8.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/ldap/ldap_dn.h"
+#include "cluster/services/ldap/ldap_links.h"
 #include "replication/apply/user/apply_team.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_team.h"
 
 enum {
@@ -22,7 +22,8 @@ enum {
 
 /* The groups with one cn. */
 struct teams_rivals {
-    struct ldap_fetch_link *groups; /* in the order of the result */
+    struct ldap_fetch_link *groups; /* those without a link, in the order of the result */
+    size_t count;                   /* of all */
     struct ldap_fetch_link **tail;
     const struct ldap_fetch_group *owner; /* of the plain name; NULL: none */
     bool is_decided;
@@ -110,6 +111,13 @@ bool ldap_teams_store(struct ldap_sync *s)
     struct job_run *run = s->run;
     if (!s->source.directory->sync_groups || run->job->dry_run)
         return true;
+    /* A link may have been refused, or the team renamed meanwhile. */
+    for (size_t i = 0; s->has_links && i < s->fetch.group_count; i++) {
+        struct ldap_fetch_group *group = s->fetch.groups[i];
+        const struct ldap_links_team *team = ldap_links_by_group(s, group);
+        group->is_team = group->is_team && team;
+        group->name = team ? team->name : group->name;
+    }
     Admin__LdapSyncState *state = teams_state(s);
     if (!state)
         return true;
@@ -125,7 +133,7 @@ void ldap_teams_record(struct ldap_sync *s, Admin__LdapSyncState *state)
     if (!s->source.directory->sync_groups)
         return;
     for (size_t i = 0; i < s->fetch.group_count; i++) {
-        if (s->fetch.groups[i]->is_team)
+        if (s->fetch.groups[i]->is_team && !s->has_links)
             teams_add(&teams, s->fetch.groups[i]->name);
         if (s->fetch.groups[i]->is_shared)
             teams_add(&shared, s->fetch.groups[i]->name);
@@ -203,17 +211,22 @@ static bool teams_count_match(struct span team, void *arg)
     return true;
 }
 
+static bool teams_has_user(struct ldap_sync *s, const char *team, struct ldap_fetch_user *entry)
+{
+    struct teams_probe probe = {.team = span_text(team)};
+    const char *address = ldap_teams_address(s, entry);
+    if (address)
+        (void)read_team_of(s->run->view, span_text(address), teams_count_match, &probe);
+    return probe.count > 0;
+}
+
 /* The share, in percent, of some of the group's members that are in the team of its cn. */
 static size_t teams_share(struct ldap_sync *s, const struct ldap_fetch_group *group)
 {
-    struct teams_probe probe = {.team = teams_plain_name(group)};
-    size_t n = 0;
-    for (; n < group->user_count && n < TEAMS_SAMPLE; n++) {
-        const char *address = ldap_teams_address(s, group->users[n]);
-        if (address)
-            (void)read_team_of(s->run->view, span_text(address), teams_count_match, &probe);
-    }
-    return n ? 100 * probe.count / n : 0;
+    size_t n = 0, count = 0;
+    for (; n < group->user_count && n < TEAMS_SAMPLE; n++)
+        count += teams_has_user(s, group->cn, group->users[n]);
+    return n ? 100 * count / n : 0;
 }
 
 /* The plain name goes to the only group that has no qualified name yet. Of several, it goes to
@@ -236,10 +249,8 @@ static void teams_decide(struct ldap_sync *s, struct teams_rivals *rivals)
 
 bool ldap_teams_begin(struct ldap_sync *s)
 {
-    struct job_run *run = s->run;
     if (!s->source.directory->sync_groups)
         return true;
-    s->has_level_2 = read_node_has_level(run->view, 2);
     Admin__LdapSyncState *state = teams_state(s);
     if (state) {
         teams_load(&s->arena, TEAMS_LIST(state, teams, team_digests), &s->teams);
@@ -248,6 +259,7 @@ bool ldap_teams_begin(struct ldap_sync *s)
     s->stores_groups_once = s->has_level_2 && hashmap_count(&s->contact_groups) == 0;
     for (size_t i = 0; i < s->fetch.group_count; i++) {
         struct ldap_fetch_group *group = s->fetch.groups[i];
+        group->cn = arena_text(&s->arena, teams_plain_name(group));
         if (group->user_count == 0 || !group->name[0])
             continue;
         struct teams_rivals *rivals = hashmap_find(&s->group_names, teams_plain_name(group));
@@ -256,11 +268,56 @@ bool ldap_teams_begin(struct ldap_sync *s)
             rivals->tail = &rivals->groups;
             (void)hashmap_set(&s->group_names, teams_plain_name(group), rivals);
         }
+        rivals->count++;
+        if (ldap_links_by_group(s, group))
+            continue;
         *rivals->tail = arena_zeroed(&s->arena, sizeof(struct ldap_fetch_link));
         (*rivals->tail)->item = group;
         rivals->tail = &(*rivals->tail)->next;
     }
     return true;
+}
+
+/* Whether no team has the name, or one that this directory filled before there were links, and
+ * that has a member of the group. */
+static bool teams_is_available(struct ldap_sync *s, const struct ldap_fetch_group *group,
+                               const char *name)
+{
+    const struct ldap_links_team *team = ldap_links_by_name(s, name);
+    if (!team)
+        return true;
+    if (team->is_own || !ldap_teams_has(&s->teams, name))
+        return false;
+    bool has_member = team->user_count == 0;
+    for (size_t i = 0; !has_member && i < group->user_count; i++)
+        has_member = teams_has_user(s, name, group->users[i]);
+    if (has_member && team->is_foreign)
+        job_run_report(s->run, (struct job_item){0, group->dn, NULL}, "warning",
+                       "shares the team %s with a group of the directory %s, as before; "
+                       "presencectl team unlink separates them",
+                       name, team->links[0].directory);
+    return has_member;
+}
+
+/* The name, or another one if it is another team's. */
+static const char *teams_avoid_conflict(struct ldap_sync *s,
+                                        const struct ldap_fetch_group *group, const char *name)
+{
+    if (!s->has_links || teams_is_available(s, group, name))
+        return name;
+    const struct ldap_links_team *other = ldap_links_by_name(s, name);
+    const char *own = teams_qualified_name(s, group);
+    if (!teams_is_available(s, group, own))
+        own = ldap_links_spare_name(s, group, group->cn);
+    const char *owner =
+        other->is_own ? "belongs to another group of this directory" : "is a local team";
+    const bool is_foreign = other->link_count > 0 && !other->is_own;
+    job_run_report(
+        s->run, (struct job_item){0, group->dn, NULL}, "warning",
+        "%s %s%s, so this group's team is named %s; presencectl team link merges them", name,
+        is_foreign ? "belongs to a group of the directory " : owner,
+        is_foreign ? other->links[0].directory : "", own);
+    return own;
 }
 
 /* Replaces the group's name with its team's. False if the group is reported and skipped. */
@@ -286,8 +343,8 @@ static bool teams_choose_name(struct ldap_sync *s, struct ldap_fetch_group *grou
         return false;
     }
     const bool is_cut = group->name[plain.size] != '\0';
-    group->name = arena_text(
-        &s->arena, rivals->owner == group ? plain : span_text(teams_qualified_name(s, group)));
+    const char *name = rivals->owner == group ? group->cn : teams_qualified_name(s, group);
+    group->name = arena_text(&s->arena, span_text(teams_avoid_conflict(s, group, name)));
     if (rivals->owner != group) {
         struct teams_rivals *taken = arena_zeroed(&s->arena, sizeof(*taken));
         taken->owner = group;
@@ -305,19 +362,31 @@ static bool teams_choose_name(struct ldap_sync *s, struct ldap_fetch_group *grou
 
 static void teams_classify(struct ldap_sync *s, struct ldap_fetch_group *group)
 {
-    if (group->user_count == 0 || !teams_choose_name(s, group))
+    const struct ldap_links_team *team = ldap_links_by_group(s, group);
+    if (team)
+        group->name = team->name;
+    else if (group->user_count == 0 || (s->has_links && !group->id) ||
+             !teams_choose_name(s, group))
         return;
+    if (s->has_links)
+        ldap_links_put(s, group, group->name);
+    else
+        teams_add(&s->teams, group->name);
+    if (group->user_count == 0)
+        return;
+    const struct teams_rivals *rivals = hashmap_find(&s->group_names, span_text(group->cn));
+    group->contact_name =
+        s->has_links && rivals && rivals->count == 1 ? group->cn : group->name;
     group->is_team = true;
     s->team_count++;
-    teams_add(&s->teams, group->name);
     if (s->run->job->dry_run)
         job_run_report(s->run, (struct job_item){0, group->name, NULL}, "team", "%zu members",
                        group->user_count);
     if (!s->source.directory->shared_contact_groups ||
-        (s->stores_groups_once && strcmp(group->name, LDAP_TEAMS_PERSONAL) != 0))
+        (s->stores_groups_once && strcmp(group->contact_name, LDAP_TEAMS_PERSONAL) != 0))
         return;
-    group->is_shared =
-        group->user_count <= TEAMS_SHARED_MAX && strcmp(group->name, LDAP_TEAMS_PERSONAL) != 0;
+    group->is_shared = group->user_count <= TEAMS_SHARED_MAX &&
+                       strcmp(group->contact_name, LDAP_TEAMS_PERSONAL) != 0;
     if (group->is_shared)
         teams_add(&s->contact_groups, group->name);
     else

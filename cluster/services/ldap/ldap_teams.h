@@ -3,7 +3,9 @@
  *
  * A team is named after its group's cn. Groups that share a cn get their place in the directory
  * appended, as "Managers (Sales)". A team carries an archive policy, so a group keeps the name
- * that it has when another one with its cn appears or disappears. Admin loop only. */
+ * that it has when another one with its cn appears or disappears. Once teams have links
+ * (ldap_links.h), only a group without a team is named here, and the remembered names serve to
+ * link the teams of earlier syncs. Admin loop only. */
 #pragma once
 
 #include "cluster/services/ldap/ldap_sync.h"

@@ -6,8 +6,10 @@
 #include "base/util/err.h"
 #include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_user.h"
+#include "cluster/services/ldap/ldap_audit.h"
 #include "cluster/services/ldap/ldap_photos.h"
 #include "cluster/services/ldap/ldap_rename.h"
+#include "cluster/services/ldap/ldap_takeover.h"
 #include "cluster/services/ldap/ldap_values.h"
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/object_rules.h"
@@ -116,9 +118,14 @@ bool ldap_users_disable(struct ldap_sync *s)
         user->ldap_expired = !directory && ldap_users_is_expired(s, user);
         uint32_t *counter =
             directory || former->disabled ? &run->job->updated : &run->job->disabled;
-        (void)job_run_edit(run, (struct job_item){0, user->name, counter}, former, user);
-        if (!directory)
+        (void)ldap_audit_edit(s, (struct job_item){0, user->name, counter}, NULL, former, user);
+        if (directory) {
+            struct ldap_fetch_link *link = arena_zeroed(&s->arena, sizeof(*link));
+            *link = (struct ldap_fetch_link){s->moved, s->missing->item};
+            s->moved = link;
+        } else {
             ldap_photos_remove(s, former);
+        }
     }
     return !s->missing;
 }
@@ -190,10 +197,12 @@ static bool ldap_users_match(struct ldap_sync *s, const struct ldap_fetch_user *
                        user->ldap_directory);
         return false;
     }
-    /* A local user becomes an LDAP user. A synced user is not reassigned to another person. */
+    if (!user->ldap_id[0])
+        return ldap_takeover_is_allowed(s, entry, user);
+    /* A synced user is not reassigned to another person. */
     const bool may_relink = run->job->checkpoint->relink &&
                             (!ldap_users_is_ours(s, user) || ldap_users_is_missing(s, user));
-    if (is_same_entry || !user->ldap_id[0] || may_relink)
+    if (is_same_entry || may_relink)
         return true;
     job_run_report(
         run, item, "error",
@@ -282,7 +291,7 @@ static void ldap_users_apply_entry(struct ldap_sync *s, const struct ldap_fetch_
         ++*(was_created ? &job->created : &job->updated);
         return;
     }
-    (void)job_run_edit(run, item, former, user);
+    (void)ldap_audit_edit(s, item, entry, former, user);
 }
 
 bool ldap_users_apply(struct ldap_sync *s)

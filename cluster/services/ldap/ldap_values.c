@@ -7,6 +7,7 @@
 #include "base/util/utf8.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_name.h"
+#include "cluster/services/ldap/ldap_audit.h"
 #include "proto/rpc/object/object_rules.h"
 
 /* What the sync knows about one name. */
@@ -146,7 +147,7 @@ bool ldap_values_release_names(struct ldap_sync *s)
         for (size_t i = LDAP_SCHEMA_MAIL; i <= LDAP_SCHEMA_UPN; i++)
             if (release->fields >> i & 1U)
                 object_value_clear(user, ldap_schema_field(i));
-        (void)job_run_edit(run, (struct job_item){0, user->name, NULL}, former, user);
+        (void)ldap_audit_edit(s, (struct job_item){0, user->name, NULL}, NULL, former, user);
     }
     return !s->releases;
 }

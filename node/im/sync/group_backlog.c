@@ -275,7 +275,7 @@ static bool backlog_needs_few_members(const struct backlog_change *c)
     struct im_worker *w = c->worker;
     Store__ContactGroupRow *row = NULL;
 
-    if (c->event->affects_presence)
+    if (c->event->affects_presence || c->names_all_viewers)
         return false;
     for (size_t i = 0; i < c->event->n_viewers; i++) {
         const struct user *u = user_find(w, span_text(c->event->viewers[i]));

@@ -116,7 +116,9 @@ static void room_team_follow_users(struct apply *a, char *const *users, size_t c
     }
 }
 
-static void room_team_leave_rooms(struct apply *a, const char *team)
+/* In each room of `team`, adds a team and removes one, which may be NULL. */
+static void room_team_replace(struct apply *a, const char *team, const char *added,
+                              const char *removed)
 {
     const struct apply_list rows = room_team_rooms(a, team, SIZE_MAX);
 
@@ -124,7 +126,12 @@ static void room_team_leave_rooms(struct apply *a, const char *team)
         struct apply_room_row room;
         if (!apply_room_row_find(a, span_from(keyspace_text_at(rows.rows[i].key, 1), 1), &room))
             continue;
-        apply_room_row_set_team(a, &room, team, false);
+        if (added && !removed && room_team_is_among(added, room.row->teams, room.row->n_teams))
+            continue;
+        if (added)
+            apply_room_row_set_team(a, &room, added, true);
+        if (removed)
+            apply_room_row_set_team(a, &room, removed, false);
         room_team_refresh_all(a, &room);
         apply_occupant_settle(a, &room);
     }
@@ -133,13 +140,17 @@ static void room_team_leave_rooms(struct apply *a, const char *team)
 void apply_room_team_change_team(struct apply *a, const Store__TeamChange *c)
 {
     apply_team_change(a, c);
-    if (a->result->outcome != STORE__RESULT__OUTCOME__DONE ||
-        room_team_rooms(a, c->team, 1).count == 0)
+    if (a->result->outcome != STORE__RESULT__OUTCOME__DONE)
         return;
     if (c->is_removed) {
-        room_team_leave_rooms(a, c->team);
-        return;
+        room_team_replace(a, c->team, NULL, c->team);
+    } else if (c->merged_into[0] && a->result->has_more) {
+        room_team_replace(a, c->team, c->merged_into, NULL);
+    } else if (c->merged_into[0]) {
+        room_team_replace(a, c->team, c->merged_into, c->team);
+        room_team_replace(a, c->merged_into, NULL, NULL); /* for the users who came */
+    } else if (room_team_rooms(a, c->team, 1).count > 0) {
+        room_team_follow_users(a, c->joining, c->n_joining);
+        room_team_follow_users(a, c->leaving, c->n_leaving);
     }
-    room_team_follow_users(a, c->joining, c->n_joining);
-    room_team_follow_users(a, c->leaving, c->n_leaving);
 }

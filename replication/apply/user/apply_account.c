@@ -3,6 +3,7 @@
 
 #include "replication/apply/apply.h"
 #include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/user/apply_team.h"
 
 enum {
     NOTE_ROLE_MAX = 32, /* bytes */
@@ -72,9 +73,15 @@ void apply_account_user(struct apply *a, const Store__UserUpdate *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
+    if (c->role && !c->role->role[0] && row->is_team_role) {
+        apply_refuse(a, "team-role");
+        return;
+    }
     if (c->role) {
         row->role = c->role->role;
+        row->is_team_role = false;
         apply_user_put(a, user, row);
+        apply_team_set_user_role(a, user);
     }
     if (!c->person)
         return;

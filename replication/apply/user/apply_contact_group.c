@@ -194,7 +194,8 @@ static bool group_is_good(const Store__ContactGroupChange *c)
     if (!c->id || c->n_joining > READ_CONTACT_GROUP_STEP_MAX ||
         c->n_leaving > READ_CONTACT_GROUP_STEP_MAX ||
         (options && (!options->name[0] || strlen(options->name) > GROUP_TEXT_MAX ||
-                     strlen(options->directory) > GROUP_TEXT_MAX)))
+                     strlen(options->directory) > GROUP_TEXT_MAX ||
+                     strlen(options->ldap_id) > GROUP_TEXT_MAX)))
         return false;
     for (size_t i = 0; i < c->n_joining; i++)
         if (!apply_is_bare(span_text(c->joining[i]->user)) ||
@@ -218,6 +219,20 @@ static void group_renew_members(struct group *g, const Store__ContactGroupOption
     }
 }
 
+/* The name is in every item that the group supplies. */
+static void group_rename(struct group *g, char *name)
+{
+    struct apply *a = g->a;
+
+    read_contact_group_name_key(&a->key, span_text(g->row->options->name), g->id);
+    apply_delete(a, KEYSPACE_MENTIONS);
+    read_contact_group_name_key(&a->key, span_text(name), g->id);
+    apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    g->row->options->name = name;
+    g->row->roster_index = a->index;
+    group_note(a, &g->viewers, SPAN(READ_CONTACT_GROUP_ALL_VIEWERS));
+}
+
 /* Reads and writes no row of a watcher, because their number has no limit. The group's version
  * is part of theirs. */
 static void group_set_options(struct group *g, const Store__ContactGroupOptions *wanted)
@@ -225,11 +240,15 @@ static void group_set_options(struct group *g, const Store__ContactGroupOptions 
     const Store__ContactGroupOptions *former = g->row->options;
     Store__ContactGroupOptions *options = arena_zeroed(g->a->arena, sizeof(*options));
 
-    *options = *former; /* the ID stands for the name and the directory */
+    *options = *former; /* without an LDAP ID, the ID stands for the name and the directory */
     options->is_shared = wanted->is_shared;
     options->is_open = wanted->is_open;
     options->has_presence = wanted->has_presence;
     g->row->options = options;
+    if (wanted->ldap_id[0])
+        options->ldap_id = wanted->ldap_id;
+    if (wanted->ldap_id[0] && strcmp(wanted->name, former->name) != 0)
+        group_rename(g, wanted->name);
     if (options->is_shared == former->is_shared &&
         options->has_presence == former->has_presence)
         return;

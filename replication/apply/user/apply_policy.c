@@ -74,6 +74,15 @@ void apply_policy_set(struct apply *a, const Store__ArchivePolicySet *c)
     }
 }
 
+void apply_policy_hold(struct apply *a, struct span user)
+{
+    Store__ArchivePolicy *hold = arena_zeroed(a->arena, sizeof(*hold));
+
+    store__archive_policy__init(hold);
+    hold->kind = STORE__ARCHIVE_POLICY__KIND__HOLD;
+    policy_store(a, user, hold);
+}
+
 void apply_policy_mark(struct apply *a, struct span user)
 {
     static const Store__ArchivePolicy standard = STORE__ARCHIVE_POLICY__INIT;

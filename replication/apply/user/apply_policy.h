@@ -14,6 +14,9 @@ struct apply;
 
 void apply_policy_set(struct apply *a, const Store__ArchivePolicySet *c);
 
+/* Gives the user a hold of their own. */
+void apply_policy_hold(struct apply *a, struct span user);
+
 /* Marks the user as a possible exception, so that retention checks the user's policy. */
 void apply_policy_mark(struct apply *a, struct span user);
 

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/user/apply_team.h"
 
+#include <strings.h>
+
+#include "proto/rpc/rpc_table.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/user/apply_policy.h"
@@ -30,6 +33,32 @@ static size_t team_place(const Store__CountersRow *counters, const char *team)
     return i;
 }
 
+void apply_team_set_user_role(struct apply *a, struct span user)
+{
+    Store__UserRow *account = apply_user(a, user);
+    const Store__CountersRow *counters = apply_counters(a, user);
+    char *role = apply_text(a, SPAN(""));
+
+    if (!account || (account->role[0] && !account->is_team_role))
+        return;
+    for (size_t i = 0; i < counters->n_teams; i++) {
+        const Store__TeamRow *team = apply_team(a, counters->teams[i]);
+        if (team &&
+            rpc_table_role_parse(span_text(team->role)) > rpc_table_role_parse(span_text(role)))
+            role = team->role;
+    }
+    if (strcmp(role, account->role) == 0)
+        return;
+    account->role = role;
+    account->is_team_role = role[0] != '\0';
+    apply_user_put(a, user, account);
+}
+
+static bool team_is_held(const Store__TeamRow *row)
+{
+    return row->archive && row->archive->kind == STORE__ARCHIVE_POLICY__KIND__HOLD;
+}
+
 static void team_join(struct apply *a, const char *team, struct span user, Store__TeamRow *row)
 {
     Store__CountersRow *counters = apply_counters(a, user);
@@ -50,18 +79,30 @@ static void team_join(struct apply *a, const char *team, struct span user, Store
     row->user_count++;
 }
 
-static void team_leave(struct apply *a, const char *team, struct span user, Store__TeamRow *row)
+/* Returns whether the user was a member. */
+static bool team_drop(struct apply *a, const char *team, struct span user, Store__TeamRow *row)
 {
     Store__CountersRow *counters = apply_counters(a, user);
     const size_t place = team_place(counters, team);
 
     if (place == counters->n_teams)
-        return;
+        return false;
     counters->teams[place] = counters->teams[--counters->n_teams];
     apply_counters_put(a, user, counters);
     keyspace_mention(&a->key, a->group, span_text(team), KEYSPACE_MENTION_TEAM, user);
     apply_delete(a, KEYSPACE_MENTIONS);
     row->user_count--;
+    return true;
+}
+
+static void team_leave(struct apply *a, const char *team, struct span user, Store__TeamRow *row)
+{
+    if (!team_drop(a, team, user, row))
+        return;
+    if (team_is_held(row) && apply_has_level(a, APPLY_TEAM_LINK_LEVEL))
+        apply_policy_hold(a, user);
+    if (row->role[0])
+        apply_team_set_user_role(a, user);
 }
 
 void apply_team_forget(struct apply *a, struct span user)
@@ -71,7 +112,7 @@ void apply_team_forget(struct apply *a, struct span user)
         Store__TeamRow *row = apply_team(a, team);
         if (!row)
             return; /* read error: the batch is abandoned */
-        team_leave(a, team, user, row);
+        (void)team_drop(a, team, user, row);
         apply_team_put(a, team, row);
     }
 }
@@ -111,21 +152,22 @@ static bool team_can_change(struct apply *a, const Store__TeamChange *c)
     return true;
 }
 
-/* Removes one batch of members. The requester repeats the command while has_more is set. */
-static void team_remove(struct apply *a, const char *team)
+static struct apply_list team_members(struct apply *a, const char *team, size_t max)
 {
-    Store__TeamRow *row = apply_team(a, team);
-
-    if (!row) {
-        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
-        return;
-    }
     keyspace_text(&a->key, a->group, span_text(team));
     strbuf_add_byte(&a->key, KEYSPACE_MENTION_TEAM);
-    const struct apply_list users = apply_list_prefix(a, KEYSPACE_MENTIONS, TEAM_USERS_MAX);
+    const struct apply_list users = apply_list_prefix(a, KEYSPACE_MENTIONS, max);
     for (size_t i = 0; i < users.count; i++)
-        team_leave(a, team, span_from(keyspace_text_at(users.rows[i].key, 1), 1), row);
-    a->result->has_more = users.count == TEAM_USERS_MAX;
+        users.rows[i].key = span_from(keyspace_text_at(users.rows[i].key, 1), 1);
+    return users;
+}
+
+/* Ends a step that has taken this many members out of a team, and deletes it after the last.
+ * The requester repeats the command while has_more is set. */
+static void team_end_step(struct apply *a, const char *team, const Store__TeamRow *row,
+                          size_t count)
+{
+    a->result->has_more = count == TEAM_USERS_MAX;
     if (a->result->has_more) {
         apply_team_put(a, team, row);
         return;
@@ -133,6 +175,138 @@ static void team_remove(struct apply *a, const char *team)
     apply_holds_changed(a, row->archive, NULL, false);
     keyspace_team(&a->key, a->group, span_text(team));
     apply_delete(a, KEYSPACE_CLUSTER);
+}
+
+static void team_remove(struct apply *a, const char *team, Store__TeamRow *row)
+{
+    const struct apply_list users = team_members(a, team, TEAM_USERS_MAX);
+
+    for (size_t i = 0; i < users.count; i++)
+        team_leave(a, team, users.rows[i].key, row);
+    team_end_step(a, team, row, users.count);
+}
+
+static void team_change_members(struct apply *a, const Store__TeamChange *c,
+                                Store__TeamRow *row)
+{
+    if (!team_can_change(a, c))
+        return;
+    for (size_t i = 0; i < c->n_joining; i++) {
+        team_join(a, c->team, span_text(c->joining[i]), row);
+        if (row->role[0])
+            apply_team_set_user_role(a, span_text(c->joining[i]));
+    }
+    for (size_t i = 0; i < c->n_leaving; i++)
+        team_leave(a, c->team, span_text(c->leaving[i]), row);
+    apply_team_put(a, c->team, row);
+}
+
+static void team_set_role(struct apply *a, const Store__TeamChange *c, Store__TeamRow *row)
+{
+    const struct apply_list users = team_members(a, c->team, SIZE_MAX);
+
+    if (c->role->role[0] && rpc_table_role_parse(span_text(c->role->role)) < RPC_ROLE_VIEWER) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    row->role = c->role->role;
+    apply_team_put(a, c->team, row);
+    for (size_t i = 0; i < users.count; i++)
+        apply_team_set_user_role(a, users.rows[i].key);
+}
+
+/* ---- LDAP groups ------------------------------------------------------------------------ */
+
+/* Removes the links that agree with the pattern in the directory and ID that it has. */
+static void team_unlink(Store__TeamRow *row, const Store__TeamLink *pattern)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < row->n_links; i++) {
+        Store__TeamLink *link = row->links[i];
+        if ((pattern->directory[0] && strcasecmp(link->directory, pattern->directory) != 0) ||
+            (pattern->ldap_id[0] && strcmp(link->ldap_id, pattern->ldap_id) != 0))
+            row->links[count++] = link;
+    }
+    row->n_links = count;
+}
+
+static bool team_link(struct apply *a, Store__TeamRow *row, Store__TeamLink *link)
+{
+    if (!team_is_name(a, span_text(link->directory)) ||
+        !team_is_name(a, span_text(link->ldap_id)) || strlen(link->cn) > APPLY_TEAM_NAME_MAX) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return false;
+    }
+    team_unlink(row, link);
+    if (row->n_links == APPLY_TEAM_LINKS_MAX) {
+        apply_refuse(a, "too-many-groups");
+        return false;
+    }
+    Store__TeamLink **links = arena_zeroed(a->arena, (row->n_links + 1) * sizeof(void *));
+    if (row->n_links)
+        memcpy(links, row->links, row->n_links * sizeof(void *));
+    links[row->n_links++] = link;
+    row->links = links;
+    return true;
+}
+
+/* The row of the team that `row` is merged into, with the links of both; NULL after an error.
+ */
+static Store__TeamRow *team_merge_target(struct apply *a, const Store__TeamChange *c,
+                                         const Store__TeamRow *row)
+{
+    const bool has_begun = strcmp(row->merged_into, c->merged_into) == 0;
+
+    if (!team_is_name(a, span_text(c->merged_into)) || strcmp(c->team, c->merged_into) == 0) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return NULL;
+    }
+    Store__TeamRow *target = apply_team(a, c->merged_into);
+    if (target && c->is_new && !has_begun) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
+        return NULL;
+    }
+    if (!has_begun && (row->merged_into[0] || (target && target->merged_into[0]))) {
+        apply_refuse(a, "being-merged");
+        return NULL;
+    }
+    const bool is_created = !target;
+    if (is_created) {
+        target = arena_zeroed(a->arena, sizeof(*target));
+        store__team_row__init(target);
+        target->archive = row->archive;
+        target->role = row->role;
+    }
+    for (size_t i = 0; i < row->n_links; i++)
+        if (!team_link(a, target, row->links[i]))
+            return NULL;
+    if (is_created)
+        apply_holds_changed(a, NULL, target->archive, false);
+    return target;
+}
+
+static void team_merge(struct apply *a, const Store__TeamChange *c, Store__TeamRow *row)
+{
+    Store__TeamRow *target = team_merge_target(a, c, row);
+
+    if (!target)
+        return;
+    apply_team_put(a, c->merged_into, target); /* the users' roles are read from it */
+    const struct apply_list users = team_members(a, c->team, TEAM_USERS_MAX);
+    for (size_t i = 0; i < users.count; i++) {
+        const struct span user = users.rows[i].key;
+        (void)team_drop(a, c->team, user, row);
+        team_join(a, c->merged_into, user, target);
+        if (team_is_held(row) && !team_is_held(target))
+            apply_policy_hold(a, user);
+        if (strcmp(row->role, target->role) != 0)
+            apply_team_set_user_role(a, user);
+    }
+    apply_team_put(a, c->merged_into, target);
+    row->n_links = 0;
+    row->merged_into = c->merged_into;
+    team_end_step(a, c->team, row, users.count);
 }
 
 void apply_team_change(struct apply *a, const Store__TeamChange *c)
@@ -144,18 +318,26 @@ void apply_team_change(struct apply *a, const Store__TeamChange *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    if (c->is_removed) {
-        team_remove(a, c->team);
-        return;
-    }
-    if (!team_can_change(a, c))
-        return;
     Store__TeamRow *row = apply_team(a, c->team);
-    if (!row)
-        row = &fresh;
-    for (size_t i = 0; i < c->n_joining; i++)
-        team_join(a, c->team, span_text(c->joining[i]), row);
-    for (size_t i = 0; i < c->n_leaving; i++)
-        team_leave(a, c->team, span_text(c->leaving[i]), row);
-    apply_team_put(a, c->team, row);
+    if (!c->is_removed && !c->merged_into[0] && !c->link && !c->unlink && !c->role) {
+        team_change_members(a, c, row ? row : &fresh);
+    } else if (c->link && c->is_new) {
+        if (row)
+            apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
+        else if (team_link(a, &fresh, c->link))
+            apply_team_put(a, c->team, &fresh);
+    } else if (!row) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+    } else if (c->is_removed) {
+        team_remove(a, c->team, row);
+    } else if (c->merged_into[0]) {
+        team_merge(a, c, row);
+    } else if (c->role) {
+        team_set_role(a, c, row);
+    } else {
+        if (c->unlink)
+            team_unlink(row, c->unlink);
+        if (!c->link || team_link(a, row, c->link))
+            apply_team_put(a, c->team, row);
+    }
 }

@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Teams: sets of users who share a policy. A user's teams are listed in the counters row, which
- * every message reads anyway; the team's attributes are in its own row. */
+ * every message reads anyway; the team's attributes are in its own row.
+ *
+ * From APPLY_TEAM_LINK_LEVEL on, a team names the LDAP groups that fill it and can give its
+ * users a role, and a user who leaves a team on hold gets a hold of their own. A rename is a
+ * merge into a new team, in steps; between them both teams have the rooms, the policy and the
+ * role. */
 #pragma once
 
 #include "base/util/span.h"
@@ -9,6 +14,8 @@
 enum {
     APPLY_TEAM_NAME_MAX = 512,  /* bytes, so that any 128 characters fit */
     APPLY_TEAM_TEAMS_MAX = 256, /* per user; each of the user's messages reads them */
+    APPLY_TEAM_LINKS_MAX = 32,
+    APPLY_TEAM_LINK_LEVEL = 3,
     /* Until all nodes support command level 2. */
     APPLY_TEAM_LEVEL_1_NAME_MAX = 64,
     APPLY_TEAM_LEVEL_1_TEAMS_MAX = 16,
@@ -21,6 +28,9 @@ void apply_team_change(struct apply *a, const Store__TeamChange *c);
 /* The team's row, in the arena; NULL if there is no such team. */
 Store__TeamRow *apply_team(struct apply *a, const char *name);
 void apply_team_put(struct apply *a, const char *name, const Store__TeamRow *row);
+
+/* Gives a user without a role of their own the highest role of their teams, or none. */
+void apply_team_set_user_role(struct apply *a, struct span user);
 
 /* Removes a deleted user from all teams. */
 void apply_team_forget(struct apply *a, struct span user);
