@@ -20,7 +20,8 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 *setup* _HOST_ --cert _FILE_ --key _FILE_ (--domain _DOMAIN_ --admin _USER_ | --join _HOST_)
 	As root on a new machine: install the certificate, write the node file, and start the
 	node. Then create a cluster and its first administrator, or join one; it asks for the
-	password or the join token. It can be repeated after a failure.
+	password or the join token. It can be repeated after a failure. With --secure, the node has
+	no SIP without TLS, and a new cluster gets a password policy and other safe settings.
 
 *cluster init* --domain _DOMAIN_
 	Create a cluster on this new node.
@@ -286,8 +287,9 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	Check the \_cisco-uds.\_tcp record from this machine, or with --edge the
 	\_collab-edge.\_tls record as a client outside. Needs no node.
 
-*check* [_FAMILY_...] [--local | --only _NODE_]
-	Run diagnostic checks on every node, and print each finding with its fix. *check --help*
+*check* [_FAMILY_...] [--local | --only _NODE_] [--strict]
+	Run diagnostic checks on every node, and print each finding with its fix. Notes about values
+	weaker than those of *setup --secure* affect the exit status only with --strict. *check --help*
 	lists the families.
 
 *log list* [_TEXT_] [--level _LEVEL_] [--only _NODE_] [--limit _COUNT_]
