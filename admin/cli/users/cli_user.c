@@ -229,6 +229,8 @@ int cli_user_remove(struct cli_command *command)
     Admin__RemoveUserResponse *answer =
         cli_command_call(command, SERVICE "Remove", &request.base,
                          &admin__remove_user_response__descriptor, &exit_code);
+    if (answer && answer->warning[0])
+        cli_output_error(NULL, "warning: %s", answer->warning);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("user %s removed, %llu sessions ended\n",
