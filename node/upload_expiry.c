@@ -13,6 +13,7 @@
 #include "cluster/transfer/file_sweep.h"
 #include "node/held_uploads.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_upload.h"
 #include "replication/replica.h"
 
 enum {
@@ -29,6 +30,7 @@ struct upload_expiry {
     struct held_uploads held;
     uint64_t before_us, drafts_before_us, count;
     uint64_t ended_ms; /* of the last round; 0: none yet */
+    uint64_t erasure;  /* read_upload_erasure() when it began */
     bool is_working;
     void (*closed)(void *arg); /* set while closing */
     void *arg;
@@ -48,15 +50,23 @@ static bool upload_expiry_is_kept(struct span id, void *arg)
            read_compliance_file(replica_view(f->config.replica), id, NULL) != 0;
 }
 
+static bool upload_expiry_is_erased(struct span id, void *arg)
+{
+    const struct upload_expiry *f = arg;
+    return read_upload_state(replica_view(f->config.replica), id) == READ_UPLOAD_ERASED;
+}
+
 static void upload_expiry_work(uv_work_t *work)
 {
     struct upload_expiry *f = CONTAINER_OF(work, struct upload_expiry, work);
-    if (f->before_us && held_uploads_update(&f->held, replica_view(f->config.replica)) < 0)
-        f->before_us = 0;
-    const struct file_sweep_expiry expiry = {.before_us = f->before_us,
-                                             .drafts_before_us = f->drafts_before_us,
-                                             .is_kept = upload_expiry_is_kept,
-                                             .arg = f};
+    const bool may_delete = (f->before_us || f->erasure) &&
+                            held_uploads_update(&f->held, replica_view(f->config.replica)) == 0;
+    const struct file_sweep_expiry expiry = {
+        .before_us = may_delete ? f->before_us : 0,
+        .is_erased = may_delete && f->erasure ? upload_expiry_is_erased : NULL,
+        .drafts_before_us = f->drafts_before_us,
+        .is_kept = upload_expiry_is_kept,
+        .arg = f};
     f->count = file_sweep_run(f->config.data_dir, &expiry);
 }
 
@@ -82,7 +92,8 @@ static bool upload_expiry_is_due(const struct upload_expiry *f)
                                  ? UPLOAD_EXPIRY_SOON_MS
                                  : UPLOAD_EXPIRY_ROUND_MS;
     return monoclock_may_expire() &&
-           (!f->ended_ms || loop_now_ms(f->config.loop) - f->ended_ms >= rest_ms);
+           (!f->ended_ms || loop_now_ms(f->config.loop) - f->ended_ms >= rest_ms ||
+            read_upload_erasure(replica_view(f->config.replica)) != f->erasure);
 }
 
 static void upload_expiry_due(struct wheel_timer *timer, void *arg)
@@ -99,6 +110,7 @@ static void upload_expiry_due(struct wheel_timer *timer, void *arg)
     const uint64_t keep_us = settings.upload_keep_days * UPLOAD_EXPIRY_DAY_US;
     f->before_us = keep_us && now_us > keep_us ? now_us - keep_us : 0;
     f->drafts_before_us = now_us > UPLOAD_EXPIRY_DAY_US ? now_us - UPLOAD_EXPIRY_DAY_US : 0;
+    f->erasure = read_upload_erasure(replica_view(f->config.replica));
     f->is_working = true;
     (void)uv_queue_work(loop_uv(f->config.loop), &f->work, upload_expiry_work,
                         upload_expiry_worked);

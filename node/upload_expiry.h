@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Upload expiry job: deletes files older than upload.keep_days, and the remains of interrupted
- * uploads. It spares the files of the compliance record and of archives on hold. Each node
- * cleans its own file store (cluster/transfer/file_store.h).
+/* Upload expiry job: deletes files older than upload.keep_days, those of erased users, and the
+ * remains of interrupted uploads. It spares the files of the compliance record and of archives
+ * on hold. Each node cleans its own file store (cluster/transfer/file_store.h).
  *
  * Threads: the loop it is opened on; disk access runs on a file thread. */
 #pragma once
@@ -20,7 +20,8 @@ struct upload_expiry_config {
     uint64_t (*now_us)(void); /* wall clock */
 };
 
-/* Starts the job. Each run begins an hour after the previous one ends. */
+/* Starts the job. Each run begins an hour after the previous one ends, or soon after an
+ * erasure. */
 struct upload_expiry *upload_expiry_open(const struct upload_expiry_config *config);
 
 /* Calls closed() once nothing is in progress and the job is freed; at once if f is NULL. */

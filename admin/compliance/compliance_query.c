@@ -8,6 +8,7 @@
 #include "proto/auth/address.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
+#include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
 #include "replication/read/routing.h"
 #include "replication/replica.h"
@@ -67,7 +68,24 @@ static int query_add_known_as(struct compliance_query *q, const char *address,
     return rc;
 }
 
-/* An address without an account stands for all who have had it, under all their addresses. */
+/* The periods of the address's present holder alone. The record outlasts an erasure, which
+ * leaves no period behind, so they begin no earlier than the account. */
+static int query_add_holder(struct compliance_query *q, const char *address,
+                            struct read_address_periods *all)
+{
+    struct read_address_periods periods;
+    Store__UserRow *row = NULL;
+    const int rc = read_address_own(q->view, span_text(address), &q->arena, &periods);
+
+    if (read_user(q->view, span_text(address), &row) == 1 && row->created_index)
+        for (size_t i = 0; i < periods.count; i++)
+            periods.list[i].after = MAX(periods.list[i].after, row->created_index);
+    store__user_row__free_unpacked(row, NULL);
+    query_add_periods(q, all, periods);
+    return rc;
+}
+
+/* An address that nobody has now stands for all who have had it, under all their addresses. */
 static bool query_add_address(struct compliance_query *q, const char *name,
                               struct read_address_periods *all, struct object_error *ret_error)
 {
@@ -80,6 +98,10 @@ static bool query_add_address(struct compliance_query *q, const char *name,
     if (!address)
         return object_value_fail(ret_error, RPC_STATUS_INVALID_ARGUMENT, NULL,
                                  "\"%.200s\" is not a user's name or address", name);
+    if (!is_literal && read_peer_home(q->view, bare)) {
+        q->addresses[q->address_count++] = address;
+        return query_was_read(query_add_holder(q, address, all), ret_error);
+    }
     int rc = read_address(q->view, bare, &q->arena, &row);
     if (rc == 0 && !is_literal && routing_of(q->view, own, bare) == ROUTING_OURS &&
         !routing_peer(q->view, own, bare))
@@ -103,7 +125,7 @@ static bool query_add_people(struct compliance_query *q, char **names, size_t co
         if (directory_user_resolve(q->view, span_text(names[i]), &q->arena, &user, ret_error) ==
             1) {
             q->addresses[q->address_count++] = user->address;
-            if (!query_was_read(query_add_known_as(q, user->address, all), ret_error))
+            if (!query_was_read(query_add_holder(q, user->address, all), ret_error))
                 return false;
         } else if (ret_error->status != RPC_STATUS_NOT_FOUND ||
                    !query_add_address(q, names[i], all, ret_error)) {

@@ -35,9 +35,12 @@ static bool sweep_is_expired(int folder, const char *name,
     struct file_store_label label = {0};
     if (strlen(name) != FILE_STORE_ID_SIZE)
         return sweep_is_leftover(folder, name, expiry);
-    if (expiry->before_us == 0 ||
+    const bool is_erased = expiry->is_erased && expiry->is_erased(span_text(name), expiry->arg);
+    if ((expiry->before_us == 0 && !is_erased) ||
         (expiry->is_kept && expiry->is_kept(span_text(name), expiry->arg)))
         return false;
+    if (is_erased)
+        return true;
     CLEANUP(cleanup_close)
     const int fd = openat(folder, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0)

@@ -5,9 +5,10 @@
 #include "cluster/transfer/file_store.h"
 
 struct file_sweep_expiry {
-    uint64_t before_us;                         /* files uploaded before it; 0: none */
-    uint64_t drafts_before_us;                  /* drafts not written to since */
-    bool (*is_kept)(struct span id, void *arg); /* spares a file; may be NULL */
+    uint64_t before_us;                           /* files uploaded before it; 0: none */
+    uint64_t drafts_before_us;                    /* drafts not written to since */
+    bool (*is_erased)(struct span id, void *arg); /* whatever its age; may be NULL */
+    bool (*is_kept)(struct span id, void *arg);   /* spares a file; may be NULL */
     void *arg;
 };
 /* Removes what has expired. Returns the number of files. Without a verified label, a file's

@@ -39,10 +39,10 @@ struct sender_removal {
 
 /* ---- Removing items --------------------------------------------------------------------- */
 
-static bool sender_note_item(Peering__Item *item, size_t size, void *arg)
+static bool sender_note_item(const Store__PeerOutboxRow *row, size_t size, void *arg)
 {
     (void)size;
-    *(const Peering__Item **)arg = item;
+    *(const Peering__Item **)arg = row->item;
     return false;
 }
 
@@ -177,8 +177,9 @@ struct sender_scan {
     size_t count;
 };
 
-static bool sender_take_item(Peering__Item *item, size_t size, void *arg)
+static bool sender_take_item(const Store__PeerOutboxRow *row, size_t size, void *arg)
 {
+    Peering__Item *item = row->item;
     struct sender_scan *scan = arg;
     struct federation_outbox *o = scan->outbox;
     const char *error = NULL;

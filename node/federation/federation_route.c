@@ -194,10 +194,10 @@ static void outgoing_write_item(struct federation_route *r, const Peering__Item 
     outgoing_write(r, strbuf_span(&out));
 }
 
-static bool outgoing_take_item(Peering__Item *item, size_t size, void *arg)
+static bool outgoing_take_item(const Store__PeerOutboxRow *row, size_t size, void *arg)
 {
     (void)size;
-    *(const Peering__Item **)arg = item;
+    *(const Peering__Item **)arg = row->item;
     return false;
 }
 

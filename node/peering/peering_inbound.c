@@ -16,6 +16,7 @@
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 
@@ -36,6 +37,7 @@ struct inbound_op {
     struct peering_inbound *stream;
     Peering__Item *item;         /* NULL: the end of a frame */
     struct inbound_frame *frame; /* set for the end of a frame */
+    char *to_account;            /* from Frame.addressees, or NULL */
     bool is_valid;
     bool needs_record; /* transient, but proposed first for the compliance record */
     size_t slot;
@@ -172,6 +174,8 @@ static void inbound_propose(struct peering_inbound *s, struct inbound_op *op)
         change.position = s->proposed = op->item->position;
     }
     change.item = op->is_valid ? op->item : NULL;
+    if (op->to_account)
+        limits.to_account = op->to_account;
     change.limits = &limits;
     s->proposals++;
     s->busy[op->slot]++;
@@ -371,8 +375,18 @@ static void inbound_take_frame(struct peering_inbound *s, struct span packed)
     if (frame->frame->cluster)
         inbound_describe(s, frame->frame);
     metric_add(s->context->received, (int64_t)frame->frame->n_items);
-    for (size_t i = 0; i < frame->frame->n_items; i++)
+    Peering__Addressee *const *to = frame->frame->addressees;
+    size_t left = frame->frame->n_addressees;
+    if (left > 0 && !read_node_has_level(s->context->view, READ_IDENTITY_LEVEL))
+        left = 0;
+    for (size_t i = 0; i < frame->frame->n_items; i++) {
         inbound_append(s, frame, frame->frame->items[i]);
+        if (left == 0 || (*to)->position != s->last->item->position)
+            continue;
+        s->last->to_account = read_identity_is_valid((*to)->account) ? (*to)->account : NULL;
+        to++;
+        left--;
+    }
     inbound_append(s, frame, NULL);
 }
 

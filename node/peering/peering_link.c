@@ -356,10 +356,10 @@ static void peering_link_trimmed(int rc, const Store__Result *result, void *arg)
     peering_link_release(l);
 }
 
-static bool peering_link_note_first(Peering__Item *item, size_t size, void *arg)
+static bool peering_link_note_first(const Store__PeerOutboxRow *row, size_t size, void *arg)
 {
     (void)size;
-    *(uint64_t *)arg = item->position;
+    *(uint64_t *)arg = row->item->position;
     return false;
 }
 

@@ -270,9 +270,21 @@ static void outbound_take_transient(struct outbound_filling *f, uint64_t positio
     }
 }
 
-static bool outbound_take_durable(Peering__Item *item, size_t size, void *arg)
+static void outbound_add_addressee(struct outbound_filling *f, const Store__PeerOutboxRow *row)
+{
+    Peering__Addressee *to = outbound_new(f->arena, &peering__addressee__descriptor);
+
+    if (!f->frame->addressees)
+        f->frame->addressees = arena_zeroed(f->arena, OUTBOUND_FRAME_ITEMS * sizeof(void *));
+    to->position = row->item->position;
+    to->account = row->to_account;
+    f->frame->addressees[f->frame->n_addressees++] = to;
+}
+
+static bool outbound_take_durable(const Store__PeerOutboxRow *row, size_t size, void *arg)
 {
     struct outbound_filling *f = arg;
+    Peering__Item *item = row->item;
 
     outbound_take_transient(f, item->position);
     if (!outbound_has_space(f))
@@ -282,6 +294,8 @@ static bool outbound_take_durable(Peering__Item *item, size_t size, void *arg)
          i++)
         peer_user_describe(f->outbound->context->view, item->directory->entries[i], f->arena);
     f->frame->items[f->frame->n_items++] = item;
+    if (row->to_account[0])
+        outbound_add_addressee(f, row);
     f->size += item->body_case == PEERING__ITEM__BODY_DIRECTORY
                    ? peering__item__get_packed_size(item)
                    : size;

@@ -11,6 +11,7 @@
 #include "node/xmpp/web/upload_put.h"
 #include "presenced/peering/v1/files.pb-c.h"
 #include "proto/rpc/rpc_call.h"
+#include "replication/read/read_upload.h"
 
 enum { UPLOADS_CHECK_MS = 5000 };
 
@@ -287,6 +288,9 @@ void peering_uploads_handle(struct peering_uploads *uploads, struct rpc_call *ca
         (label && file_service_label(label, &job.wanted) < 0)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the file's id or label is invalid");
+    } else if (read_upload_state(uploads->calls.context->view, span_text(id)) ==
+               READ_UPLOAD_ERASED) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "there is no such file");
     } else if (uploads->job_count == PEERING_UPLOADS_JOBS_MAX) {
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, NULL, "too many transfers");
     } else {

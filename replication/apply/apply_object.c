@@ -10,6 +10,7 @@
 #include "replication/apply/user/apply_rename.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_object.h"
 
@@ -279,7 +280,9 @@ static Store__Result__Outcome object_apply_op(struct apply *a, const Store__Obje
     }
     Store__ObjectRow row = *op->row;
     row.version = a->index;
-    if (former)
+    /* A user who moves here keeps the ID, also in place of an account without IM. */
+    if (former && !(a->peer && read_identity_is_valid(row.uuid) &&
+                    apply_has_level(a, READ_IDENTITY_LEVEL)))
         row.uuid = former->uuid;
     if (!object_fits(a, op, key, &row, refusal))
         return STORE__RESULT__OUTCOME__REFUSED;

@@ -151,7 +151,7 @@ void read_peer_outbox(const struct statedb_view *view, uint64_t peer, uint64_t a
     while (scan && statedb_scan_next(scan, &key, &value)) {
         const Store__PeerOutboxRow *row =
             peer_row_unpack(&store__peer_outbox_row__descriptor, value, arena);
-        if (!row || !row->item || !each(row->item, value.size, arg))
+        if (!row || !row->item || !each(row, value.size, arg))
             break;
     }
     (void)statedb_scan_close(scan);

@@ -143,6 +143,8 @@ enum keyspace_mention {
     KEYSPACE_MENTION_FILE = 'f',    /* named is empty; user is a file ID (ComplianceFileRow) */
     KEYSPACE_MENTION_TEAM = 't',    /* named is a team; user is a member */
     KEYSPACE_MENTION_TEAM_ROOM = 'g', /* named is a team; user is a room that has it */
+    KEYSPACE_MENTION_UPLOAD = 'o',    /* named is empty; user is a file ID (read_upload.h) */
+    KEYSPACE_MENTION_UPLOADER = 'u',  /* named is empty; user is an account's ID */
 };
 
 #define KEYSPACE_WORD "\1"

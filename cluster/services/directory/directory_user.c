@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/directory/directory_user.h"
 
-#include <openssl/sha.h>
 #include <stdio.h>
 
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "base/util/hex.h"
 #include "base/util/utf8.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_index.h"
@@ -15,7 +13,7 @@
 #include "proto/rpc/object/object_rules.h"
 #include "replication/apply/apply_object.h"
 #include "replication/read/read.h"
-#include "replication/read/read_address.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/read_object.h"
 #include "replication/read/read_peer.h"
 
@@ -43,28 +41,6 @@ const char *directory_user_fold_id(struct span user_id, struct arena *arena)
     return arena_text(arena, prepared);
 }
 
-/* Derives the uuid of an account that has no directory entry (RFC 9562, appendix B.2). An entry
- * created later keeps it, so each holder of an address needs another one. */
-static char *entry_derived_uuid(const struct statedb_view *view, struct span address,
-                                struct arena *arena)
-{
-    enum { UUID_SIZE = 37 };
-    CLEANUP(strbuf_done) struct strbuf seed = {0};
-    Store__AddressRow *history = NULL;
-    uint8_t hash[SHA256_DIGEST_LENGTH];
-    char digits[2 * SHA256_DIGEST_LENGTH];
-    char *uuid = arena_zeroed(arena, UUID_SIZE);
-
-    strbuf_add(&seed, address);
-    if (read_address(view, address, arena, &history) == 1 && history->since)
-        strbuf_add_u64be(&seed, history->since);
-    (void)SHA256((const uint8_t *)seed.data, seed.size, hash);
-    (void)hex_write(span_of(hash, sizeof(hash)), digits);
-    (void)snprintf(uuid, UUID_SIZE, "%.8s-%.4s-8%.3s-8%.3s-%.12s", digits, digits + 8,
-                   digits + 13, digits + 17, digits + 20);
-    return uuid;
-}
-
 static Admin__EndUser *entry_defaults(const struct statedb_view *view, struct span address,
                                       const Store__UserRow *account, struct arena *arena)
 {
@@ -77,7 +53,7 @@ static Admin__EndUser *entry_defaults(const struct statedb_view *view, struct sp
 
     user->address = arena_text(arena, address);
     user->name = is_short ? arena_text(arena, local) : user->address;
-    user->uuid = entry_derived_uuid(view, address, arena);
+    user->uuid = read_identity_of_row(view, address, account, arena);
     user->version = APPLY_OBJECT_NO_ENTRY;
     user->disabled = account->is_disabled;
     return user;

@@ -14,11 +14,11 @@
 
 enum { STATUS_LAG_WARN_MS = 60000, STATUS_DUPLICATES_NAMED = 5 };
 
-static bool status_note_oldest(Peering__Item *item, size_t size, void *arg)
+static bool status_note_oldest(const Store__PeerOutboxRow *row, size_t size, void *arg)
 {
     const uint64_t now_us = monoclock_wall_us();
     (void)size;
-    *(uint64_t *)arg = now_us > item->position ? (now_us - item->position) / 1000 : 0;
+    *(uint64_t *)arg = now_us > row->item->position ? (now_us - row->item->position) / 1000 : 0;
     return false;
 }
 

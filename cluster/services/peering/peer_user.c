@@ -6,6 +6,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "replication/read/read.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
 
 /* Attributes; an entry has at most one of the two. */
@@ -83,17 +84,31 @@ static void shared_add(Peering__DirectoryEntry *entry, const char *name, const c
     entry->attributes[entry->n_attributes++] = attribute;
 }
 
+/* The user for whom the entry was queued, who may have another address by now; or NULL. */
+static Admin__EndUser *shared_user(const struct statedb_view *view,
+                                   const Peering__DirectoryEntry *entry, struct arena *arena)
+{
+    Admin__EndUser *user = NULL;
+    char *address = entry->address;
+    const char *id = read_identity_of_entry(entry);
+
+    return !entry->is_removed && entry->kind == PEERING__DIRECTORY_ENTRY__KIND__USER &&
+                   read_identity_follow(view, id, arena, &address) == 1 &&
+                   directory_user_by_address(view, span_text(address), arena, &user) == 1
+               ? user
+               : NULL;
+}
+
 void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry *entry,
                         struct arena *arena)
 {
     enum {
         SHARED_SIZE_MAX = 3500
     }; /* bytes of values; a page of 200 entries must fit an item */
-    Admin__EndUser *user = NULL;
+    Admin__EndUser *user = shared_user(view, entry, arena);
     size_t capacity = SHARED_SIZE_MAX;
 
-    if (entry->is_removed || entry->kind != PEERING__DIRECTORY_ENTRY__KIND__USER ||
-        directory_user_by_address(view, span_text(entry->address), arena, &user) != 1)
+    if (!user)
         return;
     entry->attributes = arena_zeroed(arena, (SHARED_COUNT + 1) * sizeof(void *));
     entry->keys = arena_zeroed(arena, SHARED_COUNT * sizeof(void *));

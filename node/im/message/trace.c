@@ -37,6 +37,7 @@ static void trace_put(struct trace *t, enum trace_what what, const struct packet
     e->time_us = monoclock_wall_us();
     e->index = p->index;
     e->what = what;
+    e->has_from_left = e->has_to_left = false;
     trace_copy(e->from, sizeof(e->from), p->from);
     trace_copy(e->to, sizeof(e->to), p->to);
     trace_copy(e->resource, sizeof(e->resource), resource);
@@ -56,12 +57,27 @@ void trace_acknowledged(struct im_worker *w, uint64_t index, struct span user,
               resource);
 }
 
+static bool trace_names(const char *address, struct span user)
+{
+    return strncmp(address, user.ptr, user.size) == 0 &&
+           (address[user.size] == '\0' || address[user.size] == '/');
+}
+
+void trace_forget(struct im_worker *w, struct span user)
+{
+    for (uint64_t i = 0; i < MIN(w->trace.count, TRACE_MAX); i++) {
+        struct trace_entry *e = &w->trace.entries[i];
+        e->has_from_left = e->has_from_left || trace_names(e->from, user);
+        e->has_to_left = e->has_to_left || trace_names(e->to, user);
+    }
+}
+
 /* ---- Collecting a user's entries -------------------------------------------------------- */
 
 static bool trace_is_about(const struct trace_entry *e, struct span user)
 {
-    return span_equal(im_bare(span_text(e->from)), user) ||
-           span_equal(im_bare(span_text(e->to)), user);
+    return (!e->has_from_left && trace_names(e->from, user)) ||
+           (!e->has_to_left && trace_names(e->to, user));
 }
 
 /* Collects the user's entries, newest first. The steps are allocated in the arena and borrow

@@ -47,6 +47,7 @@ enum { TRACE_WHATS = 12 };
 struct trace_entry {
     uint64_t time_us, index;
     enum trace_what what;
+    bool has_from_left, has_to_left; /* that user no longer has the address */
     char from[TRACE_ADDRESS_SIZE], to[TRACE_ADDRESS_SIZE], resource[TRACE_RESOURCE_SIZE];
 };
 
@@ -67,6 +68,9 @@ void trace_add(struct im_worker *w, enum trace_what what, const struct packet *p
 /* Records that a recipient's client confirmed a stored message, known only by its index. */
 void trace_acknowledged(struct im_worker *w, uint64_t index, struct span user,
                         struct span resource);
+
+/* The user was removed or renamed, so the entries so far are not the next holder's. */
+void trace_forget(struct im_worker *w, struct span user);
 
 /* Handles a trace request or reply from another node. */
 void trace_receive(struct im_worker *w, uint64_t from, const Live__Note *note);

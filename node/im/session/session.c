@@ -19,6 +19,7 @@
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
@@ -231,6 +232,8 @@ void session_grant_upload(struct session *s, uint64_t n, const struct session_up
         grant->file->name = im_command_text(upload->name);
         grant->file->type = im_command_text(upload->type);
     }
+    if (read_node_has_level(im_view(s->worker->im), READ_IDENTITY_LEVEL))
+        grant->keep_days = upload->keep_days;
     Store__Command *command = session_command(STORE__COMMAND__BODY_UPLOAD_GRANT);
     command->upload_grant = grant;
     session_input_command(s, n, command, ticket, done);

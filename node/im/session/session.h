@@ -152,6 +152,7 @@ void session_subscribe_items(struct session *s, uint64_t n, struct span owner, s
 struct session_upload {
     struct span id, name, type;
     uint64_t size, day_max; /* bytes */
+    uint32_t keep_days;
 };
 void session_grant_upload(struct session *s, uint64_t n, const struct session_upload *upload,
                           struct span ticket, session_done_fn done);

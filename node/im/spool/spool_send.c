@@ -10,11 +10,14 @@
 #include "node/im/core/packet.h"
 #include "node/im/spool/spool.h"
 #include "replication/read/read.h"
+#include "replication/read/read_identity.h"
+#include "replication/read/read_node.h"
 
 struct spool_send {
     struct spool_request request;
     struct im_worker *worker;
     struct packet *packet;
+    struct arena arena;
     spool_send_done_fn done;
     void *arg;
 };
@@ -60,6 +63,7 @@ static void spool_send_answered(struct spool_request *request)
     }
     send->done(send->arg, request->rc < 0 ? "resource-constraint" : NULL,
                is_new ? request->spooled.sequence : 0);
+    arena_done(&send->arena);
     free(send);
     w->pending--;
     im_worker_settled(w);
@@ -83,6 +87,11 @@ void spool_send_message(struct im_worker *w, const struct packet *p,
     request->spooled.session_epoch = options.session_epoch;
     request->spooled.was_proposed = options.was_proposed;
     request->spooled.may_be_resent = options.may_be_resent;
+    const struct statedb_view *view = im_view(w->im);
+    if (read_node_has_level(view, READ_IDENTITY_LEVEL)) {
+        (void)read_identity(view, p->from, &send->arena, &request->spooled.from_account);
+        (void)read_identity_of_holder(view, p->to, &send->arena, &request->spooled.to_account);
+    }
     request->size_max = w->settings.spool_size_max;
     request->home = w->loop;
     request->answered = spool_send_answered;

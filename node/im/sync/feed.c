@@ -13,6 +13,7 @@
 #include "node/im/core/user.h"
 #include "node/im/message/announcement.h"
 #include "node/im/message/delivery.h"
+#include "node/im/message/trace.h"
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/im/remote/remote_domain.h"
@@ -303,6 +304,9 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
     if (!feed_walk_advance(walk, index))
         return false;
     push_trigger_row(&w->unreached, index, row, message);
+    if (row->kind == STORE__FEED_ROW__KIND__USER_REMOVED &&
+        im_worker_of(w->im, span_text(row->user)) == w)
+        trace_forget(w, span_text(row->user));
     if (row->kind == STORE__FEED_ROW__KIND__SETTING) {
         feed_load_settings(w);
         return true;

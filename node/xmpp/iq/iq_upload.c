@@ -136,7 +136,8 @@ static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *r
                                           .name = request->name,
                                           .type = request->type,
                                           .size = request->size,
-                                          .day_max = settings->upload_day_max};
+                                          .day_max = settings->upload_day_max,
+                                          .keep_days = (uint32_t)settings->upload_keep_days};
     log_info("upload: slot requested", LOG_STR("user", iq->xmpp->user),
              LOG_SPAN("file", span_first(slot.id, UPLOAD_CONFIG_LOGGED_ID)),
              LOG_U64("size", request->size));

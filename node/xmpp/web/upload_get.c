@@ -27,6 +27,7 @@
 #include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_upload.h"
 #include "replication/replica.h"
 
 #define GET_DAY_US (UINT64_C(86400) * 1000000)
@@ -358,7 +359,9 @@ static void get_opened(uv_work_t *work, int status)
 struct upload_get *upload_get_begin(struct c2s *c, struct http_exchange *x)
 {
     struct span id;
-    if (upload_slot_parse(x->request.path, &id) < 0) {
+    if (upload_slot_parse(x->request.path, &id) < 0 ||
+        read_upload_state(replica_view(c->service->config.uploads->replica), id) ==
+            READ_UPLOAD_ERASED) {
         upload_reply(x, 404, SPAN("There is no such file.\n"));
         return NULL;
     }

@@ -23,6 +23,7 @@
 #include "node/xmpp/web/upload_reply.h"
 #include "proto/auth/upload_slot.h"
 #include "replication/read/read.h"
+#include "replication/read/read_upload.h"
 #include "replication/replica.h"
 
 #define UPLOAD_PUT_TYPE "application/octet-stream" /* default content type */
@@ -272,7 +273,8 @@ bool upload_put_is_allowed(const struct upload_config *place, struct span query,
     Store__TicketKeyRow *row = NULL;
     uint8_t key[UPLOAD_SLOT_KEY_SIZE];
     const uint64_t now_s = monoclock_wall_us() / 1000000;
-    if (read_ticket_key(replica_view(place->replica), &row) < 1)
+    if (read_upload_state(replica_view(place->replica), slot->id) != READ_UPLOAD_VALID ||
+        read_ticket_key(replica_view(place->replica), &row) < 1)
         return false;
     upload_slot_key(span_of(row->secret.data, row->secret.len), key);
     bool is_allowed = upload_slot_allows(query, slot, now_s, key);

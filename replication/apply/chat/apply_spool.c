@@ -68,9 +68,15 @@ static void spooled_backdate(struct apply *a, uint64_t index, uint64_t accepted_
     }
 }
 
+/* Which of the two accounts were removed while the message was in the spool. */
+struct spooled_gone {
+    bool sender, recipient;
+};
+
 /* The message between the same people, who may have been renamed while it was in the spool. */
 static const Store__MessagePut *spooled_follow_renames(struct apply *a,
-                                                       const Store__MessagePut *c)
+                                                       const Store__MessagePut *c,
+                                                       struct spooled_gone *ret_gone)
 {
     const uint64_t index = c->spooled->applied_index + 1;
     Store__MessagePut *now = arena_zeroed(a->arena, sizeof(*now));
@@ -78,6 +84,8 @@ static const Store__MessagePut *spooled_follow_renames(struct apply *a,
     *now = *c;
     now->from = apply_text(a, apply_address_now(a, span_text(c->from), index));
     now->to = apply_text(a, apply_address_now(a, span_text(c->to), index));
+    ret_gone->sender = !apply_address_follow(a, c->spooled->from_account, &now->from);
+    ret_gone->recipient = !apply_address_follow(a, c->spooled->to_account, &now->to);
     return now;
 }
 
@@ -106,7 +114,8 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
     Store__SessionRow *session =
         apply_session_find(a, span_of(spooled->session_id.data, spooled->session_id.len));
     const uint64_t original = spooled_original(a, c, session);
-    c = spooled_follow_renames(a, c);
+    struct spooled_gone gone;
+    c = spooled_follow_renames(a, c, &gone);
     if (original) {
         if (apply_has_level(a, 3)) /* its proposal may have waited for the quorum */
             spooled_backdate(a, original, spooled->accepted_us);
@@ -119,15 +128,19 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
         session->spooled_n = spooled->n; /* its client may still resume and resend it */
         apply_session_put(a, session);
     }
-    const char *refusal = spooled_refusal(a, &c);
+    const char *refusal = gone.recipient ? "no-such-user" : spooled_refusal(a, &c);
     if (refusal) {
         apply_compliance_message(a, c); /* an early copy may have been delivered */
         apply_refuse(a, refusal);
-        apply_message_return(a, c, refusal);
+        if (!gone.sender)
+            apply_message_return(a, c, refusal);
         return;
     }
     a->origin_hash = read_spool_origin_hash(c);
-    apply_message_store(a, c);
+    if (gone.sender) /* the next holder of the address must not get it as a sent message */
+        apply_message_store_received(a, c);
+    else
+        apply_message_store(a, c);
     a->origin_hash = 0;
     if (spooled->is_delivered)
         apply_message_delivered(a, apply_bare(span_text(c->to)), a->index);

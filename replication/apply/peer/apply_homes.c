@@ -7,6 +7,7 @@
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
 
@@ -234,6 +235,20 @@ bool apply_homes_purge(struct apply *a, Store__PeerRow *peer)
 
 /* ---- Our entries ------------------------------------------------------------------------ */
 
+static void homes_add_attribute(struct apply *a, Peering__DirectoryEntry *entry,
+                                const char *name, struct span value)
+{
+    Peering__Attribute *attribute = arena_zeroed(a->arena, sizeof(*attribute));
+
+    peering__attribute__init(attribute);
+    attribute->name = apply_text(a, span_text(name));
+    attribute->value = apply_text(a, value);
+    if (!entry->attributes)
+        entry->attributes = arena_zeroed(a->arena, HOMES_REASON_ATTRIBUTES * sizeof(void *));
+    entry->attributes[entry->n_attributes++] = attribute;
+}
+
+/* The other attributes are added when the entry is sent. */
 static Peering__DirectoryEntry *homes_user_entry(struct apply *a, struct span user,
                                                  const Store__UserRow *row)
 {
@@ -242,10 +257,13 @@ static Peering__DirectoryEntry *homes_user_entry(struct apply *a, struct span us
     peering__directory_entry__init(entry);
     entry->address = apply_text(a, user);
     entry->is_removed = !row || row->is_im_disabled;
-    if (!entry->is_removed) {
-        entry->is_hidden = row->is_disabled;
-        entry->person = row->person;
-    }
+    if (entry->is_removed)
+        return entry;
+    entry->is_hidden = row->is_disabled;
+    entry->person = row->person;
+    const char *account = apply_address_account(a, user);
+    if (account[0])
+        homes_add_attribute(a, entry, READ_IDENTITY_ATTRIBUTE, span_text(account));
     return entry;
 }
 
@@ -300,19 +318,6 @@ void apply_homes_user_changed(struct apply *a, struct span user)
 {
     if (apply_peers(a)->n_ids > 0)
         homes_announce(a, homes_user_entry(a, user, apply_user(a, user)));
-}
-
-static void homes_add_attribute(struct apply *a, Peering__DirectoryEntry *entry,
-                                const char *name, struct span value)
-{
-    Peering__Attribute *attribute = arena_zeroed(a->arena, sizeof(*attribute));
-
-    peering__attribute__init(attribute);
-    attribute->name = apply_text(a, span_text(name));
-    attribute->value = apply_text(a, value);
-    if (!entry->attributes)
-        entry->attributes = arena_zeroed(a->arena, HOMES_REASON_ATTRIBUTES * sizeof(void *));
-    entry->attributes[entry->n_attributes++] = attribute;
 }
 
 /* A full sync cannot tell why an address is gone, so the queue's limit does not apply. */

@@ -8,6 +8,7 @@
 #include "replication/apply/peer/apply_peer_users.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/peer/apply_room_mirror.h"
+#include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_roster.h"
 
 static bool inbound_is_home_to(struct apply *a, const char *address)
@@ -69,9 +70,28 @@ static void inbound_subscription(struct apply *a, const Peering__Subscription *s
         apply_roster_subscribe(a, &subscribe);
 }
 
+/* Readdresses the item if its recipient was renamed while it waited. Refuses it, and returns
+ * false, if the recipient was removed. */
+static bool inbound_follow_addressee(struct apply *a, const Peering__Item *item,
+                                     const char *account)
+{
+    char **to = apply_outbox_addressee(item);
+
+    if (!to || apply_address_follow(a, account, to))
+        return true;
+    apply_refuse(a, "no-such-user");
+    if (item->body_case == PEERING__ITEM__BODY_STANZA) {
+        const Store__MessagePut put = apply_outbox_put(item->stanza);
+        apply_message_bounce(a, &put, "no-such-user");
+    }
+    return false;
+}
+
 void apply_inbound_item(struct apply *a, const Peering__Item *item,
                         const Store__PeerLimits *limits)
 {
+    if (!inbound_follow_addressee(a, item, limits->to_account))
+        return;
     switch (item->body_case) {
     case PEERING__ITEM__BODY_STANZA:
         inbound_stanza(a, item->stanza, limits);

@@ -16,6 +16,7 @@
 #include "replication/apply/user/apply_purge.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_object.h"
 #include "replication/read/read_peer.h"
@@ -141,6 +142,8 @@ static void move_send_account(struct apply *a, char *user, const Store__UserRow 
     account.person = row->person;
     part.account = &account;
     part.directory_entry = move_directory_entry(a, user);
+    if (!part.directory_entry)
+        part.reason = apply_address_account(a, span_text(user));
     (void)apply_outbox_add(a, a->peer, &part);
 
     part = move_part(user, MOVE_PART(PREFERENCES));
@@ -331,8 +334,16 @@ static void move_take_account(struct apply *a, const Peering__MovePart *part)
     entry.is_removed = true;
     apply_homes_claim(a, peer, &entry);
     apply_outbox_peer_put(a, peer);
-    if (!part->directory_entry || !move_take_entry(a, part))
-        apply_users_account(a, part->user, part->account);
+    if (part->directory_entry && move_take_entry(a, part))
+        return;
+    apply_users_account(a, part->user, part->account);
+    Store__UserRow *row = apply_user(a, span_text(part->user));
+    if (!row || !read_identity_is_valid(part->reason) ||
+        !apply_has_level(a, READ_IDENTITY_LEVEL))
+        return;
+    row->uuid = part->reason;
+    apply_user_put(a, span_text(part->user), row);
+    apply_homes_user_changed(a, span_text(part->user));
 }
 
 static void move_take_contact(struct apply *a, const Peering__MovePart *part)

@@ -3,6 +3,8 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/user/apply_address.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
 
 enum { OUTBOX_STEP = 4096, OUTBOX_EXPIRY_STEP = 64, OUTBOX_ENVELOPE_MAX = 16 << 10 };
@@ -123,18 +125,52 @@ static bool outbox_is_below(const Store__PeerQueueRow *queue, uint64_t times)
     return queue->count < times * queue->max && queue->size < times * APPLY_OUTBOX_SIZE_MAX;
 }
 
-static bool outbox_append(struct apply *a, uint64_t peer, Peering__Item *item, uint64_t message,
+char **apply_outbox_addressee(const Peering__Item *item)
+{
+    switch (item->body_case) {
+    case PEERING__ITEM__BODY_STANZA:
+        return &item->stanza->to;
+    case PEERING__ITEM__BODY_SUBSCRIPTION:
+        return &item->subscription->to;
+    case PEERING__ITEM__BODY_BOUNCE:
+        return item->bounce->stanza ? &item->bounce->stanza->from : NULL;
+    default:
+        return NULL;
+    }
+}
+
+static Store__PeerOutboxRow outbox_row_of(struct apply *a, uint64_t peer, Peering__Item *item,
+                                          uint64_t message)
+{
+    Store__PeerOutboxRow row = STORE__PEER_OUTBOX_ROW__INIT;
+    const Peering__Stanza *sent = outbox_sent_message(item);
+    char **to = apply_outbox_addressee(item);
+
+    row.item = item;
+    row.message = message;
+    if (peer == ROUTING_FEDERATION || (!to && !sent) ||
+        !apply_has_level(a, READ_IDENTITY_LEVEL))
+        return row;
+    if (to)
+        row.to_account = read_identity_of_entry(
+            read_peer_entry(a->view, peer, PEERING__DIRECTORY_ENTRY__KIND__USER,
+                            apply_bare(span_text(*to)), a->arena));
+    if (sent)
+        (void)apply_checked(
+            a, read_identity(a->view, span_text(sent->from), a->arena, &row.from_account));
+    return row;
+}
+
+static bool outbox_append(struct apply *a, uint64_t peer, Store__PeerOutboxRow row,
                           bool is_limited)
 {
     Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
-    Store__PeerOutboxRow row = STORE__PEER_OUTBOX_ROW__INIT;
+    Peering__Item *item = row.item;
 
     if (!queue || queue->max == 0 ||
         (is_limited && !outbox_is_below(queue, outbox_is_message(item) ? 1 : 2)))
         return false;
     item->position = a->stamp_us > queue->last ? a->stamp_us : queue->last + 1;
-    row.item = item;
-    row.message = message;
     const size_t size = store__peer_outbox_row__get_packed_size(&row);
     if (size > APPLY_OUTBOX_ITEM_MAX + OUTBOX_ENVELOPE_MAX)
         return false;
@@ -150,13 +186,14 @@ static bool outbox_append(struct apply *a, uint64_t peer, Peering__Item *item, u
 bool apply_outbox_add(struct apply *a, uint64_t peer, const void *body)
 {
     Peering__Item item = outbox_item_of(body);
-    return outbox_append(a, peer, &item, 0, item.body_case != PEERING__ITEM__BODY_MOVE);
+    return outbox_append(a, peer, outbox_row_of(a, peer, &item, 0),
+                         item.body_case != PEERING__ITEM__BODY_MOVE);
 }
 
 void apply_outbox_add_unlimited(struct apply *a, uint64_t peer, const void *body)
 {
     Peering__Item item = outbox_item_of(body);
-    (void)outbox_append(a, peer, &item, 0, false);
+    (void)outbox_append(a, peer, outbox_row_of(a, peer, &item, 0), false);
 }
 
 bool apply_outbox_has_space(struct apply *a, uint64_t peer, const Store__MessagePut *c)
@@ -171,7 +208,8 @@ void apply_outbox_message(struct apply *a, uint64_t peer, const Store__MessagePu
 {
     const Peering__Stanza stanza = apply_outbox_stanza(c);
     Peering__Item item = outbox_item_of(&stanza.base);
-    (void)outbox_append(a, peer, &item, is_archived ? 0 : a->index, true);
+    (void)outbox_append(a, peer, outbox_row_of(a, peer, &item, is_archived ? 0 : a->index),
+                        true);
 }
 
 void apply_outbox_bounce(struct apply *a, uint64_t peer, const Store__MessagePut *c,
@@ -241,7 +279,7 @@ static void outbox_move_to_end(struct apply *a, uint64_t peer, const struct appl
     queue->count--;
     queue->size -= found->value.size;
     apply_outbox_queue_put(a, peer, queue);
-    (void)outbox_append(a, peer, row->item, row->message, false);
+    (void)outbox_append(a, peer, *row, false);
 }
 
 void apply_outbox_requeue(struct apply *a, uint64_t peer, uint64_t after, uint64_t used)
@@ -286,9 +324,10 @@ static bool outbox_expire(struct apply *a, uint64_t peer, Store__PeerQueueRow *q
         outbox_remove(a, queue, &rows.rows[i], row);
         const Peering__Stanza *sent = outbox_sent_message(row->item);
         if (sent) {
-            const Store__MessagePut put = apply_outbox_put(sent);
-            apply_message_return(a, &put,
-                                 is_all ? "remote-server-not-found" : "remote-server-timeout");
+            Store__MessagePut put = apply_outbox_put(sent);
+            if (apply_address_follow(a, row->from_account, &put.from))
+                apply_message_return(
+                    a, &put, is_all ? "remote-server-not-found" : "remote-server-timeout");
             a->result->number = 1;
             return true;
         }

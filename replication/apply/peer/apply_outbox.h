@@ -33,6 +33,9 @@ bool apply_outbox_has_space(struct apply *a, uint64_t peer, const Store__Message
 void apply_outbox_message(struct apply *a, uint64_t peer, const Store__MessagePut *c,
                           bool is_archived);
 
+/* The field of an item that has the address of the receiver's user; NULL if there is none. */
+char **apply_outbox_addressee(const Peering__Item *item);
+
 /* Conversions that borrow from their argument. */
 Peering__Stanza apply_outbox_stanza(const Store__MessagePut *c);
 Peering__Stanza apply_outbox_stanza_of_row(const Store__MessageRow *row);

@@ -25,6 +25,7 @@ static void follow_arrival(struct apply *a, struct span address)
 {
     const uint64_t former = apply_address_taken(a, address);
 
+    apply_address_retire(a, address);
     if (former && former != a->peer && !apply_outbox_peer(a, former))
         apply_users_forget_remote(a, address);
 }

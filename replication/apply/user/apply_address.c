@@ -2,6 +2,10 @@
 #include "replication/apply/user/apply_address.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/utf8.h"
+#include "replication/read/read_identity.h"
+
+enum { HOLDER_NAME_MAX = 1000 }; /* bytes of a local part that leave room for a suffix */
 
 /* ---- Lookups ---------------------------------------------------------------------------- */
 
@@ -37,6 +41,20 @@ struct read_address_periods apply_address_own(struct apply *a, struct span user)
 
     (void)holder_checked(a, read_address_own(a->view, user, a->arena, &periods));
     return periods;
+}
+
+char *apply_address_account(struct apply *a, struct span address)
+{
+    char *id = UNCONST("");
+
+    if (apply_has_level(a, READ_IDENTITY_LEVEL))
+        (void)holder_checked(a, read_identity(a->view, address, a->arena, &id));
+    return id;
+}
+
+bool apply_address_follow(struct apply *a, const char *account, char **address)
+{
+    return holder_checked(a, read_identity_follow(a->view, account, a->arena, address)) == 1;
 }
 
 struct apply_list apply_address_archive(struct apply *a, struct span user, size_t max)
@@ -185,17 +203,85 @@ struct read_address_periods apply_address_remove(struct apply *a, struct span ad
                                                  bool is_erased)
 {
     const struct read_address_periods own = holder_close(a, address);
+    char *account = apply_address_account(a, address);
 
     for (size_t i = 0; i + 1 < own.count; i++)
         holder_redirect(a, own.list[i], is_erased ? SPAN_NONE : address, false);
     Store__AddressRow *row = apply_address_row(a, address);
     holder_drop_former(row, false);
-    for (size_t i = 0; !is_erased && i < own.count; i++)
-        holder_append(a, &row->former, &row->n_former, own.list[i])->is_removed = true;
+    for (size_t i = 0; !is_erased && i < own.count; i++) {
+        Store__AddressPeriod *period =
+            holder_append(a, &row->former, &row->n_former, own.list[i]);
+        period->is_removed = true;
+        period->account = account;
+    }
     row->since = a->index;
     row->lost_peer = 0;
     holder_put(a, address, row);
     return own;
+}
+
+static struct span holder_retired_address(struct apply *a, struct span address)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const size_t at = span_index(address, '@');
+
+    strbuf_add(&text, address);
+    strbuf_add_u64be(&text, a->index);
+    const char *tag = read_identity_make(strbuf_span(&text), a->arena);
+    strbuf_clear(&text);
+    strbuf_printf(&text, "%.*s.removed-%.8s%.*s",
+                  SPAN_ARG(utf8_cut(span_first(address, at), HOLDER_NAME_MAX)), tag,
+                  SPAN_ARG(span_from(address, at)));
+    return arena_copy(a->arena, strbuf_span(&text));
+}
+
+/* Lists a period of the address among those of the renamed holders, which are in order. */
+static void holder_add_renamed(struct apply *a, struct read_address_period period)
+{
+    Store__AddressRow *row = apply_address_row(a, period.address);
+    size_t at = 0;
+
+    while (at < row->n_renamed && row->renamed[at]->until < period.until)
+        at++;
+    if (at < row->n_renamed && row->renamed[at]->until == period.until)
+        return;
+    Store__AddressPeriod *added = holder_append(a, &row->renamed, &row->n_renamed, period);
+    for (size_t i = row->n_renamed - 1; i > at; i--)
+        row->renamed[i] = row->renamed[i - 1];
+    row->renamed[at] = added;
+    holder_put(a, period.address, row);
+}
+
+void apply_address_retire(struct apply *a, struct span address)
+{
+    Store__AddressRow *row = apply_address_row(a, address);
+
+    if (row->n_former == 0 || !apply_has_level(a, READ_IDENTITY_LEVEL))
+        return;
+    const struct span to = holder_retired_address(a, address);
+    Store__AddressRow *retired = apply_address_row(a, to);
+    const size_t first = retired->n_former;
+    for (size_t i = 0; i < row->n_former; i++) {
+        const Store__AddressPeriod *period = row->former[i];
+        if (period->is_removed)
+            *holder_append(a, &retired->former, &retired->n_former,
+                           (struct read_address_period){SPAN(""), 0, 0}) = *period;
+    }
+    if (retired->n_former == first)
+        return;
+    holder_drop_former(row, true);
+    holder_put(a, address, row);
+    holder_put(a, to, retired);
+    for (size_t i = first; i < retired->n_former; i++) {
+        const Store__AddressPeriod *stored = retired->former[i];
+        const struct read_address_period period = {span_text(stored->address), stored->after,
+                                                   stored->until};
+        holder_add_renamed(a, period);
+        holder_redirect(a, period, to, false);
+    }
+    read_address_last_rename_key(&a->key, a->group);
+    apply_put_number(a, KEYSPACE_CLUSTER, a->index);
 }
 
 struct read_address_periods apply_address_erase(struct apply *a, struct span address)

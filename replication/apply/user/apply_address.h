@@ -16,6 +16,13 @@ bool apply_address_has_history(struct apply *a, struct span address);
 struct span apply_address_now(struct apply *a, struct span address, uint64_t index);
 struct read_address_periods apply_address_own(struct apply *a, struct span user);
 
+/* The ID of this cluster's account with the address (read_identity.h). It is "" if there is
+ * none, and below command level 3. */
+char *apply_address_account(struct apply *a, struct span address);
+
+/* As read_identity_follow(). Returns whether the account exists. */
+bool apply_address_follow(struct apply *a, const char *account, char **address);
+
 /* The oldest rows of a user's archive, at most max. The address in a key may be a former one.
  */
 struct apply_list apply_address_archive(struct apply *a, struct span user, size_t max);
@@ -35,6 +42,10 @@ void apply_address_rename(struct apply *a, struct span from, struct span to,
  * the messages under this address. */
 struct read_address_periods apply_address_remove(struct apply *a, struct span address,
                                                  bool is_erased);
+
+/* At any level, but without effect below 3. The address gets a new holder, so the messages of
+ * its removed holders are from now on found under NAME.removed-TAG@DOMAIN. */
+void apply_address_retire(struct apply *a, struct span address);
 
 /* Forgets the periods of all removed holders, and returns them. */
 struct read_address_periods apply_address_erase(struct apply *a, struct span address);

@@ -1,10 +1,76 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/user/apply_upload.h"
 
+#include "base/util/cleanup.h"
+#include "presenced/store/v1/upload_store.pb-c.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_time.h"
 #include "replication/apply/compliance/apply_compliance.h"
+#include "replication/apply/user/apply_address.h"
 
 #define UPLOAD_DAY_US (UINT64_C(86400) * 1000000)
+
+enum { UPLOAD_TRIM_ROWS = 4 };
+
+static void upload_row_key(struct apply *a, enum keyspace_mention what, const char *id)
+{
+    keyspace_mention(&a->key, a->group, SPAN(""), what, span_text(id));
+}
+
+/* Deletes the rows of expired files among the few that follow a new, random ID. Their files
+ * have had a day to go. */
+static void upload_trim_rows(struct apply *a, const Store__UploadGrant *c)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    const uint64_t keep_us = (c->keep_days + UINT64_C(1)) * UPLOAD_DAY_US;
+    const uint64_t now_us = apply_time_earliest_us(a);
+
+    keyspace_mention(&upper, a->group, SPAN(""), KEYSPACE_MENTION_UPLOAD, SPAN("\xff"));
+    upload_row_key(a, KEYSPACE_MENTION_UPLOAD, c->file->id);
+    const struct apply_list rows =
+        apply_list_range(a, KEYSPACE_MENTIONS, strbuf_span(&upper), UPLOAD_TRIM_ROWS);
+    for (size_t i = 0; i < rows.count; i++) {
+        const Store__UploadRow *row =
+            apply_unpack(a, &store__upload_row__descriptor, rows.rows[i].value);
+        if (row && row->stamp_us + keep_us < now_us)
+            apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
+    }
+}
+
+static void upload_note_owner(struct apply *a, const Store__UploadGrant *c)
+{
+    const Store__UploaderRow uploader = STORE__UPLOADER_ROW__INIT;
+    Store__UploadRow row = STORE__UPLOAD_ROW__INIT;
+
+    row.account = apply_address_account(a, span_text(c->user));
+    if (!c->file || !row.account[0])
+        return;
+    if (c->keep_days > 0)
+        upload_trim_rows(a, c);
+    row.index = a->index;
+    row.stamp_us = a->stamp_us;
+    upload_row_key(a, KEYSPACE_MENTION_UPLOAD, c->file->id);
+    apply_put(a, KEYSPACE_MENTIONS, &row.base);
+    upload_row_key(a, KEYSPACE_MENTION_UPLOADER, row.account);
+    if (!apply_has(a, KEYSPACE_MENTIONS))
+        apply_put(a, KEYSPACE_MENTIONS, &uploader.base);
+}
+
+void apply_upload_revoke(struct apply *a, const char *account, bool is_erased)
+{
+    Store__UploaderRow row = STORE__UPLOADER_ROW__INIT;
+
+    upload_row_key(a, KEYSPACE_MENTION_UPLOADER, account);
+    if (!account[0] || !apply_has(a, KEYSPACE_MENTIONS))
+        return;
+    row.revoked_index = a->index;
+    row.is_erased = is_erased;
+    apply_put(a, KEYSPACE_MENTIONS, &row.base);
+    if (!is_erased)
+        return;
+    upload_row_key(a, KEYSPACE_MENTION_UPLOADER, "");
+    apply_put_number(a, KEYSPACE_MENTIONS, a->index);
+}
 
 void apply_upload_grant(struct apply *a, const Store__UploadGrant *c)
 {
@@ -27,5 +93,6 @@ void apply_upload_grant(struct apply *a, const Store__UploadGrant *c)
     counters->upload_day = day;
     counters->upload_size = former + size;
     apply_counters_put(a, user, counters);
+    upload_note_owner(a, c);
     apply_compliance_upload(a, c);
 }

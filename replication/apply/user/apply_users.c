@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/user/apply_users.h"
 
+#include "base/util/cleanup.h"
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_object.h"
@@ -20,6 +21,9 @@
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/apply/user/apply_token.h"
+#include "replication/apply/user/apply_upload.h"
+#include "replication/read/read_identity.h"
+#include "replication/read/read_object.h"
 
 enum {
     DIRECTORY_VERIFIERS_MAX = 8, /* per user; there are three kinds */
@@ -86,6 +90,23 @@ void apply_users_take_address(struct apply *a, struct span user)
 
     if (apply_address_taken(a, user) && !is_moved_here)
         apply_users_forget_remote(a, user);
+    apply_address_retire(a, user);
+}
+
+/* An ObjectRow, if there is one, is stored by now and has the account's ID. */
+static void directory_identify(struct apply *a, struct span user, Store__UserRow *row)
+{
+    CLEANUP(strbuf_done) struct strbuf seed = {0};
+
+    if (!apply_has_level(a, READ_IDENTITY_LEVEL))
+        return;
+    row->created_index = a->peer || apply_peer_of(a, user) ? 0 : a->index;
+    if (apply_checked(a, read_object_exists(a->view, READ_OBJECT_USER, user)) != 0)
+        return;
+    strbuf_add(&seed, user);
+    strbuf_add_u64be(&seed, a->index);
+    strbuf_add_u64be(&seed, a->stamp_us);
+    row->uuid = read_identity_make(strbuf_span(&seed), a->arena);
 }
 
 static void directory_create(struct apply *a, const Store__UserPut *c)
@@ -97,6 +118,7 @@ static void directory_create(struct apply *a, const Store__UserPut *c)
     row.n_verifiers = c->n_verifiers;
     row.is_disabled = c->is_disabled;
     row.created_us = a->stamp_us;
+    directory_identify(a, span_text(c->user), &row);
     row.roster_index = row.block_index = row.credentials_index = a->index;
     apply_user_put(a, span_text(c->user), &row);
     directory_count(a, c->n_verifiers, c->verifiers, true);
@@ -120,6 +142,8 @@ static void directory_revoke(struct apply *a, char *name, const Store__UserRow *
     apply_session_end_all(a, span_text(name), keep);
     /* Also deletes the tokens of the remaining session, whose client has the password. */
     apply_token_forget(a, span_text(name));
+    if (row->is_disabled || row->is_im_disabled)
+        apply_upload_revoke(a, apply_address_account(a, span_text(name)), false);
 }
 
 static void directory_replace(struct apply *a, const Store__UserPut *c, Store__UserRow *row)
@@ -306,6 +330,7 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
     if (is_everywhere) {
         apply_roster_forget(a, user);
         apply_block_forget(a, user);
+        apply_upload_revoke(a, apply_address_account(a, user), !removal->keeps_history);
         directory_erase_messages(a, user, removal);
     } else {
         apply_roster_forget_own(a, user);
@@ -355,6 +380,9 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c)
     }
     const Store__UserRow *former = apply_user(a, user);
     if (!former) {
+        const Store__AddressRow *row = apply_address_row(a, user);
+        for (size_t i = 0; !c->keeps_history && i < row->n_former; i++)
+            apply_upload_revoke(a, row->former[i]->account, true);
         if (c->keeps_history || !apply_purge_erase_removed(a, user, c->rows_max))
             apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;

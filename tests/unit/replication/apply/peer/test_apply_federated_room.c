@@ -7,10 +7,11 @@
 static struct store s;
 
 /* The kinds of the queued updates as digits, each with the number of its recipients. */
-static bool add_update(Peering__Item *item, size_t size, void *arg)
+static bool add_update(const Store__PeerOutboxRow *row, size_t size, void *arg)
 {
     (void)size;
-    strbuf_printf(arg, "%d:%zu ", item->room_update->kind, item->room_update->n_recipients);
+    strbuf_printf(arg, "%d:%zu ", row->item->room_update->kind,
+                  row->item->room_update->n_recipients);
     return true;
 }
 

@@ -24,11 +24,11 @@ struct queued {
     size_t count;
 };
 
-static bool queued_add(Peering__Item *item, size_t size, void *arg)
+static bool queued_add(const Store__PeerOutboxRow *row, size_t size, void *arg)
 {
     struct queued *q = arg;
     (void)size;
-    q->items[q->count++] = item;
+    q->items[q->count++] = row->item;
     return q->count < QUEUED_MAX;
 }
 
