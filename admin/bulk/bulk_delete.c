@@ -2,7 +2,10 @@
 #include "admin/bulk/bulk_delete.h"
 
 #include "admin/bulk/bulk_rows.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_address.h"
+#include "cluster/services/directory/directory_grant.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "replication/raft/command.h"
@@ -31,6 +34,8 @@ static void delete_row(struct job_run *run, const Admin__JobChunk *chunk,
         run->job->deleted++;
         return;
     }
+    if (run->services->node->kind == NODE_CONFIG_TELEPHONY)
+        directory_grant_stage_departure(run->view, &run->batch, user);
     Store__UserRemove body = directory_user_rpc_removal(run->view, user->address, false);
     job_run_send(run, item, STORE_COMMAND(USER_REMOVE, user_remove, &body));
     job_run_set_cursor(run, user->address);

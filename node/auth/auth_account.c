@@ -27,6 +27,7 @@ static int account_of_user(const struct statedb_view *view, const Admin__EndUser
         return rc;
     *ret_account =
         (struct auth_account){.name = user->address,
+                              .id = user->uuid,
                               .directory_uri = user->directory_uri,
                               .directory = {user->name, user->ldap_directory, user->ldap_id},
                               .credentials_index = row->credentials_index,
@@ -91,12 +92,11 @@ int auth_account_find(const struct statedb_view *view, enum auth_account_key key
     return rc;
 }
 
-int auth_account_map(const struct statedb_view *view, const char *user_id,
-                     const char *directory_uri, struct arena *arena,
-                     struct auth_account *ret_account)
+int auth_account_map(const struct statedb_view *view, const struct oauth_sharing_user *foreign,
+                     struct arena *arena, struct auth_account *ret_account)
 {
     Admin__EndUser *user = NULL;
-    const int rc = oauth_sharing_find_user(view, user_id, directory_uri, arena, &user);
+    const int rc = oauth_sharing_find_user(view, foreign, arena, &user);
     return rc == 1 ? account_of_user(view, user, ret_account) : rc;
 }
 

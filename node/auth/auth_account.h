@@ -22,6 +22,7 @@ enum auth_account_key {
 
 struct auth_account {
     const char *name; /* the IM address of an end user, else the object's name */
+    const char *id;   /* of an end user (read_identity.h), else NULL */
     const char *directory_uri;
     struct ldap_auth_user directory; /* user_id is set for local users too */
     uint64_t credentials_index;      /* changes with the password */
@@ -38,9 +39,9 @@ int auth_account_find(const struct statedb_view *view, enum auth_account_key key
                       struct span name, struct arena *arena, struct auth_account *ret_account);
 
 /* The end user whom a telephony cluster's token names (oauth_sharing.h). */
-int auth_account_map(const struct statedb_view *view, const char *user_id,
-                     const char *directory_uri, struct arena *arena,
-                     struct auth_account *ret_account);
+struct oauth_sharing_user;
+int auth_account_map(const struct statedb_view *view, const struct oauth_sharing_user *foreign,
+                     struct arena *arena, struct auth_account *ret_account);
 
 /* The verifier of a kind, or for kind 0 the cheapest one. NULL if there is none. */
 const struct scram_verifier *auth_account_verifier(const struct auth_account *account,

@@ -6,6 +6,7 @@
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/grant/grant_revocation.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/fake_verifier.h"
@@ -45,9 +46,8 @@ static void password_finish(struct auth_check *check, bool is_right)
 static void password_checked(struct auth_check *check, bool is_right)
 {
     if (is_right)
-        plain_cache_put(password_cache(check), check->key,
-                        check->token.account.credentials_index, check->request.secret,
-                        loop_now_ms(check->service->loop));
+        plain_cache_put(password_cache(check), check->key, check->cache_index,
+                        check->request.secret, loop_now_ms(check->service->loop));
     password_finish(check, is_right);
 }
 
@@ -115,14 +115,24 @@ static void password_bound(enum ldap_auth_result result, void *arg)
                             "The LDAP directory is not available");
 }
 
+uint64_t auth_password_cache_index(const struct auth_check *check)
+{
+    const uint64_t revoked =
+        grant_revocation_index(replica_view(check->service->shared->replica), check->key);
+    return MAX(check->token.account.credentials_index, revoked);
+}
+
 static void password_verify(struct wheel_timer *timer, void *arg)
 {
     struct auth_check *check = arg;
     struct auth_service *s = check->service;
     const struct auth_account *account = &check->token.account;
     (void)timer;
+    /* A local password can only change with its credentials index. */
+    check->cache_index =
+        account->uses_ldap ? auth_password_cache_index(check) : account->credentials_index;
     if (check->has_account &&
-        plain_cache_has(password_cache(check), check->key, account->credentials_index,
+        plain_cache_has(password_cache(check), check->key, check->cache_index,
                         check->request.secret, loop_now_ms(s->loop)))
         password_finish(check, true);
     else if (account->uses_ldap)

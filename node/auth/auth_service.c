@@ -42,6 +42,11 @@ struct single_use *auth_service_single_use(struct auth_service *service)
     return service->single_use;
 }
 
+struct ldap_auth *auth_service_ldap(struct auth_service *service)
+{
+    return service->shared->ldap;
+}
+
 static void auth_check_release(struct auth_check *check)
 {
     arena_wipe(&check->arena);

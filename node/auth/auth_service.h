@@ -27,6 +27,7 @@ struct auth_keyring;
 struct auth_service;
 struct credentials;
 struct jwt_claims;
+struct ldap_auth;
 struct loop;
 struct single_use;
 
@@ -90,6 +91,7 @@ void auth_service_set_services(struct auth_service *service, struct services_con
 /* For the endpoints that issue and redeem tokens on this loop (auth_token.h, single_use.h). */
 struct auth_keyring *auth_service_keyring(struct auth_service *service);
 struct single_use *auth_service_single_use(struct auth_service *service);
+struct ldap_auth *auth_service_ldap(struct auth_service *service);
 
 /* After the loop has ended. NULL is allowed. */
 void auth_service_free(struct auth_service *service);

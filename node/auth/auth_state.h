@@ -45,7 +45,8 @@ struct auth_check {
     struct wheel_timer timer;
     struct auth_token token; /* token.account is the account of a password check too */
     bool has_account;
-    struct span key; /* of the account, for the throttle and the caches */
+    struct span key;      /* of the account, for the throttle and the caches */
+    uint64_t cache_index; /* auth_password_cache_index() when the check began */
     struct ldap_auth_request *bind;
     uint64_t key_deadline_ms; /* 0: not waiting for a key */
     bool is_pinned;           /* a queued callback points to it, so cancelling cannot free it */
@@ -61,6 +62,9 @@ void auth_service_finish(struct auth_check *check, enum auth_verdict verdict,
  * auth_account_find().
  */
 int auth_password_find_account(struct auth_check *check);
+
+/* Changes with the account's credentials and with each revocation, which ends cached checks. */
+uint64_t auth_password_cache_index(const struct auth_check *check);
 
 /* Start a check of their kind; each leads to auth_service_finish(). */
 void auth_password_begin(struct auth_check *check);

@@ -10,6 +10,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/grant/grant.h"
 #include "cluster/services/oauth/oauth_keys.h"
+#include "cluster/services/oauth/oauth_sharing.h"
 #include "cluster/services/object/object_store.h"
 #include "cluster/services/telephony/telephony_token.h"
 #include "proto/rpc/object/kinds_oauth.h"
@@ -172,6 +173,9 @@ static int token_check_grant(const struct token_check *check)
         grant.issued_ms = claims->login_ms;
     if (is_application && account->credentials_index != claims->credentials_index)
         return GRANT_OUTDATED;
+    if (!check->is_foreign && account->id && claims->account_id[0] &&
+        strcmp(claims->account_id, account->id) != 0)
+        return GRANT_OUTDATED;
     return grant_check(check->view, &grant);
 }
 
@@ -181,8 +185,9 @@ static int token_find_subject(const struct token_check *check)
     struct auth_account *account = &check->token->account;
     const enum auth_account_key key =
         check->type == JWT_TOKEN_APP_SESSION ? AUTH_ACCOUNT_APPLICATION : AUTH_ACCOUNT_ADDRESS;
-    return check->is_foreign ? auth_account_map(check->view, claims->user_id,
-                                                claims->directory_uri, check->arena, account)
+    const struct oauth_sharing_user foreign = {claims->user_id, claims->directory_uri,
+                                               claims->ldap_id};
+    return check->is_foreign ? auth_account_map(check->view, &foreign, check->arena, account)
                              : auth_account_find(check->view, key, span_text(claims->subject),
                                                  check->arena, account);
 }
@@ -263,6 +268,8 @@ struct jwt_claims auth_token_new_claims(const struct auth_account *account, stru
         .subject = account->name,
         .user_id = account->directory.user_id,
         .directory_uri = account->directory_uri,
+        .account_id = account->id,
+        .ldap_id = account->directory.ldap_id,
         .id = arena_text(arena, hex_write(span_of(id, sizeof(id)), digits)),
         .login_ms = monoclock_wall_us() / 1000,
         .credentials_index = account->credentials_index};
@@ -273,7 +280,7 @@ struct jwt_claims auth_token_derive_claims(const struct auth_account *account,
                                            const struct jwt_claims *parent, struct arena *arena)
 {
     struct jwt_claims claims = auth_token_new_claims(account, arena);
-    claims.user_id = claims.directory_uri = NULL;
+    claims.user_id = claims.directory_uri = claims.ldap_id = NULL;
     if (!parent)
         return claims;
     claims.parent_id = parent->id;

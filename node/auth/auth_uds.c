@@ -81,6 +81,7 @@ static void uds_ask(struct wheel_timer *timer, void *arg)
                     .home = s->loop},
         .service = s,
         .number = check->number};
+    q->request.cache_index = auth_password_cache_index(check);
     strbuf_add_text(&q->request.address, account->name);
     strbuf_add_text(&q->request.user_id, account->directory.user_id);
     strbuf_add(&q->request.token, check->request.secret);

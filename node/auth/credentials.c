@@ -89,6 +89,11 @@ void credentials_free(struct credentials *c)
     free(c);
 }
 
+struct ldap_auth *credentials_ldap(struct credentials *c)
+{
+    return c->ldap;
+}
+
 struct auth_penalty *credentials_throttle(struct credentials *c)
 {
     return c->penalty;

@@ -19,6 +19,7 @@ struct credentials;
 struct credentials_check;
 struct credentials_context;
 struct auth_penalty;
+struct ldap_auth;
 struct loop;
 struct pool;
 struct replica;
@@ -34,6 +35,8 @@ void credentials_free(struct credentials *c);
 
 /* The node's one table of failed logins. */
 struct auth_penalty *credentials_throttle(struct credentials *c);
+
+struct ldap_auth *credentials_ldap(struct credentials *c);
 
 /* On the loop, or before it runs. */
 struct credentials_context *credentials_context_new(struct credentials *c, struct loop *loop);

@@ -282,6 +282,10 @@ static const struct settings_key keys[] = {
                   "empty: the system's."),
     SETTINGS_BOOL(struct cluster_settings, oauth_enabled, "oauth.enabled", "false",
                   "Whether this cluster issues OAuth tokens (OAuth with Refresh Login Flow)."),
+    SETTINGS_BOOL(
+        struct cluster_settings, oauth_match_ldap_entry, "oauth.match_ldap_entry", "true",
+        "Accept a telephony cluster's token only for the user of the same LDAP entry. "
+        "Turn it off if the clusters sync the same people from different directories."),
     SETTINGS_DURATION(struct cluster_settings, oauth_access_token_ms,
                       "oauth.access_token_lifetime", "1h", "1s", "1d",
                       "How long an access token is valid."),

@@ -2,6 +2,7 @@
 #include "cluster/services/directory/directory_grant.h"
 
 #include "base/sys/entropy.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/password_hash.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "proto/rpc/object/kinds_telephony.h"
@@ -43,6 +44,16 @@ void directory_grant_prepare(struct object_edit *edit)
         edit->password = grant_void_password(edit, former->address);
 }
 
+void directory_grant_stage_departure(const struct statedb_view *view,
+                                     struct object_batch *batch, const Admin__EndUser *user)
+{
+    struct cluster_settings settings;
+
+    cluster_settings_get(&settings, view);
+    if (settings.oauth_enabled && !user->disabled)
+        grant_revocation_stage_tokens(batch, user, "");
+}
+
 void directory_grant_stage(struct object_edit *edit)
 {
     const Admin__EndUser *former = edit->former, *user = edit->object;
@@ -54,6 +65,8 @@ void directory_grant_stage(struct object_edit *edit)
         grant_revocation_stage_tokens(edit->batch, user, "");
     else if (is_renamed && object_store_version(edit->view, &kinds_telephony_cluster) != 0)
         grant_revocation_stage_user(edit->batch, GRANT_TOKEN, user->address, "");
+    if (is_renamed && !former->ldap_id[0]) /* its tokens know the user only by name */
+        directory_grant_stage_departure(edit->view, edit->batch, former);
     if (!is_renamed && former->sip_digests[0] &&
         strcmp(former->sip_digests, user->sip_digests) != 0)
         grant_revocation_stage_user(edit->batch, GRANT_SIP, user->address, "");

@@ -11,9 +11,15 @@
 #pragma once
 
 #include "cluster/services/object/object_edit.h"
+#include "presenced/admin/v1/directory.pb-c.h"
 
 /* For the stage hook of users, before the SIP password is staged. May set edit->password. */
 void directory_grant_prepare(struct object_edit *edit);
+
+/* For a user who gives up a name: revokes the OAuth tokens that this cluster has issued, also
+ * at the clusters that sync keys from it. */
+void directory_grant_stage_departure(const struct statedb_view *view,
+                                     struct object_batch *batch, const Admin__EndUser *user);
 
 /* Adds the revocations after the user's own operation. */
 void directory_grant_stage(struct object_edit *edit);

@@ -6,11 +6,13 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
 #include "cluster/services/core/password_hash.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_address.h"
+#include "cluster/services/directory/directory_grant.h"
 #include "cluster/services/directory/directory_ldap.h"
 #include "cluster/services/directory/directory_password.h"
 #include "cluster/services/directory/directory_profile.h"
@@ -443,6 +445,7 @@ void directory_user_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *
 
 struct user_removal {
     const char *name;
+    Admin__EndUser *entry; /* NULL: the user was removed earlier */
     uint32_t sessions;
     bool is_erased;
     const ProtobufCMessage *reply;
@@ -483,6 +486,8 @@ static void user_removed(struct rpc_call *call, const Store__Result *result)
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     directory_address_update_objects(replica_view(services_context_of(call)->replica), &batch,
                                      removal->name, NULL);
+    if (removal->entry && services_context_of(call)->node->kind == NODE_CONFIG_TELEPHONY)
+        directory_grant_stage_departure(services_context_view(call), &batch, removal->entry);
     if (batch.count > 0)
         services_propose(call, object_batch_command(&batch), user_removal_finish);
     else
@@ -510,6 +515,7 @@ static void user_remove(struct rpc_call *call, const char *user, bool erases,
     struct user_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
     removal->name = name;
     removal->reply = reply;
+    (void)directory_user_by_address(view, span_text(name), &call->arena, &removal->entry);
     Store__UserRemove body = directory_user_rpc_removal(view, name, erases);
     removal->is_erased = !body.keeps_history;
     (void)read_sessions_of(view, span_text(name), user_count_session, &removal->sessions);

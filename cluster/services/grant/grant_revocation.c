@@ -110,6 +110,7 @@ void grant_revocation_stage_tokens(struct object_batch *batch, const Admin__EndU
     recent.address = user->address;
     recent.user_id = user->name;
     recent.directory_uri = user->directory_uri;
+    recent.ldap_id = user->ldap_id;
     recent.client_id = arena_text(&batch->arena, span_text(client_id));
     revocation_stage_recent(batch, &recent);
 }
@@ -175,6 +176,13 @@ int grant_revocation_generation(const struct statedb_view *view, const char *id,
                                 uint64_t *ret_generation)
 {
     return revocation_version(view, "refresh", span_text(id), ret_generation);
+}
+
+uint64_t grant_revocation_index(const struct statedb_view *view, struct span user)
+{
+    uint64_t index = 0;
+    (void)revocation_version(view, revocation_scopes[GRANT_TOKEN].name, user, &index);
+    return index;
 }
 
 void grant_revocation_stage_copy(const struct statedb_view *view, struct object_batch *batch,

@@ -40,6 +40,10 @@ void grant_revocation_stage_refresh(struct object_batch *batch, const char *id,
 int grant_revocation_generation(const struct statedb_view *view, const char *id,
                                 uint64_t *ret_generation);
 
+/* The log index at which all of a user's tokens were last revoked; 0: never. A cache of checked
+ * passwords or tokens must not answer from an earlier check. */
+uint64_t grant_revocation_index(const struct statedb_view *view, struct span user);
+
 /* Records the use of a single-use token. The operation fails if it was used before. */
 void grant_revocation_stage_use(struct object_batch *batch, const char *id, uint64_t expires_s);
 

@@ -40,8 +40,13 @@ struct ldap_auth {
     uint64_t paused_version; /* of the configuration */
 };
 
+enum ldap_auth_mode { LDAP_AUTH_BIND, LDAP_AUTH_PROBE, LDAP_AUTH_LOOKUP };
+
 struct ldap_auth_request {
     struct pool_job job;
+    enum ldap_auth_mode mode;
+    uint64_t login_ms; /* see ldap_auth_lookup() */
+    bool has_binds;    /* LDAP authentication is enabled */
     struct ldap_auth *auth;
     struct arena arena;
     const struct statedb_view *view;
@@ -72,6 +77,7 @@ struct ldap_auth_match {
     size_t count;
     struct strbuf dn, id;
     bool is_expired;
+    uint64_t password_ms; /* ldap_schema_password_time() */
 };
 
 static void ldap_auth_match_done(struct ldap_auth_match *match)
@@ -90,6 +96,7 @@ static int ldap_auth_add_match(struct ldap_conn *c, LDAPMessage *entry, void *ar
     ldap_memfree(dn);
     (void)ldap_schema_entry_id(match->schema, c, entry, &match->id);
     match->is_expired = ldap_schema_is_expired(match->schema, c, entry);
+    match->password_ms = ldap_schema_password_time(match->schema, c, entry);
     return 0;
 }
 
@@ -195,7 +202,7 @@ static int ldap_auth_search(struct ldap_auth_attempt *a)
     a->pair->server_type = schema.is_active_directory ? "active-directory" : "openldap";
     CLEANUP(strbuf_done) struct strbuf filter = {0};
     strbuf_printf(&filter, "(&%s", schema.user_filter);
-    if (r->others) {
+    if (r->others || r->mode == LDAP_AUTH_LOOKUP) {
         ldap_schema_id_filter(&schema, r->ldap_id, &filter);
     } else {
         strbuf_printf(&filter, "(%s=", schema.attributes[LDAP_SCHEMA_USER_ID]);
@@ -205,7 +212,8 @@ static int ldap_auth_search(struct ldap_auth_attempt *a)
     strbuf_add_byte(&filter, ')');
     ldap_auth_match_done(&a->match);
     a->match = (struct ldap_auth_match){.schema = &schema};
-    const char *const attributes[] = {schema.id_attribute, schema.expiry_attribute, NULL};
+    const char *const attributes[] = {schema.id_attribute, schema.password_attribute,
+                                      schema.expiry_attribute, NULL};
     struct ldap_conn_search search = {.base = source.search_base,
                                       .scope = LDAP_SCOPE_SUBTREE,
                                       .filter = filter.data,
@@ -282,16 +290,29 @@ static int ldap_auth_bind(struct ldap_auth_attempt *a)
     return 0;
 }
 
+/* The result for an enabled entry, without a password. A user who logs in by single sign-on may
+ * never replace a password that must be changed. */
+static enum ldap_auth_result ldap_auth_judge(const struct ldap_auth_request *r,
+                                             uint64_t password_ms)
+{
+    const bool has_changed =
+        password_ms == LDAP_SCHEMA_PASSWORD_RESET ? r->has_binds : password_ms > r->login_ms;
+    return r->login_ms && has_changed ? LDAP_AUTH_OUTDATED : LDAP_AUTH_ACCEPTED;
+}
+
 /* Returns true if no further server of this directory may be asked. */
 static bool ldap_auth_ask_server(struct ldap_auth_request *r, const struct ldap_source *source,
                                  size_t server)
 {
     const char *uri = source->connection.servers[server];
+    /* The sync's manager may not be that of LDAP authentication. */
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    strbuf_printf(&key, "%s %s", source->directory->uuid, source->connection.bind_dn);
     struct ldap_auth_attempt a = {
         .request = r,
         .source = source,
         .server = server,
-        .pair = ldap_pool_take(r->auth->connections, r->version, source->directory->uuid, uri)};
+        .pair = ldap_pool_take(r->auth->connections, r->version, key.data, uri)};
     a.pair->search.cancel = a.pair->bind.cancel = &r->auth->is_closing;
     int rc = ldap_auth_find(&a);
     if (rc == 0) {
@@ -303,6 +324,8 @@ static bool ldap_auth_ask_server(struct ldap_auth_request *r, const struct ldap_
             r->result = LDAP_AUTH_REJECTED;
         else if (a.match.is_expired)
             r->result = LDAP_AUTH_EXPIRED;
+        else if (r->mode != LDAP_AUTH_BIND)
+            r->result = ldap_auth_judge(r, a.match.password_ms);
         else
             rc = ldap_auth_bind(&a);
     }
@@ -382,8 +405,11 @@ static void ldap_auth_answer(struct ldap_auth_request *r, enum ldap_auth_result 
 
 static void ldap_auth_expire(struct wheel_timer *timer, void *arg)
 {
+    struct ldap_auth_request *r = arg;
     (void)timer;
-    ldap_auth_answer(arg, LDAP_AUTH_UNAVAILABLE);
+    /* With `others`, the user's own directory has said that the entry is gone. */
+    ldap_auth_answer(r, r->others && r->mode != LDAP_AUTH_BIND ? LDAP_AUTH_REJECTED
+                                                               : LDAP_AUTH_UNAVAILABLE);
 }
 
 static void ldap_auth_deliver(struct message *message, void *owner)
@@ -395,8 +421,8 @@ static void ldap_auth_deliver(struct message *message, void *owner)
         return;
     }
     if (r->is_absent && !r->others) {
-        r->other_count =
-            ldap_source_load_others(r->view, &r->source, true, &r->arena, &r->others);
+        r->other_count = ldap_source_load_others(
+            r->view, &r->source, r->mode != LDAP_AUTH_LOOKUP, &r->arena, &r->others);
         if (r->other_count > 0 && pool_submit(r->auth->pool, &r->job) == 0)
             return;
     }
@@ -404,12 +430,13 @@ static void ldap_auth_deliver(struct message *message, void *owner)
     ldap_auth_answer(r, r->result);
 }
 
-struct ldap_auth_request *ldap_auth_check(struct ldap_auth *auth, struct loop *loop,
-                                          const struct statedb_view *view,
-                                          const struct ldap_auth_user *user,
-                                          struct span password, ldap_auth_done_fn done,
-                                          void *arg)
+static struct ldap_auth_request *
+ldap_auth_request_new(struct ldap_auth *auth, struct loop *loop,
+                      const struct statedb_view *view, const struct ldap_auth_user *user,
+                      enum ldap_auth_mode mode, ldap_auth_done_fn done, void *arg)
 {
+    const uint64_t limit_ms =
+        mode == LDAP_AUTH_BIND ? LDAP_AUTH_DEADLINE_MS : LDAP_AUTH_LOOKUP_MS;
     struct ldap_auth_request *r = mem_zeroed(1, sizeof(*r));
     *r = (struct ldap_auth_request){
         .job = {.done = {.deliver = ldap_auth_deliver, .discard = ldap_auth_release},
@@ -418,7 +445,8 @@ struct ldap_auth_request *ldap_auth_check(struct ldap_auth *auth, struct loop *l
         .auth = auth,
         .view = view,
         .version = ldap_source_version(view),
-        .deadline_ms = monoclock_ms() + LDAP_AUTH_DEADLINE_MS,
+        .mode = mode,
+        .deadline_ms = monoclock_ms() + limit_ms,
         .result = LDAP_AUTH_UNAVAILABLE,
         .done = done,
         .arg = arg,
@@ -427,17 +455,57 @@ struct ldap_auth_request *ldap_auth_check(struct ldap_auth *auth, struct loop *l
     rwlock_init(&r->lock);
     r->user_id = arena_text(&r->arena, span_text(user->user_id));
     r->ldap_id = arena_text(&r->arena, span_text(user->ldap_id));
-    r->password = arena_copy(&r->arena, password);
-    loop_timer_after(loop, &r->deadline, LDAP_AUTH_DEADLINE_MS);
-
-    if (!ldap_source_load_for_bind(view, user->ldap_directory, &r->arena, &r->source))
+    loop_timer_after(loop, &r->deadline, limit_ms);
+    const bool is_loaded =
+        (mode == LDAP_AUTH_LOOKUP ? ldap_source_load : ldap_source_load_for_bind)(
+            view, user->ldap_directory, &r->arena, &r->source);
+    r->has_binds = mode != LDAP_AUTH_LOOKUP || ldap_source_authentication(view, &r->arena);
+    if (!is_loaded || (!r->has_binds && !r->source.is_sync_enabled))
         r->result = LDAP_AUTH_NOT_CONFIGURED;
-    else if (password.size == 0 || memchr(password.ptr, '\0', password.size))
-        r->result = LDAP_AUTH_REJECTED; /* a server may treat either as an anonymous bind */
-    else if (pool_submit(auth->pool, &r->job) == 0)
-        return r;
-    loop_later(loop, &r->job.done);
     return r;
+}
+
+/* Asks the directory, unless the request has its result already. */
+static struct ldap_auth_request *ldap_auth_start(struct ldap_auth_request *r)
+{
+    if (r->result != LDAP_AUTH_UNAVAILABLE || pool_submit(r->auth->pool, &r->job) < 0)
+        loop_later(r->job.home, &r->job.done);
+    return r;
+}
+
+struct ldap_auth_request *ldap_auth_check(struct ldap_auth *auth, struct loop *loop,
+                                          const struct statedb_view *view,
+                                          const struct ldap_auth_user *user,
+                                          struct span password, ldap_auth_done_fn done,
+                                          void *arg)
+{
+    struct ldap_auth_request *r =
+        ldap_auth_request_new(auth, loop, view, user, LDAP_AUTH_BIND, done, arg);
+    r->password = arena_copy(&r->arena, password);
+    if (r->result != LDAP_AUTH_NOT_CONFIGURED &&
+        (password.size == 0 || memchr(password.ptr, '\0', password.size)))
+        r->result = LDAP_AUTH_REJECTED; /* a server may treat either as an anonymous bind */
+    return ldap_auth_start(r);
+}
+
+struct ldap_auth_request *ldap_auth_probe(struct ldap_auth *auth, struct loop *loop,
+                                          const struct statedb_view *view,
+                                          const struct ldap_auth_user *user,
+                                          ldap_auth_done_fn done, void *arg)
+{
+    return ldap_auth_start(
+        ldap_auth_request_new(auth, loop, view, user, LDAP_AUTH_PROBE, done, arg));
+}
+
+struct ldap_auth_request *ldap_auth_lookup(struct ldap_auth *auth, struct loop *loop,
+                                           const struct statedb_view *view,
+                                           const struct ldap_auth_user *user, uint64_t login_ms,
+                                           ldap_auth_done_fn done, void *arg)
+{
+    struct ldap_auth_request *r =
+        ldap_auth_request_new(auth, loop, view, user, LDAP_AUTH_LOOKUP, done, arg);
+    r->login_ms = login_ms;
+    return ldap_auth_start(r);
 }
 
 int ldap_auth_new(struct ldap_auth **ret_auth)

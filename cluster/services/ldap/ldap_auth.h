@@ -13,6 +13,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "base/util/span.h"
 
@@ -23,11 +24,14 @@ struct statedb_view;
 
 enum { LDAP_AUTH_DEADLINE_MS = 10000 }; /* maximum from ldap_auth_check() to its callback */
 
+enum { LDAP_AUTH_LOOKUP_MS = 3000 }; /* the same for the checks without a password */
+
 enum ldap_auth_result {
     LDAP_AUTH_ACCEPTED,
-    LDAP_AUTH_REJECTED,       /* wrong or empty password, or no single entry for the user */
-    LDAP_AUTH_EXPIRED,        /* the account has expired; the password was not sent */
-    LDAP_AUTH_UNAVAILABLE,    /* no server answered in time, manager bind failed, queue full */
+    LDAP_AUTH_REJECTED,    /* wrong or empty password, or no single entry for the user */
+    LDAP_AUTH_EXPIRED,     /* the account has expired; the password was not sent */
+    LDAP_AUTH_OUTDATED,    /* of ldap_auth_lookup(): the password has changed since the login */
+    LDAP_AUTH_UNAVAILABLE, /* no server answered in time, manager bind failed, queue full */
     LDAP_AUTH_NOT_CONFIGURED, /* LDAP authentication is not enabled for the user's directory */
 };
 
@@ -58,6 +62,21 @@ struct ldap_auth_request *ldap_auth_check(struct ldap_auth *auth, struct loop *l
                                           const struct ldap_auth_user *user,
                                           struct span password, ldap_auth_done_fn done,
                                           void *arg);
+
+/* The same up to the bind: ACCEPTED means that the right password would be sent. */
+struct ldap_auth_request *ldap_auth_probe(struct ldap_auth *auth, struct loop *loop,
+                                          const struct statedb_view *view,
+                                          const struct ldap_auth_user *user,
+                                          ldap_auth_done_fn done, void *arg);
+
+/* Likewise checks that a sync would keep the user enabled: it asks the sync's servers for the
+ * LDAP ID, also without LDAP authentication. login_ms: a wall clock time after which the
+ * password must not have changed; 0: any. NOT_CONFIGURED: neither syncs nor binds use the
+ * directory. */
+struct ldap_auth_request *ldap_auth_lookup(struct ldap_auth *auth, struct loop *loop,
+                                           const struct statedb_view *view,
+                                           const struct ldap_auth_user *user, uint64_t login_ms,
+                                           ldap_auth_done_fn done, void *arg);
 
 /* `done` will not be called. Cancel every open request before its loop ends. */
 void ldap_auth_cancel(struct ldap_auth_request *request);

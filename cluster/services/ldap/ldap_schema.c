@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <time.h>
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -34,6 +35,7 @@ static const struct ldap_schema_preset {
 static const struct ldap_schema ldap_schema_active_directory = {
     .is_active_directory = true,
     .id_attribute = "objectGUID",
+    .password_attribute = "pwdLastSet",
     .expiry_attribute = "accountExpires",
     /* Bit 2 of userAccountControl marks a disabled account. */
     .user_filter = "(&(objectClass=user)(!(objectClass=computer))"
@@ -44,6 +46,7 @@ static const struct ldap_schema ldap_schema_active_directory = {
 
 static const struct ldap_schema ldap_schema_openldap = {
     .id_attribute = "entryUUID",
+    .password_attribute = "pwdChangedTime", /* of the ppolicy overlay */
     .user_filter = "(objectClass=inetOrgPerson)",
     .group_filter = "(|(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)"
                     "(objectClass=posixGroup))",
@@ -162,6 +165,25 @@ bool ldap_schema_is_expired(const struct ldap_schema *schema, struct ldap_conn *
         return false;
     const long long expiry = strtoll(strbuf_span(&text).ptr, NULL, 10);
     return expiry > 0 && (uint64_t)expiry / 10 <= unix_epoch_us + wallclock_us();
+}
+
+/* pwdLastSet counts as accountExpires does; pwdChangedTime is a GeneralizedTime in UTC. */
+uint64_t ldap_schema_password_time(const struct ldap_schema *schema, struct ldap_conn *c,
+                                   LDAPMessage *entry)
+{
+    const long long unix_epoch_ms = 11644473600LL * 1000;
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    struct tm date = {0};
+    long long ms = 0;
+    if (!ldap_conn_value(c, entry, schema->password_attribute, &text) || text.size == 0)
+        return 0;
+    if (schema->is_active_directory && strcmp(text.data, "0") == 0)
+        return LDAP_SCHEMA_PASSWORD_RESET;
+    if (schema->is_active_directory)
+        ms = strtoll(text.data, NULL, 10) / 10000 - unix_epoch_ms;
+    else if (strptime(text.data, "%Y%m%d%H%M%S", &date))
+        ms = timegm(&date) * 1000LL;
+    return ms > 0 ? (uint64_t)ms : 0;
 }
 
 void ldap_schema_id_filter(const struct ldap_schema *schema, const char *id,

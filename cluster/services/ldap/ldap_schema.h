@@ -23,7 +23,8 @@ enum {
 struct ldap_schema {
     bool is_active_directory;
     const char *id_attribute;
-    const char *expiry_attribute; /* NULL: accounts do not expire */
+    const char *password_attribute; /* when the password was changed */
+    const char *expiry_attribute;   /* NULL: accounts do not expire */
     const char *user_filter, *group_filter;
     const char *attributes[LDAP_SCHEMA_FIELD_COUNT]; /* NULL: the field is not synced */
     const char *photo_attributes[3]; /* in order of preference; ends with NULL */
@@ -44,6 +45,13 @@ bool ldap_schema_entry_id(const struct ldap_schema *schema, struct ldap_conn *c,
 /* Whether an entry's account has expired. The search must have requested expiry_attribute. */
 bool ldap_schema_is_expired(const struct ldap_schema *schema, struct ldap_conn *c,
                             LDAPMessage *entry);
+
+/* When the entry's password was last changed, in milliseconds since 1970; 0: unknown. The
+ * search must have requested password_attribute. RESET: the user must change it at the next
+ * logon. */
+#define LDAP_SCHEMA_PASSWORD_RESET UINT64_MAX
+uint64_t ldap_schema_password_time(const struct ldap_schema *schema, struct ldap_conn *c,
+                                   LDAPMessage *entry);
 
 /* Appends the filter for the entry with an ID of ldap_schema_entry_id(). */
 void ldap_schema_id_filter(const struct ldap_schema *schema, const char *id,

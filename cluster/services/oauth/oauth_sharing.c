@@ -5,14 +5,17 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/oauth/oauth_keys.h"
+#include "proto/rpc/object/kinds_ldap.h"
+#include "replication/read/read.h"
 
 enum { SHARING_CLOCK_AHEAD_MAX_MS = 60000, SHARING_ID_MAX = 256 };
 
-int oauth_sharing_find_user(const struct statedb_view *view, const char *user_id,
-                            const char *directory_uri, struct arena *arena,
-                            Admin__EndUser **ret_user)
+static int sharing_find_by_name(const struct statedb_view *view, const char *user_id,
+                                const char *directory_uri, struct arena *arena,
+                                Admin__EndUser **ret_user)
 {
     int rc = 0;
     if (directory_uri[0])
@@ -28,6 +31,45 @@ int oauth_sharing_find_user(const struct statedb_view *view, const char *user_id
     Admin__EndUser *named = NULL;
     rc = directory_user_find(view, span_text(directory_uri), arena, &named);
     return rc == 1 ? strcmp(named->address, (*ret_user)->address) == 0 : rc;
+}
+
+/* Whether somebody logs in to the local account here, rather than at a telephony cluster. */
+static int sharing_is_in_local_use(const struct statedb_view *view, const Admin__EndUser *user,
+                                   struct arena *arena)
+{
+    Admin__LdapDirectory **directories = NULL;
+    Store__UserRow *row = NULL;
+    size_t count = 0;
+    int rc = read_user(view, span_text(user->address), &row);
+    const bool is_used = rc == 1 && (row->n_verifiers > 0 || row->role[0]);
+    store__user_row__free_unpacked(row, NULL);
+    if (is_used)
+        rc = object_store_all(view, &kinds_ldap_directory, arena, &directories, &count);
+    return rc < 0 ? rc : count > 0;
+}
+
+const char *oauth_sharing_ldap_id(const struct statedb_view *view, const char *ldap_id)
+{
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, view);
+    return settings.oauth_match_ldap_entry ? ldap_id : "";
+}
+
+int oauth_sharing_find_user(const struct statedb_view *view,
+                            const struct oauth_sharing_user *other, struct arena *arena,
+                            Admin__EndUser **ret_user)
+{
+    const bool has_entry = oauth_sharing_ldap_id(view, other->ldap_id)[0];
+    int rc = has_entry ? directory_user_by_field(view, "ldap_id", span_text(other->ldap_id),
+                                                 arena, ret_user)
+                       : 0;
+    if (rc != 0)
+        return rc;
+    rc = sharing_find_by_name(view, other->user_id, other->directory_uri, arena, ret_user);
+    if (rc != 1 || !has_entry)
+        return rc;
+    rc = (*ret_user)->ldap_id[0] ? 1 : sharing_is_in_local_use(view, *ret_user, arena);
+    return rc < 0 ? rc : !rc;
 }
 
 struct sharing_export {
@@ -47,8 +89,9 @@ static bool sharing_export_one(const void *object, void *arg)
     if (row->token_id[0])
         entry = json_pack("{s:I,s:s}", "at", at, "tid", row->token_id);
     else if (row->user_id[0])
-        entry = json_pack("{s:I,s:s,s:s,s:s}", "at", at, "uid", row->user_id, "uri",
-                          row->directory_uri, "ccid", row->client_id);
+        entry = json_pack("{s:I,s:s,s:s,s:s*,s:s}", "at", at, "uid", row->user_id, "uri",
+                          row->directory_uri, "lid", row->ldap_id[0] ? row->ldap_id : NULL,
+                          "ccid", row->client_id);
     else if (directory_user_by_address(export->view, span_text(row->address), &arena, &user) ==
              1) /* stored by 0.2.0 */
         entry = json_pack("{s:I,s:s,s:s,s:s}", "at", at, "uid", user->name, "uri",
@@ -76,15 +119,17 @@ static void sharing_import_one(const struct statedb_view *view, json_t *entry,
 {
     CLEANUP(arena_done) struct arena arena = {0};
     Admin__EndUser *user = NULL;
-    const char *id = "", *user_id = "", *uri = "", *client_id = "";
+    struct oauth_sharing_user named = {"", "", ""};
+    const char *id = "", *client_id = "";
     json_int_t at = 0;
     /* A time in the future would lock the user out until then. */
-    if (json_unpack(entry, "{s:I,s?s,s?s,s?s,s?s}", "at", &at, "tid", &id, "uid", &user_id,
-                    "uri", &uri, "ccid", &client_id) != 0 ||
+    if (json_unpack(entry, "{s:I,s?s,s?s,s?s,s?s,s?s}", "at", &at, "tid", &id, "uid",
+                    &named.user_id, "uri", &named.directory_uri, "lid", &named.ldap_id, "ccid",
+                    &client_id) != 0 ||
         (uint64_t)at > monoclock_wall_us() / 1000 + SHARING_CLOCK_AHEAD_MAX_MS ||
         strlen(id) > SHARING_ID_MAX || strlen(client_id) > SHARING_ID_MAX)
         return;
-    if (id[0] || oauth_sharing_find_user(view, user_id, uri, &arena, &user) == 1)
+    if (id[0] || oauth_sharing_find_user(view, &named, &arena, &user) == 1)
         grant_revocation_stage_copy(view, batch, id, user ? user->address : "", client_id,
                                     (uint64_t)at);
 }

@@ -2,7 +2,8 @@
 /* What a central cluster needs to honour a telephony cluster's tokens besides the keys: its
  * users mapped to local ones, and its recent revocations. Those travel in the key document:
  *
- *     "revocations": [{"at": MS, "tid": ID}, {"at": MS, "uid": ID, "uri": URI, "ccid": CLIENT}]
+ *     "revocations": [{"at": MS, "tid": ID},
+ *                     {"at": MS, "uid": ID, "uri": URI, "lid": LDAP-ID, "ccid": CLIENT}]
  *
  * Threads: any, with a view of that thread. */
 #pragma once
@@ -13,14 +14,27 @@
 
 enum { OAUTH_SHARING_REVOCATIONS_MAX = 500 }; /* in one document: the newest */
 
-/* The local user that matches a telephony cluster's user ID and directory URI (may be ""). The
- * directory URI takes precedence. A user with the same user ID and another directory URI is a
- * different person, because user IDs are unique only within one cluster. For a user who has
- * none, the URI must be another of the user's names, such as the IM address. Returns 1, 0 or a
- * store error. */
-int oauth_sharing_find_user(const struct statedb_view *view, const char *user_id,
-                            const char *directory_uri, struct arena *arena,
+/* A user as another cluster names it. Each text may be "". */
+struct oauth_sharing_user {
+    const char *user_id, *directory_uri, *ldap_id;
+};
+
+/* The local user who is the same person. Returns 1, 0 or a store error.
+ *
+ * The LDAP ID decides, unless oauth.match_ldap_entry is off, because the two clusters sync at
+ * different times. If no account has it, the names find neither another entry's account nor, in
+ * a cluster that syncs, a local account with a password or a role.
+ *
+ * Of the names, the directory URI takes precedence. A user with the same user ID and another
+ * directory URI is a different person, because user IDs are unique only within one cluster. For
+ * a user who has none, the URI must be another of the user's names, such as the IM address. */
+int oauth_sharing_find_user(const struct statedb_view *view,
+                            const struct oauth_sharing_user *other, struct arena *arena,
                             Admin__EndUser **ret_user);
+
+/* The LDAP ID by which clusters match a user: the given one, or "" without
+ * oauth.match_ldap_entry. */
+const char *oauth_sharing_ldap_id(const struct statedb_view *view, const char *ldap_id);
 
 /* Appends the JSON array of this cluster's recent revocations. Returns 0 or a store error. */
 int oauth_sharing_export(const struct statedb_view *view, struct strbuf *out);

@@ -14,12 +14,10 @@
 #include "cluster/services/object/object_store.h"
 #include "cluster/services/telephony/telephony_remote.h"
 #include "proto/auth/plain_cache.h"
-#include "proto/http/http_params.h"
 #include "proto/xml/xml_document.h"
-#include "proto/xml/xml_writer.h"
 #include "replication/replica.h"
 
-enum { TOKEN_TIMEOUT_MS = 4000, TOKEN_RESPONSE_MAX = 256 << 10, TOKEN_CACHE_ENTRIES = 10000 };
+enum { TOKEN_CACHE_ENTRIES = 10000 };
 
 typedef Admin__TelephonyCluster telephony_cluster;
 
@@ -116,47 +114,28 @@ static struct span token_cache_key(struct token_run *run, const telephony_cluste
     return arena_copy(&run->arena, strbuf_span(&key));
 }
 
-/* ---- Requests --------------------------------------------------------------------------- */
-
-static void token_ask_axl(struct token_run *run, const telephony_cluster *cluster,
-                          const char *operation, const char *arguments,
-                          telephony_remote_fn done, void *arg)
+static uint64_t token_cache_index(const struct token_run *run, const telephony_cluster *cluster)
 {
-    /* After a refusal, unauthenticated clients must not get the AXL user locked out. */
-    if (!run->verifier->client ||
-        strcmp(cluster->status, telephony_remote_status_name(TELEPHONY_REMOTE_REFUSED)) == 0) {
-        run->has_failure = true;
-        return;
-    }
-    run->call_count++;
-    telephony_remote_ask(run->verifier->client, cluster, operation, arguments, TOKEN_TIMEOUT_MS,
-                         done, arg);
+    return MAX(cluster->version, run->request->cache_index);
 }
 
-static void token_present(struct token_run *run, const char *user_id, http_client_done_fn done)
-{
-    CLEANUP(strbuf_wipe) struct strbuf url = {0}, authorization = {0};
+/* ---- Requests --------------------------------------------------------------------------- */
 
-    if (!run->verifier->client) {
-        run->has_failure = true;
-        return;
-    }
-    http_params_origin(&url, "https", run->home->address, run->home->port);
-    strbuf_add_text(&url, "/cucm-uds/user/");
-    http_params_encode(&url, span_text(user_id));
-    strbuf_printf(&authorization, "Authorization: Bearer %s", run->request->token.data);
-    const char *const headers[] = {authorization.data, "Accept: application/xml", NULL};
-    run->call_count++;
-    http_client_send(run->verifier->client,
-                     &(struct http_client_request){.url = url.data,
-                                                   .headers = headers,
-                                                   .body = SPAN_NONE,
-                                                   .ca = span_text(run->home->ca_certificate),
-                                                   .is_lookup = true,
-                                                   .keeps_connection = true,
-                                                   .timeout_ms = TOKEN_TIMEOUT_MS,
-                                                   .response_max = TOKEN_RESPONSE_MAX},
-                     done, run);
+/* Counts a request that the caller then sends, or notes that none may be sent. */
+static bool token_may_ask(struct token_run *run, const telephony_cluster *cluster)
+{
+    const bool may_ask = run->verifier->client && !telephony_remote_has_refused(cluster);
+
+    run->has_failure |= !may_ask;
+    run->call_count += may_ask;
+    return may_ask;
+}
+
+static void token_present(struct token_run *run, const char *user_id, const char *token,
+                          http_client_done_fn done)
+{
+    if (token_may_ask(run, run->home))
+        telephony_remote_present(run->verifier->client, run->home, user_id, token, done, run);
 }
 
 /* Whether UDS has accepted or refused the request; otherwise notes the failure. */
@@ -180,12 +159,13 @@ static bool token_is_same_user(struct token_run *run, const struct xml_node *use
                                const char *id_element)
 {
     const char *user_id = telephony_remote_text(user, id_element);
+    const struct oauth_sharing_user named = {user_id,
+                                             telephony_remote_text(user, "directoryUri"), ""};
     Admin__EndUser *local = NULL;
 
     return strcasecmp(user_id, run->request->user_id.data) == 0 &&
            strcmp(telephony_remote_text(user, "homeCluster"), "false") != 0 &&
-           oauth_sharing_find_user(replica_view(run->services->replica), user_id,
-                                   telephony_remote_text(user, "directoryUri"), &run->arena,
+           oauth_sharing_find_user(replica_view(run->services->replica), &named, &run->arena,
                                    &local) == 1 &&
            strcmp(local->address, run->request->address.data) == 0;
 }
@@ -194,8 +174,9 @@ static bool token_is_same_user(struct token_run *run, const struct xml_node *use
 
 static void token_accept(struct token_run *run)
 {
-    plain_cache_put(run->verifier->cache, token_cache_key(run, run->home), run->home->version,
-                    strbuf_span(&run->request->token), loop_now_ms(run->services->loop));
+    plain_cache_put(run->verifier->cache, token_cache_key(run, run->home),
+                    token_cache_index(run, run->home), strbuf_span(&run->request->token),
+                    loop_now_ms(run->services->loop));
     token_answer(run, TELEPHONY_TOKEN_VALID, "");
 }
 
@@ -213,35 +194,33 @@ static void token_other_answered(const struct http_client_response *response, vo
     token_release(run);
 }
 
-/* If possible one who is active and at home there, since UDS may hide the others from all. */
-static const struct xml_node *token_other_user(const struct token_run *run,
-                                               const struct xml_node *list)
-{
-    const struct xml_node *other = NULL;
-
-    for (const struct xml_node *user = xml_node_child(list, NULL, NULL); user;
-         user = xml_node_next(user, NULL, NULL)) {
-        if (strcasecmp(telephony_remote_text(user, "userid"), run->request->user_id.data) == 0)
-            continue;
-        other = user;
-        if (strcmp(telephony_remote_text(user, "homeCluster"), "false") != 0 &&
-            strcmp(telephony_remote_text(user, "status"), "2") != 0)
-            break;
-    }
-    return other;
-}
-
 static void token_others_listed(const struct telephony_remote_reply *reply, void *arg)
 {
     struct token_run *run = arg;
-    const struct xml_node *other = reply->result ? token_other_user(run, reply->result) : NULL;
+    const char *other =
+        reply->result ? telephony_remote_pick_user(reply->result, run->request->user_id.data)
+                      : NULL;
 
     if (reply->status != TELEPHONY_REMOTE_OK)
         token_note_failure(run, run->home, reply->reason);
     else if (other)
-        token_present(run, telephony_remote_text(other, "userid"), token_other_answered);
+        token_present(run, other, run->request->token.data, token_other_answered);
     else
         token_accept(run);
+    token_release(run);
+}
+
+static void token_false_answered(const struct http_client_response *response, void *arg)
+{
+    struct token_run *run = arg;
+
+    if (response->outcome == HTTP_CLIENT_ANSWERED && response->status == 200)
+        token_answer(run, TELEPHONY_TOKEN_INVALID,
+                     "The home cluster also accepts a false token, so it verifies none");
+    else if (!telephony_remote_is_refusal(response))
+        token_note_failure(run, run->home, "UDS does not refuse a false token with 401 or 403");
+    else if (token_may_ask(run, run->home))
+        telephony_remote_list_users(run->verifier->client, run->home, token_others_listed, run);
     token_release(run);
 }
 
@@ -262,18 +241,18 @@ static void token_own_answered(const struct http_client_response *response, void
         token_answer(run, TELEPHONY_TOKEN_INVALID,
                      "The home cluster's answer does not name this user");
     else
-        token_ask_axl(run, run->home, "listUser",
-                      "<searchCriteria><userid>%</userid></searchCriteria><returnedTags>"
-                      "<userid/><homeCluster/><status/></returnedTags><skip>0</skip>"
-                      "<first>50</first>",
-                      token_others_listed, run);
+        token_present(
+            run, run->request->user_id.data,
+            telephony_remote_false_token(strbuf_span(&run->request->token), &run->arena),
+            token_false_answered);
     token_release(run);
 }
 
 static void token_present_at_home(struct token_run *run, const telephony_cluster *home)
 {
     run->home = home;
-    token_present(run, run->request->user_id.data, token_own_answered);
+    token_present(run, run->request->user_id.data, run->request->token.data,
+                  token_own_answered);
 }
 
 static void token_home_answered(const struct telephony_remote_reply *reply, void *arg)
@@ -283,10 +262,9 @@ static void token_home_answered(const struct telephony_remote_reply *reply, void
     const struct xml_node *user =
         reply->result ? xml_node_child(reply->result, "user", NULL) : NULL;
 
-    /* An unknown user is a SOAP fault, which counts as unsupported. */
-    if (reply->status == TELEPHONY_REMOTE_UNREACHABLE ||
-        reply->status == TELEPHONY_REMOTE_REFUSED) {
-        token_note_failure(run, lookup->cluster, reply->reason);
+    if (!user && !reply->is_not_found) {
+        token_note_failure(run, lookup->cluster,
+                           reply->result ? "its answer to getUser has no user" : reply->reason);
     } else if (user && !run->home &&
                strcmp(telephony_remote_text(user, "homeCluster"), "true") == 0 &&
                token_is_same_user(run, user, "userid")) {
@@ -310,7 +288,6 @@ static bool token_is_within_limits(struct token_verifier *v)
 
 static void token_begin(struct message *message, void *owner)
 {
-    CLEANUP(strbuf_done) struct strbuf arguments = {0};
     struct token_run *run = CONTAINER_OF(message, struct token_run, message);
     struct token_verifier *v = services_module_state(run->services, &telephony_token_module);
     telephony_cluster **clusters = NULL;
@@ -324,7 +301,8 @@ static void token_begin(struct message *message, void *owner)
         object_store_all(replica_view(run->services->replica), &kinds_telephony_cluster,
                          &run->arena, (void *)&clusters, &count) < 0;
     for (size_t i = 0; i < count && run->request; i++)
-        if (plain_cache_has(v->cache, token_cache_key(run, clusters[i]), clusters[i]->version,
+        if (plain_cache_has(v->cache, token_cache_key(run, clusters[i]),
+                            token_cache_index(run, clusters[i]),
                             strbuf_span(&run->request->token),
                             loop_now_ms(run->services->loop))) {
             run->home = clusters[i];
@@ -332,18 +310,12 @@ static void token_begin(struct message *message, void *owner)
         }
     if (run->request && !token_is_within_limits(v))
         token_answer(run, TELEPHONY_TOKEN_UNAVAILABLE, "Too many tokens are being verified");
-    if (run->request) {
-        strbuf_add_text(&arguments, "<userid>");
-        xml_writer_text(&arguments, strbuf_span(&run->request->user_id));
-        strbuf_add_text(&arguments, "</userid><returnedTags><userid/><directoryUri/>"
-                                    "<homeCluster/></returnedTags>");
-    }
     for (size_t i = 0; i < count && run->request; i++) {
         struct token_lookup *lookup = arena_zeroed(&run->arena, sizeof(*lookup));
         *lookup = (struct token_lookup){run, clusters[i]};
-        if (clusters[i]->uds_tokens)
-            token_ask_axl(run, clusters[i], "getUser", arguments.data, token_home_answered,
-                          lookup);
+        if (clusters[i]->uds_tokens && token_may_ask(run, clusters[i]))
+            telephony_remote_get_user(v->client, clusters[i], run->request->user_id.data,
+                                      token_home_answered, lookup);
     }
     token_release(run);
 }

@@ -4,7 +4,8 @@
  *
  * 1. AXL getUser, without the token, finds the cluster that has the user as a home user.
  * 2. That cluster must answer user/ID, with the token, with that same user.
- * 3. It must refuse the token for another user's resource. Cisco does not document that it
+ * 3. It must refuse a false token for that same resource.
+ * 4. It must refuse the token for another user's resource. Cisco does not document that it
  *    does so for every token, for example an administrator's.
  *
  * Threads: a request comes from any loop and is answered there; the work is the admin loop's.
@@ -36,6 +37,7 @@ struct telephony_token_request {
     struct message done;
     struct loop *home;
     struct strbuf address, user_id, token; /* of the user who wants to log in */
+    uint64_t cache_index; /* a log index; no verdict from before it is reused */
 
     enum telephony_token_verdict verdict;
     const char *reason; /* a constant sentence */

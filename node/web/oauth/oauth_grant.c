@@ -37,7 +37,8 @@ static void grant_issue(struct oauth_call *call, bool has_refresh_token, uint64_
     const char *access =
         auth_token_issue(keyring, JWT_TOKEN_ACCESS, &claims, lifetime_s, call->arena);
     const char *refresh = NULL;
-    claims.user_id = claims.directory_uri = NULL; /* a refresh token is not encrypted */
+    claims.user_id = claims.directory_uri = claims.ldap_id =
+        NULL; /* a refresh token is not encrypted */
     const uint64_t end_s = call->token.claims.expires_s;
     const uint64_t left_s = end_s > claims.issued_s ? end_s - claims.issued_s : 0;
     claims.generation = generation;
@@ -94,6 +95,41 @@ static bool grant_verify(struct oauth_call *call, const char *name, enum jwt_tok
     return false;
 }
 
+static void grant_directory_answered(enum ldap_auth_result result, void *arg)
+{
+    static const struct {
+        enum login_reason reason;
+        const char *why;
+    } refusals[LDAP_AUTH_NOT_CONFIGURED + 1] = {
+        [LDAP_AUTH_REJECTED] = {LOGIN_REASON_LDAP_MISSING, "The account is disabled"},
+        [LDAP_AUTH_EXPIRED] = {LOGIN_REASON_LDAP_EXPIRED, "The account has expired"},
+        [LDAP_AUTH_OUTDATED] = {LOGIN_REASON_TOKEN_REVOKED,
+                                "The user's credentials have changed"},
+    };
+    struct oauth_call *call = arg;
+    if (!refusals[result].why) { /* without an answer, the last sync decides */
+        call->next(call);
+        return;
+    }
+    grant_report(call, call->state, refusals[result].reason, refusals[result].why);
+    grant_refuse(call, refusals[result].why);
+}
+
+/* Calls next, unless the user's LDAP directory no longer lets the user in. name: of the
+ * parameter with call->token. login_ms: see ldap_auth_lookup(). */
+static void grant_ask_directory(struct oauth_call *call, const char *name, uint64_t login_ms,
+                                void (*next)(struct oauth_call *call))
+{
+    const struct ldap_auth_user *user = &call->token.account.directory;
+    call->next = next;
+    call->state = UNCONST(name);
+    if (user->ldap_directory[0])
+        (void)ldap_auth_lookup(auth_service_ldap(call->web->auth), call->web->loop, call->view,
+                               user, login_ms, grant_directory_answered, call);
+    else
+        next(call);
+}
+
 static void grant_refuse_reuse(struct oauth_call *call)
 {
     grant_refuse(call, "The code was already used");
@@ -112,6 +148,12 @@ static void grant_code_spent(bool is_first, void *arg)
     oauth_call_commit(call, &batch, grant_refuse_reuse);
 }
 
+static void grant_spend_code(struct oauth_call *call)
+{
+    single_use_spend(auth_service_single_use(call->web->auth), call->token.claims.id,
+                     grant_code_spent, call);
+}
+
 static void grant_by_code(struct oauth_call *call)
 {
     const struct jwt_claims *claims = &call->token.claims;
@@ -125,8 +167,7 @@ static void grant_by_code(struct oauth_call *call)
              !jwt_token_matches_challenge(verifier, span_text(claims->code_challenge)))
         grant_refuse(call, "The code_verifier does not match the code_challenge");
     else
-        single_use_spend(auth_service_single_use(call->web->auth), claims->id, grant_code_spent,
-                         call);
+        grant_ask_directory(call, "code", 0, grant_spend_code);
 }
 
 static void grant_refuse_replay(struct oauth_call *call)
@@ -199,7 +240,7 @@ static void grant_by_refresh_token(struct oauth_call *call)
         grant_report(call, "refresh_token", LOGIN_REASON_TOKEN_EXPIRED, NULL);
         grant_refuse(call, "The token has expired");
     } else {
-        grant_refresh(call);
+        grant_ask_directory(call, "refresh_token", claims->login_ms, grant_refresh);
     }
 }
 

@@ -107,6 +107,7 @@ static void revoke_user_checked(const struct auth_result *result, void *arg)
         names.address = arena_text(call->arena, span_text(user->name));
         names.name = arena_text(call->arena, span_text(user->directory.user_id));
         names.directory_uri = arena_text(call->arena, span_text(user->directory_uri));
+        names.ldap_id = arena_text(call->arena, span_text(user->directory.ldap_id));
         grant_revocation_stage_tokens(&batch, &names, client_id);
         oauth_call_commit(call, &batch, revoke_user_done);
     }

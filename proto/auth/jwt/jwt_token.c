@@ -34,6 +34,8 @@ static const struct jwt_claim {
     {"sub", offsetof(struct jwt_claims, subject), false},
     {"uid", offsetof(struct jwt_claims, user_id), false},
     {"uri", offsetof(struct jwt_claims, directory_uri), false},
+    {"aid", offsetof(struct jwt_claims, account_id), false},
+    {"lid", offsetof(struct jwt_claims, ldap_id), false},
     {"ccid", offsetof(struct jwt_claims, client_id), false},
     {"tid", offsetof(struct jwt_claims, id), false},
     {"pid", offsetof(struct jwt_claims, parent_id), false},

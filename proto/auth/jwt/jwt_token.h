@@ -35,6 +35,8 @@ struct jwt_claims {
     const char *subject;        /* sub: IM address at the issuer, or application user */
     const char *user_id;        /* uid */
     const char *directory_uri;  /* uri */
+    const char *account_id;     /* aid: the user's lasting ID at the issuer */
+    const char *ldap_id;        /* lid: objectGUID or entryUUID of a synced user */
     const char *client_id;      /* ccid */
     const char *id;             /* tid: shared by a code and the tokens that come from it */
     const char *parent_id;      /* pid: tid of the session or token used to obtain this one */
