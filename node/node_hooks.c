@@ -133,6 +133,12 @@ static void node_login(struct admin_hooks_login *login, void *arg)
     (void)auth_service_check(node->admin_auth, &request, node_login_checked, login);
 }
 
+static struct ldap_auth *node_ldap(void *arg)
+{
+    const struct presence_node *node = arg;
+    return node_phase_of(node) == NODE_SERVING ? credentials_ldap(node->credentials) : NULL;
+}
+
 static void node_throttles(struct admin_hooks_throttles *query, void *arg)
 {
     const struct presence_node *node = arg;
@@ -169,6 +175,7 @@ struct admin_hooks node_hooks_make(struct presence_node *node)
                                 .list_sip = node_list_sip,
                                 .ask_pws = node_ask_pws,
                                 .ask_calendar = node_ask_calendar,
+                                .ldap = node_ldap,
                                 .throttles = node_throttles,
                                 .login = node_login};
 }

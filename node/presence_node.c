@@ -18,6 +18,7 @@
 #include "cluster/cluster.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/login/login_event.h"
 #include "node/auth/auth_service.h"
 #include "node/auth/credentials.h"
 #include "node/calendar/calendar_thread.h"
@@ -502,6 +503,8 @@ static int node_open(struct presence_node *node, struct strbuf *why)
         rc = node_open_replica(node, why);
     if (rc == 0)
         rc = credentials_new(node->replica, node->pool, &node->credentials);
+    if (rc == 0)
+        login_event_use_store(replica_view(node->replica));
     if (rc == 0) /* a node that answers must not die of SIGTERM or SIGHUP */
         rc = node_open_watch(node);
     if (rc == 0)
@@ -535,6 +538,7 @@ static void node_done(struct presence_node *node)
     admin_server_free(node->admin); /* the cluster thread forwards calls to its loop */
     stop_watchdog_step(node->watchdog, "databases");
     node_health_free(node->health);
+    login_event_use_store(NULL);
     replica_free(node->replica);
     cluster_free(node->cluster);
     stop_watchdog_step(node->watchdog, "worker threads");

@@ -21,6 +21,7 @@
 struct admin_migration;
 struct arena;
 struct calendar_admin_query;
+struct ldap_auth;
 struct pws_admin_query;
 struct sip_admin_query;
 struct statedb_view;
@@ -202,6 +203,7 @@ struct admin_hooks {
     /* Likewise (admin/features/calendar_admin.h). */
     int (*ask_calendar)(struct calendar_admin_query *query, void *arg);
     void (*login)(struct admin_hooks_login *login, void *arg);
+    struct ldap_auth *(*ldap)(void *arg); /* NULL while the node is starting or stopping */
     void (*throttles)(struct admin_hooks_throttles *query, void *arg);
     /* `cluster init` has been applied: the node starts serving this domain. */
     void (*cluster_initialised)(const char *domain, void *arg);

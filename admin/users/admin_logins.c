@@ -11,6 +11,7 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/login/login_event.h"
 #include "proto/rpc/rpc_call.h"
+#include "replication/read/read_identity.h"
 #include "replication/replica.h"
 
 enum { LOGINS_STANDARD = 100, LOGINS_MAX = 1000 };
@@ -36,6 +37,7 @@ static api_event *logins_describe(struct rpc_call *call, const struct login_reco
     event->is_success = entry->reason == LOGIN_REASON_NONE;
     event->name = rpc_call_text(call, entry->name);
     event->account = rpc_call_text(call, entry->account);
+    event->account_id = rpc_call_text(call, entry->account_id ? entry->account_id : "");
     event->protocol = rpc_call_text(call, entry->protocol);
     event->mechanism = rpc_call_text(call, entry->mechanism);
     event->address = logins_address(call, entry->address);
@@ -51,8 +53,10 @@ static size_t logins_throttles(struct rpc_call *call, const char *account, bool 
                                api_throttle ***ret_throttles)
 {
     const struct services_context *services = services_context_of(call);
+    char *id = NULL;
+    (void)read_identity(services_context_view(call), span_text(account), &call->arena, &id);
     const struct login_record_query query = {
-        .account = account, .is_failed_only = true, .max = LOGIN_RECORD_ACCOUNT_MAX};
+        .account = id, .is_failed_only = true, .max = LOGIN_RECORD_ACCOUNT_MAX};
     struct admin_hooks_throttles found = {.account = account, .lifts = lifts};
     struct login_record_entry *failures = NULL;
 
@@ -89,7 +93,7 @@ static api_list *logins_find(struct rpc_call *call, const Admin__EndUser *user,
         const char *const names[] = {user->address,       local,
                                      user->name,          user->mail,
                                      user->directory_uri, user->user_principal_name};
-        query.account = user->address;
+        query.account = user->uuid;
         query.names = memcpy(arena_zeroed(&call->arena, sizeof(names)), names, sizeof(names));
         query.name_count = COUNT_OF(names);
         list->n_throttles = logins_throttles(call, user->address, false, &list->throttles);

@@ -2,10 +2,11 @@
 #include "admin/users/admin_person.h"
 
 #include "admin/core/admin_fanout.h"
+#include "admin/core/admin_hooks.h"
 #include "admin/users/admin_logins.h"
-#include "base/sys/monoclock.h"
-#include "base/util/cleanup.h"
+#include "admin/users/login_verdict.h"
 #include "cluster/ha/placement.h"
+#include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_guard.h"
@@ -13,117 +14,24 @@
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "cluster/services/ldap/ldap_auth.h"
 #include "cluster/services/ldap/ldap_sync.h"
-#include "cluster/services/login/login_reason.h"
 #include "cluster/services/object/object_rpc.h"
 #include "cluster/services/telephony/phone/phone_line.h"
+#include "cluster/services/telephony/telephony_person.h"
 #include "proto/rpc/object/kinds_ldap.h"
+#include "proto/rpc/object/kinds_sso.h"
 #include "replication/read/read.h"
 
 enum { PERSON_EVENTS_MAX = 50 };
 
-/* How long a failed LDAP bind says something about the next one. */
-static const uint64_t person_outage_us = UINT64_C(300) * 1000000;
-
 typedef Admin__PersonDetails person_details;
 
-/* ---- Whether the user can log in -------------------------------------------------------- */
-
-/* The command is `verb`, the user's address and `options`. */
-static const struct person_verdict {
-    enum login_reason reason;
-    const char *text, *verb, *options;
-} person_verdicts[] = {
-    {LOGIN_REASON_DISABLED, "an administrator has disabled the account", "user enable", ""},
-    {LOGIN_REASON_LDAP_MISSING,
-     "the last sync found the LDAP entry missing or disabled; restore it there first", NULL,
-     NULL},
-    {LOGIN_REASON_LDAP_EXPIRED,
-     "the last sync found that the LDAP account has expired; extend it there first", NULL,
-     NULL},
-    {LOGIN_REASON_NOT_HOME, "this is not the user's home cluster", "user update",
-     " --home-cluster"},
-    {LOGIN_REASON_IM_DISABLED, "the user is not enabled for IM and Presence", "user update",
-     " --im-enabled"},
-    {LOGIN_REASON_NO_PASSWORD, "no password is set", "user passwd", ""},
+/* The other nodes, the LDAP directory and the telephony clusters are asked at the same time. */
+struct person_inquiry {
+    person_details *details;
+    struct telephony_person telephony;
+    enum ldap_auth_result directory;
+    unsigned waiting_count;
 };
-
-static void person_explain_state(const person_details *p, struct strbuf *text,
-                                 struct strbuf *hint)
-{
-    for (size_t i = 0; i < COUNT_OF(person_verdicts); i++) {
-        const struct person_verdict *v = &person_verdicts[i];
-        if (strcmp(login_reason_row(v->reason)->code, p->account->state) != 0)
-            continue;
-        strbuf_printf(text, "Cannot log in: %s.", v->text);
-        if (v->verb)
-            strbuf_printf(hint, "presencectl %s %s%s", v->verb, p->account->user, v->options);
-        else
-            strbuf_printf(hint, "presencectl ldap sync %s", p->entry->ldap_directory);
-    }
-}
-
-/* Returns the reason why the recent logins say that the next one fails too, or NONE. */
-static enum login_reason person_explain_history(const person_details *p, struct strbuf *text,
-                                                struct strbuf *hint)
-{
-    const Admin__LoginList *history = p->history;
-    const Admin__LoginThrottle *worst = NULL;
-
-    for (size_t i = 0; i < history->n_throttles; i++)
-        if (history->throttles[i]->wait_seconds > (worst ? worst->wait_seconds : 0))
-            worst = history->throttles[i];
-    if (worst) {
-        strbuf_printf(text, "Cannot log in from %s for %u s: %u logins%s have failed there.",
-                      worst->address, worst->wait_seconds, worst->failures,
-                      worst->is_whole_address ? " of various users" : "");
-        strbuf_printf(hint, "presencectl login unblock %s", p->account->user);
-        return LOGIN_REASON_THROTTLED;
-    }
-    if (history->n_events == 0 || !p->ldap || !p->ldap->checks_password ||
-        history->events[0]->time_us + person_outage_us < wallclock_us() ||
-        strcmp(history->events[0]->reason,
-               login_reason_row(LOGIN_REASON_LDAP_UNAVAILABLE)->code) != 0)
-        return LOGIN_REASON_NONE;
-    strbuf_printf(text,
-                  "Cannot log in: the LDAP directory %s did not answer at the last attempt.",
-                  p->ldap->directory);
-    strbuf_add_text(hint, "presencectl check ldap");
-    return LOGIN_REASON_LDAP_UNAVAILABLE;
-}
-
-static void person_explain_access(const person_details *p, struct strbuf *text)
-{
-    if (p->ldap && p->ldap->checks_password)
-        strbuf_printf(text, "Can log in with the password in the LDAP directory %s.",
-                      p->ldap->directory);
-    else if (p->account->n_mechanisms > 0)
-        strbuf_add_text(text, "Can log in with the local password.");
-    else
-        strbuf_add_text(text, "Can log in by single sign-on or through a telephony cluster; no "
-                              "password is set here.");
-    if (p->history && p->history->n_events > 0 && !p->history->events[0]->is_success)
-        strbuf_printf(text, " The last attempt failed: %s.", p->history->events[0]->text);
-}
-
-static void person_add_status(person_details *p, struct arena *arena)
-{
-    CLEANUP(strbuf_done) struct strbuf text = {0}, hint = {0};
-    Admin__LoginStatus *status = object_value_new(&admin__login_status__descriptor, arena);
-
-    status->state = p->account->state;
-    person_explain_state(p, &text, &hint);
-    const enum login_reason recent = text.size == 0 && p->history
-                                         ? person_explain_history(p, &text, &hint)
-                                         : LOGIN_REASON_NONE;
-    if (recent)
-        status->state = arena_text(arena, span_text(login_reason_row(recent)->code));
-    status->can_log_in = text.size == 0;
-    if (status->can_log_in)
-        person_explain_access(p, &text);
-    status->text = arena_text(arena, strbuf_span(&text));
-    status->hint = arena_text(arena, strbuf_span(&hint));
-    p->login = status;
-}
 
 /* ---- The other parts -------------------------------------------------------------------- */
 
@@ -176,9 +84,58 @@ static void person_add_lines(struct rpc_call *call, person_details *p)
     }
 }
 
-static void person_finish(struct rpc_call *call, struct admin_fanout_answers answers)
+static void person_release(struct rpc_call *call)
 {
-    person_details *p = call->user;
+    struct person_inquiry *q = call->user;
+    person_details *p = q->details;
+    const Admin__SingleSignOn *sso = NULL;
+
+    if (--q->waiting_count > 0)
+        return;
+    if (p->history)
+        admin_logins_merge(call, p->history, &q->telephony.logins, PERSON_EVENTS_MAX);
+    const struct login_verdict_facts facts = {
+        .directory = q->directory,
+        .has_sso = object_store_read(services_context_view(call), &kinds_sso_settings,
+                                     SPAN(OBJECT_SINGLETON_NAME), &call->arena, &sso) == 1 &&
+                   sso->provider[0],
+        .has_learned_clusters = q->telephony.has_learned,
+        .is_telephony = services_context_of(call)->node->kind == NODE_CONFIG_TELEPHONY};
+    p->login = login_verdict_of(p, facts, &call->arena);
+    rpc_call_finish(call, &p->base);
+}
+
+static void person_directory_answered(enum ldap_auth_result result, void *arg)
+{
+    struct rpc_call *call = arg;
+    ((struct person_inquiry *)call->user)->directory = result;
+    person_release(call);
+}
+
+static void person_ask_elsewhere(struct rpc_call *call, struct person_inquiry *q)
+{
+    const struct services_context *services = services_context_of(call);
+    const Admin__EndUser *entry = q->details->entry;
+    const struct ldap_auth_user user = {entry->name, entry->ldap_directory, entry->ldap_id};
+    struct ldap_auth *ldap =
+        services->hooks->ldap ? services->hooks->ldap(services->hooks->arg) : NULL;
+
+    if (ldap && q->details->ldap && !entry->disabled) {
+        q->waiting_count++;
+        if (q->details->ldap->checks_password)
+            (void)ldap_auth_probe(ldap, services->loop, services_context_view(call), &user,
+                                  person_directory_answered, call);
+        else
+            (void)ldap_auth_lookup(ldap, services->loop, services_context_view(call), &user, 0,
+                                   person_directory_answered, call);
+    }
+    q->waiting_count++;
+    telephony_person_ask(&q->telephony);
+}
+
+static void person_nodes_answered(struct rpc_call *call, struct admin_fanout_answers answers)
+{
+    const person_details *p = ((struct person_inquiry *)call->user)->details;
 
     for (size_t i = 0; p->history && i < answers.count; i++) {
         const person_details *other = answers.nodes[i].response;
@@ -187,12 +144,7 @@ static void person_finish(struct rpc_call *call, struct admin_fanout_answers ans
     if (p->history)
         p->history->n_silent_nodes =
             admin_fanout_silent(call, answers, &p->history->silent_nodes);
-    p->is_on_hold = strcmp(p->account->archive, "hold") == 0;
-    person_add_home(call, p);
-    person_add_ldap(call, p);
-    person_add_lines(call, p);
-    person_add_status(p, &call->arena);
-    rpc_call_finish(call, &p->base);
+    person_release(call);
 }
 
 static void person_get(struct rpc_call *call, const ProtobufCMessage *request)
@@ -214,13 +166,24 @@ static void person_get(struct rpc_call *call, const ProtobufCMessage *request)
     }
     p->entry = object_rpc_public(call, &kinds_directory_user, entry);
     p->has_history = call->caller.role >= RPC_ROLE_HELPDESK;
-    call->user = p;
+    p->is_on_hold = strcmp(p->account->archive, "hold") == 0;
+    person_add_home(call, p);
+    person_add_ldap(call, p);
+    person_add_lines(call, p);
+    struct person_inquiry *q = arena_zeroed(&call->arena, sizeof(*q));
+    *q = (struct person_inquiry){.details = p,
+                                 .telephony = {call, p, person_release},
+                                 .directory = LDAP_AUTH_NOT_CONFIGURED,
+                                 .waiting_count = 1};
+    call->user = q;
+    if (!admin_fanout_is_forwarded(call))
+        person_ask_elsewhere(call, q);
     if (!p->has_history) {
-        person_finish(call, (struct admin_fanout_answers){0});
+        person_release(call);
         return;
     }
     p->history = admin_logins_of(call, entry, PERSON_EVENTS_MAX);
-    admin_fanout_ask(call, &(struct admin_fanout){.done = person_finish});
+    admin_fanout_ask(call, &(struct admin_fanout){.done = person_nodes_answered});
 }
 
 static const struct rpc_method person_methods[] = {

@@ -31,10 +31,11 @@ void cli_login_print(const struct cli_command *command, const Admin__LoginList *
 
     for (size_t i = 0; i < list->n_events && i < max; i++) {
         const Admin__LoginEvent *e = list->events[i];
-        char buffers[3][CLI_OUTPUT_CELL];
+        char buffers[4][CLI_OUTPUT_CELL];
+        (void)snprintf(buffers[3], CLI_OUTPUT_CELL, "%s/%s", e->cluster, e->node);
         cli_output_row(table, (const char *[]){cli_output_time(buffers[0], e->time_us),
                                                e->name[0] ? e->name : e->account, e->protocol,
-                                               e->address, e->node,
+                                               e->address, e->cluster[0] ? buffers[3] : e->node,
                                                cli_output_number(buffers[1], e->count),
                                                e->is_success ? "ok" : e->reason,
                                                cli_output_time(buffers[2], e->first_us),

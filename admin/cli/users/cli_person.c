@@ -181,6 +181,9 @@ static void person_print_entry(const person_details *p)
     else
         person_line("source", "local");
     person_line("home node", p->home_node[0] ? p->home_node : "none");
+    for (size_t i = 0; i < p->n_telephony; i++)
+        cli_output_line("telephony   %s (%s): %s", p->telephony[i]->cluster,
+                        p->telephony[i]->address, p->telephony[i]->text);
     for (size_t i = 0; i < p->n_lines; i++)
         cli_output_line("line        %s %s", p->lines[i]->number, p->lines[i]->state);
 }

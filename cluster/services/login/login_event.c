@@ -6,7 +6,9 @@
 #include "base/event/rwlock.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 #include "base/util/utf8.h"
+#include "replication/read/read_identity.h"
 
 static const uint64_t event_quiet_us = UINT64_C(3600) * 1000000;
 
@@ -30,6 +32,7 @@ static const char *const event_protocols[] = {
 static struct {
     struct rwlock lock;
     struct login_record record;
+    const struct statedb_view *view;
 } events = {.lock = RWLOCK_INITIALIZER};
 
 char *login_event_address_text(const uint8_t address[CIDR_ADDRESS_SIZE],
@@ -69,8 +72,15 @@ static void event_log(const struct login_event *event, const struct login_record
                  LOG_STR("condition", event->condition), LOG_STR("tls", event->tls), LOG_END});
 }
 
+void login_event_use_store(const struct statedb_view *view)
+{
+    events.view = view;
+}
+
 void login_event_report(const struct login_event *event)
 {
+    CLEANUP(arena_done) struct arena arena = {0};
+    char *id = NULL;
     char name[LOGIN_RECORD_NAME_MAX + 1] = "";
     if (event->protocol == LOGIN_EVENT_NONE)
         return;
@@ -86,6 +96,9 @@ void login_event_report(const struct login_event *event)
     utf8_repair(name);
     if (event->peer)
         cidr_address(event->peer, entry.address);
+    if (events.view && strchr(entry.account, '@') &&
+        read_identity(events.view, span_text(entry.account), &arena, &id) == 1)
+        entry.account_id = id;
     rwlock_write(&events.lock);
     entry.time_us = wallclock_us();
     const bool is_due =

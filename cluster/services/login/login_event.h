@@ -46,6 +46,11 @@ struct login_event {
     const char *condition, *tls;
 };
 
+/* Gives the record the store in which it looks up the users' IDs, so that a later holder of an
+ * address does not inherit its logins. NULL: none. Call it while nothing is reported. */
+struct statedb_view;
+void login_event_use_store(const struct statedb_view *view);
+
 void login_event_report(const struct login_event *event);
 
 /* Reports a copy of the event with another reason. */

@@ -21,7 +21,7 @@ struct login_record_item {
     SLIST_ENTRY(login_record_item) in_group;
     struct record_group *group;
     uint64_t reported_us;
-    char name[];
+    char texts[]; /* the name and the account */
 };
 
 static void record_unlink(struct login_record_kind *kind, struct login_record_item *item)
@@ -76,7 +76,8 @@ static bool record_is_repeat(const struct login_record_entry *a,
                              const struct login_record_entry *b)
 {
     return a->reason == b->reason && memcmp(a->address, b->address, sizeof(a->address)) == 0 &&
-           strcmp(a->protocol, b->protocol) == 0 && strcmp(a->name, b->name) == 0;
+           strcmp(a->protocol, b->protocol) == 0 && strcmp(a->name, b->name) == 0 &&
+           strcmp(a->account, b->account) == 0;
 }
 
 static bool record_repeat(struct login_record_kind *kind, struct login_record_item *item,
@@ -103,8 +104,9 @@ bool login_record_add(struct login_record *record, const struct login_record_ent
     uint8_t network[CIDR_ADDRESS_SIZE];
     memcpy(network, entry->address, sizeof(network));
     cidr_customer(network);
-    struct record_group *group = record_group_of(
-        kind, is_known ? span_text(entry->account) : span_of(network, sizeof(network)));
+    const char *key = entry->account_id ? entry->account_id : entry->account;
+    struct record_group *group =
+        record_group_of(kind, is_known ? span_text(key) : span_of(network, sizeof(network)));
     struct login_record_item *last = NULL;
     SLIST_EACH (item, &group->items, in_group) {
         if (record_is_repeat(&item->entry, entry))
@@ -112,12 +114,14 @@ bool login_record_add(struct login_record *record, const struct login_record_ent
         last = item;
     }
     const size_t name_size = strlen(entry->name) + 1;
-    struct login_record_item *item = mem_zeroed(1, sizeof(*item) + name_size);
+    const size_t account_size = strlen(entry->account) + 1;
+    struct login_record_item *item = mem_zeroed(1, sizeof(*item) + name_size + account_size);
     item->entry = *entry;
     item->entry.first_us = item->reported_us = entry->time_us;
     item->entry.count = 1;
-    item->entry.name = memcpy(item->name, entry->name, name_size);
-    item->entry.account = is_known ? group->key : "";
+    item->entry.name = memcpy(item->texts, entry->name, name_size);
+    item->entry.account = memcpy(item->texts + name_size, entry->account, account_size);
+    item->entry.account_id = is_known && entry->account_id ? group->key : NULL;
     item->group = group;
     record_link(kind, item);
     if (last && group->count > (is_known ? LOGIN_RECORD_ACCOUNT_MAX : LOGIN_RECORD_ADDRESS_MAX))
@@ -172,6 +176,8 @@ size_t login_record_find(const struct login_record *record,
             continue;
         found[count] = item->entry;
         found[count].name = arena_text(arena, span_text(item->entry.name));
+        if (item->entry.account_id)
+            found[count].account_id = arena_text(arena, span_text(item->entry.account_id));
         found[count++].account = arena_text(arena, span_text(item->entry.account));
     }
     *ret_entries = found;

@@ -32,6 +32,8 @@ struct login_record_entry {
     const char *protocol, *mechanism; /* static */
     const char *name;                 /* as typed; valid UTF-8 */
     const char *account;              /* "": unknown */
+    const char
+        *account_id; /* of a user (read_identity.h), whose entries it groups; else NULL */
 };
 
 struct login_record {
@@ -50,7 +52,7 @@ bool login_record_add(struct login_record *record, const struct login_record_ent
                       uint64_t quiet_us);
 
 struct login_record_query {
-    const char *account; /* NULL: all */
+    const char *account; /* its ID if it has one; NULL: all */
     /* With an account: failures under these names count too, if they were nobody's then. */
     const char *const *names;
     size_t name_count;

@@ -2,7 +2,13 @@
 #include "node/soap/axl/axl_action.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/utf8.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/login/login_reason.h"
+#include "cluster/services/oauth/oauth_keys.h"
+#include "cluster/services/oauth/oauth_sharing.h"
 #include "cluster/services/object/object_store.h"
+#include "cluster/services/telephony/telephony_person.h"
 #include "node/auth/auth_service.h"
 #include "node/soap/axl/axl_object.h"
 #include "presenced/admin/v1/job.pb-c.h"
@@ -192,12 +198,82 @@ static void axl_set_central_profile(struct axl_call *call)
         axl_object_save(&in, kind, rc == 1 ? name : NULL, axl_central_profile_stored);
 }
 
+/* ---- getUserLogins, for the user's page on a central cluster ---------------------------- */
+
+static void axl_got_person(struct axl_call *call, const void *reply)
+{
+    const Admin__PersonDetails *person = reply;
+    const bool lacks_oauth =
+        person->login->can_log_in && !oauth_keys_is_enabled(axl_call_view(call));
+    axl_call_begin(call);
+    xml_builder_leaf(&call->out, "state",
+                     lacks_oauth ? login_reason_row(LOGIN_REASON_NOT_ALLOWED)->code
+                                 : person->login->state);
+    xml_builder_leaf(&call->out, "text",
+                     lacks_oauth ? "Cannot get a token: OAuth is off." : person->login->text);
+    for (size_t i = 0; person->history && i < person->history->n_events; i++) {
+        const Admin__LoginEvent *event = person->history->events[i];
+        xml_builder_open(&call->out, "login");
+        xml_builder_leaf_number(&call->out, "time", event->time_us);
+        xml_builder_leaf_number(&call->out, "first", event->first_us);
+        xml_builder_leaf_number(&call->out, "count", event->count);
+        xml_builder_leaf(&call->out, "name", utf8_printable(event->name, call->arena));
+        xml_builder_leaf(&call->out, "protocol", event->protocol);
+        xml_builder_leaf(&call->out, "mechanism", event->mechanism);
+        xml_builder_leaf(&call->out, "address", event->address);
+        xml_builder_leaf(&call->out, "node", event->node);
+        xml_builder_leaf(&call->out, "reason", event->reason);
+        xml_builder_close(&call->out);
+    }
+    axl_call_finish(call);
+}
+
+/* Read-only AXL access is enough, as for the keys. A central cluster does not answer, so that
+ * no two clusters can ask each other. */
+static void axl_get_user_logins(struct axl_call *call)
+{
+    Admin__GetPersonRequest request = ADMIN__GET_PERSON_REQUEST__INIT;
+    const struct oauth_sharing_user named = {
+        axl_call_require(call, "userid"), axl_call_child_text(call->arguments, "directoryUri"),
+        axl_call_child_text(call->arguments, "ldapId")};
+    const struct statedb_view *view = axl_call_view(call);
+    Admin__EndUser *user = NULL;
+    if (!named.user_id)
+        return;
+    const int rc = oauth_sharing_find_user(view, &named, call->arena, &user);
+    if (call->context->node->kind != NODE_CONFIG_TELEPHONY) {
+        (void)axl_call_fail(call, AXL_UNKNOWN_REQUEST,
+                            "only a telephony cluster has this operation");
+    } else if (rc < 0) {
+        axl_call_fail_store(call, rc);
+    } else if (rc == 1) {
+        const struct span with_logins =
+            span_text(axl_call_child_text(call->arguments, "withLogins"));
+        call->inquiry.caller.role =
+            object_value_boolean(with_logins) == 1 ? RPC_ROLE_HELPDESK : RPC_ROLE_VIEWER;
+        request.user = user->address;
+        axl_call_ask(call, "PersonService", "Get", &request, &admin__person_details__descriptor,
+                     axl_got_person);
+    } else if (directory_user_by_id(view, span_text(named.user_id), call->arena, &user) == 1) {
+        axl_call_begin(call);
+        xml_builder_leaf(&call->out, "state", TELEPHONY_PERSON_OTHER);
+        xml_builder_leaf(&call->out, "text",
+                         "Another person has this user ID there, or one of the clusters needs "
+                         "an LDAP sync.");
+        axl_call_finish(call);
+    } else {
+        (void)axl_call_fail(call, AXL_NOT_FOUND,
+                            "Item not valid: The specified User was not found");
+    }
+}
+
 const struct axl_operation axl_action_operations[] = {
     {"getCCMVersion", axl_get_version},
     {"doAuthenticateUser", axl_authenticate_user},
     {"doLdapSync", axl_do_ldap_sync},
     {"getLdapSyncStatus", axl_get_sync_status},
     {"getTokenKeys", axl_get_token_keys},
+    {"getUserLogins", axl_get_user_logins},
     {"setCentralProfile", axl_set_central_profile},
     {0},
 };

@@ -19,7 +19,8 @@ export function loginColumns(): Column<LoginEvent>[] {
   );
   return [
     [t("Time"), time, "timeUs"], [t("Result"), (event) => <><LoginResult event={event} /><small>{event.advice}</small></>, "text"],
-    [t("Name as typed"), ({ name }) => name], [t("Protocol"), ({ protocol, mechanism }) => <>{protocol}<small>{mechanism}</small></>], "address", "node",
+    [t("Name as typed"), ({ name }) => name], [t("Protocol"), ({ protocol, mechanism }) => <>{protocol}<small>{mechanism}</small></>], "address",
+    [t("Node"), ({ node, cluster }) => <>{node}{cluster && <small>{t("Telephony cluster {0}", cluster)}</small>}</>, "node"],
   ];
 }
 

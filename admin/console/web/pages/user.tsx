@@ -34,6 +34,9 @@ function Verdict({ person }: { person: Person }) {
         </p>
       )}
       <ProblemNotices findings={outages} />
+      {person.telephony.length > 0 && (
+        <Facts rows={person.telephony.map(({ cluster, address, text: said }) => [t("Telephony cluster {0}", cluster), <>{said} <small>{address}</small></>])} />
+      )}
       <SilentNodes nodes={person.history?.silentNodes} />
       {person.hasHistory && (
         <Table rows={person.history?.events ?? []} columns={loginColumns()} pageRows={5}

@@ -14,7 +14,7 @@ import { NoUserFound } from "./logins";
 
 const SORTS = new Map([["user", "address"], ["name", "name"], ["lastSeenUs", "last-seen"]]);
 
-/** The values of User.state; the user's own page knows two more. */
+/** The values of User.state; the user's own page knows three more. */
 function states(): [string, string][] {
   return [
     ["active", t("Can log in")], ["disabled", t("Disabled")], ["ldap-missing", t("Missing from LDAP")], ["ldap-expired", t("Expired in LDAP")],
@@ -23,7 +23,8 @@ function states(): [string, string][] {
 }
 
 export function LoginState({ state }: { state: string }) {
-  const all = new Map([...states(), ["throttled", t("Throttled")], ["ldap-unavailable", t("LDAP is unavailable")]]);
+  const all = new Map([...states(), ["throttled", t("Throttled")], ["ldap-unavailable", t("LDAP is unavailable")],
+    ["telephony-unavailable", t("No login at the telephony cluster")]]);
   return <Badge state={all.get(state) ?? state} tone={state === "active" ? "good" : "bad"} />;
 }
 

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Whether a user can log in now, and if not, why and what to do. Pure. */
+#pragma once
+
+#include "base/util/arena.h"
+#include "cluster/services/ldap/ldap_auth.h"
+#include "presenced/admin/v1/person.pb-c.h"
+
+struct login_verdict_facts {
+    enum ldap_auth_result directory; /* its answer just now; NOT_CONFIGURED: it was not asked */
+    bool has_sso;
+    bool has_learned_clusters; /* telephony clusters that cannot be asked */
+    bool is_telephony;         /* this cluster; its users need no IM */
+};
+
+/* Reads account, entry, ldap, history and telephony. The result is in the arena. */
+Admin__LoginStatus *login_verdict_of(const Admin__PersonDetails *p,
+                                     struct login_verdict_facts facts, struct arena *arena);
