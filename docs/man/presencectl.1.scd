@@ -192,6 +192,14 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 *team list*, *team show* _TEAM_, *team remove* _TEAM_ [--yes]
 	List the teams, show one's members, or remove one. Its users and rooms stay, but users who
 	were members of a room only through the team lose that. *--search* filters either list.
+	Users who leave a team on hold stay on hold.
+
+*team link* _TEAM_ _OTHER_, *team unlink* _TEAM_ [_DIRECTORY_]
+	Merge _OTHER_ into _TEAM_, which gets its LDAP groups, users and rooms; a new _TEAM_ renames it.
+	Or separate a team from its LDAP groups.
+
+*team role* _TEAM_ _ROLE_|none
+	Users without a role of their own have the highest role of their teams.
 
 *contact-group list* [--search _TEXT_] [--user _USER_]
 	List the LDAP groups that can be in contact lists, or those in one user's list.
@@ -325,7 +333,8 @@ The nouns are *domain*, *appuser*, *template*, *ucservice*, *profile*, *centralp
 and *update*.
 
 *ldap preview*|*sync*|*status*|*cancel* _NAME_
-	Show what a sync would change, run one, show its progress, or stop it.
+	Show what a sync would change, run one, show its progress, or stop it. An entry takes over a local
+	user with a role, a hold or other names only with *--take-over* _USER_.
 
 *bulk update* --where _FIELD_=_PATTERN_ --_FIELD_ _VALUE_ [--dry-run]
 	Set fields of all users that a query selects.

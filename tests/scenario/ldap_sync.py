@@ -259,8 +259,8 @@ def groups_become_teams_and_contact_groups():
     red, blue = f"cn=Red,{unit.base}", f"cn=Blue,{unit.base}"
     slapd().add(unit.group("Red", "ann", "ben", "gone"), unit.group("Blue", "cat", red, blue))
     node().add_users("guest")
-    node().ctl("team", "join", "Red", "guest")
     ended(unit.sync(), created=4)
+    node().ctl("team", "join", "Red", "guest")
     expect([teams(n) for n in ("ann", "cat", "dan")] == [["Blue", "Red"], ["Blue"], []])
     expect(contacts(node(), "ann") == {})
 

@@ -29,7 +29,7 @@ export function Syncs({ rows }: { rows: LdapSyncStatus[] }) {
                   text={t("The job's report lists what a sync would change.")} />
           <Action id="LdapService_Sync" name={t("Sync")} subject={name} values={{ name }} verb={t("Confirm")}
                   text={t("Users are added and updated. Those who are no longer in the directory are disabled.")}
-                  ask={state === "needs-confirmation" ? ["confirmDisable"] : []} />
+                  ask={state === "needs-confirmation" ? ["confirmDisable"] : job?.failed ? ["takeOver"] : []} />
         </>
       )} />
   );

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from "preact/hooks";
-import { call, callAll, Problem, type Request, type Schema } from "../core/api";
+import { call, callAll, Problem, ROLES, type Request, type Schema } from "../core/api";
 import { t } from "../core/i18n";
 import { href } from "../core/links";
 import { POLL, useLoad } from "../core/live";
+import type { Team } from "../core/messages";
 import { Action } from "../ui/action";
 import { ListTable } from "../ui/table";
 import { Facts, Loaded, Search, Section, UserLink } from "../ui/widgets";
@@ -13,6 +14,10 @@ import { RoomTable } from "./rooms";
 
 function usersField(): Schema {
   return { type: "array", title: t("Users"), description: t("User IDs or addresses; at most 1,000 at a time.") };
+}
+
+function groupsText({ ldapGroups }: Team): string {
+  return ldapGroups.map(({ directory, name }) => `${directory}: ${name}`).join(", ");
 }
 
 export function Teams() {
@@ -32,7 +37,8 @@ export function Teams() {
   return (
     <Section title={t("Teams")} command="team list" tools={tools}>
       <ListTable id="TeamService_List" values={{ search }} list="teams" topics={[POLL]} hasSearch rowKey={({ team }) => team}
-        columns={[[t("Name"), ({ team }) => <a href={href("team", team)}>{team}</a>], "users", "rooms", [t("Archive"), ({ archive }) => policyText(archive)]]}
+        columns={[[t("Name"), ({ team }) => <a href={href("team", team)}>{team}</a>], "users", "rooms", [t("Archive"), ({ archive }) => policyText(archive)],
+                  "role", [t("LDAP groups"), groupsText]]}
         empty={search ? t("Nothing matches the search.") : t("A team's users share rooms and an archive policy. Add a team, or let an LDAP directory sync its groups.")} />
     </Section>
   );
@@ -53,8 +59,28 @@ function Members({ team }: { team: string }) {
         empty={search ? t("Nothing matches the search.") : t("The team is empty. Add users.")}
         actions={({ user }) => (
           <Action id="TeamService_Change" name={t("Remove")} subject={user} look="danger" values={{ team, leaving: [user] }}
-                  text={t("The user leaves the team, its members-only rooms and its archive policy, including a legal hold.")} />
+                  text={t("The user leaves the team, its members-only rooms, its role and its archive policy. A legal hold stays with the user.")} />
         )} />
+    </Section>
+  );
+}
+
+function Groups({ found }: { found: Team }) {
+  const { team, role, ldapGroups } = found;
+  const tools = (
+    <>
+      <Action id="TeamService_Link" name={t("Link")} subject={team} values={{ team }} ask={{ other: { title: t("Team"), "x-required": true } }}
+              text={t("That team is merged into this one, which gets its LDAP groups, users and rooms.")} />
+      <Action id="TeamService_Unlink" name={t("Unlink")} subject={team} look="danger" values={{ team }} isHidden={ldapGroups.length === 0}
+              text={t("The team keeps its users, and its LDAP groups get new teams at their next sync.")} />
+      <Action id="TeamService_SetRole" name={t("Set role")} subject={team} values={{ team, role: role || "none" }}
+              ask={{ role: { "x-choices": ["none", ...ROLES], default: role || "none" } }}
+              text={t("Users without a role of their own have the highest role of their teams.")} />
+    </>
+  );
+  return (
+    <Section title={t("LDAP groups and role")} command="team list" tools={tools}>
+      <Facts rows={[[t("LDAP groups"), groupsText(found)], [t("Role"), role]]} />
     </Section>
   );
 }
@@ -71,19 +97,20 @@ export function TeamPage({ argument: team }: { argument: string }) {
     return response;
   };
   return (
-    <Loaded query={query}>{({ users, rooms, archive }) => (
+    <Loaded query={query}>{(found) => (
       <>
         <header class="subject">
           <h1>{team}</h1>
           <div class="tools">
             <SendMessage to={{ team }} />
             <Action id="TeamService_Remove" name={t("Remove")} subject={team} look="danger" submit={remove} confirm={team}
-              text={t("The users stay, but lose the team's archive policy and their membership in its rooms. Users: {0}; rooms: {1}.", users, rooms)} />
+              text={t("The users stay, but lose the team's rooms, role and archive policy. A legal hold stays with them. Users: {0}; rooms: {1}.", found.users, found.rooms)} />
           </div>
         </header>
         <Section title={t("Archive")} tools={<ArchivePolicy subject={team} values={{ teams: [team] }} />}>
-          <Facts rows={[[t("Policy"), policyText(archive)]]} />
+          <Facts rows={[[t("Policy"), policyText(found.archive)]]} />
         </Section>
+        <Groups found={found} />
         <Members team={team} />
         <Section title={t("Rooms")} command="room list --team NAME">
           <RoomTable values={{ team }} empty={t("The team is a member of no room. Add it on a room's page.")} />
