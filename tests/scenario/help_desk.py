@@ -364,6 +364,8 @@ def administrators_have_stricter_rules():
     n1().ctl("user", "role", "dave", "admin")
     expect(not n1().ctl("user", "role", "dave", "none").stderr)
     expect("last user with the role admin" in n1().ctl("user", "role", "boss", "viewer").stderr)
+    n1().ctl("user", "role", "boss", "admin")
+    expect("last user with the role admin" in n1().ctl("user", "remove", "boss", "--yes").stderr)
     made = ctl_json(
         n1(), "admincert", "add", "x", n1().folder / "x.pem", "--role", "viewer", "--valid", "2d"
     )

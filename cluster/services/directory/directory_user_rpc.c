@@ -235,25 +235,32 @@ static bool user_find_admin(struct span name, const Store__UserRow *row, void *a
     return !*has_admin;
 }
 
-/* Answers with the user's stored state, and warns if the change removed the last admin. */
-static void user_answer(struct rpc_call *call, const struct user_change *change)
+/* The warning after a change of an admin that has left none; otherwise empty. */
+static char *user_last_admin_warning(struct rpc_call *call, const char *name, bool was_admin)
 {
-    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    Admin__User *user = directory_user_rpc_read(call, change->name);
     CLEANUP(strbuf_done) struct strbuf warning = {0};
     bool has_admin = false;
 
-    if (!user)
-        return;
-    if (change->was_admin &&
-        read_users(view, SPAN_NONE, SIZE_MAX, user_find_admin, &has_admin) >= 0 && !has_admin) {
+    if (was_admin &&
+        read_users(services_context_view(call), SPAN_NONE, SIZE_MAX, user_find_admin,
+                   &has_admin) >= 0 &&
+        !has_admin)
         strbuf_printf(&warning,
                       "%s was the last user with the role admin, so nobody can log in to the "
                       "console as an administrator. To name one, run on a node: presencectl "
                       "user role USER admin",
-                      user->user);
-        user->warning = warning.data;
-    }
+                      name);
+    return arena_text(&call->arena, strbuf_span(&warning));
+}
+
+/* Answers with the user's stored state. */
+static void user_answer(struct rpc_call *call, const struct user_change *change)
+{
+    Admin__User *user = directory_user_rpc_read(call, change->name);
+
+    if (!user)
+        return;
+    user->warning = user_last_admin_warning(call, user->user, change->was_admin);
     rpc_call_finish(call, &user->base);
 }
 
@@ -447,7 +454,7 @@ struct user_removal {
     const char *name;
     Admin__EndUser *entry; /* NULL: the user was removed earlier */
     uint32_t sessions;
-    bool is_erased;
+    bool is_erased, was_admin;
     const ProtobufCMessage *reply;
 };
 
@@ -465,6 +472,7 @@ static void user_removal_finish(struct rpc_call *call, const Store__Result *resu
     answer.sessions_ended = removal->sessions;
     answer.user = UNCONST(removal->name);
     answer.is_erased = removal->is_erased;
+    answer.warning = user_last_admin_warning(call, removal->name, removal->was_admin);
     rpc_call_finish(call, removal->reply ? removal->reply : &answer.base);
 }
 
@@ -515,6 +523,7 @@ static void user_remove(struct rpc_call *call, const char *user, bool erases,
     struct user_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
     removal->name = name;
     removal->reply = reply;
+    removal->was_admin = directory_user_role(view, span_text(name)) == RPC_ROLE_ADMIN;
     (void)directory_user_by_address(view, span_text(name), &call->arena, &removal->entry);
     Store__UserRemove body = directory_user_rpc_removal(view, name, erases);
     removal->is_erased = !body.keeps_history;
