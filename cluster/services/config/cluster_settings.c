@@ -194,7 +194,7 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(struct cluster_settings, has_offline, "messages.offline", "true",
                   "Whether messages to offline users are stored; if not, they bounce."),
     SETTINGS_U32(struct cluster_settings, sender_rate, "messages.sender_per_minute", "600", "0",
-                 "1000000",
+                 "60000",
                  "Calls per minute of one `sender` API token on each node; 0: no limit."),
     SETTINGS_CHOICE(struct cluster_settings, visibility, CLUSTER_SETTINGS_VISIBILITY,
                     "colleagues", visibilities,

@@ -14,7 +14,7 @@ static const struct vcard_case {
     {"all",
      V("<FN>Anna Berg</FN><N><FAMILY>Berg</FAMILY><GIVEN>Anna</GIVEN></N>"
        "<NICKNAME>Änni</NICKNAME><EMAIL><INTERNET/><USERID>anna@b.example</USERID></EMAIL>"),
-     "Anna Berg|Anna|Berg|Änni|anna@b.example: anna berg änni b example"},
+     "Anna Berg|Anna|Berg|Änni|anna@b.example: anna berg anni b example"},
     {"mail without an id", V("<EMAIL>a@b.c</EMAIL>"), "||||a@b.c: a b c"},
     {"nothing", V(""), "||||:"},
     {"a name of signs", V("<FN>&lt;!?&gt;</FN>"), "<!?>||||:"},

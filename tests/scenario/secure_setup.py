@@ -1,0 +1,171 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""`setup --secure`, the notes of `check` about weak values, HSTS, and the bounds on callers that
+have no login or only a sender token."""
+
+import contextlib
+import functools
+import os
+import pathlib
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+from cases import Skip, case, expect, wait_for
+from provisioning import ctl_json, web_session
+from server import ADMIN_PORT, DOMAIN, Server
+from wire import signed_in
+
+NOTES = {"passwords.length", "passwords.admin_length", "passwords.name", "security.directory",
+         "security.destinations", "security.synced_fields", "security.vcard", "security.sip"}
+to_close = contextlib.ExitStack()
+
+# Runs in namespaces of its own, where the machine's files stay as they are. The node ends with
+# the shell. A script takes the place of systemctl; clean_install.py has the real one.
+SETUP = r"""
+ip link set lo up
+mkdir upper work bin
+mount -t overlay overlay -o lowerdir=/etc,upperdir=upper,workdir=work /etc
+mount -t tmpfs tmpfs /run
+mount -t tmpfs tmpfs /var/lib
+mount -t tmpfs tmpfs "$(mkdir -p /etc/presenced; echo /etc/presenced)"
+mkdir -p /run/presenced/n1 /var/lib/presenced/n1
+sed -i '/^presenced:/d; $a presenced:x:0:0::/:/bin/false' /etc/passwd
+cat >bin/systemctl <<'END'
+#!/bin/sh
+[ -S /run/presenced/n1/admin.sock ] || presenced --config /etc/presenced/n1.yaml >node.log 2>&1 &
+timeout 60 sh -c 'until [ -S /run/presenced/n1/admin.sock ]; do sleep 0.1; done'
+END
+chmod +x bin/systemctl
+PATH=$PWD/bin:$BUILD:$PATH
+setup() {
+    echo "$1" | presencectl setup "$ADDRESS" --name n1 --secure --cert "$PKI/n1.pem" \
+        --key "$PKI/n1.key" --domain "$DOMAIN" --admin alice --password-stdin 2>&1
+}
+ctl() { presencectl --socket /run/presenced/n1/admin.sock "$@" 2>&1; }
+setup fourteen-chars || echo "first: $?"
+setup fifteen-letters
+ctl check passwords security --strict
+echo short | ctl user add bob --password-stdin || true
+ctl setting set password.length_min 6
+setup x
+ctl check passwords --strict || echo "strict: $?"
+curl -s -o /dev/null -w 'UDS: %{http_code}\n' --noproxy '*' --cacert "$PKI/ca.pem" --retry 30 \
+    --retry-all-errors "https://$ADDRESS:8443/cucm-uds/users"
+ss -Hlntu
+"""
+
+
+@functools.cache
+def node():
+    return to_close.enter_context(contextlib.closing(Server())).start()
+
+
+def request(method, port, path, token=None, **options):
+    with web_session(node()) as session:
+        return session.request(
+            method, f"https://{node().address}:{port}{path}", timeout=60,
+            headers={"Authorization": f"Bearer {token}"} if token else {}, **options)
+
+
+@case
+def setup_secure_gives_a_new_cluster_safe_values():
+    unshare = ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
+    if subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode:
+        raise Skip("needs root, for mount and network namespaces")
+    with contextlib.closing(Server()) as files:
+        done = subprocess.run(
+            [*unshare, "sh", "-ec", SETUP], cwd=files.folder, capture_output=True, text=True,
+            timeout=300, check=False,
+            env={**os.environ, "BUILD": str(files.build), "PKI": str(files.pki),
+                 "ADDRESS": files.address, "DOMAIN": DOMAIN})
+    expect(done.returncode == 0, done.stdout, done.stderr)
+    rest = done.stdout
+    for text in ("at least 15 characters", "first: 1", "log in as alice", "checks passed",
+                 "at least 8 characters", "keeps its password", "fewer than 8", "strict: 4",
+                 "UDS: 401", ":5061"):
+        expect(text in rest, text, "is missing in", done.stdout)
+        rest = rest.partition(text)[2]
+    expect(":5060" not in done.stdout, done.stdout)
+
+
+def notes():
+    found = ctl_json(node(), "check", "passwords", "security")["findings"]
+    expect(all(f["state"] == "PASS" for f in found), found)
+    return {f["id"]: f["fix"] for f in found if f["isNote"]}
+
+
+@case
+def check_notes_each_weak_value_with_its_fix():
+    expect(set(notes()) == NOTES, notes())
+    shown = node().ctl("check", "passwords", "security").stdout
+    expect(shown.count(" note ") == shown.count("fix: ") == len(NOTES), shown)
+    expect(node().ctl("check", "passwords", "--strict", may_fail=True).returncode == 4)
+    settings = [fix.split()[1:] for fix in notes().values() if fix.startswith("presencectl ")]
+    for command in settings:
+        node().ctl(*command)
+    expect(set(notes()) == {"security.sip"}, notes())
+    node().ctl("check", "passwords", "--strict")
+    for command in settings:
+        node().ctl(*command[:-1], "--default")
+
+
+@case
+def https_listeners_send_hsts():
+    places = ((ADMIN_PORT, "/"), (ADMIN_PORT, "/v1/users"), (5443, "/chat/"), (5443, "/absent"),
+              (8443, "/cucm-uds/version"), (6972, "/absent"))
+    for port, path in places:
+        header = request("GET", port, path).headers.get("strict-transport-security")
+        expect(header == "max-age=31536000", port, path, header)
+    over_h2 = subprocess.run(
+        ["curl", "-si", "--http2", "--noproxy", "*", "--cacert", node().pki / "ca.pem",
+         f"https://{node().address}:{ADMIN_PORT}/livez"], capture_output=True, text=True,
+        check=True).stdout
+    expect(over_h2.startswith("HTTP/2") and "max-age=31536000" in over_h2, over_h2)
+    node().stop()
+    node().write_config("  hsts: 0s\n")
+    node().start()
+    for port, path in places:
+        expect("strict-transport-security" not in request("GET", port, path).headers, port, path)
+
+
+@case
+def a_large_login_is_not_parsed():
+    for size, status in ((16 * 1024, 400), (16 * 1024 + 1, 413), (900_000, 413)):
+        answer = request("POST", ADMIN_PORT, "/v1/auth:login", data=("[" + "{}," * size)[:size])
+        expect(answer.status_code == status, size, answer.status_code, answer.text)
+
+
+@case
+def a_looping_sender_is_bounded():
+    node().add_users("alice", "bob")
+    looping, other, desk = (
+        ctl_json(node(), "apitoken", "add", holder, "--role", role)["token"]
+        for holder, role in (("looping", "sender"), ("other", "sender"), ("desk", "helpdesk")))
+
+    def send(token, user):
+        return request("POST", ADMIN_PORT, "/v1/messages", token,
+                       json={"user": user, "text": "alert"})
+
+    node().ctl("setting", "set", "inbox.max", "4")
+    node().ctl("setting", "set", "messages.sender_per_minute", "0")
+    answers = [send(other, "bob") for _ in range(4)]
+    expect([a.ok for a in answers] == [True, True, False, False] and "half" in answers[2].text)
+    alice = signed_in(node(), "alice")
+    alice.message(f"bob@{DOMAIN}", "from a colleague")
+    wait_for("the message", lambda: int(
+        ctl_json(node(), "user", "show", "bob")["waitingMessages"]) == 3, 60)
+    alice.leave()
+
+    node().ctl("setting", "set", "inbox.max", "--default")
+    node().ctl("setting", "set", "messages.sender_per_minute", "1")
+    answers = [send(token, "alice") for token in (looping, looping, other, desk, desk)]
+    expect([a.status_code for a in answers] == [200, 429, 200, 200, 200], answers)
+    expect("messages.sender_per_minute" in answers[1].text, answers[1].text)
+    node().ctl("setting", "set", "messages.sender_per_minute", "600")
+    wait_for("a new allowance", lambda: send(looping, "alice").ok, 60)
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(to_close.close))
