@@ -19,6 +19,7 @@
 #include "replication/raft/proposal.h"
 #include "replication/raft/read_index.h"
 #include "replication/read/read.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 #define TOKEN_DAY_US  (UINT64_C(86400) * 1000000)
@@ -217,11 +218,19 @@ static void token_propose_use(struct token_call *call, uint64_t index)
         token_decide(call, token_unnoted(call));
 }
 
+/* A lost disk has the keys of all tokens, so replacing the cluster's CA voids them too. */
+static bool token_is_void(const struct token_call *call, const Store__Token *t)
+{
+    CLEANUP(read_node_authority_done) Store__AuthorityRow *ca = NULL;
+    return read_node_authority(replica_view(call->tokens->replica), &ca) < 0 ||
+           (ca && t->index < ca->index);
+}
+
 static bool token_fits(const struct token_call *call, const Store__Token *t)
 {
     return t && (int)t->mechanism == (int)call->exchange->token &&
            t->key.len == HASHED_TOKEN_KEY_SIZE &&
-           sasl_exchange_proves(call->exchange, t->key.data);
+           sasl_exchange_proves(call->exchange, t->key.data) && !token_is_void(call, t);
 }
 
 bool fast_token_is_old(uint64_t created_us, uint64_t expires_us, uint64_t now_us)

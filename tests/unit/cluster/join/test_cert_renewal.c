@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Node certificates over time: long uptimes, wrong clocks and damaged files. */
+#include "base/util/arena.h"
 #include "cluster/join/cert_renewal.h"
 
 #include "base/util/cleanup.h"
@@ -84,19 +85,13 @@ static void a_damaged_pair_is_replaced(void **state)
 
 static void replace_authority(struct clusterworld *w, struct strbuf *ret_certificate)
 {
-    CLEANUP(strbuf_wipe) struct strbuf key = {0};
-    uint8_t former[CLUSTER_CA_FINGERPRINT_SIZE], fresh[CLUSTER_CA_FINGERPRINT_SIZE];
+    CLEANUP(arena_wipe) struct arena arena = {0};
     Store__AuthorityPut put = STORE__AUTHORITY_PUT__INIT;
-    cluster_ca_make(SPAN("0123456789abcdef"), (int64_t)(monoclock_wall_us() / 1000000),
-                    ret_certificate, &key);
-    assert_int_equal(cluster_ca_fingerprint(strbuf_span(ret_certificate), fresh), 0);
-    assert_true(clusterworld_authority(w, former));
-    put.certificate = ret_certificate->data;
-    put.key = key.data;
-    put.fingerprint = (ProtobufCBinaryData){.len = sizeof(fresh), .data = fresh};
-    put.replaces = (ProtobufCBinaryData){.len = sizeof(former), .data = former};
+    assert_true(cert_renewal_new_authority(replica_view(w->nodes[0].replica), &arena, &put));
+    put.step = STORE__AUTHORITY_PUT__STEP__PREPARE;
     clusterworld_commit(w, 0, STORE_COMMAND(AUTHORITY_PUT, authority_put, &put));
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
+    strbuf_add_text(ret_certificate, put.certificate);
 }
 
 enum trust { FORMER_CA, FORMER_THEN_FRESH, FRESH_THEN_FORMER, FRESH_CA };
@@ -121,26 +116,28 @@ static void until_trust(struct clusterworld *w, size_t count, const struct strbu
         CLUSTERWORLD_UNTIL(w, trust_of(w, i, fresh) == trust);
 }
 
-/* One node is down while the CA is replaced. */
+/* The witness is down for months while the CA is replaced. */
 static void replacing_the_ca_cuts_no_node_off(void **state)
 {
     (void)state;
     struct clusterworld w;
     CLEANUP(strbuf_done) struct strbuf fresh = {0};
     open_two(&w);
+    w.nodes[2].is_witness = true;
     clusterworld_start(&w, 2);
     clusterworld_add(&w, 2);
     CLUSTERWORLD_UNTIL(&w, clusterworld_voters(&w, 0) == 3 && clusterworld_voters(&w, 2) == 3);
     clusterworld_stop(&w, 2);
     replace_authority(&w, &fresh);
     until_trust(&w, 2, &fresh, FORMER_THEN_FRESH);
+    turnedwall_add_days(250); /* the certificates are renewed meanwhile */
+    CLUSTERWORLD_UNTIL(&w, has_good_certificate(&w, 0) && has_good_certificate(&w, 1));
+    assert_linked(&w, "before");
+    assert_int_equal(trust_of(&w, 0, &fresh), FORMER_THEN_FRESH);
 
     clusterworld_start(&w, 2);
-    until_trust(&w, 3, &fresh, FRESH_THEN_FORMER);
-    assert_linked(&w, "after");
-    turnedwall_add_days(1);
     until_trust(&w, 3, &fresh, FRESH_CA);
-    assert_linked(&w, "later");
+    assert_linked(&w, "after");
     clusterworld_close(&w);
 }
 

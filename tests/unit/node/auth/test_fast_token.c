@@ -201,6 +201,24 @@ static void a_setting_disables_tokens(void **state)
     assert_int_equal(show_simply(grant.text), SASL_CONDITION_NONE);
 }
 
+static void replacing_the_ca_voids_tokens(void **state)
+{
+    (void)state;
+    const uint64_t credentials = fast_token_credentials(tokens, SPAN(ALICE));
+    uint8_t fingerprint[32] = {0};
+    Store__AuthorityPut put = STORE__AUTHORITY_PUT__INIT;
+    put.certificate = put.key = UNCONST("PEM");
+    put.fingerprint = (ProtobufCBinaryData){sizeof(fingerprint), fingerprint};
+    assert_true(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
+    imworld_commit(&world, STORE_COMMAND(AUTHORITY_PUT, authority_put, &put));
+    assert_int_equal(show_simply(grant.text), SASL_CONDITION_NONE);
+    put.step = STORE__AUTHORITY_PUT__STEP__PREPARE;
+    imworld_commit(&world, STORE_COMMAND(AUTHORITY_PUT, authority_put, &put));
+    assert_int_equal(show_simply(grant.text), SASL_CONDITION_NOT_AUTHORIZED);
+    assert_true(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
+    assert_int_equal(show_simply(grant.text), SASL_CONDITION_NONE);
+}
+
 /* With any lifetime, a token becomes due for rotation early enough for a returning client to
  * get a new one. */
 static void a_token_is_due_for_rotation_before_it_expires(void **state)
@@ -263,6 +281,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(replayed_counts_and_invalidated_tokens_are_rejected,
                                         tokens_setup, tokens_teardown),
         cmocka_unit_test_setup_teardown(a_setting_disables_tokens, tokens_setup,
+                                        tokens_teardown),
+        cmocka_unit_test_setup_teardown(replacing_the_ca_voids_tokens, tokens_setup,
                                         tokens_teardown),
         cmocka_unit_test(a_token_is_due_for_rotation_before_it_expires),
         cmocka_unit_test_setup_teardown(cancelled_calls_do_not_call_back, tokens_setup,
