@@ -304,7 +304,7 @@ static void applier_dispatch_session(struct apply *a, const Store__Command *c)
 
 static void applier_dispatch_message(struct apply *a, const Store__MessagePut *c)
 {
-    if (c->is_transient)
+    if (c->is_transient && !c->spooled)
         apply_transient_put(a, c);
     else if (c->is_from_server)
         apply_server_message_put(a, c);

@@ -203,22 +203,50 @@ def a_room_has_its_own_policy():
 def without_a_quorum_nothing_evades_the_record():
     with contextlib.closing(Cluster(2)) as pair:
         node, other = pair.nodes
-        node.add_users("held", "free")
+        node.add_users("held", "free", "other")
         node.ctl("archive", "keep", "hold", "held")
         held, free = signed_in(node, "held"), signed_in(node, "free")
+        colleague = signed_in(node, "other")
         url = uploads.upload(node, held, b"contents")
         other.kill()
         free.message(HELD, "spooled")
         held.wait_message("spooled", 60)
-        number = free.message(HELD, "transient", extra=NO_STORE)
-        expect(condition(receive(free, number)) == "resource-constraint")
+        free.message(HELD, "transient", extra=NO_STORE)
+        held.wait_message("transient")
+        free.message(colleague.jid, "nobody's concern", extra=NO_STORE)
+        colleague.wait_message("nobody's concern")
         expect(uploads.transfer(node, "GET", url)[0] == 503)
         other.start()
         pair.wait_well()
-        expect(wait_for("the spooled message", lambda: texts(other), 60) == ["spooled"])
+        wait_for("the spooled messages", lambda: texts(other) == ["spooled", "transient"], 60)
         free.message(HELD, "last", extra=NO_STORE)
         following = held.until(lambda e: e.tag == CLIENT + "message")
         expect(following.findtext(CLIENT + "body") == "last", show(following))
+        expect(texts(node) == ["spooled", "transient", "last"], texts(node))
+        expect("transient" not in "".join(show(message) for _, message in held.archive()))
+
+
+@case
+def a_hold_that_begins_during_an_outage_covers_transient_messages():
+    with contextlib.closing(Cluster(3)) as cluster:
+        cluster.wait_well()
+        alone, others = cluster.nodes[0], cluster.nodes[1:]
+        alone.add_users("held", "late", "free")
+        alone.ctl("archive", "keep", "hold", "held")
+        expect(alone.stop() == 0, alone.tail())
+        others[0].insist("archive", "keep", "hold", "late")
+        for node in others:
+            node.kill()
+        alone.spawn()
+        alone.wait_clients()
+        late, free = signed_in(alone, "late"), signed_in(alone, "free")
+        free.message(late.jid, "unseen", extra=NO_STORE)
+        late.wait_message("unseen", 60)
+        alone.kill()
+        for node in cluster.nodes:
+            node.spawn()
+        cluster.wait_well()
+        wait_for("the spooled message", lambda: texts(others[0]) == ["unseen"], 60)
 
 
 @case

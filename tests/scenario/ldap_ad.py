@@ -78,6 +78,22 @@ def the_active_directory_preset_works():
         ended(sync(node), updated=1, unchanged=3, disabled=1)
         expect(user(node, f"renamed@{DOMAIN}")["uuid"] == first["uuid"])
 
+        # A team follows its group's objectGUID.
+        dc.tool("group", "rename", "Everyone in Sales", "--force-new-cn", "Sales")
+        dc.tool("user", "setexpiry", "ad1", "--days", "1")
+        ended(sync(node), unchanged=4)
+        expect([t["team"] for t in document(node, "team", "list")["teams"]] == ["Sales"])
+
+        dc.modify(f"dn: CN=ad1 O'Hara Jr,CN=Users,{BASE}\nchangetype: modify\n"
+                  "replace: accountExpires\naccountExpires: 130000000000000000\n")
+        expect(not can_sign_in(node, "ad1", SECRET), "an expired account logged in")
+        expect("ldap-expired" in node.log.read_text(), node.tail())
+        ended(sync(node), unchanged=3, disabled=1)
+        expect(document(node, "user", "show", "ad1")["state"] == "ldap-expired")
+        dc.tool("user", "setexpiry", "ad1", "--noexpiry")
+        ended(sync(node), unchanged=3, enabled=1)
+        expect(can_sign_in(node, "ad1", SECRET))
+
         # A move to another directory is recognized by the objectGUID.
         branch = f"OU=Branch,{BASE}"
         dc.tool("ou", "add", branch)

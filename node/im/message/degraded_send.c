@@ -13,9 +13,11 @@
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_input.h"
 #include "node/im/stream/session_output.h"
+#include "replication/read/read_compliance.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
-enum { DEGRADED_SEND_AGAIN_MS = 1000 };
+enum { DEGRADED_SEND_AGAIN_MS = 1000, DEGRADED_SEND_TRANSIENT_LEVEL = 3 };
 
 /* Whether a message gets an early copy. Messages that the log would refuse get none. */
 static bool degraded_send_may_send(const struct pending_op *op)
@@ -56,9 +58,23 @@ static void degraded_send_early_copies(struct session *s)
 
 /* ---- Spooling --------------------------------------------------------------------------- */
 
+static bool degraded_send_can_spool_transient(const struct im_worker *w)
+{
+    return w->has_spool && read_node_has_level(im_view(w->im), DEGRADED_SEND_TRANSIENT_LEVEL);
+}
+
+bool degraded_send_spools_transient(const struct im_worker *w, const struct packet *p)
+{
+    return w->outage.is_on && span_is_none(p->room) &&
+           read_compliance_is_content(packet_stored_kind(p)) &&
+           read_compliance_is_on(im_view(w->im)) && degraded_send_can_spool_transient(w);
+}
+
 static bool degraded_send_is_spoolable(const struct pending_op *op)
 {
-    return op->packet && span_is_none(op->packet->room) && !pending_op_is_transient(op);
+    return op->packet && span_is_none(op->packet->room) &&
+           (!pending_op_is_transient(op) ||
+            degraded_send_can_spool_transient(op->session->worker));
 }
 
 bool degraded_send_is_acknowledged(const struct session *s)
@@ -93,7 +109,9 @@ static void degraded_send_spooled(void *arg, const char *refusal, uint64_t seque
         degraded_send_bounce(op, refusal);
     if (sequence)
         s->spool_sequence = sequence;
-    if (sequence && !span_equal(op->target, s->live.bare)) {
+    if (pending_op_is_transient(op)) {
+        op->is_recorded = !refusal;
+    } else if (sequence && !span_equal(op->target, s->live.bare)) {
         struct packet *carbon = packet_new(op->packet);
         carbon->n = 0; /* not an early copy: no stored carbon follows */
         delivery_carbons(s->user, session_info_id(s), carbon);
@@ -111,11 +129,12 @@ static void degraded_send_spool(struct pending_op *op)
         .session_epoch = may_move ? s->live.epoch : 0,
         .was_proposed = op->epoch != 0,
         .may_be_resent =
-            s->may_resend && s->outbound.has_acks &&
+            !pending_op_is_transient(op) && s->may_resend && s->outbound.has_acks &&
             im_worker_now_ms(s->worker) - s->attached_ms < DEGRADED_SEND_RESEND_MS};
     const char *refusal = spool_send_refusal(s->worker, op->packet);
 
-    if (refusal) {
+    if (refusal && !(pending_op_is_transient(op) &&
+                     im_realm(s->worker->im, op->packet->to) == ROUTING_ELSEWHERE)) {
         degraded_send_bounce(op, refusal);
         degraded_send_complete(op);
         return;

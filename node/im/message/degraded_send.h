@@ -11,11 +11,17 @@
 #include "base/util/span.h"
 
 struct im_worker;
+struct packet;
 struct pending_op;
 struct send_marks_mark;
 struct session;
 
 enum { DEGRADED_SEND_RESEND_MS = 30000 }; /* time after a login in which a client may resend */
+
+/* Whether a transient message must go to the spool, so that the compliance record can take it
+ * later. A node without a quorum does not learn of new holds, so while anybody is recorded,
+ * this is true for all users. */
+bool degraded_send_spools_transient(const struct im_worker *w, const struct packet *p);
 
 /* Spools or refuses the stanzas that cannot go to the log now. Does nothing in normal
  * operation. */

@@ -307,7 +307,7 @@ static void spool_replay_arrived(struct message *message, void *owner)
         const struct spool_entry *entry = &spool->entries[i];
         const bool is_due = !entry->is_delivered && entry->node_id == spool->node_id;
         Store__MessagePut *put = is_due ? spool_read(spool, entry) : NULL;
-        if (put)
+        if (put && !put->is_transient)
             call->each(spool_packet_of(put), call->arg);
         store__message_put__free_unpacked(put, NULL);
     }

@@ -157,7 +157,8 @@ void spool_backlog_post(struct packet *p, void *arg)
 {
     struct im *im = arg;
 
-    if (!im_is_local(im, p->to)) {
+    /* The sender's worker delivers a transient message, and only once. */
+    if (!im_is_local(im, p->to) || p->class == PACKET_PASS) {
         packet_unref(p);
         return;
     }

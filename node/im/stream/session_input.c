@@ -80,7 +80,8 @@ void session_input_packet(struct session *s, uint64_t n, struct packet *p)
         session_input_moved(s);
         return;
     }
-    if (p->class == PACKET_PASS && !packet_needs_record(p, im_view(s->worker->im))) {
+    if (p->class == PACKET_PASS && !packet_needs_record(p, im_view(s->worker->im)) &&
+        !degraded_send_spools_transient(s->worker, p)) {
         hold_queue_put(s, n, actor_msg_of_packet(p));
         pending_op_finish(s, n);
         session_input_moved(s);

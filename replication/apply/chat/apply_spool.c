@@ -110,6 +110,10 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
     }
     if (!spooled_is_next(a, spooled) || !apply_message_is_new(a, c))
         return;
+    if (c->is_transient) { /* its node has delivered it; proposed only from level 3 on */
+        apply_compliance_message(a, spooled_follow_renames(a, c, &(struct spooled_gone){0}));
+        return;
+    }
 
     Store__SessionRow *session =
         apply_session_find(a, span_of(spooled->session_id.data, spooled->session_id.len));

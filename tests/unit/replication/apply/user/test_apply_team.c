@@ -3,6 +3,7 @@
 #include "tests/support/unit.h"
 
 #include "replication/read/read_account.h"
+#include "replication/read/read_compliance.h"
 #include "replication/read/read_team.h"
 #include "tests/support/store.h"
 
@@ -165,6 +166,95 @@ static void removing_a_team_or_a_user(void **state)
     store_close(&s);
 }
 
+static void set_hold(struct store *s, const char *team, bool is_held)
+{
+    Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
+    Store__ArchivePolicySet set = STORE__ARCHIVE_POLICY_SET__INIT;
+    char *teams[] = {store_text(s, team)};
+    policy.kind = is_held ? STORE__ARCHIVE_POLICY__KIND__HOLD : policy.kind;
+    set.policy = &policy;
+    set.teams = teams;
+    set.n_teams = 1;
+    assert_int_equal(
+        store_apply(s, STORE_COMMAND(ARCHIVE_POLICY_SET, archive_policy_set, &set)).outcome,
+        DONE);
+}
+
+static bool is_held(const struct store *s, const char *user)
+{
+    Store__ArchivePolicy policy;
+    assert_true(read_account_policy(store_view(s), span_text(user), &policy) >= 0);
+    return policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD;
+}
+
+static uint32_t count_holds(const struct store *s)
+{
+    Store__ComplianceState holds;
+    assert_true(read_compliance_state(store_view(s), &holds) >= 0);
+    return holds.hold_count;
+}
+
+static Store__Result merge(struct store *s, const char *from, const char *to, bool is_new)
+{
+    Store__TeamChange c = STORE__TEAM_CHANGE__INIT;
+    c.team = store_text(s, from);
+    c.merged_into = store_text(s, to);
+    c.is_new = is_new;
+    return change(s, &c);
+}
+
+static void a_hold_outlasts_membership_from_level_3_on(void **state)
+{
+    (void)state;
+    struct store s;
+    store_populate(&s);
+    (void)join(&s, "case", STORE_ALICE);
+    (void)join(&s, "case", STORE_BOB);
+    (void)join(&s, "case", STORE_CAROL);
+    set_hold(&s, "case", true);
+    (void)leave(&s, "case", STORE_ALICE); /* as the nodes of earlier releases apply it */
+    (void)store_upgrade(&s);
+    (void)leave(&s, "case", STORE_ALICE);
+    assert_false(is_held(&s, STORE_ALICE));
+    (void)leave(&s, "case", STORE_BOB);
+    assert_int_equal(removed(&s, "case"), DONE);
+    assert_true(is_held(&s, STORE_BOB) && is_held(&s, STORE_CAROL));
+    assert_int_equal(count_holds(&s), 2);
+    store_close(&s);
+}
+
+/* Between the steps of a rename, every member is in one of the two teams, and on hold. */
+static void a_rename_takes_steps(void **state)
+{
+    (void)state;
+    struct store s;
+    char user[32];
+    store_populate(&s);
+    (void)store_upgrade(&s);
+    for (int i = 0; i < 1001; i++) {
+        (void)snprintf(user, sizeof(user), "u%04d@demo.example", i);
+        (void)store_user(&s, user);
+        (void)join(&s, "old", user);
+    }
+    (void)join(&s, "taken", STORE_BOB);
+    set_hold(&s, "old", true);
+    assert_int_equal(merge(&s, "old", "taken", true).outcome, STORE__RESULT__OUTCOME__EXISTS);
+    assert_int_equal(merge(&s, "old", "old", false).outcome, MALFORMED);
+    assert_true(merge(&s, "old", "new", true).has_more);
+    assert_int_equal(count_users(&s, "old"), 1);
+    assert_true(is_held(&s, "u0000@demo.example") && is_held(&s, user));
+    assert_int_equal(merge(&s, "old", "third", true).outcome, REFUSED);
+    assert_int_equal(merge(&s, "taken", "old", false).outcome, REFUSED);
+    assert_false(merge(&s, "old", "new", true).has_more);
+    assert_int_equal(count_users(&s, "old"), -1);
+    assert_int_equal(count_users(&s, "new"), 1001);
+    assert_int_equal(count_holds(&s), 1);
+
+    (void)merge(&s, "new", "taken", false); /* into a team without a hold */
+    assert_true(is_held(&s, "u0000@demo.example") && !is_held(&s, STORE_BOB));
+    store_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -172,6 +262,8 @@ int main(void)
         cmocka_unit_test(invalid_changes_are_refused),
         cmocka_unit_test(level_2_raises_the_limits),
         cmocka_unit_test(removing_a_team_or_a_user),
+        cmocka_unit_test(a_hold_outlasts_membership_from_level_3_on),
+        cmocka_unit_test(a_rename_takes_steps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
