@@ -111,6 +111,7 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
     if (!user)
         return;
     entry->attributes = arena_zeroed(arena, (SHARED_COUNT + 1) * sizeof(void *));
+    entry->n_attributes = 0;
     entry->keys = arena_zeroed(arena, SHARED_COUNT * sizeof(void *));
     for (size_t i = 0; i < SHARED_COUNT; i++) {
         char *value = *shared_field(user, i);
