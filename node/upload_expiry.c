@@ -29,6 +29,7 @@ struct upload_expiry {
     struct wheel_timer timer;
     struct held_uploads held;
     uint64_t before_us, drafts_before_us, count;
+    uint64_t first_ms; /* when the first round is due */
     uint64_t ended_ms; /* of the last round; 0: none yet */
     uint64_t erasure;  /* read_upload_erasure() when it began */
     bool is_working;
@@ -92,7 +93,8 @@ static bool upload_expiry_is_due(const struct upload_expiry *f)
                                  ? UPLOAD_EXPIRY_SOON_MS
                                  : UPLOAD_EXPIRY_ROUND_MS;
     return monoclock_may_expire() &&
-           (!f->ended_ms || loop_now_ms(f->config.loop) - f->ended_ms >= rest_ms ||
+           (loop_now_ms(f->config.loop) >=
+                (f->ended_ms ? f->ended_ms + rest_ms : f->first_ms) ||
             read_upload_erasure(replica_view(f->config.replica)) != f->erasure);
 }
 
@@ -121,7 +123,8 @@ struct upload_expiry *upload_expiry_open(const struct upload_expiry_config *conf
     struct upload_expiry *f = mem_zeroed(1, sizeof(*f));
     f->config = *config;
     f->timer = (struct wheel_timer){.expired = upload_expiry_due, .arg = f};
-    loop_timer_after(f->config.loop, &f->timer, config->first_ms);
+    f->first_ms = loop_now_ms(config->loop) + config->first_ms;
+    loop_timer_after(f->config.loop, &f->timer, MIN(config->first_ms, UPLOAD_EXPIRY_LOOK_MS));
     return f;
 }
 

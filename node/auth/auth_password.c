@@ -131,7 +131,8 @@ static void password_verify(struct wheel_timer *timer, void *arg)
     /* A local password can only change with its credentials index. */
     check->cache_index =
         account->uses_ldap ? auth_password_cache_index(check) : account->credentials_index;
-    if (check->has_account &&
+    /* Tokens outlast the cache, so they need a bind of their own. */
+    if (check->has_account && !(account->uses_ldap && check->request.is_oauth_login) &&
         plain_cache_has(password_cache(check), check->key, check->cache_index,
                         check->request.secret, loop_now_ms(s->loop)))
         password_finish(check, true);

@@ -5,6 +5,7 @@
 import contextlib
 import functools
 import http.server
+import json
 import pathlib
 import re
 import ssl
@@ -19,7 +20,11 @@ from cases import case, expect
 from provisioning import SOAP_NS, Telephony, add_app_user, ctl_json
 from server import DOMAIN, Server, free_address, make_certificate
 
-HOMED = ("gus", "hal", "twin")
+HOMED = ("gus", "hal", "twin", "ivy")
+NOT_FOUND = (
+    "<e:Fault><faultcode>e:Server</faultcode><faultstring>Item not valid</faultstring>"
+    "<detail><axlError><axlcode>5007</axlcode></axlError></detail></e:Fault>"
+)
 started = contextlib.ExitStack()
 
 
@@ -40,23 +45,37 @@ class Careless(http.server.BaseHTTPRequestHandler):
             "</homeCluster></user>"
             for name in asked or ("gus", "hal")
         )
-        envelope = f"<e:Envelope xmlns:e='{SOAP_NS}'><e:Body><r><return>{users}</return></r>"
-        self.answer(200, envelope + "</e:Body></e:Envelope>")
+        is_known = not asked or asked[0] in (*HOMED, "erin")
+        body = f"<r><return>{users}</return></r>" if is_known else NOT_FOUND
+        envelope = (
+            f"<e:Envelope xmlns:e='{SOAP_NS}'><e:Body>{body}</e:Body></e:Envelope>"
+        )
+        self.answer(*self.server.axl_error or (200 if is_known else 500, envelope))
 
     def do_GET(self):
         token = self.headers["authorization"].removeprefix("Bearer ")
         self.server.tokens.append(token)
         asked = self.path.rpartition("/")[2]
+        if asked in self.server.open_users:
+            token = asked
         name = asked if token == "administrator" else token
         is_known = token in ("administrator", "hal") or token == asked
-        self.answer(200 if is_known else 401, f"<user><userName>{name}</userName></user>")
+        self.answer(
+            200 if is_known else 401, f"<user><userName>{name}</userName></user>"
+        )
 
     def log_message(self, *_):
         pass
 
 
 def add_cluster(node, name, address):
-    login = ("--axl-user", "axl", "--axl-password-stdin", "--ca-certificate", node.pki / "ca.pem")
+    login = (
+        "--axl-user",
+        "axl",
+        "--axl-password-stdin",
+        "--ca-certificate",
+        node.pki / "ca.pem",
+    )
     options = ("--address", address, "--uds-tokens", *login)
     node.ctl("telephony", "add", name, *options, stdin="secret-axl")
 
@@ -66,17 +85,22 @@ def site():
     """A central node, the home of erin and frank, and a careless cluster."""
     node = started.enter_context(contextlib.closing(Server())).start()
     home = started.enter_context(contextlib.closing(Telephony(pki=node.pki))).start()
-    node.add_users("erin", "frank", "gus", "hal", "local", "twin")
+    node.add_users("erin", "frank", "gus", "hal", "local", "twin", "ivy")
     home.add_users("erin", "frank", "twin")
     add_app_user(home, "axl", "axl-read-only")
     tokens.enable(home)
     tokens.wait_for_keys(node)
     address = free_address()
-    make_certificate(node.pki, "careless", "/CN=careless", f"subjectAltName=IP:{address}")
+    make_certificate(
+        node.pki, "careless", "/CN=careless", f"subjectAltName=IP:{address}"
+    )
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(node.pki / "careless.pem", node.pki / "careless.key")
-    other = started.enter_context(http.server.ThreadingHTTPServer((address, 8443), Careless))
+    other = started.enter_context(
+        http.server.ThreadingHTTPServer((address, 8443), Careless)
+    )
     other.socket, other.tokens = context.wrap_socket(other.socket, server_side=True), []
+    other.open_users, other.axl_error = ("ivy",), None
     threading.Thread(target=other.serve_forever, daemon=True).start()
     started.callback(other.shutdown)
     add_cluster(node, "a", address)
@@ -85,7 +109,9 @@ def site():
 
 
 def attempt(user, token):
-    return tokens.attempt(site()[0], tokens.oauthbearer(token, user and f"{user}@{DOMAIN}"))
+    return tokens.attempt(
+        site()[0], tokens.oauthbearer(token, user and f"{user}@{DOMAIN}")
+    )
 
 
 def token_of(user):
@@ -102,9 +128,17 @@ def only_the_home_cluster_gets_the_token():
     expect(tokens.attempt(node, tokens.vtg(token, f"erin@{DOMAIN}")) == "success")
     key = epas.login(node, "erin", token)
     expect(epas.one_time_password(node, key))
-    for user, given in (("frank", token), ("local", token), ("", token), ("erin", token[:-9])):
+    for user, given in (
+        ("frank", token),
+        ("local", token),
+        ("", token),
+        ("erin", token[:-9]),
+    ):
         expect(attempt(user, given) == "not-authorized", user)
-    expect(attempt("twin", token_of("twin")) == "not-authorized", "two clusters claim the ID")
+    expect(
+        attempt("twin", token_of("twin")) == "not-authorized",
+        "two clusters claim the ID",
+    )
     expect(not other.tokens, other.tokens)
     expect("home cluster refuses the token" in node.log.read_text())
 
@@ -119,7 +153,70 @@ def a_token_must_give_access_to_its_user_alone():
     ):
         expect(attempt("gus", token) == wanted, token)
     count = len(other.tokens)
-    expect(attempt("gus", "gus") == "success" and len(other.tokens) == count, "not cached")
+    expect(
+        attempt("gus", "gus") == "success" and len(other.tokens) == count, "not cached"
+    )
+    node = site()[0]
+    for commands in (
+        [("session", "end", "gus", "--revoke", "--yes")],
+        [("user", "remove", "gus", "--yes"), ("enduser", "add", "gus")],
+    ):
+        for command in commands:
+            node.ctl(*command)
+        count = len(other.tokens)
+        expect(
+            attempt("gus", "gus") == "success" and len(other.tokens) > count, commands
+        )
+
+
+def steps(name):
+    done = site()[0].ctl("telephony", "test", name, "-o", "json", may_fail=True)
+    return {
+        step["name"]: step.get("isPassed", False)
+        for step in json.loads(done.stdout)["steps"]
+    }
+
+
+@case
+def uds_must_refuse_a_false_token():
+    node, _, other = site()
+    expect(attempt("ivy", "made-up") == "not-authorized")
+    expect("also accepts a false token" in node.log.read_text(), node.tail())
+    for name in ("t1", "a"):
+        found = steps(name)
+        expect(
+            all(found.values()) and {"unknown-user", "false-token"} <= set(found), found
+        )
+    other.open_users = HOMED
+    found = steps("a")
+    other.open_users = ("ivy",)
+    expect([name for name in found if not found[name]] == ["false-token"], found)
+
+
+@case
+def an_http_error_does_not_mean_an_unknown_user():
+    other = site()[2]
+    token = token_of("twin")
+    for status in (500, 404):
+        other.axl_error = (status, "<html>Error</html>")
+        result = attempt("twin", token)
+        other.axl_error = None
+        expect(result == "temporary-auth-failure", status, result)
+
+
+@case
+def the_page_names_a_home_cluster_that_reports_no_logins():
+    node = site()[0]
+    node.ctl("enduser", "add", "stranger")
+    (home,) = ctl_json(node, "user", "show", "hal")["telephony"]
+    expect(
+        (home["cluster"], home["state"]) == ("a", "active")
+        and not home.get("hasLogins"),
+        home,
+    )
+    expect(
+        ctl_json(node, "user", "show", "stranger")["login"]["state"] == "no-password"
+    )
 
 
 @case

@@ -61,7 +61,7 @@ class Slapd:
     """entries: LDIF records that are loaded before the first start. pki: the folder of a test CA
     (Server.pki); without one the server has a CA of its own. The CA certificate is self.ca."""
 
-    def __init__(self, entries=(), pki=None, size_limit=PAGED_ONLY):
+    def __init__(self, entries=(), pki=None, size_limit=PAGED_ONLY, has_ppolicy=False):
         if not Path("/usr/sbin/slapd").exists():
             raise Skip("apt install slapd ldap-utils")
         self.folder = Path(tempfile.mkdtemp(prefix="slapd-"))
@@ -69,6 +69,7 @@ class Slapd:
         self.uri = f"ldap://{self.address}:{PORT}"
         self.tls_uri = f"ldaps://{self.address}:{TLS_PORT}"
         self.process = None
+        self.has_ppolicy = has_ppolicy  # then entries have pwdChangedTime
         self.pki = pki or self.folder / "pki"
         if not pki:
             make_authority(self.pki)
@@ -93,6 +94,7 @@ include /etc/ldap/schema/cosine.schema
 include /etc/ldap/schema/inetorgperson.schema
 modulepath /usr/lib/ldap
 moduleload back_mdb
+moduleload ppolicy
 pidfile {self.folder}/pid
 allow bind_anon_dn
 TLSCertificateFile {self.pki}/{self.folder.name}.pem
@@ -108,6 +110,7 @@ dbnosync
 index objectClass,uid eq
 access to attrs=userPassword by anonymous auth by * none
 access to * by users read by anonymous auth
+{"overlay ppolicy" if self.has_ppolicy else ""}
 """)
 
     @staticmethod

@@ -391,14 +391,16 @@ static inline Store__Result store_remove(struct store *s, const char *user)
 }
 
 /* Renames an account. The old address forwards for a minute. */
-static inline Store__Result store_rename_as(struct store *s, const char *from, const char *to,
-                                            bool is_im_disabled)
+static inline Store__Result store_rename_with_id(struct store *s, const char *from,
+                                                 const char *to, bool is_im_disabled,
+                                                 const char *id)
 {
     Store__ObjectRow row = STORE__OBJECT_ROW__INIT;
     Store__ObjectAccount account = STORE__OBJECT_ACCOUNT__INIT;
     Store__UserRename rename = STORE__USER_RENAME__INIT;
     Store__ObjectOp op = STORE__OBJECT_OP__INIT, *ops = &op;
     Store__ObjectChange c = STORE__OBJECT_CHANGE__INIT;
+    row.uuid = store_text(s, id);
     rename.forward_s = 60;
     account.is_im_disabled = is_im_disabled;
     op.mode = STORE__OBJECT_OP__MODE__REPLACE;
@@ -412,6 +414,12 @@ static inline Store__Result store_rename_as(struct store *s, const char *from, c
     c.ops = &ops;
     c.n_ops = 1;
     return store_apply(s, STORE_COMMAND(OBJECT_CHANGE, object_change, &c));
+}
+
+static inline Store__Result store_rename_as(struct store *s, const char *from, const char *to,
+                                            bool is_im_disabled)
+{
+    return store_rename_with_id(s, from, to, is_im_disabled, "");
 }
 
 static inline Store__Result store_rename(struct store *s, const char *from, const char *to)

@@ -13,7 +13,7 @@
 #include "node/web/oauth/oauth_call.h"
 #include "replication/replica.h"
 
-enum { GRANT_CLOCK_SKEW_S = 300 };
+enum { GRANT_CLOCK_SKEW_S = 300, GRANT_FRESH_BIND_MS = 2000 };
 
 static void grant_refuse(struct oauth_call *call, const char *why)
 {
@@ -166,6 +166,9 @@ static void grant_by_code(struct oauth_call *call)
     else if ((claims->code_challenge[0] || verifier.size) &&
              !jwt_token_matches_challenge(verifier, span_text(claims->code_challenge)))
         grant_refuse(call, "The code_verifier does not match the code_challenge");
+    else if (call->token.account.uses_ldap && !claims->provider[0] &&
+             monoclock_wall_us() / 1000 - claims->login_ms < GRANT_FRESH_BIND_MS)
+        grant_spend_code(call); /* the directory has just accepted the password */
     else
         grant_ask_directory(call, "code", 0, grant_spend_code);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Daily upload quotas per user. The files themselves are not in the store
- * (cluster/transfer/file_store.h). */
+/* Daily upload quotas per user, and whose each file is. The files themselves are not in the
+ * store (cluster/transfer/file_store.h). */
 #pragma once
 
 #include <stdbool.h>

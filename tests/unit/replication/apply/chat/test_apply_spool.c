@@ -3,6 +3,8 @@
 #include "tests/support/unit.h"
 
 #include "replication/apply/chat/apply_spool.h"
+#include "replication/read/read_archive.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/read_spool.h"
 #include "tests/support/store.h"
 
@@ -36,6 +38,8 @@ static Store__Result put_spooled(struct store *s, char session, const char *to,
     Store__Spooled initial = STORE__SPOOLED__INIT;
     Store__MessagePut c = STORE__MESSAGE_PUT__INIT;
     fields.base = initial.base;
+    fields.from_account = fields.from_account ? fields.from_account : initial.from_account;
+    fields.to_account = fields.to_account ? fields.to_account : initial.to_account;
     fields.node_id = 1;
     fields.n = fields.n ? fields.n : 1;
     fields.accepted_us = 1;
@@ -235,6 +239,38 @@ static void a_refused_change_is_refused_again_when_it_is_resent(void **state)
     assert_true(again.is_repeated);
 }
 
+static Store__Spooled between(struct store *s, const char *to)
+{
+    Store__Spooled fields = {.sequence = 1, .applied_index = s->index};
+    assert_int_equal(
+        read_identity(store_view(s), SPAN(STORE_ALICE), &s->arena, &fields.from_account), 1);
+    assert_int_equal(read_identity(store_view(s), span_text(to), &s->arena, &fields.to_account),
+                     1);
+    return fields;
+}
+
+static void a_successor_of_the_recipient_gets_nothing(void **state)
+{
+    struct store *s = *state;
+    const Store__Spooled fields = between(s, STORE_BOB);
+    assert_int_equal(store_remove(s, STORE_BOB).outcome, DONE);
+    assert_int_equal(store_user(s, STORE_BOB).outcome, DONE);
+    assert_string_equal(put_spooled(s, 'x', STORE_BOB, fields).reason, "no-such-user");
+    assert_string_equal(store_inbox(s, STORE_BOB), "");
+    assert_string_not_equal(store_inbox(s, STORE_ALICE), "");
+}
+
+static void a_successor_of_the_sender_gets_nothing(void **state)
+{
+    struct store *s = *state;
+    const Store__Spooled fields = between(s, STORE_BOB);
+    assert_int_equal(store_remove(s, STORE_ALICE).outcome, DONE);
+    assert_int_equal(store_user(s, STORE_ALICE).outcome, DONE);
+    assert_int_equal(put_spooled(s, 'x', STORE_BOB, fields).outcome, DONE);
+    assert_int_equal(read_archive_has(store_view(s), SPAN(STORE_BOB), s->index), 1);
+    assert_int_equal(read_archive_has(store_view(s), SPAN(STORE_ALICE), s->index), 0);
+}
+
 int main(void)
 {
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -248,6 +284,8 @@ int main(void)
         CASE(a_client_resends_on_another_node_after_the_spool_is_committed),
         CASE(a_resent_message_is_spooled_by_the_new_node),
         CASE(a_refusal_is_returned_to_the_sender),
+        CASE(a_successor_of_the_recipient_gets_nothing),
+        CASE(a_successor_of_the_sender_gets_nothing),
         CASE(a_refused_change_is_refused_again_when_it_is_resent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,15 +13,15 @@
 #define DONE STORE__RESULT__OUTCOME__DONE
 
 enum {
-
     ADDRESSES = 5,
+    RETIRED = ADDRESSES, /* stands for the address of a leaver whose own was reused */
     STEPS = 150,
     SEEDS = 12,
     NOBODY = -1
 };
 
-static const char *const addresses[ADDRESSES] = {STORE_ALICE, STORE_BOB, STORE_CAROL,
-                                                 "dave@demo.example", "erin@demo.example"};
+static const char *const addresses[ADDRESSES + 1] = {
+    STORE_ALICE, STORE_BOB, STORE_CAROL, "dave@demo.example", "erin@demo.example", "retired"};
 
 struct person {
     int address; /* current or last address */
@@ -74,8 +74,16 @@ static void purge_all(void)
         continue;
 }
 
+static void retire_leavers(int address)
+{
+    for (int person = 0; person < m.person_count; person++)
+        if (m.people[person].address == address)
+            m.people[person].address = RETIRED;
+}
+
 static void hire(int address)
 {
+    retire_leavers(address);
     (void)store_user(&m.store, addresses[address]);
     m.people[m.person_count] = (struct person){.address = address};
     m.holders[address] = m.person_count++;
@@ -163,6 +171,7 @@ static void step(void)
     } else if (m.holders[other] == NOBODY) {
         assert_int_equal(store_rename(&m.store, addresses[one], addresses[other]).outcome,
                          DONE);
+        retire_leavers(other);
         m.holders[other] = m.holders[one];
         m.holders[one] = NOBODY;
         m.people[m.holders[other]].address = other;
@@ -206,9 +215,15 @@ static void listing_add(struct listing *listing, uint64_t index, const char *fro
         strbuf_printf(&listing->text, "%d ", (int)index);
 }
 
+static const char *listing_address(const char *address)
+{
+    return strstr(address, ".removed-") ? addresses[RETIRED] : address;
+}
+
 static bool listing_found(const struct read_archive_row *row, void *arg)
 {
-    listing_add(arg, row->index, row->message->from, row->message->to);
+    listing_add(arg, row->index, listing_address(row->message->from),
+                listing_address(row->message->to));
     return true;
 }
 

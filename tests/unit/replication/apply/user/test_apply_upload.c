@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The daily upload quota of a user. */
+/* The daily upload quota of a user, and whose a file is. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/user/apply_upload.h"
+#include "replication/read/read_upload.h"
 #include "tests/support/store.h"
 
 enum {
@@ -38,8 +39,69 @@ static void the_quota_resets_each_day(void **state)
     store_close(&s);
 }
 
+static void grant_file(struct store *s, const char *user, const char *id, uint32_t keep_days)
+{
+    Store__ComplianceFile file = STORE__COMPLIANCE_FILE__INIT;
+    Store__UploadGrant c = STORE__UPLOAD_GRANT__INIT;
+    file.id = store_text(s, id);
+    c.user = store_text(s, user);
+    c.day_max = DAY_MAX;
+    c.file = &file;
+    c.keep_days = keep_days;
+    assert_int_equal(store_apply(s, STORE_COMMAND(UPLOAD_GRANT, upload_grant, &c)).outcome,
+                     DONE);
+}
+
+static void remove_user(struct store *s, const char *user, bool keeps_history)
+{
+    Store__UserRemove c = STORE__USER_REMOVE__INIT;
+    c.user = store_text(s, user);
+    c.keeps_history = keeps_history;
+    assert_int_equal(store_apply(s, STORE_COMMAND(USER_REMOVE, user_remove, &c)).outcome, DONE);
+}
+
+static void files_end_with_their_account(void **state)
+{
+    struct store s;
+    (void)state;
+    store_populate(&s);
+    (void)store_upgrade(&s);
+    grant_file(&s, STORE_ALICE, "a1", 0);
+    grant_file(&s, STORE_BOB, "b1", 0);
+    remove_user(&s, STORE_ALICE, true);
+    assert_int_equal(read_upload_state(store_view(&s), SPAN("a1")), READ_UPLOAD_REVOKED);
+    assert_int_equal(read_upload_erasure(store_view(&s)), 0);
+    remove_user(&s, STORE_ALICE, false);
+    assert_int_equal(read_upload_erasure(store_view(&s)), s.index);
+    (void)store_user(&s, STORE_ALICE);
+    grant_file(&s, STORE_ALICE, "a2", 0);
+    assert_int_equal(read_upload_state(store_view(&s), SPAN("a1")), READ_UPLOAD_ERASED);
+    assert_int_equal(read_upload_state(store_view(&s), SPAN("a2")), READ_UPLOAD_VALID);
+    assert_int_equal(read_upload_state(store_view(&s), SPAN("b1")), READ_UPLOAD_VALID);
+    assert_int_equal(read_upload_state(store_view(&s), SPAN("c1")), READ_UPLOAD_VALID);
+    store_close(&s);
+}
+
+static void the_rows_of_expired_files_are_deleted(void **state)
+{
+    struct store s;
+    (void)state;
+    store_populate(&s);
+    (void)store_upgrade(&s);
+    grant_file(&s, STORE_ALICE, "file-old", 3);
+    s.stamp_us += 5 * 86400ULL * STORE_SECOND_US;
+    grant_file(&s, STORE_ALICE, "file-new", 0);
+    assert_int_equal(store_count_keys(&s, "file-old"), 1);
+    grant_file(&s, STORE_ALICE, "file-last", 3);
+    assert_int_equal(store_count_keys(&s, "file-old"), 0);
+    assert_int_equal(store_count_keys(&s, "file-new"), 1);
+    store_close(&s);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_quota_resets_each_day)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_quota_resets_each_day),
+                                       cmocka_unit_test(files_end_with_their_account),
+                                       cmocka_unit_test(the_rows_of_expired_files_are_deleted)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,421 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""A later holder of a name gets nothing of the predecessor's, and a leaver's access ends: in a
+central cluster, its peer and a telephony cluster, which sync one directory at different times."""
+
+import contextlib
+import functools
+import pathlib
+import re
+import sys
+import time
+import types
+import zipfile
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+import tokens
+import uploads
+from cases import case, expect, wait_for
+from jobs import add_directory, document, user
+from peers import RelayedServer, peer, wait_drained
+from people import bare, condition
+from provisioning import Telephony, add_app_user
+from server import PASSWORD, Cluster, Server
+from slapd import Slapd, person, person_dn
+from tokens import get_tokens, oauthbearer
+from wire import CLIENT, can_sign_in, signed_in
+
+started = contextlib.ExitStack()
+
+
+def start(server):
+    return started.enter_context(contextlib.closing(server)).start()
+
+
+@functools.cache
+def central():
+    node = start(Server())
+    node.ctl("setting", "set", "compliance.record_all", "true")
+    return node
+
+
+@functools.cache
+def remote():
+    node = start(RelayedServer(name="p1", pki=central().pki))
+    peer(central(), node)
+    return node
+
+
+@functools.cache
+def site():
+    n1 = central()
+    slapd = start(Slapd([person("keeper")], pki=n1.pki, has_ppolicy=True))
+    t1 = start(Telephony(pki=n1.pki))
+    for node in (n1, t1):
+        add_directory(node, "corp", slapd, "--max-disable-percent", 100)
+        node.ctl("ldapauth", "update", "--enabled")
+    tokens.enable(t1)
+    add_app_user(t1, "axl", "axl-read-only")
+    login = (
+        "--axl-user",
+        "axl",
+        "--axl-password-stdin",
+        "--ca-certificate",
+        n1.pki / "ca.pem",
+    )
+    n1.ctl(
+        "telephony", "add", "t1", "--address", t1.address, *login, stdin="secret-axl"
+    )
+    tokens.wait_for_keys(n1)
+    return types.SimpleNamespace(n1=n1, t1=t1, slapd=slapd)
+
+
+def sync(*nodes):
+    """A name that a leaver has had is free at the second sync."""
+    for node in nodes * 2:
+        node.ctl("ldap", "sync", "corp", may_fail=True)
+
+
+def hire(*names):
+    s = site()
+    s.slapd.add(*map(person, names))
+    sync(s.n1, s.t1)
+    return s
+
+
+def replace_entry(s, name):
+    s.slapd.delete(person_dn(name))
+    s.slapd.add(person(name, givenName="Next", sn="Holder"))
+
+
+def attempt(grant):
+    return tokens.attempt(central(), oauthbearer(grant["access_token"]))
+
+
+def refreshes(grant):
+    answer = tokens.refresh(site().t1, grant["refresh_token"])
+    expect(
+        answer.status_code == 200 or answer.json()["error"] == "invalid_grant",
+        answer.text,
+    )
+    return answer.status_code == 200
+
+
+def history(wire, contact=None):
+    rows = wire.archive(contact)
+    return [
+        (m.get("from").partition("@")[0], m.findtext(CLIENT + "body")) for _, m in rows
+    ]
+
+
+def remove(node, name, *options):
+    node.ctl("user", "remove", name, "--yes", *options)
+
+
+def page(name, node=None):
+    return document(node or central(), "user", "show", name)
+
+
+# ---- Tokens
+
+
+@case
+def a_leavers_token_does_not_open_the_successors_account():
+    s = hire("tom")
+    before = get_tokens(s.t1, "tom")
+    replace_entry(s, "tom")
+    sync(s.n1)
+    expect(not refreshes(before), "the directory was not asked")
+    s.slapd.stop()
+    fresh = tokens.refresh(s.t1, before["refresh_token"]).json()  # by t1's last sync
+    s.slapd.start()
+    expect(attempt(before) == attempt(fresh) == "account-disabled")
+    expect(page("tom")["telephony"][0]["state"] == "other-person", page("tom"))
+    sync(s.t1)
+    s.n1.ctl("telephony", "sync", "t1")
+    expect(attempt(fresh) == "account-disabled")
+    wire = tokens.token_login(s.n1, get_tokens(s.t1, "tom")["access_token"])
+    expect(wire.jid.startswith("tom@"), wire.jid)
+
+
+@case
+def a_successors_token_does_not_open_the_leavers_account():
+    s = hire("tina")
+    replace_entry(s, "tina")
+    sync(s.t1)
+    grant = get_tokens(s.t1, "tina")
+    expect(attempt(grant) == "not-authorized")
+    s.n1.ctl("setting", "set", "oauth.match_ldap_entry", "false")
+    expect(attempt(grant) == "success", "the names alone do not count")
+    s.n1.ctl("setting", "set", "oauth.match_ldap_entry", "true")
+
+
+@case
+def a_token_follows_its_entry_and_opens_no_local_account_in_use():
+    s = hire("maiden")
+    s.n1.add_users("sam")
+    s.n1.ctl("enduser", "add", "imported")
+    s.slapd.tool("ldapmodrdn", "-r", person_dn("maiden"), "uid=married")
+    s.slapd.add(person("sam"), person("imported"))
+    sync(s.t1)
+    grant = get_tokens(s.t1, "married", PASSWORD.format("maiden"))
+    expect(tokens.token_login(s.n1, grant["access_token"]).jid.startswith("maiden@"))
+    expect(attempt(get_tokens(s.t1, "sam")) == "not-authorized")
+    expect(attempt(get_tokens(s.t1, "imported")) == "success")
+    s.slapd.delete(person_dn("sam"), person_dn("imported"))
+
+
+@case
+def a_refresh_asks_the_directory_within_its_time_limit():
+    s = hire("stays", "reset", "renamed")
+    grants = {name: get_tokens(s.t1, name) for name in ("stays", "reset", "renamed")}
+    second = int(time.time())
+    wait_for(
+        "the next second, the unit of pwdChangedTime",
+        lambda: time.time() > second + 1.1,
+    )
+    s.slapd.replace(person_dn("reset"), userPassword="another")
+    s.slapd.tool("ldapmodrdn", "-r", person_dn("renamed"), "uid=renamed2")
+    expect([name for name in grants if not refreshes(grants[name])] == ["reset"])
+    s.slapd.freeze()
+    try:
+        begun = time.monotonic()
+        expect(refreshes(grants["stays"]), "the last sync does not count")
+        expect(time.monotonic() - begun < 9, "the limit is 3 s")
+    finally:
+        s.slapd.thaw()
+
+
+@case
+def a_removal_at_the_telephony_cluster_ends_its_tokens():
+    s = site()
+    for node in (s.n1, s.t1):
+        node.add_users("local")
+    grant = get_tokens(s.t1, "local")
+    expect(attempt(grant) == "success")
+    remove(s.t1, "local")
+    s.n1.ctl("telephony", "sync", "t1")
+    expect(attempt(grant) == "not-authorized")
+
+
+@case
+def a_revocation_ends_the_cached_password():
+    s = hire("lost")
+    old = PASSWORD.format("lost")
+    expect(all(can_sign_in(s.n1, "lost", old) for _ in range(8)))
+    s.slapd.replace(person_dn("lost"), userPassword="another")
+    s.n1.ctl("session", "end", "lost", "--revoke", "--yes")
+    expect(not any(can_sign_in(s.n1, "lost", old) for _ in range(3)))
+    expect(can_sign_in(s.n1, "lost", "another"))
+
+
+# ---- The user's page
+
+
+@case
+def the_page_has_the_attempts_at_the_telephony_cluster():
+    s = hire("erin")
+    s.t1.ctl("user", "update", "erin", "--im-enabled=false")
+    query = tokens.authorization_request()[0]
+    for _ in range(2):
+        tokens.http(s.t1, "GET", tokens.AUTHORIZE, params=query, auth=("erin", "wrong"))
+    erin = page("erin")
+    (event,) = erin["history"]["events"]
+    expect(
+        (event["cluster"], event["reason"], event["count"])
+        == ("t1", "wrong-password", 2),
+        erin,
+    )
+    expect(
+        erin["login"]["canLogIn"] and "attempt at t1 failed" in erin["login"]["text"],
+        erin,
+    )
+    expect(
+        page("erin", s.t1)["login"]["canLogIn"],
+        "a telephony cluster's users need no IM",
+    )
+    expect("t1/t1" in s.n1.ctl("user", "show", "erin").stdout)
+    s.slapd.delete(person_dn("erin"))
+    expect(page("erin")["login"]["state"] == "ldap-missing", "before the sync")
+
+
+@case
+def the_page_knows_who_has_no_way_to_log_in():
+    s = site()
+    s.n1.ctl("enduser", "add", "nobody")
+    expect(page("nobody")["login"]["state"] == "no-password", page("nobody"))
+    s.t1.add_users("nobody")
+    expect(
+        "through the telephony cluster t1" in page("nobody")["login"]["text"],
+        page("nobody"),
+    )
+    s.t1.ctl("user", "disable", "nobody")
+    login = page("nobody")["login"]
+    expect(not login.get("canLogIn") and "disabled" in login["text"], login)
+    s.t1.ctl("user", "enable", "nobody")
+    s.t1.stop()
+    shown = page("nobody")
+    s.t1.start()
+    expect(shown["login"]["state"] == "telephony-unavailable", shown)
+    expect(shown["telephony"][0]["state"] == "unreachable", shown)
+
+
+# ---- Messages
+
+
+@case
+def messages_that_wait_for_a_peer_reach_the_same_people():
+    n1, p1 = central(), remote()
+    n1.add_users("grace")
+    p1.add_users("eve", "dan", "ida")
+    wait_drained(p1)
+    grace = signed_in(n1, "grace")
+    p1.relay.cut()
+    numbers = {
+        name: grace.message(bare(name), f"to {name}") for name in ("eve", "dan", "ida")
+    }
+    wait_for("the messages in the queue", lambda: len(history(grace)) == 3)
+    p1.ctl("user", "rename", "eve", "evelyn")
+    remove(p1, "dan")
+    remove(p1, "ida", "--erase")
+    p1.add_users("eve", "dan", "ida")
+    wait_drained(p1)
+    p1.relay.heal()
+    for name in ("dan", "ida"):
+        error = grace.until(lambda e, number=numbers[name]: e.get("id") == number, 60)
+        expect(condition(error) == "service-unavailable", name)
+    expect(page("evelyn", p1)["waitingMessages"] == 1, page("evelyn", p1))
+    for name in numbers:
+        wire = signed_in(p1, name)
+        expect(history(wire) == history(grace, bare(name)) == [], name)
+        grace.message(bare(name), "welcome")
+        wire.wait_message("welcome")
+
+
+@case
+def an_account_keeps_its_id_when_it_moves():
+    n1, p1 = central(), remote()
+    n1.add_users("mover")
+    before = user(n1, "mover")["uuid"]
+    n1.ctl("user", "move", "mover", "p1")
+    expect(user(p1, "mover")["uuid"] == before)
+
+
+@case
+def spooled_messages_reach_the_same_people():
+    with contextlib.closing(Cluster(3)) as cluster:
+        cluster.wait_well()
+        alone, others = cluster.nodes[0], cluster.nodes[1:]
+        alone.add_users("grace", "eve", "dan")
+        alone.stop()  # its state is then on its disk, and needs no quorum to be applied again
+        for node in others:
+            node.kill()
+        alone.spawn()
+        alone.wait_clients()
+        grace = signed_in(alone, "grace")
+        grace.enable()
+        for name in ("eve", "dan"):
+            grace.message(bare(name), f"to {name}")
+        grace.wait_acknowledged(2, 60)
+        alone.kill()
+        for node in others:
+            node.spawn()
+        others[0].wait_clients()
+        others[0].insist("user", "rename", "eve", "evelyn")
+        remove(others[0], "dan")
+        others[0].add_users("eve", "dan")
+        alone.spawn()
+        cluster.wait_well()
+
+        def waiting(name):
+            return page(name, others[0]).get("waitingMessages", 0)
+
+        wait_for("the bounce", lambda: waiting("grace") == 1, 60)
+        expect([waiting(name) for name in ("evelyn", "eve", "dan")] == [1, 0, 0])
+
+
+def recorded(*criteria):
+    found = central().ctl("compliance", "search", *criteria).stdout
+    return sorted(re.findall(r"\w+-text", found))
+
+
+@case
+def searches_logins_and_traces_keep_two_people_apart():
+    n1 = central()
+    n1.add_users("bob")
+    bob = signed_in(n1, "bob")
+    for name, options in (("ray", ()), ("roy", ("--erase",))):
+        n1.add_users(name)
+        first = signed_in(n1, name)
+        first.message(bare("bob"), "first-text")
+        bob.wait_message("first-text")
+        expect("bob" in n1.ctl("trace", name).stdout)
+        remove(n1, name, *options)
+        n1.add_users(name)
+        expect("bob" not in n1.ctl("trace", name).stdout, name)
+        expect(not document(n1, "login", "list", "--user", name).get("events"), name)
+        signed_in(n1, name).message(bare("bob"), "second-text")
+        bob.wait_message("second-text")
+        expect(recorded("--user", name) == ["second-text"], name)
+        expect(
+            recorded("--user", f"xmpp:{bare(name)}") == ["first-text", "second-text"],
+            name,
+        )
+        expect(history(bob, bare(name)) == [(name, "second-text")], history(bob))
+    leaver = history(bob)[0][0]
+    expect(leaver.startswith("ray.removed-"), history(bob))
+    expect(history(bob, bare(leaver)) == [(leaver, "first-text")])
+    expect(recorded("--user", leaver) == ["first-text"])
+    remove(n1, leaver, "--erase")
+    expect(
+        history(bob) == [("ray", "second-text"), ("roy", "second-text")], history(bob)
+    )
+    n1.ctl("user", "rename", "ray", "raymond")
+    (event,) = document(n1, "login", "list", "--user", "raymond")["events"]
+    expect(event["accountId"] == user(n1, "raymond")["uuid"], event)
+
+
+# ---- Uploads
+
+
+@case
+def erasure_covers_uploads_except_under_a_hold():
+    with contextlib.closing(Server()) as node:
+        node.start().add_users("leaver", "held", "other")
+        leaver, held = signed_in(node, "leaver"), signed_in(node, "held")
+        plain, sent = (
+            uploads.upload(node, leaver, data) for data in (b"plain", b"sent")
+        )
+        others = uploads.upload(node, signed_in(node, "other"), b"other's")
+        leaver.message(bare("held"), sent)
+        held.wait_message(sent)
+        node.ctl("archive", "keep", "hold", "held")
+        put, _ = uploads.slot(leaver, b"late")
+        node.ctl("user", "disable", "leaver")
+        expect(uploads.transfer(node, "PUT", put, b"late")[0] == 403)
+        node.ctl("user", "rename", "leaver", "leaver2")
+        remove(node, "leaver2")
+        uploads.expect_downloads(node, {plain: b"plain"})
+        remove(node, "leaver2", "--erase")
+        expect(
+            [uploads.transfer(node, "GET", url)[0] for url in (plain, sent)]
+            == [404, 404]
+        )
+        wait_for(
+            "the file's deletion", lambda: not uploads.stored(node, plain).exists(), 120
+        )
+        uploads.expect_downloads(node, {others: b"other's"})
+        path = node.folder / "export.zip"
+        node.ctl("compliance", "export", path, "--user", "held")
+        with zipfile.ZipFile(path) as archive:
+            files = [
+                archive.read(name)
+                for name in archive.namelist()
+                if name.startswith("files/")
+            ]
+        expect(files == [b"sent"], files)
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(started.close))
