@@ -51,7 +51,8 @@ static bool observed_state_is_backup(const struct cluster_nodes *nodes,
 static void observed_state_set(const struct cluster_nodes *nodes, struct cluster_node *node)
 {
     node->is_down = !observed_state_answers(node);
-    if (node->state == FAILOVER_UNKNOWN)
+    /* A new group's nodes are Unknown too, until the leader's next look is committed. */
+    if (node->state_reason == FAILOVER_HA_NOT_ENABLED)
         return;
     if (node->report.is_releasing && node->silent_ms <= OBSERVED_STATE_SILENT_MS) {
         node->state = node->group[0] ? FAILOVER_FAILED_OVER_NO_SERVICES : FAILOVER_FAILED_MODE;

@@ -30,7 +30,7 @@ static void report_poll_answered(const struct node_call_answer *answer, void *ar
         return;
     report.is_polled = true;
     node_view_report(poll->view, poll->id, &report,
-                     ((int64_t)now_us - (int64_t)monoclock_wall_us()) / 1000,
+                     ((int64_t)now_us - (int64_t)monoclock_system_us()) / 1000,
                      loop_now_ms(poll->loop));
 }
 
@@ -55,7 +55,7 @@ void report_poll_answer(struct rpc_call *call, const ProtobufCMessage *request)
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     ProtobufCMessage *live = NULL;
     (void)request;
-    health_report_pack(link_context_of(call)->report, monoclock_wall_us(), &bytes);
+    health_report_pack(link_context_of(call)->report, monoclock_system_us(), &bytes);
     if (rpc_message_unpack(&link__live__descriptor, strbuf_span(&bytes), &call->arena, &live) <
         0)
         rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the report cannot be encoded");

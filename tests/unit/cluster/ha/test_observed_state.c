@@ -39,6 +39,23 @@ static void the_survivor_of_a_pair_serves_all_users(void **state)
     assert_int_equal(second.nodes[1].state_us, 100);
 }
 
+static void only_a_group_without_high_availability_stays_unknown(void **state)
+{
+    static struct cluster_nodes nodes;
+    (void)state;
+
+    for (int is_ha = 0; is_ha < 2; is_ha++) {
+        make_nodes(&nodes, 2);
+        for (size_t i = 0; i < nodes.count; i++) {
+            nodes.nodes[i].state = FAILOVER_UNKNOWN;
+            nodes.nodes[i].state_reason = is_ha ? FAILOVER_NO_REASON : FAILOVER_HA_NOT_ENABLED;
+        }
+        observed_state_apply(&nodes, NULL, 100);
+        assert_int_equal(nodes.nodes[0].state, is_ha ? FAILOVER_BACKUP : FAILOVER_UNKNOWN);
+        assert_int_equal(nodes.nodes[1].state, is_ha ? FAILOVER_DOWN : FAILOVER_UNKNOWN);
+    }
+}
+
 static void an_election_changes_no_state(void **state)
 {
     static struct cluster_nodes nodes;
@@ -95,6 +112,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_survivor_of_a_pair_serves_all_users),
+        cmocka_unit_test(only_a_group_without_high_availability_stays_unknown),
         cmocka_unit_test(an_election_changes_no_state),
         cmocka_unit_test(a_starting_node_waits_for_its_links),
         cmocka_unit_test(another_nodes_leader_proves_a_quorum),
