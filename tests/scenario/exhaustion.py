@@ -64,6 +64,30 @@ def expect_refusal_survives_a_move(node, other):
     after.leave()
 
 
+def expect_a_burst_is_refused(node):
+    """The confirmation of the first error follows more messages than a session keeps open."""
+    wire, count = signed_in(node, "bob", "burst", has_presence=False), 600
+    wire.enable()
+    for i in range(count):
+        wire.message(bare("alice"), "burst", f"burst{i}")
+    for i in range(count):
+        answer = wire.until(lambda e: e.get("type") == "error")
+        expect(answer.get("id") == f"burst{i}", i, show(answer))
+    wire.wait_acknowledged(count)
+    wire.leave()
+
+
+def leave_an_unread_error(node):
+    wire = signed_in(node, "bob", "late", has_presence=False)
+    wire.enable()
+    wire.wait_acknowledged(0)
+    wire.message(bare("alice"), "resent", "resent")
+    while wire.next().get("id") != "resent":
+        pass
+    wire.cut()
+    return wire
+
+
 @case
 def all_disks_reach_their_reserve():
     with contextlib.closing(Cluster(3, disk_mib=4096)) as cluster:
@@ -91,6 +115,8 @@ def all_disks_reach_their_reserve():
             expect(condition(answer) == "resource-constraint", condition(answer))
         for other in (follower, leader):
             expect_refusal_survives_a_move(leader, other)
+        expect_a_burst_is_refused(leader)
+        late = leave_an_unread_error(leader)
         for command in (("setting", "set", "archive.days", 30), ("user", "disable", "dave"),
                         ("node", "token"), ("user", "remove", "carol", "--erase", "--yes")):
             follower.ctl(*command)
@@ -102,6 +128,11 @@ def all_disks_reach_their_reserve():
         alice, bob = online(leader, "alice", "c"), online(follower, "bob", "d")
         alice.message(bob.jid, "stored")
         bob.wait_message("stored")
+        late = expect_resumes_from_the_start(leader, "bob", late)
+        late.message(bare("alice"), "resent", "resent")
+        alice.wait_message("resent")
+        errors = [show(e) for e in late.drain(1) if e.get("id") == "resent"]
+        expect(not errors, "a delivered message was reported as refused", errors)
 
 
 @case

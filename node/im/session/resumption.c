@@ -79,7 +79,7 @@ static void resumption_rewind(struct session *s)
     inbound_seq_done(&s->inbound);
     inbound_seq_restore(&s->inbound, safe, row->durable_n);
     store__session_row__free_unpacked(row, NULL);
-    outbound_queue_forget_refusals(&s->outbound);
+    outbound_queue_drop_refusals(&s->outbound, safe);
     s->is_dropped = false;
     s->safe_wanted = safe;
     progress_safe_moved(s);

@@ -88,7 +88,9 @@ static void inbound_seq_refuse(struct inbound_seq *in, struct inbound_seq_entry 
     inbound_seq_note_refusal(in, e->n);
     e->op = NULL;
     e->state = INBOUND_SEQ_REFUSED;
-    if (!e->needs_confirmation)
+    if (e->needs_confirmation)
+        in->refused_count++;
+    else
         inbound_seq_effective(in, e);
 }
 
@@ -105,18 +107,11 @@ void inbound_seq_confirm_refusals(struct inbound_seq *in, uint64_t n)
         struct inbound_seq_entry *e = inbound_seq_at(in, i);
         if (e->state == INBOUND_SEQ_REFUSED) {
             e->state = INBOUND_SEQ_EFFECTIVE;
+            in->refused_count--;
             in->open_count--;
         }
     }
     inbound_seq_advance(in);
-}
-
-bool inbound_seq_awaits_confirmation(const struct inbound_seq *in)
-{
-    for (size_t i = 0; i < in->count; i++)
-        if (in->entries[in->first + i].state == INBOUND_SEQ_REFUSED)
-            return true;
-    return false;
 }
 
 void inbound_seq_restore(struct inbound_seq *in, uint64_t safe, uint64_t durable_n)

@@ -54,9 +54,10 @@ struct inbound_seq {
     size_t first, count, capacity;
     uint64_t last_n;
     uint64_t safe;
-    uint64_t proposed_n; /* n of the last proposal: the next prev */
-    uint64_t refused_n;  /* the last stanza that was refused without the log's knowledge */
-    size_t open_count;   /* entries that are not effective */
+    uint64_t proposed_n;  /* n of the last proposal: the next prev */
+    uint64_t refused_n;   /* the last stanza that was refused without the log's knowledge */
+    size_t open_count;    /* entries that are not effective */
+    size_t refused_count; /* the REFUSED ones among them */
     size_t flight_count;
     bool is_repairing;
 };
@@ -96,7 +97,7 @@ void inbound_seq_abandon(struct inbound_seq *in, bool (*is_kept)(uint64_t n, voi
 void *inbound_seq_next(struct inbound_seq *in, struct inbound_seq_origin *ret_origin);
 bool inbound_seq_is_stuck(const struct inbound_seq *in);
 void inbound_seq_proposed(struct inbound_seq *in, uint64_t n);
-/* The proposal was refused and the client got an error: EFFECTIVE. */
+/* The proposal was refused and the client got an error: REFUSED or EFFECTIVE. */
 void inbound_seq_refused(struct inbound_seq *in, uint64_t n);
 /* Takes a durable stanza off the log's path: it is OPEN again, and its answer is not awaited.
  */
@@ -106,7 +107,10 @@ void inbound_seq_withdraw(struct inbound_seq *in, uint64_t n);
  * the refusal. The second makes the REFUSED entries up to n effective. */
 void inbound_seq_need_confirmation(struct inbound_seq *in, uint64_t n);
 void inbound_seq_confirm_refusals(struct inbound_seq *in, uint64_t n);
-bool inbound_seq_awaits_confirmation(const struct inbound_seq *in);
+static inline bool inbound_seq_awaits_confirmation(const struct inbound_seq *in)
+{
+    return in->refused_count > 0;
+}
 /* Records a refusal that is not in the log. The applier treats every resent stanza before the
  * session's last logged one as applied, so no later one may be proposed with a safe count below
  * the refusal. */
@@ -133,9 +137,15 @@ static inline bool inbound_seq_is_quiet(const struct inbound_seq *in)
 {
     return in->open_count == 0;
 }
+/* REFUSED entries do not count: the session must read on to get their confirmation, and the
+ * outbound queue's limits bound them. */
 static inline bool inbound_seq_is_full(const struct inbound_seq *in)
 {
-    return in->open_count >= INBOUND_SEQ_UNCOMMITTED_MAX;
+    return in->open_count - in->refused_count >= INBOUND_SEQ_UNCOMMITTED_MAX;
+}
+static inline bool inbound_seq_is_half_full(const struct inbound_seq *in)
+{
+    return in->open_count - in->refused_count > INBOUND_SEQ_UNCOMMITTED_MAX / 2;
 }
 /* The h for a safe count. The client counts within the current generation. */
 static inline uint64_t inbound_seq_safe_h(const struct inbound_seq *in, uint64_t safe)

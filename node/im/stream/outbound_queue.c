@@ -438,12 +438,26 @@ struct outbound_queue_item *outbound_queue_resume(struct outbound_queue *o, uint
     return confirmed;
 }
 
-void outbound_queue_forget_refusals(struct outbound_queue *o)
+static void outbound_queue_drop_refusals_in(struct outbound_queue *o,
+                                            struct outbound_queue_list *list, uint64_t after)
 {
-    for (struct outbound_queue_item *item = o->sent.head; item; item = item->next)
-        item->refused_n = 0;
-    for (struct outbound_queue_item *item = o->backlog.head; item; item = item->next)
-        item->refused_n = 0;
+    for (struct outbound_queue_item *item = list->head, *next; item; item = next) {
+        next = item->next;
+        if (item->refused_n <= after)
+            continue;
+        outbound_queue_unlink(list, item);
+        o->other_sent_count -= list == &o->sent;
+        outbound_queue_count(o, item, false);
+        outbound_queue_item_free(item);
+    }
+}
+
+void outbound_queue_drop_refusals(struct outbound_queue *o, uint64_t after)
+{
+    assert(o->written_seq == o->acked_seq && !o->is_reserved);
+    outbound_queue_drop_refusals_in(o, &o->sent, after);
+    outbound_queue_drop_refusals_in(o, &o->backlog, after);
+    (void)outbound_queue_resume(o, o->acked_seq); /* renumbers, and confirms nothing */
 }
 
 void outbound_queue_freeze(struct outbound_queue *o)

@@ -172,8 +172,9 @@ struct outbound_queue_item *outbound_queue_confirm(struct outbound_queue *o, uin
 /* Resumes on a new stream: confirms h stanzas and renumbers the rest from h. The queue stays
  * frozen until outbound_queue_thaw(). */
 struct outbound_queue_item *outbound_queue_resume(struct outbound_queue *o, uint64_t h);
-/* The stanzas' numbers will be used again: clears refused_n in all items. */
-void outbound_queue_forget_refusals(struct outbound_queue *o);
+/* Between a resume and the thaw: drops the errors for the client's stanzas after this one,
+ * because it will resend them. */
+void outbound_queue_drop_refusals(struct outbound_queue *o, uint64_t after);
 void outbound_queue_freeze(struct outbound_queue *o);
 void outbound_queue_thaw(struct outbound_queue *o);
 

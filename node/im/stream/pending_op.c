@@ -8,8 +8,10 @@
 #include "base/event/loop.h"
 #include "base/util/mem.h"
 #include "node/im/core/actor_msg.h"
+#include "node/im/core/im.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
+#include "replication/replica.h"
 
 struct pending_op *pending_op_new(struct session *s, uint64_t n)
 {
@@ -104,4 +106,15 @@ void pending_op_will_refuse(const struct pending_op *op)
     if (op->packet && op->packet->kind != PACKET_FAULT && s->is_resumable &&
         s->outbound.has_acks && !s->worker->is_alone && !s->is_orderly)
         inbound_seq_need_confirmation(&s->inbound, op->n);
+}
+
+bool pending_op_cannot_await_confirmation(const struct pending_op *op)
+{
+    const struct session *s = op->session;
+    struct replica_status status;
+    if (!inbound_seq_awaits_confirmation(&s->inbound) || (!op->packet && pending_op_waits(op)))
+        return false;
+    replica_status(im_replica(s->worker->im), &status);
+    return inbound_seq_is_half_full(&s->inbound) ||
+           (op->packet && status.disk_free < status.free_space_min);
 }

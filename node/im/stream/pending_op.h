@@ -89,3 +89,7 @@ uint64_t pending_op_newest_message(const struct session *s);
 /* Call before an operation is refused: a message may have to wait for the client's
  * confirmation of the error (inbound_seq.h). */
 void pending_op_will_refuse(const struct pending_op *op);
+/* Whether a stanza behind an unconfirmed refusal is refused too, instead of waiting: the disk
+ * is still full, or so many wait that the session would stop reading and miss the confirmation.
+ */
+bool pending_op_cannot_await_confirmation(const struct pending_op *op);

@@ -136,6 +136,7 @@ static Store__Origin **session_input_origin(Store__Command *c)
 }
 
 static void session_input_answered(struct proposal *p, void *owner);
+static void session_input_notify_window(struct session *s);
 
 static void session_input_bounce(struct session *s, struct packet *p, const char *reason)
 {
@@ -427,9 +428,11 @@ void session_input_pump(struct session *s)
         if (inbound_seq_wants_repair(&s->inbound))
             session_input_repair(s);
         struct pending_op *op = inbound_seq_next(&s->inbound, &origin);
-        if (!op || hold_queue_holds(op) || s->worker->outage.is_on)
+        const bool is_behind = op && inbound_seq_hides_refusal(&s->inbound, &origin);
+        const bool is_excess = is_behind && pending_op_cannot_await_confirmation(op);
+        if (!op || (!is_excess && hold_queue_holds(op)) || s->worker->outage.is_on)
             return;
-        if (degraded_send_holds(op) || inbound_seq_hides_refusal(&s->inbound, &origin)) {
+        if (degraded_send_holds(op) || (is_behind && !is_excess)) {
             degraded_mode_stalled(&s->worker->outage);
             return;
         }
@@ -438,7 +441,7 @@ void session_input_pump(struct session *s)
             session_teardown_fence(s);
             return;
         }
-        const int rc = session_input_propose(op, &origin);
+        const int rc = is_excess ? ERR_NO_SPACE : session_input_propose(op, &origin);
         if (rc == ERR_CLOSED) {
             session_teardown_fence(s);
             return;
@@ -452,6 +455,7 @@ void session_input_pump(struct session *s)
             inbound_seq_refused(&s->inbound, op->n);
             session_input_refuse(op, rc);
             session_input_settle(op);
+            session_input_notify_window(s);
             continue;
         }
         inbound_seq_proposed(&s->inbound, op->n);
@@ -560,8 +564,7 @@ static void session_input_notify_window(struct session *s)
     if (is_full && !s->is_window_closed) {
         s->is_window_closed = true;
         s->frontend->window(s->arg, false);
-    } else if (s->is_window_closed && !is_ahead &&
-               s->inbound.open_count <= INBOUND_SEQ_UNCOMMITTED_MAX / 2) {
+    } else if (s->is_window_closed && !is_ahead && !inbound_seq_is_half_full(&s->inbound)) {
         s->is_window_closed = false;
         s->frontend->window(s->arg, true);
     }
