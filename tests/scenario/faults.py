@@ -216,6 +216,8 @@ def live_through_machine_faults(node_count):
                   for at, node in enumerate(cluster.nodes)]
         stack.callback(lambda: [probe.is_over.set() for probe in probes])
         nemesis = MachineNemesis(cluster, network, chance, "anna0")
+        for one in people:
+            one.diary.outages = nemesis.outages
         try:
             for _ in range(count):
                 nemesis.strike()

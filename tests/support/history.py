@@ -22,6 +22,8 @@ class Diary:
         self.got = []      # texts of messages
         self.early = {}    # text of one that came before it was stored: when
         self.again = {}    # the same, when it came a second time
+        self.arrivals = {}  # text: [(when, at which node)]
+        self.outages = []  # (node, from, to): it had lacked a quorum for a long time
         self.moves = []    # (from, to): times between which it changed nodes
         self.told = []     # what the server acknowledged, a list of counts for each session
         self.counted = []  # how many stanzas it had sent when that came, likewise
@@ -41,13 +43,14 @@ class Diary:
         self.told[-1].append(h)
         self.counted[-1].append(counted)
 
-    def take(self, text, is_early, now):
+    def take(self, text, is_early, now, node=None):
         """A message came; an early copy is one without a stanza-id."""
         if text in self.early:
             self.again.setdefault(text, now)
         elif is_early:
             self.early[text] = now
         self.got.append(text)
+        self.arrivals.setdefault(text, []).append((now, node))
 
     def see(self, contact, is_available, status):
         seen = self.seen.setdefault(contact, [])
@@ -71,9 +74,14 @@ def count_faults(diary):
 
 
 def may_repeat(receiver, text):
-    """The one repetition that is allowed: who was sent an early copy has changed nodes since. The
-    log cannot always know of that copy (tests/model/early.pml)."""
+    """A message may repeat only if a node without a quorum delivered it, and the client has changed
+    nodes since. The log cannot know of an early copy (tests/model/early.pml), nor of a stored
+    message that a long outage made the node send without a send mark."""
     since, until = receiver.early.get(text), receiver.again.get(text)
+    (first, node), *later = receiver.arrivals.get(text, [(0, None)])
+    if len(later) == 1 and any(node == cut and begin <= first <= end
+                               for cut, begin, end in receiver.outages):
+        since, until = first, later[0][0]
     return until is not None and any(begin <= until and end >= since
                                      for begin, end in receiver.moves)
 

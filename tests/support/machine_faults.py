@@ -18,6 +18,7 @@ from wire import signed_in
 KINDS = ("flipped_bit", "lost_sector", "hung_disk", "full_disk", "clock_step", "old_data", "kill")
 CUTS = ("receives_nothing", "sends_nothing", "blocked_port")
 DISK_MIB = 4096  # of a tmpfs, which takes memory only for what is written
+LASTING_S = 15  # DEGRADED_MODE_LASTING_MS
 LONG_S = 20  # beyond the 15 s after which the status must tell
 LIMIT_S = 120
 CANNOT_START, DAMAGED, WRITE_FAILED = 1, 3, 4  # exit codes of presenced
@@ -66,6 +67,7 @@ class MachineNemesis(Nemesis):
         super().__init__(cluster, network, chance, tuple(only.split(",")) if only else KINDS,
                          () if only else CUTS, leads=0.3, well_s=LIMIT_S)
         self.reader, self.restored = reader, 0
+        self.outages = []  # as in history.Diary
         self.passphrase = cluster.nodes[0].folder / "passphrase"
         self.passphrase.write_text("correct horse battery staple\n")
 
@@ -197,11 +199,14 @@ class MachineNemesis(Nemesis):
     # ---- The network
 
     def one_way(self, node, lasts_s, cut):
+        began = time.monotonic()
         for other in self.others(node):
             cut(other.address, node.address)
         self.endure(node, lasts_s)
         self.network.heal()
         self.wait_serving()
+        self.cluster.wait_well(LIMIT_S)
+        self.outages.append((node.name, began + LASTING_S, time.monotonic()))
 
     def receives_nothing(self, node, lasts_s):
         self.one_way(node, lasts_s, self.network.cut_way)

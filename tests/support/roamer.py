@@ -211,7 +211,7 @@ class Roamer(threading.Thread):
             self.diary.refused[element.get("id").replace("-", " ")] = condition(element)
         elif element.tag == CLIENT + "message" and element.findtext(CLIENT + "body"):
             self.diary.take(element.findtext(CLIENT + "body"), element.find(STORED) is None,
-                            time.monotonic())
+                            time.monotonic(), self.wire.server.name)
         elif element.tag == CLIENT + "presence" and element.get("type") in (None, "unavailable"):
             self.diary.see(element.get("from").split("@")[0], element.get("type") is None,
                            int(element.findtext(CLIENT + "status") or 0))
