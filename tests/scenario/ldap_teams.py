@@ -133,7 +133,9 @@ def another_group_of_that_name_gets_nothing_until_it_is_linked():
     payroll = room_of("Payroll")
     slapd().add(second.group("Payroll", "south1"))
     expect("the directory north" in warning(second.sync(), f"cn=Payroll,{second.base}"))
-    expect(teams("north1") == ["Board (north)", "Payroll"] and teams("south1") == ["Payroll (south)"])
+    expect(
+        teams("north1") == ["Board (north)", "Payroll"] and teams("south1") == ["Payroll (south)"]
+    )
     expect(not may_enter("north1", board) and not may_enter("south1", payroll))
 
     ctl("archive", "keep", "forever", "@Board (north)")
@@ -168,22 +170,27 @@ def a_user_who_moves_to_another_directory_leaves_the_teams():
 
 @case
 def only_a_release_ends_a_hold():
-    names = ["h1", "h2", "h3", "h4"]
+    names = ["held1", "held2", "held3", "held4"]
     unit = Unit("holds", names, "--sync-groups")
     slapd().add(unit.group("Case", *names))
     unit.sync()
     ctl("archive", "keep", "hold", "@Case")
     slapd().replace(f"cn=Case,{unit.base}", member=[*map(unit.dn, names[1:])])
-    expect("stays on hold" in warning(unit.sync(), f"h1@{DOMAIN}"))
-    expect("removing Case (the hold stays)" in audit("h1@")[-1], audit("h1@"))
-    expect("stay on hold" in ctl("team", "leave", "Case", "h2").stderr)
-    expect("still on hold through a team" in ctl("archive", "keep", "standard", "h3").stderr)
+    expect("stays on hold" in warning(unit.sync(), f"held1@{DOMAIN}"))
+    everybody = ", ".join(f"{name}@{DOMAIN}" for name in names)
+    wanted = [
+        f"changed the teams of {everybody}, adding Case",
+        f"changed the teams of held1@{DOMAIN}, removing Case (the hold stays)",
+    ]
+    expect(audit("held1@")[1:] == wanted, audit("held1@"))
+    expect("stay on hold" in ctl("team", "leave", "Case", "held2").stderr)
+    expect("still on hold through a team" in ctl("archive", "keep", "standard", "held3").stderr)
     expect("stay on hold" in ctl("team", "remove", "Case", "--yes").stderr)
     for name in names:
         expect(teams(name) == [] and account(name, "archive") == "hold", name)
         says(run("archive", "purge", name, "--yes"), REFUSED, "on hold")
     ctl("archive", "keep", "standard", *names)
-    ctl("archive", "purge", "h1", "--yes")
+    ctl("archive", "purge", "held1", "--yes")
     released = wait_for(
         "the record", lambda: document(node(), "audit", "released from the hold")["records"]
     )

@@ -22,7 +22,7 @@ static void ldap_audit_quote(struct strbuf *out, const char *text)
     strbuf_add_text(out, text[cut.size] ? "...\"" : "\"");
 }
 
-void ldap_audit_add(struct ldap_sync *s, const char *action, const char *user,
+void ldap_audit_add(struct ldap_sync *s, const char *action, const char *users,
                     const char *const *arguments)
 {
     struct job_run *run = s->run;
@@ -49,7 +49,7 @@ void ldap_audit_add(struct ldap_sync *s, const char *action, const char *user,
     record.method = method.data;
     record.request = request.data;
     record.code = UNCONST(rpc_status_name(RPC_STATUS_OK));
-    record.users = UNCONST(user);
+    record.users = UNCONST(users);
     audit_row_stage(&run->batch, &record, s->audit);
 }
 

@@ -11,7 +11,7 @@ Store__ObjectOp *ldap_audit_edit(struct ldap_sync *s, struct job_item item,
                                  const struct ldap_fetch_user *entry,
                                  const Admin__EndUser *former, Admin__EndUser *user);
 
-/* A record of the method "LdapSync/ACTION". `arguments` has names and values in turn, and ends
- * with NULL; empty values are left out. */
-void ldap_audit_add(struct ldap_sync *s, const char *action, const char *user,
+/* A record of the method "LdapSync/ACTION". Spaces separate the users. `arguments` has names
+ * and values in turn, and ends with NULL; empty values are left out. */
+void ldap_audit_add(struct ldap_sync *s, const char *action, const char *users,
                     const char *const *arguments);

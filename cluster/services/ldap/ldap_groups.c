@@ -20,6 +20,8 @@ enum {
     GROUPS_PER_CONTACT = 64, /* groups of a roster item */
     GROUPS_STEP_USERS = 250,
     GROUPS_STEP_TEAMS = 1000,
+    GROUPS_STEP_RECORD_SIZE = 100 * 1024,
+    GROUPS_RECORD_USERS_SIZE = 1000, /* bytes of addresses that complete a record */
 };
 
 /* A short list of names. */
@@ -52,6 +54,8 @@ struct groups_step {
     char *current[APPLY_TEAM_TEAMS_MAX]; /* teams of the current user */
     size_t current_count, teams_max;
     struct strbuf joined, left; /* for the current user's audit record */
+    struct hashmap records;     /* struct groups_record, by those two */
+    size_t record_size;         /* of their texts */
     uint32_t roster_max;
 };
 
@@ -88,14 +92,50 @@ static void groups_note_for_audit(struct groups_step *step, struct strbuf *list,
     }
 }
 
+/* The users of a step who have the same changes share an audit record. */
+struct groups_record {
+    const char *joined, *left;
+    struct strbuf users;
+};
+
+static void groups_write_record(struct ldap_sync *s, struct groups_record *record)
+{
+    ldap_audit_add(s, "teams", record->users.data,
+                   (const char *[]){"joining", record->joined, "leaving", record->left, NULL});
+    strbuf_done(&record->users);
+}
+
 static void groups_audit_user(struct groups_step *step, const char *address)
 {
-    if (step->joined.size + step->left.size > 0)
-        ldap_audit_add(step->sync, "teams", address,
-                       (const char *[]){"joining", strbuf_span(&step->joined).ptr, "leaving",
-                                        strbuf_span(&step->left).ptr, NULL});
+    struct arena *arena = &step->sync->run->scratch;
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    if (step->joined.size + step->left.size == 0)
+        return;
+    strbuf_printf(&key, "%s\n%s", strbuf_span(&step->joined).ptr, strbuf_span(&step->left).ptr);
+    struct groups_record *record = hashmap_find(&step->records, strbuf_span(&key));
+    if (!record) {
+        record = arena_zeroed(arena, sizeof(*record));
+        record->joined = arena_text(arena, strbuf_span(&step->joined));
+        record->left = arena_text(arena, strbuf_span(&step->left));
+        (void)hashmap_set(&step->records, strbuf_span(&key), record);
+        step->record_size += key.size;
+    }
+    strbuf_printf(&record->users, "%s%s", record->users.size ? " " : "", address);
+    step->record_size += strlen(address);
+    if (record->users.size >= GROUPS_RECORD_USERS_SIZE)
+        groups_write_record(step->sync, hashmap_remove(&step->records, strbuf_span(&key)));
     strbuf_clear(&step->joined);
     strbuf_clear(&step->left);
+}
+
+static void groups_end_audit(struct groups_step *step)
+{
+    void *record = NULL;
+    for (size_t at = 0; hashmap_next(&step->records, &at, NULL, &record);)
+        groups_write_record(step->sync, record);
+    hashmap_done(&step->records);
+    strbuf_done(&step->joined);
+    strbuf_done(&step->left);
 }
 
 static void groups_note_member(struct groups_step *step, struct hashmap *changes,
@@ -401,6 +441,7 @@ bool ldap_groups_apply(struct ldap_sync *s)
     for (size_t n = 0;
          n < GROUPS_STEP_USERS && (s->moved || s->position < s->fetch.user_count) &&
          compared < 10 * (size_t)LDAP_SYNC_STEP_USERS && !job_run_is_full(s->run) &&
+         step.record_size < GROUPS_STEP_RECORD_SIZE &&
          hashmap_count(&step.joining) + hashmap_count(&step.leaving) < GROUPS_STEP_TEAMS;
          n++) {
         if (s->moved) {
@@ -418,7 +459,6 @@ bool ldap_groups_apply(struct ldap_sync *s)
     }
     groups_send_teams(s->run, &step.leaving); /* first, to free team slots */
     groups_send_teams(s->run, &step.joining);
-    strbuf_done(&step.joined);
-    strbuf_done(&step.left);
+    groups_end_audit(&step);
     return !s->moved && s->position == s->fetch.user_count;
 }

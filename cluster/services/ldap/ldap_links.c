@@ -31,9 +31,9 @@ bool ldap_links_has_directory(const struct ldap_links_team *team, const char *di
 }
 
 /* The group's link of this directory, else that of another one which has the same entry. */
-static const Store__TeamLink *links_find(const struct ldap_sync *s,
-                                         const struct ldap_links_team *team,
-                                         const struct ldap_fetch_group *group)
+static const Store__TeamLink *links_of_group(const struct ldap_sync *s,
+                                             const struct ldap_links_team *team,
+                                             const struct ldap_fetch_group *group)
 {
     const Store__TeamLink *found = NULL;
     for (size_t i = 0; team && i < team->link_count; i++) {
@@ -45,7 +45,7 @@ static const Store__TeamLink *links_find(const struct ldap_sync *s,
     return found;
 }
 
-static void links_send(struct ldap_sync *s, Store__TeamChange *change)
+static void links_propose(struct ldap_sync *s, Store__TeamChange *change)
 {
     s->links.is_changed = !s->run->job->dry_run;
     if (s->links.is_changed)
@@ -117,7 +117,7 @@ bool ldap_links_reload(struct ldap_sync *s)
 static bool links_is_outdated(const struct ldap_sync *s, const struct ldap_links_team *team,
                               const struct ldap_fetch_group *group)
 {
-    const Store__TeamLink *link = links_find(s, team, group);
+    const Store__TeamLink *link = links_of_group(s, team, group);
     if (!link || !group->cn[0] || strcmp(link->cn, group->cn) == 0 ||
         strcmp(team->name, group->cn) == 0)
         return false;
@@ -143,7 +143,7 @@ static void links_send_merge(struct ldap_sync *s, const char *from, const char *
     change.team = UNCONST(from);
     change.merged_into = UNCONST(to);
     change.is_new = true;
-    links_send(s, &change);
+    links_propose(s, &change);
 }
 
 /* Sends the next step of a merge that has begun. Returns false if there is none. */
@@ -200,7 +200,8 @@ static bool links_follow(struct ldap_sync *s, const struct ldap_fetch_group *gro
     if (team->is_renamed)
         links_move(s, team, group->cn);
     else if (links_is_in_cycle(s, team))
-        links_move(s, team, ldap_links_spare_name(s, group, links_find(s, team, group)->cn));
+        links_move(s, team,
+                   ldap_links_spare_name(s, group, links_of_group(s, team, group)->cn));
     else
         return false;
     return true;
@@ -228,7 +229,7 @@ bool ldap_links_rename(struct ldap_sync *s)
 void ldap_links_put(struct ldap_sync *s, const struct ldap_fetch_group *group, const char *name)
 {
     struct ldap_links_team *team = ldap_links_by_name(s, name);
-    const Store__TeamLink *stored = links_find(s, team, group);
+    const Store__TeamLink *stored = links_of_group(s, team, group);
     Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
     Store__TeamLink link = STORE__TEAM_LINK__INIT;
 
@@ -248,7 +249,7 @@ void ldap_links_put(struct ldap_sync *s, const struct ldap_fetch_group *group, c
     change.team = UNCONST(name);
     change.link = &link;
     change.is_new = !team;
-    links_send(s, &change);
+    links_propose(s, &change);
     if (!team) {
         team = arena_zeroed(&s->arena, sizeof(*team));
         team->name = name;

@@ -62,14 +62,20 @@ static void photos_write(struct ldap_sync *s, const Admin__EndUser *user,
     job_run_send(s->run, (struct job_item){0, user->name, &s->photos.changed}, command);
 }
 
-void ldap_photos_remove(struct ldap_sync *s, const Admin__EndUser *user)
+static bool photos_is_stored(const struct ldap_sync *s, const char *address)
 {
     Store__ItemNodeRow *node = NULL;
+    const int rc = read_item_node(s->run->view, span_text(address),
+                                  SPAN(DIRECTORY_PROFILE_PHOTO_DATA), &node);
 
-    if (read_item_node(s->run->view, span_text(user->address),
-                       SPAN(DIRECTORY_PROFILE_PHOTO_DATA), &node) != 1)
-        return;
     store__item_node_row__free_unpacked(node, NULL);
+    return rc == 1;
+}
+
+void ldap_photos_remove(struct ldap_sync *s, const Admin__EndUser *user)
+{
+    if (!photos_is_stored(s, user->address))
+        return;
     if (s->run->job->dry_run)
         s->photos.changed++;
     else
@@ -116,6 +122,9 @@ static void photos_warn(struct ldap_sync *s, const struct ldap_fetch_user *entry
 
 static void photos_compare(struct ldap_sync *s, const struct ldap_fetch_user *entry)
 {
+    /* An address from an earlier phase saves reading the user. */
+    if (!entry->photo && entry->address && !photos_is_stored(s, entry->address))
+        return;
     const Admin__EndUser *user = photos_user(s, entry->id);
     const bool has_photo = entry->photo && entry->photo->type;
     struct ldap_image_batch *batch = &s->photos.batch;

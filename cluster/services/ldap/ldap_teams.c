@@ -382,11 +382,10 @@ static void teams_classify(struct ldap_sync *s, struct ldap_fetch_group *group)
     if (s->run->job->dry_run)
         job_run_report(s->run, (struct job_item){0, group->name, NULL}, "team", "%zu members",
                        group->user_count);
-    if (!s->source.directory->shared_contact_groups ||
-        (s->stores_groups_once && strcmp(group->contact_name, LDAP_TEAMS_PERSONAL) != 0))
+    const bool is_reserved = span_is(span_text(group->contact_name), LDAP_TEAMS_PERSONAL);
+    if (!s->source.directory->shared_contact_groups || (s->stores_groups_once && !is_reserved))
         return;
-    group->is_shared = group->user_count <= TEAMS_SHARED_MAX &&
-                       strcmp(group->contact_name, LDAP_TEAMS_PERSONAL) != 0;
+    group->is_shared = group->user_count <= TEAMS_SHARED_MAX && !is_reserved;
     if (group->is_shared)
         teams_add(&s->contact_groups, group->name);
     else
