@@ -18,6 +18,7 @@
 #define AUTHORITY_CURRENT      "current"
 #define AUTHORITY_DISTRIBUTING "distributing"
 #define AUTHORITY_RETIRING     "retiring"
+#define AUTHORITY_OUTDATED     "outdated"
 
 struct authority_kind {
     const char *name, *fix;
@@ -85,6 +86,18 @@ static void authority_replace_cluster(struct rpc_call *call)
 
 /* ---- The peering CA ---------------------------------------------------------------------- */
 
+/* Whoever had the previous cluster CA also has a peering CA from before its replacement. */
+static bool authority_is_outdated(const struct statedb_view *view, const char *certificate)
+{
+    CLEANUP(read_node_authority_done) Store__AuthorityRow *row = NULL;
+    int64_t peering_s = 0, cluster_s = 0, due_s = 0;
+
+    return read_node_authority(view, &row) == 1 && row->index > 0 &&
+           cluster_ca_renewal(span_text(certificate), &peering_s, &due_s) == 0 &&
+           cluster_ca_renewal(span_text(row->certificate), &cluster_s, &due_s) == 0 &&
+           peering_s < cluster_s;
+}
+
 static Admin__Authority *authority_read_peering(const struct services_context *services,
                                                 struct arena *arena)
 {
@@ -106,6 +119,8 @@ static Admin__Authority *authority_read_peering(const struct services_context *s
     }
     if (has_next || ca->n_waiting_for > 0)
         ca->state = UNCONST(has_next ? AUTHORITY_DISTRIBUTING : AUTHORITY_RETIRING);
+    else if (authority_is_outdated(view, own->certificate))
+        ca->state = UNCONST(AUTHORITY_OUTDATED);
     return ca;
 }
 
@@ -120,7 +135,7 @@ static void authority_replace_peering(struct rpc_call *call)
         if (!all.rows[i]->is_removing && !all.rows[i]->authorities) {
             rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                           "upgrade all of its nodes and wait for its link, or remove the peer",
-                          "peer %s has not said that it can follow a new CA",
+                          "peer %s has not announced support for replacing a CA",
                           all.rows[i]->name);
             return;
         }
@@ -142,7 +157,7 @@ static const struct authority_kind authority_kinds[] = {
 static void authority_refuse_second(struct rpc_call *call)
 {
     rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                  "presencectl ca list shows whom it waits for",
+                  "presencectl ca list shows what it waits for",
                   "a replacement of that CA is under way");
 }
 
@@ -177,7 +192,8 @@ static void authority_handle_replace(struct rpc_call *call, const ProtobufCMessa
     call->user = UNCONST(kind);
     if (!ca)
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "there is no %s CA yet", kind->name);
-    else if (strcmp(ca->state, AUTHORITY_CURRENT) != 0)
+    else if (strcmp(ca->state, AUTHORITY_CURRENT) != 0 &&
+             strcmp(ca->state, AUTHORITY_OUTDATED) != 0)
         authority_refuse_second(call);
     else if (!read_node_has_level(services_context_view(call), PEER_INFO_AUTHORITIES_LEVEL))
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "upgrade all nodes first",
@@ -210,11 +226,15 @@ static void authority_check(struct check_report *report)
         const Admin__Authority *ca = authority_kinds[i].read(report->services, &report->arena);
         for (size_t k = 0; ca && k < ca->n_waiting_for; k++)
             strbuf_printf(&names, "%s%s", k ? ", " : "", ca->waiting_for[k]);
-        if (names.size > 0)
+        if (ca && strcmp(ca->state, AUTHORITY_OUTDATED) == 0)
             check_report_add(report, "credentials.replacement", CHECK_REPORT_WARN,
-                             authority_kinds[i].fix,
-                             "the former %s CA is still trusted: its replacement waits for %s",
-                             ca->name, names.data);
+                             "presencectl ca replace peering",
+                             "the cluster CA was replaced, but the peering CA was not");
+        if (names.size > 0)
+            check_report_add(
+                report, "credentials.replacement", CHECK_REPORT_WARN, authority_kinds[i].fix,
+                "the previous %s CA is still trusted: its replacement waits for %s", ca->name,
+                names.data);
     }
 }
 

@@ -308,7 +308,8 @@ static void cert_renewal_keep(struct cert_renewal *i, const Store__AuthorityRow 
         return;
     i->authority_index = row->index;
     if (cert_renewal_trusted_count(i) < trusted_count)
-        links_reconnect(links); /* a connection may rest on the former CA */
+        links_reconnect(
+            links); /* a connection may have been authenticated by the previous CA */
 }
 
 void cert_renewal_look(struct cert_renewal *i, const Store__NodeRow *row, uint64_t known_index,

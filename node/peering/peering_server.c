@@ -87,22 +87,6 @@ static const Store__PeerToken *peering_find_token(const Store__PeeringRow *ident
     return NULL;
 }
 
-/* Returns 0 for a CA that a peer has replaced: its key may be in other hands. */
-static uint64_t peering_joiner_id(struct rpc_call *call, const Store__PeerToken *token,
-                                  const char *authority)
-{
-    const struct statedb_view *view = peering_context_of(call)->view;
-
-    if (token->is_renewal)
-        return token->peer_id;
-    const uint64_t id = peer_info_find(view, authority, &call->arena);
-    const Store__PeerRow *row = read_peer(view, id, &call->arena);
-    return !row || peer_info_id(row->cluster->authority) == peer_info_id(authority) ||
-                   strcmp(read_peer_next_authority(row), authority) == 0
-               ? id
-               : 0;
-}
-
 static void peering_handle_join(struct rpc_call *call, const ProtobufCMessage *request)
 {
     struct peering_context *context = peering_context_of(call);
@@ -117,7 +101,10 @@ static void peering_handle_join(struct rpc_call *call, const ProtobufCMessage *r
         join_token_hash(ask->secret.data, hash);
     const Store__PeerToken *known = peering_find_token(identity, hash);
     if (known && !fault)
-        change.peer_id = peering_joiner_id(call, known, ask->cluster->authority);
+        change.peer_id =
+            known->is_renewal
+                ? known->peer_id
+                : peer_info_find(context->view, ask->cluster->authority, &call->arena);
     if (ask->version != PEER_INFO_VERSION) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
                       "this cluster speaks peering version %d", PEER_INFO_VERSION);

@@ -95,8 +95,9 @@ static void authority_take_step(struct apply *a, const Store__AuthorityPut *c,
     if (c->step == STORE__AUTHORITY_PUT__STEP__PREPARE) {
         row->next = given;
     } else if (c->step == STORE__AUTHORITY_PUT__STEP__SWITCH) {
-        row->next->former = row->certificate;
+        char *former = row->certificate;
         row = row->next;
+        row->former = former;
     } else if (c->step == STORE__AUTHORITY_PUT__STEP__FINISH) {
         row->former = arena_text(a->arena, SPAN(""));
         authority_replace_secrets(a, c);

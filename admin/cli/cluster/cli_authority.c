@@ -68,13 +68,13 @@ static int ca_replace_one(struct cli_command *command, const char *name, uint64_
         CLEANUP(strbuf_done) struct strbuf names = {0};
         CLEANUP(cli_command_release) Admin__AuthorityList *list = ca_fetch(command, &exit_code);
         const Admin__Authority *ca = list ? ca_find(list, name) : NULL;
-        if (!ca || strcmp(ca->state, "current") == 0)
+        if (!ca || strcmp(ca->state, "current") == 0 || strcmp(ca->state, "outdated") == 0)
             break;
         if (monoclock_ms() >= until_ms) {
             cli_output_error(
-                "it goes on by itself once they are back or removed; see presencectl "
+                "it continues when they return or are removed; see presencectl "
                 "ca list",
-                "the former %s CA is still trusted: its replacement waits for %s", name,
+                "the previous %s CA is still trusted: its replacement waits for %s", name,
                 ca->n_waiting_for ? ca_awaited(ca, &names) : "the leader");
             return CLI_EXIT_DEGRADED;
         }
@@ -106,7 +106,7 @@ static int ca_replace(struct cli_command *command)
     }
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
-    (void)fprintf(stderr, "make a new backup: earlier ones hold the former keys\n");
+    (void)fprintf(stderr, "make a new backup: earlier ones hold the previous keys\n");
     return ca_list(command);
 }
 
@@ -116,7 +116,7 @@ static const struct cli_flag ca_replace_flags[] = {
 };
 
 static const struct cli_verb ca_verbs[] = {
-    {"ca", "list", "", "List the cluster's own CAs, and whom a replacement waits for.", 0, 0, 0,
+    {"ca", "list", "", "List the cluster's own CAs, and what a replacement waits for.", 0, 0, 0,
      .run = ca_list},
     {"ca", "replace", "[cluster|peering] [--wait DURATION]",
      "Replace one CA or both, while clients stay connected.", 0, 0, 1, .run = ca_replace,

@@ -170,7 +170,9 @@ uint64_t peer_info_find(const struct statedb_view *view, const char *authority,
         if (strcmp(all.rows[i]->cluster->authority, authority) == 0 ||
             strcmp(read_peer_next_authority(all.rows[i]), authority) == 0)
             return all.rows[i]->id;
-    return peer_info_id(authority);
+    const uint64_t id = peer_info_id(authority);
+    const Store__PeerRow *row = read_peer(view, id, arena);
+    return !row || peer_info_id(row->cluster->authority) == id ? id : 0;
 }
 
 void peer_info_add_trusted(const Store__PeerRow *row, struct strbuf *out)

@@ -40,7 +40,8 @@ uint32_t peer_info_sender(const struct statedb_view *view);
 /* Returns 0 if it is not a certificate. */
 uint64_t peer_info_id(const char *authority);
 
-/* The id of the peer that has this CA, or else the id that it would get. */
+/* The id of the peer that has this CA, or else the id that it would get. 0: a peer has replaced
+ * this CA, so its key may be in other hands. */
 uint64_t peer_info_find(const struct statedb_view *view, const char *authority,
                         struct arena *arena);
 

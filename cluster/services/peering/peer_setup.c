@@ -248,9 +248,17 @@ static void setup_store_peer(struct peer_setup *setup, struct span packed)
                       fault ? fault : "its CA is not that of the token");
         return;
     }
+    if (!ask->renew)
+        setup->peer = peer_info_find(services_context_view(call), change.cluster->authority,
+                                     &call->arena);
+    if (!setup->peer) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "repeat it with --name NAME --renew",
+                      "that peer has a CA that it had replaced");
+        return;
+    }
     change.step = STORE__PEER_CHANGE__STEP__ADD;
-    change.peer_id = setup->peer =
-        peer_info_find(services_context_view(call), change.cluster->authority, &call->arena);
+    change.peer_id = setup->peer;
     change.name = ask->name[0] ? ask->name
                                : peer_info_name(services_context_view(call), change.cluster,
                                                 &call->arena);
@@ -324,9 +332,9 @@ void peer_setup_add(struct rpc_call *call, const ProtobufCMessage *request)
     else if (join_token_parse(span_text(ask->token), &setup->token, &why) < 0)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "run presencectl peer token in the other cluster", "%s", why.data);
-    else if (setup_is_name_taken(call, ask->name))
+    else if (!ask->renew && setup_is_name_taken(call, ask->name))
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL, "%s",
                       peer_setup_refusal("name-taken"));
-    else
+    else if (!ask->renew || setup_find_renewed(setup, ask->name))
         setup_ensure_identity(call, setup_join);
 }

@@ -24,7 +24,7 @@ static void peering_row_put(struct apply *a, const Store__PeeringRow *row)
     apply_put(a, KEYSPACE_MENTIONS, &row->base);
 }
 
-/* Goes over to the next CA if all peers trust it. Tokens name the former one. */
+/* Switches to the next CA if all peers trust it. Tokens name the former one. */
 static void peer_switch_authority(struct apply *a)
 {
     Store__PeeringRow *row = peering_row_get(a);
@@ -198,7 +198,8 @@ static void peer_step_add(struct apply *a, const Store__PeerChange *c)
     row->name = name;
     row->cluster = c->cluster;
     row->seed = c->seed;
-    row->authorities = NULL;
+    if (former && strcmp(former->authority, c->cluster->authority) != 0)
+        row->authorities = NULL;
     apply_homes_begin_scan(row);
     apply_outbox_peer_put(a, row);
     apply_homes_domains(a, row, former);

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "replication/apply/apply_authority.h"
+#include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
+#include "replication/apply/apply_authority.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "tests/support/store.h"
-#include "tests/support/unit.h"
 
 #define STEP(name) STORE__AUTHORITY_PUT__STEP__##name
 
 static uint8_t old_secret[APPLY_AUTHORITY_SECRET_SIZE] = {1};
 static uint8_t new_secret[APPLY_AUTHORITY_SECRET_SIZE] = {2};
 
-static Store__Result__Outcome take(struct store *s, Store__AuthorityPut__Step step,
-                                   uint64_t after)
+static Store__Result__Outcome take_step(struct store *s, Store__AuthorityPut__Step step,
+                                        uint64_t after)
 {
     const ProtobufCBinaryData secret = {sizeof(new_secret), new_secret};
     Store__AuthorityPut put = STORE__AUTHORITY_PUT__INIT;
@@ -43,16 +43,16 @@ static void each_step_has_its_turn(void **state)
     store_open(&s);
     (void)store_init(&s);
     (void)store_upgrade(&s);
-    assert_int_equal(take(&s, STEP(PREPARE), 0), STORE__RESULT__OUTCOME__REFUSED);
+    assert_int_equal(take_step(&s, STEP(PREPARE), 0), STORE__RESULT__OUTCOME__REFUSED);
     (void)store_authority(&s, "0123456789abcdef0123456789abcdef", "");
     ticket.secret = (ProtobufCBinaryData){sizeof(old_secret), old_secret};
     (void)store_apply(&s, STORE_COMMAND(TICKET_KEY_PUT, ticket_key_put, &ticket));
     for (size_t i = 0; i < COUNT_OF(turns); i++) {
         CLEANUP(read_node_authority_done) Store__AuthorityRow *row = NULL;
         for (size_t k = 0; k < COUNT_OF(turns); k++)
-            assert_int_equal(take(&s, turns[k].step, after + (k == i)),
+            assert_int_equal(take_step(&s, turns[k].step, after + (k == i)),
                              STORE__RESULT__OUTCOME__REFUSED);
-        assert_int_equal(take(&s, turns[i].step, after), STORE__RESULT__OUTCOME__DONE);
+        assert_int_equal(take_step(&s, turns[i].step, after), STORE__RESULT__OUTCOME__DONE);
         assert_int_equal(read_node_authority(store_view(&s), &row), 1);
         assert_string_equal(row->key, turns[i].key);
         assert_string_equal(row->former, turns[i].former);
