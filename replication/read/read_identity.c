@@ -10,6 +10,7 @@
 #include "replication/read/read_address.h"
 #include "replication/read/read_object.h"
 #include "replication/read/read_peer.h"
+#include "replication/state/keyspace.h"
 
 enum { IDENTITY_SIZE = 36 };
 
@@ -34,6 +35,14 @@ char *read_identity_make(struct span seed, struct arena *arena)
 bool read_identity_is_valid(const char *id)
 {
     return strlen(id) == IDENTITY_SIZE && strspn(id, "0123456789abcdef-") == IDENTITY_SIZE;
+}
+
+uint64_t read_identity_digest(const char *id)
+{
+    uint8_t hash[SHA256_DIGEST_LENGTH];
+
+    (void)SHA256((const uint8_t *)id, strlen(id), hash);
+    return id[0] ? keyspace_tail_u64(span_of(hash, sizeof(hash)), sizeof(uint64_t)) : 0;
 }
 
 char *read_identity_of_row(const struct statedb_view *view, struct span user,

@@ -23,6 +23,9 @@ enum { READ_IDENTITY_LEVEL = 3 }; /* from which the store records and compares I
 char *read_identity_make(struct span seed, struct arena *arena);
 bool read_identity_is_valid(const char *id);
 
+/* 64 bits of an ID, the same on all nodes; 0 for "". */
+uint64_t read_identity_digest(const char *id);
+
 /* The ID of an account that has no ObjectRow. */
 char *read_identity_of_row(const struct statedb_view *view, struct span user,
                            const Store__UserRow *row, struct arena *arena);

@@ -9,6 +9,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import slixperson
+import tokens
 from cases import Skip, case, expect
 from jobs import document, ended, report, user
 from ldap_tap import LdapTap
@@ -109,6 +110,36 @@ def the_active_directory_preset_works():
         node.ctl("ldap", "update", "ad", "--server", dc.uri, "--plaintext",
                  "--bind-password-stdin", stdin=ADMINISTRATOR_PASSWORD)
         expect("authentication required" in ended(sync(node), "failed")["message"])
+
+
+@case
+def a_refresh_asks_active_directory():
+    if not cases.is_long:
+        raise Skip(f"{cases.BY_NAME}: ./tests/run scenario ldap_ad")
+    with contextlib.ExitStack() as stack:
+        node = stack.enter_context(contextlib.closing(Server())).start()
+        dc = stack.enter_context(contextlib.closing(SambaDc(node.pki))).start()
+        names = ("stays", "expired", "disabled", "removed", "reset", "mustchange")
+        for name in names:
+            dc.tool("user", "add", name, SECRET, "--given-name", name, "--surname", "Tester")
+        node.ctl("ldap", "add", "ad", "--server", dc.tls_uri, "--ca-certificate", dc.ca,
+                 "--bind-dn", ADMINISTRATOR, "--bind-password-stdin", "--search-base", BASE,
+                 stdin=ADMINISTRATOR_PASSWORD)
+        ended(sync(node), created=len(names))
+        node.ctl("ldapauth", "update", "--enabled")
+        tokens.enable(node)
+        grants = {name: tokens.get_tokens(node, name, SECRET)["refresh_token"] for name in names}
+        dc.modify(f"dn: CN=expired Tester,CN=Users,{BASE}\nchangetype: modify\n"
+                  "replace: accountExpires\naccountExpires: 130000000000000000\n")
+        dc.tool("user", "disable", "disabled")
+        dc.tool("user", "delete", "removed")
+        dc.tool("user", "setpassword", "reset", "--newpassword", SECRET + "2")
+        dc.tool("user", "setpassword", "mustchange", "--newpassword", SECRET + "2",
+                "--must-change-at-next-login")
+        statuses = {name: tokens.refresh(node, grants[name]).status_code for name in names}
+        expect(statuses == {**dict.fromkeys(names, 400), "stays": 200}, statuses)
+        shown = document(node, "user", "show", "expired")
+        expect(shown["login"]["state"] == shown["history"]["events"][0]["reason"] == "ldap-expired")
 
 
 async def shown(colleague):

@@ -18,9 +18,11 @@ import tokens
 import uploads
 from cases import case, expect, wait_for
 from jobs import add_directory, document, user
+from network import Network
 from peers import RelayedServer, peer, wait_drained
 from people import bare, condition
 from provisioning import Telephony, add_app_user
+from released import PREVIOUS, released_build
 from server import PASSWORD, Cluster, Server
 from slapd import Slapd, person, person_dn
 from tokens import get_tokens, oauthbearer
@@ -47,14 +49,7 @@ def remote():
     return node
 
 
-@functools.cache
-def site():
-    n1 = central()
-    slapd = start(Slapd([person("keeper")], pki=n1.pki, has_ppolicy=True))
-    t1 = start(Telephony(pki=n1.pki))
-    for node in (n1, t1):
-        add_directory(node, "corp", slapd, "--max-disable-percent", 100)
-        node.ctl("ldapauth", "update", "--enabled")
+def connect(n1, t1):
     tokens.enable(t1)
     add_app_user(t1, "axl", "axl-read-only")
     login = (
@@ -65,8 +60,19 @@ def site():
         n1.pki / "ca.pem",
     )
     n1.ctl(
-        "telephony", "add", "t1", "--address", t1.address, *login, stdin="secret-axl"
+        "telephony", "add", t1.name, "--address", t1.address, *login, stdin="secret-axl"
     )
+
+
+@functools.cache
+def site():
+    n1 = central()
+    slapd = start(Slapd([person("keeper")], pki=n1.pki, has_ppolicy=True))
+    t1 = start(Telephony(pki=n1.pki))
+    for node in (n1, t1):
+        add_directory(node, "corp", slapd, "--max-disable-percent", 100)
+        node.ctl("ldapauth", "update", "--enabled")
+    connect(n1, t1)
     tokens.wait_for_keys(n1)
     return types.SimpleNamespace(n1=n1, t1=t1, slapd=slapd)
 
@@ -304,35 +310,39 @@ def an_account_keeps_its_id_when_it_moves():
 
 @case
 def spooled_messages_reach_the_same_people():
-    with contextlib.closing(Cluster(3)) as cluster:
+    """The successors are online when the link returns, so they could also get early copies."""
+    with (
+        contextlib.closing(Network()) as network,
+        contextlib.closing(Cluster(3, network=network)) as cluster,
+    ):
         cluster.wait_well()
-        alone, others = cluster.nodes[0], cluster.nodes[1:]
+        alone, *others = cluster.nodes
         alone.add_users("grace", "eve", "dan")
-        alone.stop()  # its state is then on its disk, and needs no quorum to be applied again
-        for node in others:
-            node.kill()
-        alone.spawn()
-        alone.wait_clients()
         grace = signed_in(alone, "grace")
-        grace.enable()
-        for name in ("eve", "dan"):
-            grace.message(bare(name), f"to {name}")
-        grace.wait_acknowledged(2, 60)
-        alone.kill()
-        for node in others:
-            node.spawn()
-        others[0].wait_clients()
+        network.isolate(alone.address, [node.address for node in others])
+        wait_for(
+            "the outage", lambda: alone.log.read_text().count("is unreachable") == 2, 60
+        )
+        numbers = {
+            name: grace.message(bare(name), f"to {name}") for name in ("eve", "dan")
+        }
+        grace.message(grace.jid, "spooled")
+        grace.wait_message("spooled", 60)
         others[0].insist("user", "rename", "eve", "evelyn")
         remove(others[0], "dan")
         others[0].add_users("eve", "dan")
-        alone.spawn()
-        cluster.wait_well()
-
-        def waiting(name):
-            return page(name, others[0]).get("waitingMessages", 0)
-
-        wait_for("the bounce", lambda: waiting("grace") == 1, 60)
-        expect([waiting(name) for name in ("evelyn", "eve", "dan")] == [1, 0, 0])
+        successors = [signed_in(others[0], name) for name in numbers]
+        network.heal()
+        bounce = grace.until(lambda e: e.get("id") == numbers["dan"], 60)
+        expect(condition(bounce) == "service-unavailable")
+        expect(page("evelyn", alone)["waitingMessages"] == 1)
+        for wire in successors:
+            grace.message(wire.jid, "welcome")
+            first = wire.until(lambda e: e.tag == CLIENT + "message", 60)
+            expect(
+                first.findtext(CLIENT + "body") == "welcome",
+                first.findtext(CLIENT + "body"),
+            )
 
 
 def recorded(*criteria):
@@ -374,6 +384,27 @@ def searches_logins_and_traces_keep_two_people_apart():
     n1.ctl("user", "rename", "ray", "raymond")
     (event,) = document(n1, "login", "list", "--user", "raymond")["events"]
     expect(event["accountId"] == user(n1, "raymond")["uuid"], event)
+
+
+@case
+def a_telephony_cluster_and_a_peer_of_the_previous_release_keep_working():
+    s = hire("olga")
+    old_t1, old_peer = Telephony("t2", pki=s.n1.pki), Server(name="p2", pki=s.n1.pki)
+    old_t1.build = old_peer.build = released_build(PREVIOUS)
+    add_directory(start(old_t1), "corp", s.slapd)
+    sync(old_t1)
+    old_t1.ctl("ldapauth", "update", "--enabled")
+    connect(s.n1, old_t1)
+    olga = tokens.token_login(s.n1, get_tokens(old_t1, "olga")["access_token"])
+    expect(
+        [home["state"] for home in page("olga")["telephony"]] == ["active", "active"]
+    )
+    start(old_peer).add_users("pat")
+    peer(s.n1, old_peer)
+    pat = signed_in(old_peer, "pat")
+    for sender, receiver in ((olga, pat), (pat, olga)):
+        sender.message(receiver.jid, "hello")
+        receiver.wait_message("hello")
 
 
 # ---- Uploads

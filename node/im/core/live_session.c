@@ -264,6 +264,7 @@ void live_session_pack_packet(const struct live_session *l, const struct packet 
     m.bound_index = p->bound_index;
     m.spool_node = p->spool_node;
     m.spool_sequence = p->spool_sequence;
+    m.spool_account = p->spool_account;
     m.spool_previous = p->spool_sequence ? l->spool_previous : 0;
     m.stanza = &stanza.message;
     Live__Note note = LIVE__NOTE__INIT;

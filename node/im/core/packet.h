@@ -87,8 +87,9 @@ struct packet {
     uint64_t former_n;    /* early copy: n of the previous one to the same user, or 0 */
     uint64_t bound_index; /* early copy: log index at which the sender was bound, or 0 */
     uint64_t spool_node, spool_sequence; /* early copy of a spooled message (spool.h), or 0 */
-    uint64_t event_number; /* event: FeedRow.item_number; origin_id names its subject */
-    struct span early;     /* concatenated ids of the sessions that got an early copy */
+    uint64_t spool_account; /* read_identity_digest() of that message's recipient, or 0 */
+    uint64_t event_number;  /* event: FeedRow.item_number; origin_id names its subject */
+    struct span early;      /* concatenated ids of the sessions that got an early copy */
 };
 
 /* Creates a packet with one reference. Copies the fields and spans of `fields`. */

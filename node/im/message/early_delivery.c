@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "node/im/core/actor_msg.h"
 #include "node/im/core/im_worker.h"
@@ -13,6 +14,7 @@
 #include "node/im/stream/progress.h"
 #include "node/im/sync/feed.h"
 #include "replication/read/read.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/read_spool.h"
 #include "replication/replica.h"
 
@@ -109,6 +111,14 @@ static bool early_delivery_has_stanza(const struct im_worker *w, const struct pa
     return has_it;
 }
 
+static bool early_delivery_has_new_holder(const struct im_worker *w, const struct packet *p)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    char *id = NULL;
+    return p->spool_account && read_identity(im_view(w->im), p->to, &arena, &id) == 1 &&
+           read_identity_digest(id) != p->spool_account;
+}
+
 bool early_delivery_is_stored(const struct im_worker *w, const struct packet *p)
 {
     uint64_t committed = 0;
@@ -116,7 +126,8 @@ bool early_delivery_is_stored(const struct im_worker *w, const struct packet *p)
         return early_delivery_has_stanza(w, p, p->n, true);
     (void)read_spool_committed(im_view(w->im), p->spool_node, &committed);
     /* A message whose proposal got no answer is spooled, although it may be committed. */
-    return p->spool_sequence <= committed || early_delivery_has_stanza(w, p, p->n, false);
+    return p->spool_sequence <= committed || early_delivery_has_stanza(w, p, p->n, false) ||
+           early_delivery_has_new_holder(w, p);
 }
 
 bool early_delivery_follows(struct session *s, const struct packet *p, uint64_t previous)

@@ -34,7 +34,7 @@ static inline bool early_delivery_is(const struct packet *p)
 }
 
 /* Whether the copy is obsolete: the local log already has the message, or the end of the
- * sender's session. */
+ * sender's session. So is that of a spooled message whose address somebody else has by now. */
 bool early_delivery_is_stored(const struct im_worker *w, const struct packet *p);
 
 /* Whether the session has seen the copy that another node's spool sent before this one. If not,

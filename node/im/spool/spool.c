@@ -16,6 +16,7 @@
 #include "node/im/spool/spool_core.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/read_spool.h"
 #include "replication/replica.h"
 #include "replication/state/keyspace.h"
@@ -295,6 +296,7 @@ static struct packet *spool_packet_of(const Store__MessagePut *put)
     struct packet *p = packet_of_row(&row, 0);
     p->spool_node = put->spooled->node_id;
     p->spool_sequence = put->spooled->sequence;
+    p->spool_account = read_identity_digest(put->spooled->to_account);
     return p;
 }
 

@@ -56,6 +56,7 @@ static void spool_send_answered(struct spool_request *request)
     if (is_new && !request->is_late) {
         p->spool_node = request->spooled.node_id;
         p->spool_sequence = request->spooled.sequence;
+        p->spool_account = read_identity_digest(request->spooled.to_account);
         p->stamp_us = request->spooled.accepted_us;
         spool_backlog_post(p, w->im);
     } else {

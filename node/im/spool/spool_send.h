@@ -11,7 +11,7 @@
 struct im_worker;
 struct packet;
 
-/* See Spooled in store.proto. */
+/* See Spooled in spool_store.proto. */
 struct spool_send_options {
     uint64_t session_epoch;
     bool was_proposed, may_be_resent;

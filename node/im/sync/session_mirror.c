@@ -309,6 +309,7 @@ static void session_mirror_deliver(struct im_worker *w, const Live__Packet *m)
     p->bound_index = m->bound_index;
     p->spool_node = m->spool_node;
     p->spool_sequence = m->spool_sequence;
+    p->spool_account = m->spool_account;
     if (s && p->spool_sequence && !early_delivery_follows(s, p, m->spool_previous))
         (void)0; /* it is resent after the missing ones */
     else if (early_delivery_is(p) && early_delivery_is_stored(w, p))
