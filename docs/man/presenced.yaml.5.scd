@@ -61,6 +61,10 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 *tls.admin\_ca* (text)
 	PEM file of the CA that signs administrators' certificates.
 
+*tls.hsts* (0s to 730d)
+	How long browsers use only HTTPS for this node's host names, on any port
+	(Strict-Transport-Security); 0s omits the header. Default: 365d.
+
 *listeners.xmpp.enabled* (true, false)
 	Enable the listener for XMPP with STARTTLS. Default: true.
 
