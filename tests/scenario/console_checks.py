@@ -41,7 +41,7 @@ def failures_are_shown_until_they_are_corrected():
             page.go(path)
             page.see(".problems", text)
             inspect(page, f"failed-{path}")
-        page.see(".verdict", "LDAP password can fail")
+        page.see(".verdict", "the LDAP directory corp does not answer")
         page.fill(".top", {"Language": "ko"})
         page.see(".problems", "ldap.directory 점검 실패")
         inspect(page, "failed-korean")

@@ -24,11 +24,11 @@ export type Person = PersonDetails & Required<Pick<PersonDetails, "account" | "e
 
 function Verdict({ person }: { person: Person }) {
   const { canLogIn, state, text, hint } = person.login;
-  const outages = useLdapFailures(canLogIn && text.includes("LDAP") ? person.ldap?.directory : undefined);
+  const outages = useLdapFailures(state === "ldap-unavailable" || (canLogIn && text.includes("LDAP")) ? person.ldap?.directory : undefined);
   const hasFailed = person.history?.events[0]?.isSuccess === false;
   return (
     <Section title={t("Login")} command="user show USER" tools={<><LoginActions person={person} /><Refresh /></>}>
-      {outages.length > 0 ? <p class="notice bad verdict">{t("Logins with the LDAP password can fail while the directory cannot be used.")}</p> : (
+      {canLogIn && outages.length > 0 ? <p class="notice bad verdict">{t("Logins with the LDAP password can fail while the directory cannot be used.")}</p> : (
         <p class={`notice ${!canLogIn ? "bad" : hasFailed ? "warn" : "good"} verdict`}>
           <LoginState state={state} /><span>{capitalize(text)}{!/^presencectl (user|login) /.test(hint) && <Hint text={hint} />}</span>
         </p>
