@@ -341,10 +341,14 @@ def archives_of_teams():
     refused_ = server().ctl("user", "remove", own, "--yes", may_fail=True)
     expect(refused_.returncode == 1 and "on hold" in refused_.stderr, refused_.stderr)
     teams = json.loads(server().ctl("team", "list", "-o", "json").stdout)["teams"]
-    expect({"team": team, "users": 2, "archive": "hold", "rooms": 0} in teams, teams)
+    local = {"ldapGroups": [], "role": "", "warning": ""}
+    expect({"team": team, "users": 2, "archive": "hold", "rooms": 0, **local} in teams, teams)
     server().ctl("team", "leave", team, own)
     expect(server().ctl("team", "show", team).stdout.split() == ["USER", bare(one)], "not out")
+    expect(server().ctl("user", "remove", own, "--yes", may_fail=True).returncode == 1, "no hold")
+    server().ctl("archive", "keep", "standard", own)
     server().ctl("user", "remove", own, "--yes")
+    server().ctl("archive", "keep", "off", "@" + team)
     server().ctl("team", "remove", team, "--yes")
     expect(server().ctl("team", "show", team, may_fail=True).returncode == 1, "the team stays")
     expect("standard" in server().ctl("user", "show", one).stdout, "the policy stays")

@@ -251,6 +251,9 @@ def teams_and_rooms():
         page.see(".total", "of 121")
         act(page, "main", "Set retention", {"Policy": "forever"})
         page.see("dd", "Kept forever")
+        act(page, "main", "Set role", {"Role": "viewer"})
+        page.see("dd", "viewer")
+        act(page, "main", "Set role", {"Role": "none"})
         page.go("rooms")
         values = {"Address": "sales", "Name": "Sales", "Owner": "root", "Teams": "sellers"}
         act(page, "main", "Add", values)

@@ -343,7 +343,9 @@ def leave_and_return(h: Holder) -> None:
 
 
 def take_over(h: Holder) -> None:
-    site.change_ldap(site.slapd.add, person(h.name, userPassword="another person's"))
+    with site.ldap_lock:
+        site.slapd.add(person(h.name, userPassword="another person's"))
+        admin("ldap", "sync", "corp", "--take-over", h.name)
 
 
 def add_client_again(h: Holder) -> None:
