@@ -284,24 +284,31 @@ void apply_address_retire(struct apply *a, struct span address)
     apply_put_number(a, KEYSPACE_CLUSTER, a->index);
 }
 
-struct read_address_periods apply_address_erase(struct apply *a, struct span address)
+struct read_address_periods apply_address_removed(struct apply *a, struct span address)
 {
-    Store__AddressRow *row = apply_address_row(a, address);
-    struct read_address_periods erased = {
-        arena_zeroed(a->arena, (row->n_former + 1) * sizeof(*erased.list)), 0};
+    const Store__AddressRow *row = apply_address_row(a, address);
+    struct read_address_periods removed = {
+        arena_zeroed(a->arena, (row->n_former + 1) * sizeof(*removed.list)), 0};
 
     for (size_t i = 0; i < row->n_former; i++)
         if (row->former[i]->is_removed)
-            erased.list[erased.count++] =
+            removed.list[removed.count++] =
                 (struct read_address_period){span_text(row->former[i]->address),
                                              row->former[i]->after, row->former[i]->until};
+    return removed;
+}
+
+void apply_address_erase(struct apply *a, struct span address)
+{
+    const struct read_address_periods erased = apply_address_removed(a, address);
+    Store__AddressRow *row = apply_address_row(a, address);
+
     if (erased.count == 0)
-        return erased;
+        return;
     holder_drop_former(row, true);
     holder_put(a, address, row);
     for (size_t i = 0; i < erased.count; i++)
         holder_redirect(a, erased.list[i], SPAN_NONE, false);
-    return erased;
 }
 
 void apply_address_erased(struct apply *a, struct read_address_period period)

@@ -47,8 +47,9 @@ struct read_address_periods apply_address_remove(struct apply *a, struct span ad
  * its removed holders are from now on found under NAME.removed-TAG@DOMAIN. */
 void apply_address_retire(struct apply *a, struct span address);
 
-/* Forgets the periods of all removed holders, and returns them. */
-struct read_address_periods apply_address_erase(struct apply *a, struct span address);
+/* The periods of all removed holders; apply_address_erase() forgets them. */
+struct read_address_periods apply_address_removed(struct apply *a, struct span address);
+void apply_address_erase(struct apply *a, struct span address);
 
 /* Deletes the row of a free address if it only marks the end of this period. */
 void apply_address_erased(struct apply *a, struct read_address_period period);

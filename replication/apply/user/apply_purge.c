@@ -8,6 +8,7 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/read_purge.h"
 
 enum {
@@ -198,6 +199,66 @@ static void purge_unarchived(struct apply *a, struct purge *p)
     }
 }
 
+/* ---- Holds ------------------------------------------------------------------------------ */
+
+/* Whether a row's key is a->key and an index that is in both periods. */
+static bool purge_has_row(struct apply *a, enum keyspace_cf cf, struct read_address_period one,
+                          struct read_address_period other)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    const uint64_t after = MAX(one.after, other.after), until = MIN(one.until, other.until);
+
+    strbuf_add(&upper, strbuf_span(&a->key));
+    strbuf_add_u64be(&upper, until + 1);
+    strbuf_add_u64be(&a->key, after + 1);
+    return after < until && apply_list_range(a, cf, strbuf_span(&upper), 1).count > 0;
+}
+
+/* Whether a holder of the contact's address is on hold, and has messages of the period. */
+static bool purge_is_held_by(struct apply *a, struct read_address_period period,
+                             struct span contact)
+{
+    const Store__AddressRow *row = apply_address_row(a, contact);
+
+    for (size_t i = 0; i <= row->n_renamed; i++) {
+        struct read_address_period holder = {contact, row->since, a->index};
+        if (i < row->n_renamed)
+            holder =
+                (struct read_address_period){span_text(row->renamed[i]->address),
+                                             row->renamed[i]->after, row->renamed[i]->until};
+        if (!apply_policy_holds(a, holder.address))
+            continue;
+        keyspace_both(&a->key, a->group, contact, period.address);
+        if (purge_has_row(a, KEYSPACE_ARCHIVE_BOTH, period, holder))
+            return true;
+        keyspace_pair(&a->key, a->group, contact, period.address);
+        if (purge_has_row(a, KEYSPACE_ARCHIVE_WITH, period, holder))
+            return true;
+    }
+    return false;
+}
+
+/* Whether messages of these periods outlast their erasure. The periods must then outlast it
+ * too, or the messages would appear as those of the address's next holder. */
+static bool purge_meets_hold(struct apply *a, struct read_address_periods periods)
+{
+    size_t left = apply_has_level(a, READ_IDENTITY_LEVEL) ? PURGE_ROWS_MAX : 0;
+
+    for (size_t i = 0; left > 0 && i < periods.count; i++) {
+        keyspace_text(&a->key, a->group, periods.list[i].address);
+        strbuf_add_byte(&a->key, KEYSPACE_MENTION_ARCHIVE);
+        const struct apply_list found = apply_list_prefix(a, KEYSPACE_MENTIONS, left);
+        left -= found.count;
+        if (left == 0) /* too many contacts to tell */
+            return true;
+        for (size_t k = 0; k < found.count; k++)
+            if (purge_is_held_by(a, periods.list[i],
+                                 span_from(keyspace_text_at(found.rows[k].key, 1), 1)))
+                return true;
+    }
+    return false;
+}
+
 /* ---- The purge row ---------------------------------------------------------------------- */
 
 /* The row's value is the contact, then numbers. A period has the last index in its key too, and
@@ -315,23 +376,31 @@ static void purge_inbox(struct apply *a, struct span user)
     }
 }
 
+bool apply_purge_meets_hold(struct apply *a, struct span user)
+{
+    return purge_meets_hold(a, apply_address_own(a, user));
+}
+
 void apply_purge_begin(struct apply *a, struct span user, uint32_t rows_max, bool keeps_history)
 {
     struct purge p = {.user = user, .contact = SPAN(""), .last = a->index};
 
     purge_inbox(a, user);
     apply_dedupe_forget(a, user);
-    if (!keeps_history && !apply_address_has_history(a, user)) {
+    const bool is_forgotten = !keeps_history && !apply_purge_meets_hold(a, user);
+    if (is_forgotten && !apply_address_has_history(a, user)) {
         purge_run(a, &p, rows_max);
         return;
     }
-    purge_periods(a, apply_address_remove(a, user, !keeps_history), rows_max, keeps_history);
+    purge_periods(a, apply_address_remove(a, user, is_forgotten), rows_max, keeps_history);
 }
 
 bool apply_purge_erase_removed(struct apply *a, struct span user, uint32_t rows_max)
 {
-    const struct read_address_periods periods = apply_address_erase(a, user);
+    const struct read_address_periods periods = apply_address_removed(a, user);
 
+    if (!purge_meets_hold(a, periods))
+        apply_address_erase(a, user);
     purge_periods(a, periods, rows_max, false);
     return periods.count > 0;
 }

@@ -30,3 +30,7 @@ void apply_purge_step(struct apply *a, struct span user, uint32_t rows_max);
 
 /* The index up to which the user's archive rows are those of a removed user; 0: none. */
 uint64_t apply_purge_index(struct apply *a, struct span user);
+
+/* Whether a colleague's hold would keep some of the user's messages. From command level 3, the
+ * address then remembers the user as after a removal that keeps the history. */
+bool apply_purge_meets_hold(struct apply *a, struct span user);

@@ -26,6 +26,7 @@ static const char *const addresses[ADDRESSES + 1] = {
 struct person {
     int address; /* current or last address */
     bool is_held, is_erased;
+    bool is_purged; /* erased, except for what a hold keeps */
 };
 
 struct sent {
@@ -107,6 +108,7 @@ static void hold(int address, bool is_held)
 
 static void drop_messages(int person, bool is_erased)
 {
+    m.people[person].is_purged = is_erased;
     for (struct sent *sent = m.messages; sent < m.messages + m.message_count; sent++)
         for (int side = 0; side < 2; side++) {
             if (sent->people[side] != person)
@@ -117,6 +119,16 @@ static void drop_messages(int person, bool is_erased)
         }
 }
 
+static bool has_messages(int person)
+{
+    for (const struct sent *sent = m.messages; sent < m.messages + m.message_count; sent++)
+        for (int side = 0; side < 2; side++)
+            if (sent->people[side] == person && sent->is_kept[1 - side])
+                return true;
+    return false;
+}
+
+/* A person of whom a hold keeps messages stays known as a leaver. */
 static void leave(int address, bool is_erased)
 {
     const int person = m.holders[address];
@@ -126,19 +138,22 @@ static void leave(int address, bool is_erased)
     if (result.outcome != DONE)
         return;
     drop_messages(person, is_erased);
-    m.people[person].is_erased = is_erased;
+    m.people[person].is_erased = is_erased && !has_messages(person);
     m.is_erasing |= is_erased;
     m.holders[address] = NOBODY;
 }
 
 static void erase_leavers(int address)
 {
-    bool has_leaver = false;
+    bool has_leaver = false, is_held = false;
     for (int person = 0; person < m.person_count; person++)
         if (m.people[person].address == address && !m.people[person].is_erased) {
             drop_messages(person, true);
-            m.people[person].is_erased = m.is_erasing = has_leaver = true;
+            m.is_erasing = has_leaver = true;
+            is_held |= has_messages(person);
         }
+    for (int person = 0; !is_held && person < m.person_count; person++)
+        m.people[person].is_erased |= m.people[person].address == address;
     assert_int_equal(removal(addresses[address], false, false).outcome == DONE, has_leaver);
 }
 
@@ -188,13 +203,13 @@ static void step(void)
     }
 }
 
-/* Returns the model's message, or NULL if a party is erased. Such a message survives only
- * through a hold, and its address is unspecified. */
+/* Returns the model's message, or NULL if a party's erasure may be under way. */
 static const struct sent *message_at(uint64_t index)
 {
     for (const struct sent *sent = m.messages; sent < m.messages + m.message_count; sent++)
         if (sent->index == index)
-            return m.people[sent->people[0]].is_erased || m.people[sent->people[1]].is_erased
+            return m.is_erasing && (m.people[sent->people[0]].is_purged ||
+                                    m.people[sent->people[1]].is_purged)
                        ? NULL
                        : sent;
     fail();
@@ -203,7 +218,6 @@ static const struct sent *message_at(uint64_t index)
 
 struct listing {
     struct strbuf text;
-    bool is_whole;
 };
 
 static void listing_add(struct listing *listing, uint64_t index, const char *from,
@@ -211,8 +225,6 @@ static void listing_add(struct listing *listing, uint64_t index, const char *fro
 {
     if (message_at(index))
         strbuf_printf(&listing->text, "%d:%s>%s ", (int)index, from, to);
-    else if (listing->is_whole && !m.is_erasing)
-        strbuf_printf(&listing->text, "%d ", (int)index);
 }
 
 static const char *listing_address(const char *address)
@@ -231,7 +243,7 @@ static void compare(int address, int with)
 {
     const struct read_archive_query query = {
         .with = with == NOBODY ? SPAN_NONE : span_text(addresses[with]), .max = STEPS};
-    struct listing is = {.is_whole = with == NOBODY}, should = is;
+    struct listing is = {0}, should = is;
     bool is_complete = false;
 
     strbuf_add_text(&is.text, "> ");
