@@ -59,35 +59,37 @@ static void query_add_periods(struct compliance_query *q, struct read_address_pe
 }
 
 static int query_add_known_as(struct compliance_query *q, const char *address,
-                              struct read_address_periods *all)
+                              struct compliance_people *all)
 {
     struct read_address_periods periods;
     const int rc = read_address_known_as(q->view, span_text(address), &q->arena, &periods);
 
-    query_add_periods(q, all, periods);
+    query_add_periods(q, &all->periods, periods);
+    query_add_periods(q, &all->of_imported, periods);
     return rc;
 }
 
 /* The periods of the address's present holder alone. The record outlasts an erasure, which
  * leaves no period behind, so they begin no earlier than the account. */
 static int query_add_holder(struct compliance_query *q, const char *address,
-                            struct read_address_periods *all)
+                            struct compliance_people *all)
 {
     struct read_address_periods periods;
     Store__UserRow *row = NULL;
     const int rc = read_address_own(q->view, span_text(address), &q->arena, &periods);
 
+    query_add_periods(q, &all->of_imported, periods);
     if (read_user(q->view, span_text(address), &row) == 1 && row->created_index)
         for (size_t i = 0; i < periods.count; i++)
             periods.list[i].after = MAX(periods.list[i].after, row->created_index);
     store__user_row__free_unpacked(row, NULL);
-    query_add_periods(q, all, periods);
+    query_add_periods(q, &all->periods, periods);
     return rc;
 }
 
 /* An address that nobody has now stands for all who have had it, under all their addresses. */
 static bool query_add_address(struct compliance_query *q, const char *name,
-                              struct read_address_periods *all, struct object_error *ret_error)
+                              struct compliance_people *all, struct object_error *ret_error)
 {
     const bool is_literal = span_has_prefix(span_text(name), SPAN(QUERY_LITERAL));
     const char *address =
@@ -118,7 +120,7 @@ static bool query_add_address(struct compliance_query *q, const char *name,
 }
 
 static bool query_add_people(struct compliance_query *q, char **names, size_t count,
-                             struct read_address_periods *all, struct object_error *ret_error)
+                             struct compliance_people *all, struct object_error *ret_error)
 {
     for (size_t i = 0; i < count; i++) {
         Admin__EndUser *user = NULL;
@@ -269,8 +271,13 @@ bool compliance_query_is_transfer(const recorded_message *m)
     return strcmp(m->type, "upload") == 0 || strcmp(m->type, "download") == 0;
 }
 
-bool compliance_query_matches(const struct compliance_query *q, const recorded_message *m)
+bool compliance_query_matches(const struct compliance_query *q, const recorded_message *m,
+                              bool is_imported)
 {
+    const struct read_address_periods *users =
+        is_imported ? &q->users.of_imported : &q->users.periods;
+    const struct read_address_periods *with =
+        is_imported ? &q->with.of_imported : &q->with.periods;
     const uint64_t index = m->position;
     const message_criteria *c = q->criteria;
     bool is_in_room = c->n_rooms == 0;
@@ -286,9 +293,9 @@ bool compliance_query_matches(const struct compliance_query *q, const recorded_m
     if (c->n_users == 0)
         return true;
     if (m->n_files > 0 && compliance_query_is_transfer(m)) /* a download has no user */
-        return c->n_with == 0 && query_is_among(&q->users, m->files[0]->uploader, index);
-    return (query_is_among(&q->users, m->from, index) &&
-            (c->n_with == 0 || query_is_received(&q->with, m, index))) ||
-           (query_is_received(&q->users, m, index) &&
-            (c->n_with == 0 || query_is_among(&q->with, m->from, index)));
+        return c->n_with == 0 && query_is_among(users, m->files[0]->uploader, index);
+    return (query_is_among(users, m->from, index) &&
+            (c->n_with == 0 || query_is_received(with, m, index))) ||
+           (query_is_received(users, m, index) &&
+            (c->n_with == 0 || query_is_among(with, m->from, index)));
 }

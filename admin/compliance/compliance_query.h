@@ -12,12 +12,17 @@ enum { COMPLIANCE_QUERY_LIST_MAX = 20 };
 
 typedef Admin__RecordedMessage recorded_message;
 
+/* An imported message may be stored before the account that it names is created. */
+struct compliance_people {
+    struct read_address_periods periods, of_imported;
+};
+
 struct compliance_query {
     struct arena arena;
     const struct statedb_view *view;
     Admin__MessageCriteria *criteria; /* a copy */
     const char *domain;               /* the cluster's default one */
-    struct read_address_periods users, with;
+    struct compliance_people users, with;
     struct span rooms[COMPLIANCE_QUERY_LIST_MAX];
     struct word_match words;
     const char
@@ -37,6 +42,7 @@ bool compliance_query_of_call(struct compliance_query *q, struct rpc_call *call,
                               const Admin__MessageCriteria *criteria);
 
 /* Checks all criteria but the words. */
-bool compliance_query_matches(const struct compliance_query *q, const recorded_message *m);
+bool compliance_query_matches(const struct compliance_query *q, const recorded_message *m,
+                              bool is_imported);
 
 bool compliance_query_is_transfer(const recorded_message *m);

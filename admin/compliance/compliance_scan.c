@@ -134,7 +134,8 @@ static int scan_envelope(bool is_recorded, uint64_t position, struct span value,
 static int scan_select(const struct statedb_view *view, const struct compliance_query *query,
                        struct compliance_message *c, struct arena *arena)
 {
-    if (query && (!compliance_query_matches(query, &c->m) ||
+    const bool is_imported = c->record ? c->record->sent_us != 0 : c->archived->is_past;
+    if (query && (!compliance_query_matches(query, &c->m, is_imported) ||
                   !compliance_message_has_words(c, &query->words)))
         return 0;
     int rc = 1;

@@ -380,8 +380,9 @@ static void inbound_take_frame(struct peering_inbound *s, struct span packed)
     if (left > 0 && !read_node_has_level(s->context->view, READ_IDENTITY_LEVEL))
         left = 0;
     for (size_t i = 0; i < frame->frame->n_items; i++) {
+        const uint64_t position = frame->frame->items[i]->position;
         inbound_append(s, frame, frame->frame->items[i]);
-        if (left == 0 || (*to)->position != s->last->item->position)
+        if (left == 0 || (*to)->position != position)
             continue;
         s->last->to_account = read_identity_is_valid((*to)->account) ? (*to)->account : NULL;
         to++;

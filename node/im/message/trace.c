@@ -59,7 +59,7 @@ void trace_acknowledged(struct im_worker *w, uint64_t index, struct span user,
 
 static bool trace_names(const char *address, struct span user)
 {
-    return strncmp(address, user.ptr, user.size) == 0 &&
+    return user.size > 0 && strncmp(address, user.ptr, user.size) == 0 &&
            (address[user.size] == '\0' || address[user.size] == '/');
 }
 
