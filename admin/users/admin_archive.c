@@ -15,6 +15,7 @@
 #include "replication/read/read_team.h"
 
 enum { ARCHIVE_USERS_MAX = 1000, ARCHIVE_STEP_ROWS = 32 };
+enum { ARCHIVE_NAMES_SIZE_MAX = 48 * 1024 }; /* of a list in a warning */
 
 /* ---- Keep ----------------------------------------------------------------------------- */
 
@@ -65,7 +66,11 @@ static void archive_keep_finish(struct rpc_call *call, const struct archive_keep
         struct strbuf *list = archive_is_held(call, keep->held[i]) ? &kept : &released;
         const char *title =
             list == &kept ? "still on hold through a team: " : "released from the hold: ";
+        if (list->size >= ARCHIVE_NAMES_SIZE_MAX)
+            continue;
         strbuf_printf(list, "%s%s", list->size ? ", " : title, keep->held[i]);
+        if (list->size >= ARCHIVE_NAMES_SIZE_MAX)
+            strbuf_add_text(list, ", ...");
     }
     if (kept.size > 0)
         strbuf_printf(&released, "%s%s", released.size ? "; " : "", kept.data);

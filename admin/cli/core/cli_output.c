@@ -154,14 +154,16 @@ void cli_output_line(const char *format, ...)
 
 void cli_output_error(const char *hint, const char *format, ...)
 {
-    char text[1024];
+    char *text = NULL;
     va_list args;
     va_start(args, format);
-    (void)vsnprintf(text, sizeof(text), format, args);
+    if (vasprintf(&text, format, args) < 0)
+        abort(); /* out of memory */
     va_end(args);
     (void)fflush(stdout);
     (void)fputs("presencectl: ", stderr);
     print_safe(text, stderr);
+    free(text);
     (void)fputc('\n', stderr);
     if (hint && hint[0]) {
         (void)fputs("hint: ", stderr);

@@ -306,8 +306,7 @@ static const struct settings_key keys[] = {
                  "100000000", "Maximum contacts in all Presence Web Service subscriptions."),
     SETTINGS_BOOL(struct cluster_settings, uds_requires_authentication,
                   "uds.require_authentication", "false",
-                  "Whether the UDS user search needs a login; also to find this cluster's "
-                  "users at a peer."),
+                  "Whether the UDS user search needs a login."),
     SETTINGS_BOOL(struct cluster_settings, has_web_chat, "webchat.enabled", "true",
                   "Whether central nodes serve the web client at /chat/ on port 5443."),
     SETTINGS_DURATION(struct cluster_settings, peering_outage_ms, "peering.outage_after", "15s",
