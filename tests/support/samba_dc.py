@@ -61,10 +61,14 @@ class SambaDc:
         """samba-tool on the controller's database."""
         return Slapd.run("samba-tool", *arguments, "--configfile", self.config)
 
+    def ldap_tool(self, name, *arguments, stdin=""):
+        """One of the ldap-utils, as the administrator."""
+        return Slapd.run("env", f"LDAPTLS_CACERT={self.ca}", name, "-x", "-H", self.tls_uri, "-D",
+                         ADMINISTRATOR, "-w", ADMINISTRATOR_PASSWORD, *arguments, stdin=stdin)
+
     def modify(self, ldif):
-        """Applies LDIF change records as the administrator."""
-        Slapd.run("env", f"LDAPTLS_CACERT={self.ca}", "ldapmodify", "-x", "-H", self.tls_uri, "-D",
-                  ADMINISTRATOR, "-w", ADMINISTRATOR_PASSWORD, stdin=ldif)
+        """Applies LDIF change records."""
+        self.ldap_tool("ldapmodify", stdin=ldif)
 
     def close(self):
         if self.process:

@@ -39,6 +39,13 @@ def entry(dn, **attributes):
     return line("dn", dn) + "".join(lines) + "\n"
 
 
+def replacement(dn, **attributes):
+    """A change record that sets attributes to a text or a list; an empty list removes one."""
+    changes = [f"replace: {name}\n" + entry("", **{name: values}).partition("\n")[2][:-1]
+               for name, values in attributes.items()]
+    return f"dn: {dn}\nchangetype: modify\n" + "-\n".join(changes) + "\n"
+
+
 def person_dn(uid):
     escaped = "".join(f"\\{ord(c):02x}" if c in ',+"\\<>;=#' else c for c in uid)
     return f"uid={escaped},{PEOPLE}"
@@ -145,10 +152,7 @@ access to * by users read by anonymous auth
         self.tool("ldapdelete", "-M", *dns)
 
     def replace(self, dn, **attributes):
-        """Sets attributes to a text or a list of texts; an empty list removes one."""
-        changes = [f"replace: {name}\n" + entry("", **{name: values}).partition("\n")[2][:-1]
-                   for name, values in attributes.items()]
-        self.tool("ldapmodify", stdin=f"dn: {dn}\nchangetype: modify\n" + "-\n".join(changes))
+        self.tool("ldapmodify", stdin=replacement(dn, **attributes))
 
     def freeze(self):
         """A hung server: the kernel accepts connections and nothing answers."""
