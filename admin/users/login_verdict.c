@@ -49,31 +49,36 @@ static void verdict_block(struct verdict *v, enum login_reason reason)
     }
 }
 
-/* What the last sync does not know yet. Only a password needs the directory to answer. */
-static void verdict_check_directory(struct verdict *v)
+/* Whether the directory has just said what the last sync does not know yet. */
+static bool verdict_is_refused(const struct verdict *v)
 {
-    const Admin__PersonLdap *ldap = v->person->ldap;
-    const enum ldap_auth_result result = v->facts.directory;
+    return v->facts.directory == LDAP_AUTH_EXPIRED ||
+           v->facts.directory == LDAP_AUTH_REJECTED || v->facts.directory == LDAP_AUTH_UNSURE;
+}
 
-    if (v->state || !ldap)
-        return;
-    if (result == LDAP_AUTH_UNAVAILABLE && ldap->checks_password) {
-        v->state = login_reason_row(LOGIN_REASON_LDAP_UNAVAILABLE)->code;
-        strbuf_printf(&v->text,
-                      "Cannot log in with the password: the LDAP directory %s does not answer.",
-                      ldap->directory);
-        strbuf_add_text(&v->hint, "presencectl check ldap");
-    } else if (result == LDAP_AUTH_EXPIRED || result == LDAP_AUTH_REJECTED) {
-        const bool is_expired = result == LDAP_AUTH_EXPIRED;
-        v->state =
-            login_reason_row(is_expired ? LOGIN_REASON_LDAP_EXPIRED : LOGIN_REASON_LDAP_MISSING)
-                ->code;
+/* For a directory that refuses the user or does not answer. */
+static void verdict_explain_directory(struct verdict *v, bool is_blocking)
+{
+    const char *name = v->person->entry->ldap_directory;
+    const bool is_expired = v->facts.directory == LDAP_AUTH_EXPIRED;
+    enum login_reason reason =
+        is_expired ? LOGIN_REASON_LDAP_EXPIRED : LOGIN_REASON_LDAP_MISSING;
+
+    if (verdict_is_refused(v)) {
+        strbuf_printf(&v->text, "%s the last sync, the entry in the LDAP directory %s %s.",
+                      is_blocking ? "Cannot log in: since" : " Since", name,
+                      is_expired ? "has expired" : "was removed, disabled or renamed");
+        strbuf_printf(&v->hint, "presencectl ldap sync %s", name);
+    } else {
+        reason = LOGIN_REASON_LDAP_UNAVAILABLE;
         strbuf_printf(
             &v->text,
-            "Cannot log in: since the last sync, the entry in the LDAP directory %s %s.",
-            ldap->directory, is_expired ? "has expired" : "was removed, disabled or renamed");
-        strbuf_printf(&v->hint, "presencectl ldap sync %s", ldap->directory);
+            "%sCannot log in with the password: the LDAP directory %s does not answer.",
+            is_blocking ? "" : " ", name);
+        strbuf_add_text(&v->hint, "presencectl check ldap");
     }
+    if (is_blocking)
+        v->state = login_reason_row(reason)->code;
 }
 
 static void verdict_check_throttles(struct verdict *v)
@@ -116,18 +121,22 @@ static void verdict_find_way(struct verdict *v)
     const Admin__PersonDetails *p = v->person;
     const Admin__PersonTelephony *home = verdict_home(p);
     const bool has_home = home && strcmp(home->state, TELEPHONY_PERSON_ACTIVE) == 0;
+    /* A local password and a telephony cluster's token do not ask this cluster's directory. */
+    const bool has_bind = p->ldap && p->ldap->checks_password;
+    const bool has_objection =
+        verdict_is_refused(v) || (has_bind && v->facts.directory == LDAP_AUTH_UNAVAILABLE);
 
-    if (p->ldap && p->ldap->checks_password) {
+    if (has_bind && !has_objection) {
         strbuf_printf(&v->text, "Can log in with the password in the LDAP directory %s.",
                       p->ldap->directory);
-    } else if (p->account->n_mechanisms > 0) {
+    } else if (!has_bind && p->account->n_mechanisms > 0) {
         strbuf_add_text(&v->text, "Can log in with the local password.");
     } else if (has_home) {
-        strbuf_printf(&v->text,
-                      "Can log in through the telephony cluster %s; no password is set here.",
-                      home->cluster);
-    } else if (v->facts.has_sso) {
-        strbuf_add_text(&v->text, "Can log in by single sign-on; no password is set here.");
+        strbuf_printf(&v->text, "Can log in through the telephony cluster %s.", home->cluster);
+    } else if (v->facts.has_sso && !verdict_is_refused(v)) {
+        strbuf_add_text(&v->text, "Can log in by single sign-on.");
+    } else if (has_objection) {
+        verdict_explain_directory(v, true);
     } else if (home) {
         v->state = "telephony-unavailable";
         strbuf_add_text(&v->text, "Cannot log in: no password is set here.");
@@ -138,6 +147,8 @@ static void verdict_find_way(struct verdict *v)
     } else {
         verdict_block(v, LOGIN_REASON_NO_PASSWORD);
     }
+    if (has_objection && !v->state)
+        verdict_explain_directory(v, false);
     if (home && !has_home)
         strbuf_printf(&v->text, " At the telephony cluster %s: %s", home->cluster, home->text);
     const Admin__LoginEvent *last =
@@ -157,7 +168,6 @@ Admin__LoginStatus *login_verdict_of(const Admin__PersonDetails *p,
     if (blocker != LOGIN_REASON_IM_DISABLED || !facts.is_telephony)
         verdict_block(&v, blocker);
     verdict_check_throttles(&v);
-    verdict_check_directory(&v);
     if (!v.state)
         verdict_find_way(&v);
     status->can_log_in = !v.state;

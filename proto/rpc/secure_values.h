@@ -34,6 +34,8 @@ static inline const struct secure_value *secure_values_at(size_t n)
          "an operator can change the fields that come from LDAP"},
         {"directory.override_vcard", "true", "security.vcard",
          "a user's vCard can replace the name and mail address of the directory"},
+        {"oauth.follow_ldap_password", "true", "security.refresh",
+         "a refresh token outlasts a change of the user's LDAP password"},
     };
     return n < COUNT_OF(all) ? &all[n] : NULL;
 }

@@ -27,13 +27,9 @@ from wire import Wire
 NAMES = [f"user{n}" for n in range(LOGINS)]
 
 
-def deploy(
-    stack: contextlib.ExitStack, slapd: Slapd, users: int
-) -> tuple[Server, Telephony]:
+def deploy(stack: contextlib.ExitStack, slapd: Slapd, users: int) -> tuple[Server, Telephony]:
     central = stack.enter_context(contextlib.closing(Server())).start()
-    telephony = stack.enter_context(
-        contextlib.closing(Telephony(pki=central.pki))
-    ).start()
+    telephony = stack.enter_context(contextlib.closing(Telephony(pki=central.pki))).start()
     for node in (central, telephony):
         add_directory(node, "corp", slapd)
         ended(document(node, "ldap", "sync", "corp"), created=users)
@@ -52,22 +48,16 @@ def present(access: dict[str, str], wire: Wire, name: str) -> str:
 
 def cpu_us(central: Server, telephony: Telephony) -> float:
     """Of one login at the central node: TLS, SASL, resource binding and an orderly close."""
-    access = {
-        name: tokens.get_tokens(telephony, name)["access_token"] for name in NAMES
-    }
+    access = {name: tokens.get_tokens(telephony, name)["access_token"] for name in NAMES}
     return float(login_cpu_us(central, functools.partial(present, access), NAMES))
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--users", type=int, default=5000, help=f"at least {LOGINS}")
-    parser.add_argument(
-        "--rounds", type=int, default=7, help=f"of {LOGINS} logins each"
-    )
+    parser.add_argument("--rounds", type=int, default=7, help=f"of {LOGINS} logins each")
     parser.add_argument("--build", type=Path, default=ROOT / "build/release")
-    parser.add_argument(
-        "--baseline", type=Path, help="an optimized build of the previous release"
-    )
+    parser.add_argument("--baseline", type=Path, help="an optimized build of the previous release")
     parser.add_argument("--list", action="store_true")
     parser.set_defaults(release=regression.PREVIOUS)
     arguments = parser.parse_args()
@@ -91,15 +81,11 @@ def main() -> int:
             figures[side].append(cpu_us(*nodes[side]))
     for side, values in figures.items():
         rounds = ", ".join(f"{value:.0f}" for value in values)
-        print(
-            f"# {side}: {statistics.median(values):.0f} us of CPU a login (median of {rounds})"
-        )
+        print(f"# {side}: {statistics.median(values):.0f} us of CPU a login (median of {rounds})")
     ratio = statistics.median(figures["current"]) / statistics.median(figures[release])
     limit = regression.TOLERANCE
     result = "ok" if ratio <= limit else "not ok"
-    print(
-        f"{result} 1 - a token login costs {ratio:.2f} of {release}'s CPU, at most {limit}\n1..1"
-    )
+    print(f"{result} 1 - a token login costs {ratio:.2f} of {release}'s CPU, at most {limit}\n1..1")
     return int(ratio > limit)
 
 

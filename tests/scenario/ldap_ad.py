@@ -127,6 +127,7 @@ def a_refresh_asks_active_directory():
                  stdin=ADMINISTRATOR_PASSWORD)
         ended(sync(node), created=len(names))
         node.ctl("ldapauth", "update", "--enabled")
+        node.ctl("setting", "set", "oauth.follow_ldap_password", "true")
         tokens.enable(node)
         grants = {name: tokens.get_tokens(node, name, SECRET)["refresh_token"] for name in names}
         dc.modify(f"dn: CN=expired Tester,CN=Users,{BASE}\nchangetype: modify\n"

@@ -18,7 +18,8 @@ from server import ADMIN_PORT, DOMAIN, Server
 from wire import signed_in
 
 NOTES = {"passwords.length", "passwords.admin_length", "passwords.name", "security.directory",
-         "security.destinations", "security.synced_fields", "security.vcard", "security.sip"}
+         "security.destinations", "security.synced_fields", "security.vcard", "security.sip",
+         "security.refresh"}
 to_close = contextlib.ExitStack()
 
 # Runs in namespaces of its own, where the machine's files stay as they are. The node ends with

@@ -52,6 +52,10 @@ def remote():
 def connect(n1, t1):
     tokens.enable(t1)
     add_app_user(t1, "axl", "axl-read-only")
+    add_telephony(n1, t1)
+
+
+def add_telephony(n1, t1):
     login = (
         "--axl-user",
         "axl",
@@ -59,9 +63,7 @@ def connect(n1, t1):
         "--ca-certificate",
         n1.pki / "ca.pem",
     )
-    n1.ctl(
-        "telephony", "add", t1.name, "--address", t1.address, *login, stdin="secret-axl"
-    )
+    n1.ctl("telephony", "add", t1.name, "--address", t1.address, *login, stdin="secret-axl")
 
 
 @functools.cache
@@ -110,9 +112,7 @@ def refreshes(grant):
 
 def history(wire, contact=None):
     rows = wire.archive(contact)
-    return [
-        (m.get("from").partition("@")[0], m.findtext(CLIENT + "body")) for _, m in rows
-    ]
+    return [(m.get("from").partition("@")[0], m.findtext(CLIENT + "body")) for _, m in rows]
 
 
 def remove(node, name, *options):
@@ -158,7 +158,7 @@ def a_successors_token_does_not_open_the_leavers_account():
 
 
 @case
-def a_token_follows_its_entry_and_opens_no_local_account_in_use():
+def a_token_follows_its_entry_and_opens_no_local_account():
     s = hire("maiden")
     s.n1.add_users("sam")
     s.n1.ctl("enduser", "add", "imported")
@@ -168,7 +168,16 @@ def a_token_follows_its_entry_and_opens_no_local_account_in_use():
     grant = get_tokens(s.t1, "married", PASSWORD.format("maiden"))
     expect(tokens.token_login(s.n1, grant["access_token"]).jid.startswith("maiden@"))
     expect(attempt(get_tokens(s.t1, "sam")) == "not-authorized")
-    expect(attempt(get_tokens(s.t1, "imported")) == "success")
+    expect(attempt(get_tokens(s.t1, "imported")) == "not-authorized")
+    login = page("maiden")["login"]
+    expect(login["canLogIn"] and "t1" in login["text"] and "renamed" in login["text"], login)
+    with contextlib.closing(Server(pki=s.n1.pki)) as node:  # it has no directory
+        node.start().add_users("sam", "imported")
+        node.ctl("user", "role", "sam", "admin")
+        add_telephony(node, s.t1)
+        for name, wanted in (("sam", "not-authorized"), ("imported", "success")):
+            token = get_tokens(s.t1, name)["access_token"]
+            expect(tokens.attempt(node, oauthbearer(token)) == wanted, name)
     s.slapd.delete(person_dn("sam"), person_dn("imported"))
 
 
@@ -183,6 +192,8 @@ def a_refresh_asks_the_directory_within_its_time_limit():
     )
     s.slapd.replace(person_dn("reset"), userPassword="another")
     s.slapd.tool("ldapmodrdn", "-r", person_dn("renamed"), "uid=renamed2")
+    expect(all(map(refreshes, grants.values())))
+    s.t1.ctl("setting", "set", "oauth.follow_ldap_password", "true")
     expect([name for name in grants if not refreshes(grants[name])] == ["reset"])
     s.slapd.freeze()
     try:
@@ -191,6 +202,17 @@ def a_refresh_asks_the_directory_within_its_time_limit():
         expect(time.monotonic() - begun < 9, "the limit is 3 s")
     finally:
         s.slapd.thaw()
+
+
+@case
+def a_refresh_waits_for_a_directory_to_which_the_entry_may_have_moved():
+    s = hire("gone")
+    grant = get_tokens(s.t1, "gone")
+    add_directory(s.t1, "down", s.slapd, servers=[f"ldaps://{s.slapd.address}:3637"])
+    s.slapd.delete(person_dn("gone"))
+    status = tokens.refresh(s.t1, grant["refresh_token"]).status_code
+    s.t1.ctl("ldap", "remove", "down", "--yes")
+    expect(status == 503 and not refreshes(grant), status)
 
 
 @case
@@ -229,8 +251,7 @@ def the_page_has_the_attempts_at_the_telephony_cluster():
     erin = page("erin")
     (event,) = erin["history"]["events"]
     expect(
-        (event["cluster"], event["reason"], event["count"])
-        == ("t1", "wrong-password", 2),
+        (event["cluster"], event["reason"], event["count"]) == ("t1", "wrong-password", 2),
         erin,
     )
     expect(
@@ -278,9 +299,7 @@ def messages_that_wait_for_a_peer_reach_the_same_people():
     wait_drained(p1)
     grace = signed_in(n1, "grace")
     p1.relay.cut()
-    numbers = {
-        name: grace.message(bare(name), f"to {name}") for name in ("eve", "dan", "ida")
-    }
+    numbers = {name: grace.message(bare(name), f"to {name}") for name in ("eve", "dan", "ida")}
     wait_for("the messages in the queue", lambda: len(history(grace)) == 3)
     p1.ctl("user", "rename", "eve", "evelyn")
     remove(p1, "dan")
@@ -318,24 +337,24 @@ def spooled_messages_reach_the_same_people():
         cluster.wait_well()
         alone, *others = cluster.nodes
         alone.add_users("grace", "eve", "dan")
+        alone.ctl("setting", "set", "compliance.record_all", "true")
         grace = signed_in(alone, "grace")
         network.isolate(alone.address, [node.address for node in others])
-        wait_for(
-            "the outage", lambda: alone.log.read_text().count("is unreachable") == 2, 60
-        )
-        numbers = {
-            name: grace.message(bare(name), f"to {name}") for name in ("eve", "dan")
-        }
+        wait_for("the outage", lambda: alone.log.read_text().count("is unreachable") == 2, 60)
+        numbers = {name: grace.message(bare(name), f"to {name}") for name in ("eve", "dan")}
         grace.message(grace.jid, "spooled")
         grace.wait_message("spooled", 60)
         others[0].insist("user", "rename", "eve", "evelyn")
-        remove(others[0], "dan")
+        remove(others[0], "dan", "--erase")
         others[0].add_users("eve", "dan")
         successors = [signed_in(others[0], name) for name in numbers]
         network.heal()
         bounce = grace.until(lambda e: e.get("id") == numbers["dan"], 60)
         expect(condition(bounce) == "service-unavailable")
         expect(page("evelyn", alone)["waitingMessages"] == 1)
+        for name, is_found in (("evelyn", True), ("eve", False), ("dan", False)):
+            found = alone.ctl("compliance", "search", "--user", name).stdout
+            expect(("to eve" in found or "to dan" in found) == is_found, name, found)
         for wire in successors:
             grace.message(wire.jid, "welcome")
             first = wire.until(lambda e: e.tag == CLIENT + "message", 60)
@@ -378,9 +397,7 @@ def searches_logins_and_traces_keep_two_people_apart():
     expect(history(bob, bare(leaver)) == [(leaver, "first-text")])
     expect(recorded("--user", leaver) == ["first-text"])
     remove(n1, leaver, "--erase")
-    expect(
-        history(bob) == [("ray", "second-text"), ("roy", "second-text")], history(bob)
-    )
+    expect(history(bob) == [("ray", "second-text"), ("roy", "second-text")], history(bob))
     n1.ctl("user", "rename", "ray", "raymond")
     (event,) = document(n1, "login", "list", "--user", "raymond")["events"]
     expect(event["accountId"] == user(n1, "raymond")["uuid"], event)
@@ -396,9 +413,7 @@ def a_telephony_cluster_and_a_peer_of_the_previous_release_keep_working():
     old_t1.ctl("ldapauth", "update", "--enabled")
     connect(s.n1, old_t1)
     olga = tokens.token_login(s.n1, get_tokens(old_t1, "olga")["access_token"])
-    expect(
-        [home["state"] for home in page("olga")["telephony"]] == ["active", "active"]
-    )
+    expect([home["state"] for home in page("olga")["telephony"]] == ["active", "active"])
     start(old_peer).add_users("pat")
     peer(s.n1, old_peer)
     pat = signed_in(old_peer, "pat")
@@ -415,9 +430,7 @@ def erasure_covers_uploads_except_under_a_hold():
     with contextlib.closing(Server()) as node:
         node.start().add_users("leaver", "held", "other")
         leaver, held = signed_in(node, "leaver"), signed_in(node, "held")
-        plain, sent = (
-            uploads.upload(node, leaver, data) for data in (b"plain", b"sent")
-        )
+        plain, sent = (uploads.upload(node, leaver, data) for data in (b"plain", b"sent"))
         others = uploads.upload(node, signed_in(node, "other"), b"other's")
         leaver.message(bare("held"), sent)
         held.wait_message(sent)
@@ -429,22 +442,13 @@ def erasure_covers_uploads_except_under_a_hold():
         remove(node, "leaver2")
         uploads.expect_downloads(node, {plain: b"plain"})
         remove(node, "leaver2", "--erase")
-        expect(
-            [uploads.transfer(node, "GET", url)[0] for url in (plain, sent)]
-            == [404, 404]
-        )
-        wait_for(
-            "the file's deletion", lambda: not uploads.stored(node, plain).exists(), 120
-        )
+        expect([uploads.transfer(node, "GET", url)[0] for url in (plain, sent)] == [404, 404])
+        wait_for("the file's deletion", lambda: not uploads.stored(node, plain).exists(), 120)
         uploads.expect_downloads(node, {others: b"other's"})
         path = node.folder / "export.zip"
         node.ctl("compliance", "export", path, "--user", "held")
         with zipfile.ZipFile(path) as archive:
-            files = [
-                archive.read(name)
-                for name in archive.namelist()
-                if name.startswith("files/")
-            ]
+            files = [archive.read(name) for name in archive.namelist() if name.startswith("files/")]
         expect(files == [b"sent"], files)
 
 

@@ -47,9 +47,7 @@ class Careless(http.server.BaseHTTPRequestHandler):
         )
         is_known = not asked or asked[0] in (*HOMED, "erin")
         body = f"<r><return>{users}</return></r>" if is_known else NOT_FOUND
-        envelope = (
-            f"<e:Envelope xmlns:e='{SOAP_NS}'><e:Body>{body}</e:Body></e:Envelope>"
-        )
+        envelope = f"<e:Envelope xmlns:e='{SOAP_NS}'><e:Body>{body}</e:Body></e:Envelope>"
         self.answer(*self.server.axl_error or (200 if is_known else 500, envelope))
 
     def do_GET(self):
@@ -60,9 +58,7 @@ class Careless(http.server.BaseHTTPRequestHandler):
             token = asked
         name = asked if token == "administrator" else token
         is_known = token in ("administrator", "hal") or token == asked
-        self.answer(
-            200 if is_known else 401, f"<user><userName>{name}</userName></user>"
-        )
+        self.answer(200 if is_known else 401, f"<user><userName>{name}</userName></user>")
 
     def log_message(self, *_):
         pass
@@ -91,14 +87,10 @@ def site():
     tokens.enable(home)
     tokens.wait_for_keys(node)
     address = free_address()
-    make_certificate(
-        node.pki, "careless", "/CN=careless", f"subjectAltName=IP:{address}"
-    )
+    make_certificate(node.pki, "careless", "/CN=careless", f"subjectAltName=IP:{address}")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(node.pki / "careless.pem", node.pki / "careless.key")
-    other = started.enter_context(
-        http.server.ThreadingHTTPServer((address, 8443), Careless)
-    )
+    other = started.enter_context(http.server.ThreadingHTTPServer((address, 8443), Careless))
     other.socket, other.tokens = context.wrap_socket(other.socket, server_side=True), []
     other.open_users, other.axl_error = ("ivy",), None
     threading.Thread(target=other.serve_forever, daemon=True).start()
@@ -109,9 +101,7 @@ def site():
 
 
 def attempt(user, token):
-    return tokens.attempt(
-        site()[0], tokens.oauthbearer(token, user and f"{user}@{DOMAIN}")
-    )
+    return tokens.attempt(site()[0], tokens.oauthbearer(token, user and f"{user}@{DOMAIN}"))
 
 
 def token_of(user):
@@ -153,9 +143,7 @@ def a_token_must_give_access_to_its_user_alone():
     ):
         expect(attempt("gus", token) == wanted, token)
     count = len(other.tokens)
-    expect(
-        attempt("gus", "gus") == "success" and len(other.tokens) == count, "not cached"
-    )
+    expect(attempt("gus", "gus") == "success" and len(other.tokens) == count, "not cached")
     node = site()[0]
     for commands in (
         [("session", "end", "gus", "--revoke", "--yes")],
@@ -164,17 +152,12 @@ def a_token_must_give_access_to_its_user_alone():
         for command in commands:
             node.ctl(*command)
         count = len(other.tokens)
-        expect(
-            attempt("gus", "gus") == "success" and len(other.tokens) > count, commands
-        )
+        expect(attempt("gus", "gus") == "success" and len(other.tokens) > count, commands)
 
 
 def steps(name):
     done = site()[0].ctl("telephony", "test", name, "-o", "json", may_fail=True)
-    return {
-        step["name"]: step.get("isPassed", False)
-        for step in json.loads(done.stdout)["steps"]
-    }
+    return {step["name"]: step.get("isPassed", False) for step in json.loads(done.stdout)["steps"]}
 
 
 @case
@@ -184,9 +167,7 @@ def uds_must_refuse_a_false_token():
     expect("also accepts a false token" in node.log.read_text(), node.tail())
     for name in ("t1", "a"):
         found = steps(name)
-        expect(
-            all(found.values()) and {"unknown-user", "false-token"} <= set(found), found
-        )
+        expect(all(found.values()) and {"unknown-user", "false-token"} <= set(found), found)
     other.open_users = HOMED
     found = steps("a")
     other.open_users = ("ivy",)
@@ -210,13 +191,10 @@ def the_page_names_a_home_cluster_that_reports_no_logins():
     node.ctl("enduser", "add", "stranger")
     (home,) = ctl_json(node, "user", "show", "hal")["telephony"]
     expect(
-        (home["cluster"], home["state"]) == ("a", "active")
-        and not home.get("hasLogins"),
+        (home["cluster"], home["state"]) == ("a", "active") and not home.get("hasLogins"),
         home,
     )
-    expect(
-        ctl_json(node, "user", "show", "stranger")["login"]["state"] == "no-password"
-    )
+    expect(ctl_json(node, "user", "show", "stranger")["login"]["state"] == "no-password")
 
 
 @case

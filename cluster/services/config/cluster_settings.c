@@ -286,6 +286,9 @@ static const struct settings_key keys[] = {
         struct cluster_settings, oauth_match_ldap_entry, "oauth.match_ldap_entry", "true",
         "Accept a telephony cluster's token only for the user of the same LDAP entry. "
         "Turn it off if the clusters sync the same people from different directories."),
+    SETTINGS_BOOL(struct cluster_settings, oauth_follow_ldap_password,
+                  "oauth.follow_ldap_password", "false",
+                  "Whether a new LDAP password ends the user's refresh tokens."),
     SETTINGS_DURATION(struct cluster_settings, oauth_access_token_ms,
                       "oauth.access_token_lifetime", "1h", "1s", "1d",
                       "How long an access token is valid."),

@@ -181,7 +181,7 @@ struct cluster_settings {
     uint32_t pws_request_rate, pws_contacts_max;
     uint32_t im_address_scheme; /* enum cluster_settings_scheme */
     uint64_t rename_forward_ms;
-    bool oauth_enabled, oauth_match_ldap_entry;
+    bool oauth_enabled, oauth_match_ldap_entry, oauth_follow_ldap_password;
     bool uds_requires_authentication;
     bool locks_synced_fields; /* directory.lock_synced_fields */
     bool overrides_vcard;     /* directory.override_vcard */

@@ -46,7 +46,6 @@ struct ldap_auth_request {
     struct pool_job job;
     enum ldap_auth_mode mode;
     uint64_t login_ms; /* see ldap_auth_lookup() */
-    bool has_binds;    /* LDAP authentication is enabled */
     struct ldap_auth *auth;
     struct arena arena;
     const struct statedb_view *view;
@@ -290,16 +289,6 @@ static int ldap_auth_bind(struct ldap_auth_attempt *a)
     return 0;
 }
 
-/* The result for an enabled entry, without a password. A user who logs in by single sign-on may
- * never replace a password that must be changed. */
-static enum ldap_auth_result ldap_auth_judge(const struct ldap_auth_request *r,
-                                             uint64_t password_ms)
-{
-    const bool has_changed =
-        password_ms == LDAP_SCHEMA_PASSWORD_RESET ? r->has_binds : password_ms > r->login_ms;
-    return r->login_ms && has_changed ? LDAP_AUTH_OUTDATED : LDAP_AUTH_ACCEPTED;
-}
-
 /* Returns true if no further server of this directory may be asked. */
 static bool ldap_auth_ask_server(struct ldap_auth_request *r, const struct ldap_source *source,
                                  size_t server)
@@ -325,7 +314,8 @@ static bool ldap_auth_ask_server(struct ldap_auth_request *r, const struct ldap_
         else if (a.match.is_expired)
             r->result = LDAP_AUTH_EXPIRED;
         else if (r->mode != LDAP_AUTH_BIND)
-            r->result = ldap_auth_judge(r, a.match.password_ms);
+            r->result = r->login_ms && a.match.password_ms > r->login_ms ? LDAP_AUTH_OUTDATED
+                                                                         : LDAP_AUTH_ACCEPTED;
         else
             rc = ldap_auth_bind(&a);
     }
@@ -346,7 +336,8 @@ static bool ldap_auth_ask_servers(struct ldap_auth_request *r, const struct ldap
     return false;
 }
 
-static void ldap_auth_ask_directory(struct ldap_auth_request *r,
+/* Returns whether a server has answered. */
+static bool ldap_auth_ask_directory(struct ldap_auth_request *r,
                                     const struct ldap_source *source)
 {
     unsigned healthy = 0, failed = 0;
@@ -355,22 +346,27 @@ static void ldap_auth_ask_directory(struct ldap_auth_request *r,
         *(atomic_cell_get(retry_ms) > monoclock_ms() ? &failed : &healthy) |= 1U << i;
     }
     /* A user who has left must not wait for the failed servers of unrelated directories. */
-    if (ldap_auth_ask_servers(r, source, healthy) || !failed || r->others)
-        return;
+    bool is_answered = ldap_auth_ask_servers(r, source, healthy);
+    if (is_answered || !failed || r->others)
+        return is_answered;
     /* Limit the threads that retry failed servers, so that a hung directory cannot starve the
      * others. */
     if (atomic_cell_raise(&r->auth->probe_count, 1) <= LDAP_AUTH_PROBES_MAX)
-        (void)ldap_auth_ask_servers(r, source, failed);
+        is_answered = ldap_auth_ask_servers(r, source, failed);
     atomic_cell_lower(&r->auth->probe_count, 1);
+    return is_answered;
 }
 
 static void ldap_auth_work(struct pool_job *job)
 {
     struct ldap_auth_request *r = CONTAINER_OF(job, struct ldap_auth_request, job);
+    bool is_sure = true;
     if (!r->others)
-        ldap_auth_ask_directory(r, &r->source);
+        (void)ldap_auth_ask_directory(r, &r->source);
     for (size_t i = 0; r->others && i < r->other_count && r->is_absent; i++)
-        ldap_auth_ask_directory(r, &r->others[i]);
+        is_sure &= ldap_auth_ask_directory(r, &r->others[i]);
+    if (!is_sure && r->is_absent && r->mode != LDAP_AUTH_BIND)
+        r->result = LDAP_AUTH_UNSURE;
 }
 
 /* ---- On the caller's loop ------------------------------------------------------------- */
@@ -408,7 +404,7 @@ static void ldap_auth_expire(struct wheel_timer *timer, void *arg)
     struct ldap_auth_request *r = arg;
     (void)timer;
     /* With `others`, the user's own directory has said that the entry is gone. */
-    ldap_auth_answer(r, r->others && r->mode != LDAP_AUTH_BIND ? LDAP_AUTH_REJECTED
+    ldap_auth_answer(r, r->others && r->mode != LDAP_AUTH_BIND ? LDAP_AUTH_UNSURE
                                                                : LDAP_AUTH_UNAVAILABLE);
 }
 
@@ -459,8 +455,9 @@ ldap_auth_request_new(struct ldap_auth *auth, struct loop *loop,
     const bool is_loaded =
         (mode == LDAP_AUTH_LOOKUP ? ldap_source_load : ldap_source_load_for_bind)(
             view, user->ldap_directory, &r->arena, &r->source);
-    r->has_binds = mode != LDAP_AUTH_LOOKUP || ldap_source_authentication(view, &r->arena);
-    if (!is_loaded || (!r->has_binds && !r->source.is_sync_enabled))
+    const bool has_binds =
+        mode != LDAP_AUTH_LOOKUP || ldap_source_authentication(view, &r->arena);
+    if (!is_loaded || (!has_binds && !r->source.is_sync_enabled))
         r->result = LDAP_AUTH_NOT_CONFIGURED;
     return r;
 }

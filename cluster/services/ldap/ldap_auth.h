@@ -28,10 +28,11 @@ enum { LDAP_AUTH_LOOKUP_MS = 3000 }; /* the same for the checks without a passwo
 
 enum ldap_auth_result {
     LDAP_AUTH_ACCEPTED,
-    LDAP_AUTH_REJECTED,    /* wrong or empty password, or no single entry for the user */
-    LDAP_AUTH_EXPIRED,     /* the account has expired; the password was not sent */
-    LDAP_AUTH_OUTDATED,    /* of ldap_auth_lookup(): the password has changed since the login */
-    LDAP_AUTH_UNAVAILABLE, /* no server answered in time, manager bind failed, queue full */
+    LDAP_AUTH_REJECTED, /* wrong or empty password, or no single entry for the user */
+    LDAP_AUTH_EXPIRED,  /* the account has expired; the password was not sent */
+    LDAP_AUTH_OUTDATED, /* of ldap_auth_lookup(): the password has changed since the login */
+    LDAP_AUTH_UNSURE,   /* without a password: gone, unless it is in a directory that is down */
+    LDAP_AUTH_UNAVAILABLE,    /* no server answered in time, manager bind failed, queue full */
     LDAP_AUTH_NOT_CONFIGURED, /* LDAP authentication is not enabled for the user's directory */
 };
 

@@ -33,19 +33,20 @@ static int sharing_find_by_name(const struct statedb_view *view, const char *use
     return rc == 1 ? strcmp(named->address, (*ret_user)->address) == 0 : rc;
 }
 
-/* Whether somebody logs in to the local account here, rather than at a telephony cluster. */
-static int sharing_is_in_local_use(const struct statedb_view *view, const Admin__EndUser *user,
-                                   struct arena *arena)
+/* Whether a local account's name is not enough to give it to the holder of an LDAP entry. In a
+ * cluster that syncs, only the sync decides that. */
+static int sharing_needs_link(const struct statedb_view *view, const Admin__EndUser *user,
+                              struct arena *arena)
 {
     Admin__LdapDirectory **directories = NULL;
     Store__UserRow *row = NULL;
     size_t count = 0;
     int rc = read_user(view, span_text(user->address), &row);
-    const bool is_used = rc == 1 && (row->n_verifiers > 0 || row->role[0]);
+    const bool has_role = rc == 1 && row->role[0];
     store__user_row__free_unpacked(row, NULL);
-    if (is_used)
+    if (rc >= 0)
         rc = object_store_all(view, &kinds_ldap_directory, arena, &directories, &count);
-    return rc < 0 ? rc : count > 0;
+    return rc < 0 ? rc : has_role || count > 0;
 }
 
 const char *oauth_sharing_ldap_id(const struct statedb_view *view, const char *ldap_id)
@@ -68,7 +69,7 @@ int oauth_sharing_find_user(const struct statedb_view *view,
     rc = sharing_find_by_name(view, other->user_id, other->directory_uri, arena, ret_user);
     if (rc != 1 || !has_entry)
         return rc;
-    rc = (*ret_user)->ldap_id[0] ? 1 : sharing_is_in_local_use(view, *ret_user, arena);
+    rc = (*ret_user)->ldap_id[0] ? 1 : sharing_needs_link(view, *ret_user, arena);
     return rc < 0 ? rc : !rc;
 }
 

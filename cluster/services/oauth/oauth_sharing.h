@@ -22,8 +22,8 @@ struct oauth_sharing_user {
 /* The local user who is the same person. Returns 1, 0 or a store error.
  *
  * The LDAP ID decides, unless oauth.match_ldap_entry is off, because the two clusters sync at
- * different times. If no account has it, the names find neither another entry's account nor, in
- * a cluster that syncs, a local account with a password or a role.
+ * different times. If no account has it, the names find neither another entry's account nor one
+ * with a role, and in a cluster that syncs no local account at all.
  *
  * Of the names, the directory URI takes precedence. A user with the same user ID and another
  * directory URI is a different person, because user IDs are unique only within one cluster. For

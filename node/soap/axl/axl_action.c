@@ -240,7 +240,12 @@ static void axl_get_user_logins(struct axl_call *call)
     Admin__EndUser *user = NULL;
     if (!named.user_id)
         return;
-    const int rc = oauth_sharing_find_user(view, &named, call->arena, &user);
+    int rc = oauth_sharing_find_user(view, &named, call->arena, &user);
+    if (rc == 0) { /* the tokens of a local user are matched by name */
+        const struct oauth_sharing_user names = {named.user_id, named.directory_uri, ""};
+        rc = oauth_sharing_find_user(view, &names, call->arena, &user);
+        rc = rc == 1 && user->ldap_id[0] ? 0 : rc;
+    }
     if (call->context->node->kind != NODE_CONFIG_TELEPHONY) {
         (void)axl_call_fail(call, AXL_UNKNOWN_REQUEST,
                             "only a telephony cluster has this operation");

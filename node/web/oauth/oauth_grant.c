@@ -107,6 +107,12 @@ static void grant_directory_answered(enum ldap_auth_result result, void *arg)
                                 "The user's credentials have changed"},
     };
     struct oauth_call *call = arg;
+    if (result == LDAP_AUTH_UNSURE) {
+        grant_report(call, call->state, LOGIN_REASON_LDAP_UNAVAILABLE, NULL);
+        oauth_call_fail(call, 503, "temporarily_unavailable",
+                        "An LDAP directory is not available");
+        return;
+    }
     if (!refusals[result].why) { /* without an answer, the last sync decides */
         call->next(call);
         return;
@@ -243,7 +249,10 @@ static void grant_by_refresh_token(struct oauth_call *call)
         grant_report(call, "refresh_token", LOGIN_REASON_TOKEN_EXPIRED, NULL);
         grant_refuse(call, "The token has expired");
     } else {
-        grant_ask_directory(call, "refresh_token", claims->login_ms, grant_refresh);
+        const bool follows_password =
+            settings.oauth_follow_ldap_password && call->token.account.uses_ldap;
+        grant_ask_directory(call, "refresh_token", follows_password ? claims->login_ms : 0,
+                            grant_refresh);
     }
 }
 

@@ -73,6 +73,17 @@ struct spooled_gone {
     bool sender, recipient;
 };
 
+/* Whether the account was removed. The message is stored in the next holder's period, so the
+ * address then becomes one that nobody has, unless it is that already. */
+static bool spooled_follow_account(struct apply *a, const char *account, char **address)
+{
+    if (apply_address_follow(a, account, address))
+        return false;
+    if (!strstr(apply_text(a, apply_bare(span_text(*address))), ".removed-"))
+        *address = apply_text(a, apply_address_retired(a, span_text(*address), account));
+    return true;
+}
+
 /* The message between the same people, who may have been renamed while it was in the spool. */
 static const Store__MessagePut *spooled_follow_renames(struct apply *a,
                                                        const Store__MessagePut *c,
@@ -84,8 +95,8 @@ static const Store__MessagePut *spooled_follow_renames(struct apply *a,
     *now = *c;
     now->from = apply_text(a, apply_address_now(a, span_text(c->from), index));
     now->to = apply_text(a, apply_address_now(a, span_text(c->to), index));
-    ret_gone->sender = !apply_address_follow(a, c->spooled->from_account, &now->from);
-    ret_gone->recipient = !apply_address_follow(a, c->spooled->to_account, &now->to);
+    ret_gone->sender = spooled_follow_account(a, c->spooled->from_account, &now->from);
+    ret_gone->recipient = spooled_follow_account(a, c->spooled->to_account, &now->to);
     return now;
 }
 
@@ -118,6 +129,7 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
     Store__SessionRow *session =
         apply_session_find(a, span_of(spooled->session_id.data, spooled->session_id.len));
     const uint64_t original = spooled_original(a, c, session);
+    char *addressed = c->to;
     struct spooled_gone gone;
     c = spooled_follow_renames(a, c, &gone);
     if (original) {
@@ -136,8 +148,10 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
     if (refusal) {
         apply_compliance_message(a, c); /* an early copy may have been delivered */
         apply_refuse(a, refusal);
+        Store__MessagePut sent = *c;
+        sent.to = gone.recipient ? addressed : c->to; /* the sender knows no other address */
         if (!gone.sender)
-            apply_message_return(a, c, refusal);
+            apply_message_return(a, &sent, refusal);
         return;
     }
     a->origin_hash = read_spool_origin_hash(c);

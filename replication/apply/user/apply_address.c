@@ -221,19 +221,24 @@ struct read_address_periods apply_address_remove(struct apply *a, struct span ad
     return own;
 }
 
-static struct span holder_retired_address(struct apply *a, struct span address)
+struct span apply_address_retired(struct apply *a, struct span address, const char *tag)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     const size_t at = span_index(address, '@');
 
-    strbuf_add(&text, address);
-    strbuf_add_u64be(&text, a->index);
-    const char *tag = read_identity_make(strbuf_span(&text), a->arena);
-    strbuf_clear(&text);
     strbuf_printf(&text, "%.*s.removed-%.8s%.*s",
                   SPAN_ARG(utf8_cut(span_first(address, at), HOLDER_NAME_MAX)), tag,
                   SPAN_ARG(span_from(address, at)));
     return arena_copy(a->arena, strbuf_span(&text));
+}
+
+static struct span holder_retired_address(struct apply *a, struct span address)
+{
+    CLEANUP(strbuf_done) struct strbuf seed = {0};
+
+    strbuf_add(&seed, address);
+    strbuf_add_u64be(&seed, a->index);
+    return apply_address_retired(a, address, read_identity_make(strbuf_span(&seed), a->arena));
 }
 
 /* Lists a period of the address among those of the renamed holders, which are in order. */

@@ -47,6 +47,9 @@ struct read_address_periods apply_address_remove(struct apply *a, struct span ad
  * its removed holders are from now on found under NAME.removed-TAG@DOMAIN. */
 void apply_address_retire(struct apply *a, struct span address);
 
+/* Such an address, with the first eight characters of the tag. */
+struct span apply_address_retired(struct apply *a, struct span address, const char *tag);
+
 /* The periods of all removed holders; apply_address_erase() forgets them. */
 struct read_address_periods apply_address_removed(struct apply *a, struct span address);
 void apply_address_erase(struct apply *a, struct span address);

@@ -269,6 +269,10 @@ static void a_successor_of_the_sender_gets_nothing(void **state)
     assert_int_equal(put_spooled(s, 'x', STORE_BOB, fields).outcome, DONE);
     assert_int_equal(read_archive_has(store_view(s), SPAN(STORE_BOB), s->index), 1);
     assert_int_equal(read_archive_has(store_view(s), SPAN(STORE_ALICE), s->index), 0);
+    Store__MessageRow *row = NULL;
+    assert_int_equal(read_message(store_view(s), s->index, &row), 1);
+    assert_true(span_has_prefix(span_text(row->from), SPAN("alice.removed-")));
+    store__message_row__free_unpacked(row, NULL);
 }
 
 int main(void)
