@@ -36,6 +36,8 @@
 #include "node/xmpp/web/upload_peers.h"
 #include "replication/replica.h"
 
+enum { WORKER_RECHECK_MS = 250 };
+
 /* One configured port of this worker. */
 struct worker_port {
     struct worker *worker;
@@ -54,7 +56,8 @@ struct worker {
     struct federation_service *federation;
     struct push_service *push;
     struct redirect redirect;
-    bool has_released; /* its connections, since redirect.is_releasing was set */
+    struct wheel_timer recheck; /* set while `redirect` has a state that is not in the log */
+    bool has_released;          /* its connections, since redirect.is_releasing was set */
     struct proxy_reader proxy_headers;
     struct worker_port ports[C2S_LISTENER_COUNT + 1]; /* the last is for components */
     struct hashmap admissions; /* address bytes -> struct worker_admission */
@@ -230,8 +233,11 @@ static void worker_look_around(void *arg)
     CLEANUP(cluster_nodes_release)
     struct cluster_nodes *nodes = cluster_nodes(w->config.cluster);
     w->redirect.is_releasing = status.health.is_releasing;
-    if (status.leader_id == 0 || status.health.is_releasing)
-        observed_state_place(nodes, &w->redirect.placement);
+    if (status.leader_id != 0 && !status.health.is_releasing)
+        return;
+    observed_state_place(nodes, &w->redirect.placement);
+    if (!w->parts) /* no log entry need announce the end of this state */
+        loop_timer_after(w->config.loop, &w->recheck, WORKER_RECHECK_MS);
 }
 
 static void worker_refreshed(void *arg)
@@ -254,6 +260,12 @@ static void worker_refreshed(void *arg)
         component_service_end_all(w->components);
     }
     w->has_released = w->redirect.is_releasing;
+}
+
+static void worker_recheck_due(struct wheel_timer *timer, void *arg)
+{
+    (void)timer;
+    worker_refreshed(arg);
 }
 
 void worker_refresh(struct worker *w)
@@ -357,6 +369,7 @@ int worker_start(const struct worker_config *config, struct worker **ret_worker)
 {
     struct worker *w = mem_zeroed(1, sizeof(*w));
     w->config = *config;
+    w->recheck = (struct wheel_timer){.expired = worker_recheck_due, .arg = w};
     if (config->uploads) {
         w->uploads = *config->uploads;
         w->uploads.peers_loop = peering_service_listener_loop(config->im);
@@ -394,6 +407,7 @@ static void worker_closing(void *arg)
     struct worker *w = arg;
     if (w->parts || !w->c2s)
         return; /* already closing */
+    wheel_cancel(loop_wheel(w->config.loop), &w->recheck);
     w->parts = 3 + (w->peering ? 1U : 0) + (w->federation ? 1U : 0);
     if (w->push)
         push_service_close(w->push);
