@@ -19,6 +19,8 @@ static bool security_is_weak(const struct secure_value *row,
         settings_find(&cluster_settings_table, span_text(row->setting));
 
     settings_get_text(key, settings, &value);
+    if (row->is_limit)
+        return strcmp(value.data, "0") == 0;
     return key->type == SETTINGS_TYPE_BOOL
                ? strcmp(value.data, row->value) != 0
                : strtoul(value.data, NULL, 10) < strtoul(row->value, NULL, 10);

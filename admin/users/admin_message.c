@@ -271,8 +271,9 @@ static void message_send(struct rpc_call *call, const ProtobufCMessage *request)
     s->put.id = message_stanza_id(&call->arena);
     s->put.origin_id = ask->id;
     /* A looping alert leaves half of an inbox for the messages of colleagues. */
-    s->put.inbox_max = call->caller.role == RPC_ROLE_SENDER ? (settings.inbox_max + 1) / 2
-                                                            : settings.inbox_max;
+    s->put.inbox_max = call->caller.role == RPC_ROLE_SENDER && settings.sender_rate
+                           ? (settings.inbox_max + 1) / 2
+                           : settings.inbox_max;
     s->put.is_unarchived = !settings.has_archive;
     s->put.is_online_only = !settings.has_offline;
     message_continue(s);

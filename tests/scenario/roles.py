@@ -340,6 +340,24 @@ def the_help_desk_changes_names_that_no_other_system_trusts():
 
 
 @case
+def the_help_desk_takes_no_address_that_reaches_another_user():
+    central().ctl("domain", "add", "branch.test")
+    told = refusal("helpdesk", synced := ldap_user(), address=f"{synced}@branch.test")
+    expect("synced user" in told, told)
+
+    node = kept(Server(pki=central().pki, name="n3"))
+    name, address = local_user(node), f"{local_user(node)}@{DOMAIN}"
+    as_admin("EndUserService_Update", address, node=node, address=f"x{address}")
+    for told in (refusal("helpdesk", name, node=node, address=address),
+                 call("helpdesk", "EndUserService_Create", node=node, name="new",
+                      address=address).text,
+                 call("helpdesk", "UserService_Create", node=node, user=address,
+                      password=CHOSEN).text):
+        expect("still forwards" in told, told)
+    expect(not refusal("helpdesk", f"x{address}", node=node, address=address))
+
+
+@case
 def the_help_desk_does_not_unblock_an_auditor():
     for role, status in (("auditor", 403), ("viewer", 200)):
         as_admin("UserService_SetRole", name := local_user(), role=role)

@@ -19,7 +19,7 @@ from wire import signed_in
 
 NOTES = {"passwords.length", "passwords.admin_length", "passwords.name", "security.directory",
          "security.destinations", "security.synced_fields", "security.vcard", "security.sip",
-         "security.refresh"}
+         "security.refresh", "security.senders"}
 to_close = contextlib.ExitStack()
 
 # Runs in namespaces of its own, where the machine's files stay as they are. The node ends with
@@ -140,7 +140,7 @@ def a_large_login_is_not_parsed():
 
 @case
 def a_looping_sender_is_bounded():
-    node().add_users("alice", "bob")
+    node().add_users("alice", "bob", "carol")
     looping, other, desk = (
         ctl_json(node(), "apitoken", "add", holder, "--role", role)["token"]
         for holder, role in (("looping", "sender"), ("other", "sender"), ("desk", "helpdesk")))
@@ -150,7 +150,8 @@ def a_looping_sender_is_bounded():
                        json={"user": user, "text": "alert"})
 
     node().ctl("setting", "set", "inbox.max", "4")
-    node().ctl("setting", "set", "messages.sender_per_minute", "0")
+    expect(all(send(other, "carol").ok for _ in range(4)), "a limit is on by default")
+    node().ctl("setting", "set", "messages.sender_per_minute", "600")
     answers = [send(other, "bob") for _ in range(4)]
     expect([a.ok for a in answers] == [True, True, False, False] and "half" in answers[2].text)
     alice = signed_in(node(), "alice")

@@ -193,9 +193,10 @@ static const struct settings_key keys[] = {
                   "Whether users may send messages; if not, only presence is available."),
     SETTINGS_BOOL(struct cluster_settings, has_offline, "messages.offline", "true",
                   "Whether messages to offline users are stored; if not, they bounce."),
-    SETTINGS_U32(struct cluster_settings, sender_rate, "messages.sender_per_minute", "600", "0",
+    SETTINGS_U32(struct cluster_settings, sender_rate, "messages.sender_per_minute", "0", "0",
                  "60000",
-                 "Calls per minute of one `sender` API token on each node; 0: no limit."),
+                 "Calls per minute of one `sender` API token on each node. Such a token then "
+                 "fills at most half of an inbox. 0: no limits."),
     SETTINGS_CHOICE(struct cluster_settings, visibility, CLUSTER_SETTINGS_VISIBILITY,
                     "colleagues", visibilities,
                     "Who sees a user's vCard, and the name and photo from the directory. With "

@@ -3,6 +3,7 @@
 
 #include <strings.h>
 
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -12,6 +13,7 @@
 #include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "replication/read/read.h"
+#include "replication/read/read_address.h"
 
 #define GUARD_HINT "ask an administrator with that role"
 
@@ -166,11 +168,46 @@ static bool guard_allows_sip_password(struct object_edit *edit)
                "setting the SIP password of an LDAP user needs the role operator");
 }
 
+bool directory_guard_allows_address(const struct statedb_view *view, enum rpc_role role,
+                                    const char *address, const char *former,
+                                    struct object_error *error)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct span holder = SPAN_NONE;
+    const int rc = role >= RPC_ROLE_OPERATOR
+                       ? 0
+                       : read_address_forward(view, span_text(address), monoclock_wall_us(),
+                                              &arena, &holder);
+
+    return rc == 0 || (rc == 1 && span_is(holder, former)) ||
+           object_value_fail(
+               error, RPC_STATUS_PERMISSION_DENIED, GUARD_HINT,
+               "%.200s still forwards to a renamed user; reusing it needs the role operator",
+               address);
+}
+
+static bool guard_allows_address(struct object_edit *edit)
+{
+    const Admin__EndUser *user = edit->object, *former = edit->former;
+
+    if (former && strcmp(former->address, user->address) == 0)
+        return true;
+    if (former && former->ldap_directory[0])
+        return object_value_fail(
+            &edit->error, RPC_STATUS_PERMISSION_DENIED, GUARD_HINT,
+            "changing the address of a synced user needs the role operator");
+    return directory_guard_allows_address(edit->view, edit->role, user->address,
+                                          former ? former->address : "", &edit->error);
+}
+
 bool directory_guard_allows(struct object_edit *edit)
 {
-    if (!edit->former || edit->is_sync)
+    if (edit->is_sync)
         return true;
+    if (!edit->former)
+        return guard_allows_address(edit);
     return guard_allows_account(edit) && guard_allows_fields(edit) &&
            (edit->role >= RPC_ROLE_OPERATOR ||
-            (guard_allows_names(edit) && guard_allows_sip_password(edit)));
+            (guard_allows_names(edit) && guard_allows_address(edit) &&
+             guard_allows_sip_password(edit)));
 }

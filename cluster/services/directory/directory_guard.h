@@ -7,6 +7,8 @@
  *   directory.lock_synced_fields, only the sync changes them.
  * - A name by which another system logs a user in needs the role operator. The caller could
  *   otherwise give the account a name that the caller has in that system.
+ * - So do the address of a synced user, and an address that forwards to a renamed user. Whoever
+ *   gets it also gets the messages that are still meant for its last holder.
  * - A SIP password needs the role operator if LDAP checks the user's password.
  *
  * Threads: any. */
@@ -17,6 +19,12 @@
 
 /* For the stage hook, once the new address and the names that follow it are known. */
 bool directory_guard_allows(struct object_edit *edit);
+
+/* Whether the role may give this address to the user who has `former`, or with "" to a new one.
+ */
+bool directory_guard_allows_address(const struct statedb_view *view, enum rpc_role role,
+                                    const char *address, const char *former,
+                                    struct object_error *error);
 
 /* The user's synced fields that the role may not change. The list lives in the arena. */
 size_t directory_guard_read_only_fields(const struct statedb_view *view,
