@@ -14,6 +14,7 @@
 #include "cluster/services/object/object_store.h"
 #include "cluster/services/telephony/telephony_token.h"
 #include "proto/rpc/object/kinds_oauth.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 enum { KEYRING_CACHE_MAX = 1024, TOKEN_ID_SIZE = 16 };
@@ -192,13 +193,36 @@ static int token_find_subject(const struct token_check *check)
                                                  check->arena, account);
 }
 
+/* Revocations are stored by address, so those from before the account are an earlier holder's.
+ * They do not concern a token that names the account's LDAP entry, whose login then counts from
+ * the account's creation. Returns whether that has changed the login time. */
+static bool token_skip_earlier_holders(const struct token_check *check)
+{
+    struct jwt_claims *claims = &check->token->claims;
+    const struct auth_account *account = &check->token->account;
+    Store__UserRow *row = NULL;
+    if (!check->is_foreign || !claims->ldap_id[0] ||
+        strcmp(claims->ldap_id, account->directory.ldap_id) != 0 ||
+        read_user(check->view, span_text(account->name), &row) != 1)
+        return false;
+    const uint64_t since_ms = row->created_us / 1000 + 1;
+    store__user_row__free_unpacked(row, NULL);
+    if (claims->login_ms >= since_ms)
+        return false;
+    claims->login_ms = since_ms;
+    return true;
+}
+
 static enum auth_verdict token_check_subject(struct token_check *check)
 {
     check->store_rc = token_find_subject(check);
     if (check->store_rc <= 0)
         return token_verdict(check, AUTH_REFUSED, LOGIN_REASON_UNKNOWN_SUBJECT,
                              "The token's user is not in this cluster");
-    const int state = check->store_rc = token_check_grant(check);
+    check->store_rc = token_check_grant(check);
+    if (check->store_rc == GRANT_REVOKED && token_skip_earlier_holders(check))
+        check->store_rc = token_check_grant(check);
+    const int state = check->store_rc;
     if (state == GRANT_DISABLED)
         return token_verdict(check, AUTH_DISABLED,
                              check->token->account.blocker ? check->token->account.blocker

@@ -158,6 +158,21 @@ def a_successors_token_does_not_open_the_leavers_account():
 
 
 @case
+def a_leavers_revocation_does_not_end_the_successors_refresh_token():
+    s = hire("theo")
+    replace_entry(s, "theo")
+    sync(s.t1)
+    token = get_tokens(s.t1, "theo")["refresh_token"]
+    s.n1.ctl("user", "disable", "theo")  # still the leaver
+    sync(s.n1)
+    fresh = tokens.refresh(s.t1, token).json()
+    expect(attempt(fresh) == "success")
+    s.n1.ctl("oauth", "revoke", "theo")
+    fresh = tokens.refresh(s.t1, fresh.get("refresh_token", token)).json()
+    expect(attempt(fresh) == "not-authorized", "the successor's own revocation does not count")
+
+
+@case
 def a_token_follows_its_entry_and_opens_no_local_account():
     s = hire("maiden")
     s.n1.add_users("sam")
