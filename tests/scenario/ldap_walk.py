@@ -418,7 +418,9 @@ class Walk:
 
     @step(6)
     def get_tokens(self):
-        person = self.pick(self.people())
+        """Only under a name that t1 knows, because no command ends the throttling of others."""
+        names = [account.name for account in self.model.accounts[TELEPHONY]]
+        person = self.pick(p for p in self.people() if p.name in names)
         self.log(person)
         node, issuer = self.site.nodes[TELEPHONY], self.model.stamp(person, TELEPHONY)
         query, login = tokens.authorization_request()[0], (person.name, person.password)

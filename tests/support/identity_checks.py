@@ -133,19 +133,21 @@ class Checks:
         return state != former
 
     def attempt(self, what, person, name, exchange):
-        """Logs in wherever the person or the name has an account. Returns whether the person's
-        own account has opened; no other may."""
+        """Logs in wherever the name has an account, and with a token also at the person's.
+        Returns whether the person's own account has opened; no other may."""
         has_opened = False
         for cluster in PEER_OF:
             own = self.model.account(person, cluster)
-            if not own and all(a.name != name for a in self.model.accounts[cluster]):
+            is_password = exchange[0] == "PLAIN"
+            is_known = any(account.name == name for account in self.model.accounts[cluster])
+            if not is_known and (is_password or not own):
                 continue
             opened = self.site.try_login(cluster, exchange)
             if opened:
                 is_own = own and own.is_enabled and own.name == opened
                 expect(is_own, what, "of", person, "as", name, "opens", opened, "at", cluster)
                 has_opened = True
-            elif exchange[0] == "PLAIN":
+            elif is_password:
                 self.site.unblock(cluster, name)
         return has_opened
 

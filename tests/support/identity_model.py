@@ -250,6 +250,8 @@ class Model:
         for group in self.contact_groups.values():
             group.members = [member for member in group.members if member is not account]
         for colleague in self.accounts[account.cluster]:
+            if is_erased:
+                colleague.waiting -= account.involved  # a hold keeps them only in the archive
             if is_erased and not colleague.is_held:
                 self.forget(colleague, account.involved)
 

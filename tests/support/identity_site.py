@@ -118,7 +118,7 @@ class Site(contextlib.ExitStack):
 
     def unblock(self, cluster, name):
         """Keeps refused logins from adding up to a delay."""
-        self.nodes[cluster].ctl("login", "unblock", name, may_fail=True)
+        self.nodes[cluster].ctl("login", "unblock", name)
 
     def sync(self, cluster, directory):
         job = document(self.nodes[cluster], "ldap", "sync", directory, "--confirm-disable")
