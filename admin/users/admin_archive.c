@@ -57,6 +57,16 @@ static void archive_note_holds(struct rpc_call *call, struct archive_keep *keep,
     }
 }
 
+/* Names the policy that applies after a release, if it is not the requested one. */
+static void archive_note_policy(struct rpc_call *call, const struct archive_keep *keep,
+                                const char *user, struct strbuf *list)
+{
+    Store__ArchivePolicy policy;
+    if (read_account_policy(services_context_view(call), span_text(user), &policy) == 1 &&
+        policy.kind != keep->policy.kind)
+        strbuf_printf(list, " (policy now: %s)", archive_policy_format(&call->arena, &policy));
+}
+
 /* The warning is also in the call's audit record. */
 static void archive_keep_finish(struct rpc_call *call, const struct archive_keep *keep)
 {
@@ -69,6 +79,8 @@ static void archive_keep_finish(struct rpc_call *call, const struct archive_keep
         if (list->size >= ARCHIVE_NAMES_SIZE_MAX)
             continue;
         strbuf_printf(list, "%s%s", list->size ? ", " : title, keep->held[i]);
+        if (list == &released)
+            archive_note_policy(call, keep, keep->held[i], list);
         if (list->size >= ARCHIVE_NAMES_SIZE_MAX)
             strbuf_add_text(list, ", ...");
     }

@@ -47,8 +47,8 @@ static void note_weigh(const Store__ArchivePolicy *policy, bool is_own, uint64_t
     ret_policy->days = policy->days;
 }
 
-int read_account_policy(const struct statedb_view *view, struct span user,
-                        Store__ArchivePolicy *ret_policy)
+static int account_read_policy(const struct statedb_view *view, struct span user,
+                               bool with_teams, Store__ArchivePolicy *ret_policy)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     Store__CountersRow *row = NULL;
@@ -61,7 +61,7 @@ int read_account_policy(const struct statedb_view *view, struct span user,
         return rc;
     uint64_t weight = 0;
     note_weigh(row->policy, true, &weight, ret_policy);
-    for (size_t i = 0; i < row->n_teams; i++) {
+    for (size_t i = 0; with_teams && i < row->n_teams; i++) {
         Store__TeamRow *team = NULL;
         if (read_team(view, row->teams[i], &team) != 1)
             continue;
@@ -70,6 +70,18 @@ int read_account_policy(const struct statedb_view *view, struct span user,
     }
     store__counters_row__free_unpacked(row, NULL);
     return 1;
+}
+
+int read_account_policy(const struct statedb_view *view, struct span user,
+                        Store__ArchivePolicy *ret_policy)
+{
+    return account_read_policy(view, user, true, ret_policy);
+}
+
+int read_account_own_policy(const struct statedb_view *view, struct span user,
+                            Store__ArchivePolicy *ret_policy)
+{
+    return account_read_policy(view, user, false, ret_policy);
 }
 
 int read_account_announcement(const struct statedb_view *view, Store__Announce__Kind kind,

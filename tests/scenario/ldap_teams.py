@@ -44,6 +44,11 @@ def warning(job, subject):
     return report(job, "warning").get(subject, "")
 
 
+def previewed_losses(unit):
+    lines = document(node(), "ldap", "preview", unit.name)["report"]
+    return [(line["subject"], line["message"]) for line in lines if "leaves" in line["message"]]
+
+
 def online(name):
     ctl("ldapauth", "update", "--enabled")
     wire = Wire(node(), is_direct=True)
@@ -88,6 +93,7 @@ def a_renamed_group_keeps_its_rooms_hold_and_viewers():
     slapd().add(unit.group("Deals", "d3"))
     preview = document(node(), "ldap", "preview", unit.name)
     expect("renamed to Mergers" in [line["message"] for line in preview["report"]], preview)
+    expect(not previewed_losses(unit), preview)
     expect(teams("d1") == ["Deals"], "the preview has changed the team")
     for _ in range(2):
         expect(not ended(unit.sync(), unchanged=3).get("warnings"))
@@ -149,6 +155,7 @@ def another_group_of_that_name_gets_nothing_until_it_is_linked():
 
     ctl("team", "unlink", "Payroll", second.name)
     says(run("team", "unlink", "Payroll", second.name), REFUSED, "no LDAP group in south")
+    expect(teams("south1") == [] and "Payroll" in teams("north1"), teams("south1"))
     second.sync()
     slapd().delete(f"cn=Board,{first.base}")
     slapd().add(first.group("Board", "north1"))
@@ -166,6 +173,10 @@ def a_user_who_moves_to_another_directory_leaves_the_teams():
         unit.sync()
         expect(user(node(), name)["ldapDirectory"] == new.name and teams(name) == [], name)
     expect(teams("m3") == ["HR"])
+    ctl("team", "join", "HR", "m4")
+    for unit in (new, old):
+        unit.sync()
+        expect(teams("m4") == ["HR"], "a user who was added by hand has left the team")
 
 
 @case
@@ -195,6 +206,62 @@ def only_a_release_ends_a_hold():
         "the record", lambda: document(node(), "audit", "released from the hold")["records"]
     )
     expect(all(f"{name}@{DOMAIN}" in released[0]["message"] for name in names), released)
+
+
+@case
+def a_release_restores_the_policy_that_a_hold_replaced():
+    unit = Unit("kept", ["k1", "k2", "k3"], "--sync-groups")
+    slapd().add(unit.group("Kept", "k1", "k2", "k3"))
+    unit.sync()
+    ctl("archive", "keep", "forever", "k1", "k2")
+    ctl("archive", "keep", "hold", "@Kept")
+    slapd().replace(f"cn=Kept,{unit.base}", member=unit.dn("k3"))
+    unit.sync()
+    slapd().tool("ldapmodrdn", "-r", unit.dn("k1"), "uid=k4")
+    unit.sync()
+    ctl("archive", "keep", "hold", "k4")
+    expect("policy now: forever" in ctl("archive", "keep", "standard", "k4").stderr)
+    expect(account("k4", "archive") == "forever")
+    ctl("archive", "keep", "off", "k2")
+    expect(account("k2", "archive") == "off")
+    ctl("archive", "keep", "standard", "k2", "k4")
+    expect(account("k2", "archive") == account("k4", "archive") == "standard")
+
+    ctl("team", "leave", "Kept", "k3")
+    expect("the team's hold ends" in ctl("team", "remove", "Kept", "--yes").stderr)
+    wait_for(
+        "the record", lambda: document(node(), "audit", "new users are not on hold")["records"]
+    )
+
+
+@case
+def a_lost_role_and_a_role_without_a_sync_are_reported():
+    unit = Unit("ops", ["o1", "o2"], "--sync-groups")
+    slapd().add(unit.group("Ops", "o1", "o2"))
+    unit.sync()
+    no_admin = "no user has the role admin"
+    ctl("team", "role", "Ops", "admin")
+    expect(no_admin in ctl("team", "role", "Ops", "none").stderr)
+    ctl("team", "role", "Ops", "admin")
+    expect(not ctl("team", "leave", "Ops", "o2").stderr)
+    expect(no_admin in ctl("team", "leave", "Ops", "o1").stderr)
+    unit.sync()
+
+    slapd().replace(f"cn=Ops,{unit.base}", member=unit.dn("o1"))
+    rename(unit, "Ops", "Operations")
+    wanted = (f"o2@{DOMAIN}", "leaves the team Operations, which gives the role admin")
+    expect(previewed_losses(unit) == [wanted], previewed_losses(unit))
+    expect(account("o2", "role") == "admin" and not unit.sync().get("warnings"))
+
+    finding = "team Operations gives the role admin"
+    expect(finding not in run("check").stdout)
+    done = ctl("ldap", "update", unit.name, "--sync-groups=false")
+    expect("users keep the roles" in done.stdout + done.stderr, done)
+    expect(finding in run("check").stdout)
+    ctl("ldap", "update", unit.name, "--sync-groups")
+    slapd().delete(f"cn=Operations,{unit.base}")
+    expect(no_admin in warning(unit.sync(), ""))
+    expect("keep its role" in ctl("team", "unlink", "Operations").stderr)
 
 
 @case
@@ -296,6 +363,7 @@ def a_large_team_is_renamed_in_steps():
     to_close.enter_context(contextlib.closing(directory)).start()
     add_directory(node(), "large", directory, "--sync-groups", "--group-search-base", SUFFIX)
     ended(document(node(), "ldap", "sync", "large"), created=len(names))
+    says(run("team", "role", "Everybody", "viewer"), REFUSED, "at most 1000 users")
     ctl("archive", "keep", "hold", "@Everybody")
     room = room_of("Everybody")
     directory.tool("ldapmodrdn", "-r", f"cn=Everybody,{GROUPS}", "cn=Workforce")
@@ -323,6 +391,7 @@ def teams_of_release_0_3_0_are_linked_at_their_next_sync():
         add_directory(first, "corp", directory, *options)
         first.ctl("ldap", "sync", "corp")
         first.ctl("archive", "keep", "hold", "@Deals")
+        first.ctl("archive", "keep", "forever", "ben")
         first.ctl("contact-group", "assign", "Deals", "cat")
         for member in cluster.nodes:
             if member is cluster.nodes[-1]:
@@ -331,6 +400,7 @@ def teams_of_release_0_3_0_are_linked_at_their_next_sync():
                 directory.replace(f"cn=Deals,{GROUPS}", member=person_dn("ann"))
                 first.insist("ldap", "sync", "corp")
                 expect(account("ben", "archive", first) == "hold")
+                expect(document(first, "audit", "replaces the policy forever")["records"])
             else:
                 expect(member.stop() == 0, member.tail())
             member.build = new

@@ -34,7 +34,7 @@ static int team_call(struct cli_command *command, const char *path,
     (void)printf("%s: %u users, archive %s%s%s\n", team->team, team->users, team->archive,
                  team->role[0] ? ", role " : "", team->role);
     if (team->n_ldap_groups > 0)
-        cli_output_line("each sync sets its LDAP users from %s", team_groups(team, &groups));
+        cli_output_line("linked LDAP groups: %s", team_groups(team, &groups));
     return exit_code;
 }
 

@@ -9,6 +9,8 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_account.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/directory_user_rpc.h"
 #include "presenced/admin/v1/team.pb-c.h"
 #include "replication/apply/chat/apply_room_team.h"
 #include "replication/apply/user/apply_team.h"
@@ -18,6 +20,7 @@
 #include "replication/read/read_team.h"
 
 enum { TEAM_PAGE_MAX = 1000 };
+enum { TEAM_ROLE_USERS_MAX = 1000 }; /* one log entry changes all of their accounts */
 
 static bool team_count_room(struct span room, void *count)
 {
@@ -77,13 +80,49 @@ static void team_propose(struct rpc_call *call, const Store__TeamChange *change,
     services_propose(call, command, answered);
 }
 
-static void team_answer(struct rpc_call *call, const char *name)
+/* Adds to the warning of the reply, which is also in the call's audit record. */
+static void team_warn(struct rpc_call *call, const char *text)
 {
+    CLEANUP(strbuf_done) struct strbuf all = {0};
+    if (call->warning)
+        strbuf_printf(&all, "%s; ", call->warning);
+    strbuf_add_text(&all, text);
+    call->warning = arena_text(&call->arena, strbuf_span(&all));
+}
+
+/* Call after a change. `former` is the team before it, or NULL. */
+static void team_check_admins(struct rpc_call *call, const Admin__Team *former)
+{
+    if (former && former->users > 0 &&
+        rpc_table_role_parse(span_text(former->role)) == RPC_ROLE_ADMIN &&
+        directory_user_rpc_lacks_admin(services_context_view(call)))
+        team_warn(call, "no user has the role admin any more" DIRECTORY_USER_RPC_NO_ADMIN);
+}
+
+struct team_edit {
+    Store__TeamChange change;
+    const Admin__Team *former; /* NULL: the team is new */
+};
+
+static const Store__TeamChange *team_begin_edit(struct rpc_call *call, Store__TeamChange change)
+{
+    struct team_edit *edit = arena_zeroed(&call->arena, sizeof(*edit));
+    *edit = (struct team_edit){change, team_read(call, change.team)};
+    call->user = edit;
+    return &edit->change;
+}
+
+static void team_answer(struct rpc_call *call)
+{
+    const struct team_edit *edit = call->user;
+    const char *name =
+        edit->change.merged_into[0] ? edit->change.merged_into : edit->change.team;
     Admin__Team *team = team_read(call, name);
     if (!team) {
         team_fail_unknown(call, name); /* removed meanwhile */
         return;
     }
+    team_check_admins(call, edit->former);
     if (call->warning)
         team->warning = UNCONST(call->warning);
     rpc_call_finish(call, &team->base);
@@ -120,7 +159,7 @@ static void team_changed(struct rpc_call *call, const Store__Result *result)
                       "a team name has 1 to 512 bytes (64 until all nodes are upgraded), and "
                       "one call changes at most 1,000 users");
     } else {
-        team_answer(call, call->user);
+        team_answer(call);
     }
 }
 
@@ -137,13 +176,13 @@ void directory_team_rpc_change(struct rpc_call *call, const ProtobufCMessage *re
     change.n_leaving = ask->n_leaving;
     if (!change.leaving || (ask->n_leaving > 0 && !team_may_lose_users(call, ask->team)))
         return;
-    call->user = ask->team;
-    team_propose(call, &change, team_changed);
+    team_propose(call, team_begin_edit(call, change), team_changed);
 }
 
 struct team_removal {
     struct arena *arena;
     char *team;
+    const Admin__Team *former;
     Admin__RemoveTeamResponse answer;
 };
 
@@ -151,7 +190,7 @@ static void team_remove_next(struct rpc_call *call);
 
 static void team_removed(struct rpc_call *call, const Store__Result *result)
 {
-    const struct team_removal *removal = call->user;
+    struct team_removal *removal = call->user;
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
         team_fail_unknown(call, removal->team);
         return;
@@ -160,6 +199,12 @@ static void team_removed(struct rpc_call *call, const Store__Result *result)
         team_remove_next(call);
         return;
     }
+    if (removal->former && strcmp(removal->former->archive, "hold") == 0)
+        team_warn(call, "the team's hold ends: if a sync or an administrator creates the team "
+                        "again, its new users are not on hold");
+    team_check_admins(call, removal->former);
+    if (call->warning)
+        removal->answer.warning = UNCONST(call->warning);
     rpc_call_finish(call, &removal->answer.base);
 }
 
@@ -186,8 +231,7 @@ void directory_team_rpc_remove(struct rpc_call *call, const ProtobufCMessage *re
     struct team_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
     *removal = (struct team_removal){
         .arena = &call->arena, .team = ask->team, .answer = ADMIN__REMOVE_TEAM_RESPONSE__INIT};
-    if (call->warning)
-        removal->answer.warning = UNCONST(call->warning);
+    removal->former = team_read(call, ask->team);
     removal->answer.rooms =
         arena_zeroed(&call->arena, APPLY_ROOM_TEAM_ROOMS_MAX * sizeof(char *));
     (void)read_team_rooms(services_context_view(call), ask->team, team_note_room, removal);
@@ -213,7 +257,7 @@ static const Admin__Team *team_for_links(struct rpc_call *call, const char *name
 
 static void team_step_applied(struct rpc_call *call, const Store__Result *result)
 {
-    const Store__TeamChange *change = call->user;
+    const Store__TeamChange *change = &((struct team_edit *)call->user)->change;
     if (result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND)
         team_fail_unknown(call, change->team);
     else if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED)
@@ -228,13 +272,12 @@ static void team_step_applied(struct rpc_call *call, const Store__Result *result
     else if (result->has_more)
         team_propose(call, change, team_step_applied);
     else
-        team_answer(call, change->merged_into[0] ? change->merged_into : change->team);
+        team_answer(call);
 }
 
 static void team_begin_steps(struct rpc_call *call, Store__TeamChange change)
 {
-    call->user = memcpy(arena_zeroed(&call->arena, sizeof(change)), &change, sizeof(change));
-    team_propose(call, call->user, team_step_applied);
+    team_propose(call, team_begin_edit(call, change), team_step_applied);
 }
 
 void directory_team_rpc_link(struct rpc_call *call, const ProtobufCMessage *request)
@@ -268,28 +311,98 @@ void directory_team_rpc_link(struct rpc_call *call, const ProtobufCMessage *requ
     }
 }
 
+/* Takes one directory's users out of a team, in steps, and then removes its links. */
+struct team_separation {
+    struct team_edit edit; /* first, for team_step_applied() */
+    struct rpc_call *call;
+    struct arena *scratch;
+    Store__TeamChange step;
+    struct span after;
+    size_t read_count;
+};
+
+static bool team_note_leaving(struct span address, void *arg)
+{
+    struct team_separation *s = arg;
+    Admin__EndUser *user = NULL;
+    /* As in a sync, a user whose entry is gone keeps the team and so its retention. */
+    if (directory_user_by_address(services_context_view(s->call), address, s->scratch, &user) ==
+            1 &&
+        !user->ldap_missing &&
+        strcasecmp(user->ldap_directory, s->edit.change.unlink->directory) == 0)
+        s->step.leaving[s->step.n_leaving++] = arena_text(&s->call->arena, address);
+    if (++s->read_count < TEAM_PAGE_MAX)
+        return true;
+    s->after = span_text(arena_text(&s->call->arena, address));
+    return false;
+}
+
+static void team_separate(struct rpc_call *call, const Store__Result *result)
+{
+    struct team_separation *s = call->user;
+    CLEANUP(arena_done) struct arena scratch = {0};
+    if (result && result->outcome != STORE__RESULT__OUTCOME__DONE) {
+        rpc_call_fail(call, RPC_STATUS_ABORTED, "repeat the command",
+                      "a user of the team was removed or renamed meanwhile");
+        return;
+    }
+    if (result && s->read_count < TEAM_PAGE_MAX) {
+        team_propose(call, &s->edit.change, team_step_applied);
+        return;
+    }
+    s->scratch = &scratch;
+    s->read_count = s->step.n_leaving = 0;
+    const int rc = read_team_users(services_context_view(call), s->step.team, s->after,
+                                   team_note_leaving, s);
+    s->scratch = NULL;
+    if (rc < 0)
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+    else
+        team_propose(call, &s->step, team_separate);
+}
+
+static void team_begin_separation(struct rpc_call *call, struct team_edit edit)
+{
+    struct team_separation *s = arena_zeroed(&call->arena, sizeof(*s));
+    *s = (struct team_separation){
+        .edit = edit, .call = call, .step = STORE__TEAM_CHANGE__INIT, .after = SPAN_NONE};
+    s->step.team = edit.change.team;
+    s->step.leaving = arena_zeroed(&call->arena, TEAM_PAGE_MAX * sizeof(char *));
+    call->user = s;
+    team_separate(call, NULL);
+}
+
 void directory_team_rpc_unlink(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Admin__UnlinkTeamRequest *ask = (const void *)request;
     const Admin__Team *team = team_for_links(call, ask->team);
     Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
-    bool has_group = false;
+    size_t count = 0;
     if (!team)
         return;
     for (size_t i = 0; i < team->n_ldap_groups; i++)
-        has_group = has_group || !ask->directory[0] ||
-                    strcasecmp(team->ldap_groups[i]->directory, ask->directory) == 0;
-    if (!has_group) {
+        count += !ask->directory[0] ||
+                 strcasecmp(team->ldap_groups[i]->directory, ask->directory) == 0;
+    if (count == 0) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl team list",
                       "the team %s has no LDAP group%s%.128s", team->team,
                       ask->directory[0] ? " in " : "", ask->directory);
         return;
     }
+    const bool stays_linked = count < team->n_ldap_groups;
+    if (stays_linked && !team_may_lose_users(call, ask->team))
+        return;
+    if (team->role[0] && !stays_linked)
+        team_warn(call, "the team's users keep its role, also when they leave the unlinked "
+                        "groups; presencectl team role TEAM none ends it");
     change.team = ask->team;
     change.unlink = arena_zeroed(&call->arena, sizeof(*change.unlink));
     store__team_link__init(change.unlink);
     change.unlink->directory = ask->directory;
-    team_begin_steps(call, change);
+    if (stays_linked)
+        team_begin_separation(call, (struct team_edit){change, team});
+    else
+        team_begin_steps(call, change);
 }
 
 void directory_team_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *request)
@@ -303,8 +416,16 @@ void directory_team_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *
                       "\"%.40s\" is not a valid role", ask->role);
         return;
     }
-    if (!team_for_links(call, ask->team))
+    const Admin__Team *team = team_for_links(call, ask->team);
+    if (!team)
         return;
+    /* A team that has grown beyond the limit must be able to lose its role. */
+    if (!is_none && !team->role[0] && team->users > TEAM_ROLE_USERS_MAX) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "use a smaller group",
+                      "only a team of at most %d users can be given a role, and %s has %u",
+                      (int)TEAM_ROLE_USERS_MAX, team->team, team->users);
+        return;
+    }
     change.team = ask->team;
     change.role = arena_zeroed(&call->arena, sizeof(*change.role));
     store__user_role__init(change.role);

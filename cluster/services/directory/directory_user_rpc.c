@@ -235,20 +235,21 @@ static bool user_find_admin(struct span name, const Store__UserRow *row, void *a
     return !*has_admin;
 }
 
+bool directory_user_rpc_lacks_admin(const struct statedb_view *view)
+{
+    bool has_admin = false;
+    return read_users(view, SPAN_NONE, SIZE_MAX, user_find_admin, &has_admin) >= 0 &&
+           !has_admin;
+}
+
 /* The warning after a change of an admin that has left none; otherwise empty. */
 static char *user_last_admin_warning(struct rpc_call *call, const char *name, bool was_admin)
 {
     CLEANUP(strbuf_done) struct strbuf warning = {0};
-    bool has_admin = false;
 
-    if (was_admin &&
-        read_users(services_context_view(call), SPAN_NONE, SIZE_MAX, user_find_admin,
-                   &has_admin) >= 0 &&
-        !has_admin)
+    if (was_admin && directory_user_rpc_lacks_admin(services_context_view(call)))
         strbuf_printf(&warning,
-                      "%s was the last user with the role admin, so nobody can log in to the "
-                      "console as an administrator. To name one, run on a node: presencectl "
-                      "user role USER admin",
+                      "%s was the last user with the role admin" DIRECTORY_USER_RPC_NO_ADMIN,
                       name);
     return arena_text(&call->arena, strbuf_span(&warning));
 }

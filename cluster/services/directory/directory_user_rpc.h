@@ -31,3 +31,9 @@ Store__UserPut *directory_user_rpc_row(struct arena *arena, Store__UserPut__Mode
 struct statedb_view;
 Store__UserRemove directory_user_rpc_removal(const struct statedb_view *view, const char *user,
                                              bool erases);
+
+/* Whether no enabled user has the role admin, and the end of a warning about that. */
+bool directory_user_rpc_lacks_admin(const struct statedb_view *view);
+#define DIRECTORY_USER_RPC_NO_ADMIN                                                            \
+    ", so nobody can log in to the console as an administrator. To name one, run on a node: "  \
+    "presencectl user role USER admin"

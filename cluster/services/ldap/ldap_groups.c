@@ -6,14 +6,17 @@
 
 #include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/directory_user_rpc.h"
 #include "cluster/services/ldap/ldap_audit.h"
 #include "cluster/services/ldap/ldap_links.h"
 #include "cluster/services/ldap/ldap_teams.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
+#include "replication/read/read_account.h"
 #include "replication/read/read_team.h"
 
 enum {
@@ -59,8 +62,27 @@ struct groups_step {
     uint32_t roster_max;
 };
 
+/* Before all nodes are upgraded, a hold does not remember the policy that it replaces. */
+static void groups_note_replaced(struct ldap_sync *s, struct job_item item,
+                                 struct strbuf *audit)
+{
+    Store__ArchivePolicy own;
+
+    if (read_account_own_policy(s->run->view, span_text(item.subject), &own) != 1 ||
+        own.kind == STORE__ARCHIVE_POLICY__KIND__STANDARD ||
+        own.kind == STORE__ARCHIVE_POLICY__KIND__HOLD)
+        return;
+    const char *policy = archive_policy_format(&s->run->scratch, &own);
+    strbuf_printf(audit, " (it replaces the policy %s)", policy);
+    job_run_report(
+        s->run, item, "warning",
+        "the hold replaces the user's policy (%s); give that policy to release the user",
+        policy);
+}
+
 /* Until all nodes are upgraded, leaving would end the hold, so the user is given one first. */
-static void groups_keep_hold(struct ldap_sync *s, const char *team, char *address)
+static void groups_keep_hold(struct ldap_sync *s, const char *team, char *address,
+                             struct strbuf *audit)
 {
     const struct job_item item = {0, address, NULL};
     Store__ArchivePolicy hold = STORE__ARCHIVE_POLICY__INIT;
@@ -74,8 +96,10 @@ static void groups_keep_hold(struct ldap_sync *s, const char *team, char *addres
     set.policy = &hold;
     set.users = &address;
     set.n_users = 1;
-    if (!s->has_links)
-        job_run_send(s->run, item, STORE_COMMAND(ARCHIVE_POLICY_SET, archive_policy_set, &set));
+    if (s->has_links)
+        return;
+    groups_note_replaced(s, item, audit);
+    job_run_send(s->run, item, STORE_COMMAND(ARCHIVE_POLICY_SET, archive_policy_set, &set));
 }
 
 static void groups_note_for_audit(struct groups_step *step, struct strbuf *list,
@@ -88,7 +112,7 @@ static void groups_note_for_audit(struct groups_step *step, struct strbuf *list,
         strbuf_printf(list, " (role %s)", team->role);
     if (team && team->is_held && list == &step->left) {
         strbuf_add_text(list, " (the hold stays)");
-        groups_keep_hold(step->sync, name, address);
+        groups_keep_hold(step->sync, name, address, list);
     }
 }
 
@@ -156,9 +180,29 @@ static void groups_note_member(struct groups_step *step, struct hashmap *changes
                           address);
 }
 
+static void groups_leave(struct groups_step *step, const char *name, char *address)
+{
+    struct ldap_sync *s = step->sync;
+    const struct ldap_links_team *team = ldap_links_by_name(s, name);
+    const char *role = team ? team->role : "";
+
+    s->has_lost_admin |= rpc_table_role_parse(span_text(role)) == RPC_ROLE_ADMIN;
+    if (s->run->job->dry_run)
+        job_run_report(s->run, (struct job_item){0, address, NULL}, "team",
+                       "leaves the team %s%s%s%s", name,
+                       role[0] ? ", which gives the role " : "", role,
+                       team && team->is_held ? ", and stays on hold" : "");
+    else
+        groups_note_member(step, &step->leaving, name, address);
+}
+
 static bool groups_note_current(struct span team, void *arg)
 {
     struct groups_step *step = arg;
+    const struct ldap_links_team *renamed =
+        hashmap_find(&step->sync->links.by_former_name, team);
+    if (renamed)
+        team = span_text(renamed->name);
     step->current[step->current_count++] = arena_text(&step->sync->run->scratch, team);
     return step->current_count < APPLY_TEAM_TEAMS_MAX;
 }
@@ -179,7 +223,7 @@ static bool groups_decides(const struct ldap_sync *s, const char *name)
     const struct ldap_links_team *team = ldap_links_by_name(s, name);
     if (team && team->is_own)
         return s->source.directory->sync_groups;
-    return (team && team->is_foreign) || ldap_teams_has(&s->teams, name);
+    return ldap_teams_has(&s->teams, name);
 }
 
 static bool groups_decides_any(const struct ldap_sync *s)
@@ -188,7 +232,7 @@ static bool groups_decides_any(const struct ldap_sync *s)
     for (size_t at = 0; hashmap_next(&s->links.by_name, &at, NULL, &team);)
         if (groups_decides(s, ((const struct ldap_links_team *)team)->name))
             return true;
-    return hashmap_count(&s->teams) > 0;
+    return hashmap_count(&s->teams) > 0 || s->moved;
 }
 
 static int groups_compare(const void *left, const void *right)
@@ -250,18 +294,39 @@ static void groups_sync_teams(struct groups_step *step, const struct ldap_fetch_
     for (size_t i = 0; i < step->current_count && !s->fetch.is_incomplete; i++) {
         if (groups_is_member(entry, step->current[i]) || !groups_decides(s, step->current[i]))
             continue;
-        groups_note_member(step, &step->leaving, step->current[i], address);
+        groups_leave(step, step->current[i], address);
         count--;
     }
+    if (s->run->job->dry_run)
+        return;
     groups_join_teams(step, entry, address,
                       count < step->teams_max ? step->teams_max - count : 0);
     groups_audit_user(step, address);
 }
 
-/* A user of another directory stays only in the teams that have a group there too. */
-static void groups_release_moved(struct groups_step *step, char *address)
+struct groups_move {
+    char *address;
+    const char *from, *to; /* directories */
+};
+
+void ldap_groups_note_move(struct ldap_sync *s, const Admin__EndUser *user, const char *to)
+{
+    struct groups_move *move = arena_zeroed(&s->arena, sizeof(*move));
+    struct ldap_fetch_link *link = arena_zeroed(&s->arena, sizeof(*link));
+
+    move->address = arena_text(&s->arena, span_text(user->address));
+    move->from = arena_text(&s->arena, span_text(user->ldap_directory));
+    move->to = arena_text(&s->arena, span_text(to));
+    *link = (struct ldap_fetch_link){s->moved, move};
+    s->moved = link;
+}
+
+/* The user leaves the teams of the former directory that have no group in the new one. */
+static void groups_release_moved(struct groups_step *step, const struct groups_move *move)
 {
     struct ldap_sync *s = step->sync;
+    const bool has_left = strcasecmp(move->from, s->source.directory->name) == 0;
+    char *address = move->address;
     Admin__EndUser *user = NULL;
     step->current_count = 0;
     if (directory_user_by_address(s->run->view, span_text(address), &s->run->scratch, &user) ==
@@ -269,9 +334,11 @@ static void groups_release_moved(struct groups_step *step, char *address)
         (void)read_team_of(s->run->view, span_text(address), groups_note_current, step);
     for (size_t i = 0; i < step->current_count; i++) {
         const struct ldap_links_team *team = ldap_links_by_name(s, step->current[i]);
-        if (team && groups_decides(s, team->name) &&
-            !ldap_links_has_directory(team, user->ldap_directory))
-            groups_note_member(step, &step->leaving, team->name, address);
+        const char *to = s->run->job->dry_run ? move->to : user->ldap_directory;
+        if (team && !ldap_links_has_directory(team, to) &&
+            (has_left ? groups_decides(s, team->name)
+                      : ldap_links_has_directory(team, move->from)))
+            groups_leave(step, team->name, address);
     }
     groups_audit_user(step, address);
 }
@@ -429,7 +496,7 @@ static size_t groups_sync_roster(struct groups_step *step, const struct ldap_fet
 
 bool ldap_groups_apply(struct ldap_sync *s)
 {
-    if (s->run->job->dry_run || !groups_decides_any(s))
+    if (!groups_decides_any(s))
         return true;
     struct cluster_settings settings;
     cluster_settings_get(&settings, s->run->view);
@@ -454,11 +521,19 @@ bool ldap_groups_apply(struct ldap_sync *s)
         if (address)
             groups_sync_teams(&step, entry, address);
         compared += address ? step.current_count : 0;
-        if (address && hashmap_count(&s->contact_groups) > 0)
+        if (address && !s->run->job->dry_run && hashmap_count(&s->contact_groups) > 0)
             compared += groups_sync_roster(&step, entry, address);
     }
     groups_send_teams(s->run, &step.leaving); /* first, to free team slots */
     groups_send_teams(s->run, &step.joining);
     groups_end_audit(&step);
     return !s->moved && s->position == s->fetch.user_count;
+}
+
+bool ldap_groups_check_admins(struct ldap_sync *s)
+{
+    if (s->has_lost_admin && directory_user_rpc_lacks_admin(s->run->view))
+        job_run_report(s->run, (struct job_item){0, "", NULL}, "warning",
+                       "no user has the role admin any more" DIRECTORY_USER_RPC_NO_ADMIN);
+    return true;
 }

@@ -2,13 +2,19 @@
 /* The phase of a sync that fills teams. Until ldap_contacts.h takes over, it also stores the
  * members of shared groups in each other's rosters.
  *
- * Only the directory's own users are changed, and those whom it has just handed to another
- * directory. They leave each synced team whose group they are not in, also that of another
- * directory. A user whose entry is gone is disabled and keeps the teams, because they decide
- * how long the user's messages are retained. */
+ * The directory's own users leave each of its teams whose group they are not in. A user who has
+ * just changed the directory leaves the teams of the former one. A preview only reports who
+ * would leave a team. A user whose entry is gone is disabled and keeps the teams, because they
+ * decide how long the user's messages are retained. */
 #pragma once
 
 #include "cluster/services/ldap/ldap_sync.h"
 
 /* Does one step, and returns true when the phase is complete. Admin loop only. */
 bool ldap_groups_apply(struct ldap_sync *s);
+
+/* The next phase: warns if the sync has left no user with the role admin. */
+bool ldap_groups_check_admins(struct ldap_sync *s);
+
+/* Call when the sync assigns this stored user to another directory. */
+void ldap_groups_note_move(struct ldap_sync *s, const Admin__EndUser *user, const char *to);

@@ -97,6 +97,7 @@ bool ldap_links_load(struct ldap_sync *s)
 
     hashmap_done(&s->links.by_name);
     hashmap_done(&s->links.by_id);
+    hashmap_done(&s->links.by_former_name);
     s->links = (struct ldap_sync_links){0};
     const int rc = read_team_list(run->view, SPAN_NONE, links_add_team, s);
     if (rc < 0) {
@@ -165,9 +166,11 @@ static bool links_continue_merge(struct ldap_sync *s)
 
 static void links_move(struct ldap_sync *s, struct ldap_links_team *team, const char *name)
 {
-    if (s->run->job->dry_run)
+    if (s->run->job->dry_run) {
         job_run_report(s->run, (struct job_item){0, team->name, NULL}, "team", "renamed to %s",
                        name);
+        (void)hashmap_set(&s->links.by_former_name, span_text(team->name), team);
+    }
     ldap_audit_add(s, "renameTeam", "",
                    (const char *[]){"from", team->name, "team", name, NULL});
     links_send_merge(s, team->name, name);

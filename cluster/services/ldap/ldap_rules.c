@@ -3,11 +3,14 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <strings.h>
 
 #include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 #include "cluster/services/ldap/ldap_schedule.h"
 #include "cluster/services/ldap/ldap_schema.h"
 #include "cluster/services/ldap/ldap_sync.h"
+#include "replication/read/read_team.h"
 
 static const char *ldap_rules_ca_fault(const char *pem)
 {
@@ -71,6 +74,39 @@ static bool ldap_rules_check(struct object_edit *edit)
     return true;
 }
 
+struct ldap_rules_role_search {
+    const char *directory;
+    bool is_found;
+};
+
+static bool ldap_rules_find_role(struct span name, const Store__TeamRow *row, void *arg)
+{
+    struct ldap_rules_role_search *search = arg;
+    (void)name;
+    for (size_t i = 0; row->role[0] && i < row->n_links; i++)
+        search->is_found |= strcasecmp(row->links[i]->directory, search->directory) == 0;
+    return !search->is_found;
+}
+
+/* Adds a notice if the change ends the sync of a group that gives a role. */
+static void ldap_rules_note_roles(struct object_edit *edit)
+{
+    const Admin__LdapDirectory *d = edit->object, *former = edit->former;
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    if (!former || !former->sync_groups || (d && d->sync_groups))
+        return;
+    struct ldap_rules_role_search search = {.directory = former->name};
+    (void)read_team_list(edit->view, SPAN_NONE, ldap_rules_find_role, &search);
+    if (!search.is_found)
+        return;
+    if (edit->notice)
+        strbuf_printf(&text, "%s; ", edit->notice);
+    strbuf_add_text(&text,
+                    "users keep the roles of the directory's teams, also when they leave "
+                    "the groups; presencectl check lists those teams");
+    edit->notice = arena_text(edit->arena, strbuf_span(&text));
+}
+
 bool ldap_rules_stage_directory(struct object_edit *edit)
 {
     Admin__LdapDirectory *d = edit->object;
@@ -78,6 +114,7 @@ bool ldap_rules_stage_directory(struct object_edit *edit)
     if (!d) {
         edit->notice =
             "the directory's users stay, but are no longer synced or checked by LDAP";
+        ldap_rules_note_roles(edit);
         (void)object_edit_put(edit);
         object_batch_delete(edit->batch, &kinds_ldap_sync_state, span_text(former->uuid))
             ->is_required = false;
@@ -100,6 +137,7 @@ bool ldap_rules_stage_directory(struct object_edit *edit)
         ldap_sync_state(edit->view, former, edit->arena)->last_start_us)
         edit->notice = "the template applies only to users created from now on; to change "
                        "existing users, use presencectl bulk update";
+    ldap_rules_note_roles(edit);
     return object_edit_put(edit);
 }
 

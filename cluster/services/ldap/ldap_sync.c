@@ -46,6 +46,7 @@ static void sync_free(struct message *message)
     hashmap_done(&s->group_names);
     hashmap_done(&s->links.by_name);
     hashmap_done(&s->links.by_id);
+    hashmap_done(&s->links.by_former_name);
     hashmap_done(&s->teams);
     hashmap_done(&s->contact_groups);
     hashmap_done(&s->contact_group_ids);
@@ -262,6 +263,7 @@ static const struct sync_phase {
     {ldap_links_reload, NULL},
     {ldap_teams_store, NULL},
     {ldap_groups_apply, NULL},
+    {ldap_groups_check_admins, NULL},
     {ldap_contacts_identify, NULL},
     {ldap_contacts_apply, NULL},
     {ldap_contacts_remove, NULL},

@@ -36,6 +36,7 @@ struct ldap_sync_renames {
 /* The state of ldap_links.h. */
 struct ldap_sync_links {
     struct hashmap by_name, by_id;   /* struct ldap_links_team, by name and by LDAP ID */
+    struct hashmap by_former_name;   /* the teams that a preview has renamed */
     struct ldap_fetch_link *merging; /* names of teams whose merge may need further steps */
     bool is_changed, has_progress;
 };
@@ -64,7 +65,7 @@ struct ldap_sync {
     size_t active_count;             /* enabled users of the directory */
     struct ldap_fetch_link *missing; /* addresses of users whose entry is gone */
     size_t missing_count;
-    struct ldap_fetch_link *moved; /* addresses of users who went to another directory */
+    struct ldap_fetch_link *moved; /* users who changed their directory; see ldap_groups.h */
     struct hashmap by_user_id;     /* entries, for a relink */
 
     const char *domain;               /* the default one */
@@ -77,6 +78,7 @@ struct ldap_sync {
     bool has_links;   /* all nodes know the links of teams */
     struct ldap_sync_links links;
     size_t team_count;
+    bool has_lost_admin; /* it has disabled an admin, or taken one out of the role's team */
     struct hashmap group_names;           /* see ldap_teams.h */
     struct hashmap teams, contact_groups; /* names that it manages without links, by digest */
     bool stores_groups_once;              /* ldap_contacts.h fills the contact lists */

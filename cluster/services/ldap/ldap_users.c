@@ -7,6 +7,7 @@
 #include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/ldap/ldap_audit.h"
+#include "cluster/services/ldap/ldap_groups.h"
 #include "cluster/services/ldap/ldap_photos.h"
 #include "cluster/services/ldap/ldap_rename.h"
 #include "cluster/services/ldap/ldap_takeover.h"
@@ -120,10 +121,10 @@ bool ldap_users_disable(struct ldap_sync *s)
             directory || former->disabled ? &run->job->updated : &run->job->disabled;
         (void)ldap_audit_edit(s, (struct job_item){0, user->name, counter}, NULL, former, user);
         if (directory) {
-            struct ldap_fetch_link *link = arena_zeroed(&s->arena, sizeof(*link));
-            *link = (struct ldap_fetch_link){s->moved, s->missing->item};
-            s->moved = link;
+            ldap_groups_note_move(s, former, directory);
         } else {
+            s->has_lost_admin |=
+                directory_user_role(run->view, span_text(former->address)) == RPC_ROLE_ADMIN;
             ldap_photos_remove(s, former);
         }
     }
@@ -291,6 +292,8 @@ static void ldap_users_apply_entry(struct ldap_sync *s, const struct ldap_fetch_
         ++*(was_created ? &job->created : &job->updated);
         return;
     }
+    if (former && ldap_users_has_other_directory(s, former))
+        ldap_groups_note_move(s, former, user->ldap_directory);
     (void)ldap_audit_edit(s, item, entry, former, user);
 }
 

@@ -38,9 +38,25 @@ static void policy_key(struct apply *a, struct span user)
     keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, user);
 }
 
+static bool policy_is(const Store__ArchivePolicy *policy, Store__ArchivePolicy__Kind kind)
+{
+    return policy && policy->kind == kind;
+}
+
+/* The user's index row holds the policy that apply_policy_hold() replaced, until the hold ends.
+ * Otherwise it is empty, which reads as the standard policy. */
 static void policy_store(struct apply *a, struct span user, Store__ArchivePolicy *policy)
 {
     Store__CountersRow *counters = apply_counters(a, user);
+    if (policy_is(counters->policy, STORE__ARCHIVE_POLICY__KIND__HOLD)) {
+        if (policy_is(policy, STORE__ARCHIVE_POLICY__KIND__HOLD))
+            return;
+        policy_key(a, user);
+        Store__ArchivePolicy *replaced =
+            apply_get(a, KEYSPACE_MENTIONS, &store__archive_policy__descriptor);
+        if (replaced && policy_is(policy, STORE__ARCHIVE_POLICY__KIND__STANDARD))
+            policy = replaced;
+    }
     apply_holds_changed(a, counters->policy, policy, false);
     counters->policy = policy;
     apply_counters_put(a, user, counters);
@@ -77,10 +93,15 @@ void apply_policy_set(struct apply *a, const Store__ArchivePolicySet *c)
 void apply_policy_hold(struct apply *a, struct span user)
 {
     Store__ArchivePolicy *hold = arena_zeroed(a->arena, sizeof(*hold));
+    const Store__ArchivePolicy *replaced = apply_counters(a, user)->policy;
 
     store__archive_policy__init(hold);
     hold->kind = STORE__ARCHIVE_POLICY__KIND__HOLD;
     policy_store(a, user, hold);
+    if (!replaced || replaced->kind == STORE__ARCHIVE_POLICY__KIND__HOLD)
+        return;
+    policy_key(a, user);
+    apply_put(a, KEYSPACE_MENTIONS, &replaced->base);
 }
 
 void apply_policy_mark(struct apply *a, struct span user)

@@ -42,6 +42,20 @@ static void rename_mention(struct apply *a, struct span named, enum keyspace_men
     apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
 }
 
+/* This mention can have a value: the policy that a hold has replaced (apply_policy.c). */
+static void rename_policy(struct apply *a, struct span from, struct span to)
+{
+    keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, from);
+    const Store__ArchivePolicy *replaced =
+        apply_get(a, KEYSPACE_MENTIONS, &store__archive_policy__descriptor);
+
+    rename_mention(a, SPAN(""), KEYSPACE_MENTION_POLICY, from, to);
+    if (!replaced || replaced->kind == STORE__ARCHIVE_POLICY__KIND__STANDARD)
+        return;
+    keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, to);
+    apply_put(a, KEYSPACE_MENTIONS, &replaced->base);
+}
+
 /* The counters row also has the user's archive policy and teams. */
 static void rename_counters(struct apply *a, struct span from, struct span to)
 {
@@ -50,7 +64,7 @@ static void rename_counters(struct apply *a, struct span from, struct span to)
     apply_counters_delete(a, from);
     apply_counters_put(a, to, counters);
     if (counters->policy)
-        rename_mention(a, SPAN(""), KEYSPACE_MENTION_POLICY, from, to);
+        rename_policy(a, from, to);
     for (size_t i = 0; i < counters->n_teams; i++)
         rename_mention(a, span_text(counters->teams[i]), KEYSPACE_MENTION_TEAM, from, to);
 }
