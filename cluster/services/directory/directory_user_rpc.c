@@ -13,6 +13,7 @@
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_grant.h"
+#include "cluster/services/directory/directory_guard.h"
 #include "cluster/services/directory/directory_ldap.h"
 #include "cluster/services/directory/directory_password.h"
 #include "cluster/services/directory/directory_profile.h"
@@ -331,7 +332,9 @@ static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
     const struct statedb_view *view = replica_view(services->replica);
     directory_password_settings(view, name, &settings);
     (void)directory_user_by_address(view, span_text(name), &call->arena, &entry);
-    if ((entry && mode != STORE__USER_PUT__MODE__CREATE &&
+    if ((!entry &&
+         !directory_guard_allows_address(view, call->caller.role, name, "", &error)) ||
+        (entry && mode != STORE__USER_PUT__MODE__CREATE &&
          !directory_ldap_allows_password(view, entry, &error)) ||
         !directory_password_check(&settings, span_text(password), entry ? entry->name : "",
                                   name, &error)) {
