@@ -479,7 +479,8 @@ ROWS = [
 
 
 def recovers(name, relay, use, limit_s, after_bytes):
-    for _ in range(3):  # the client may have changed its connection by itself
+    # The silence may miss: the client has changed its connection, or a check has opened the newest.
+    for _ in range(3):
         use()
         time.sleep(1)  # for the last response, which use() may not await
         if after_bytes:
@@ -488,7 +489,7 @@ def recovers(name, relay, use, limit_s, after_bytes):
         relay.silence(after_bytes)
         use()
         took_s = time.monotonic() - begun
-        if relay.swallowed:
+        if relay.swallowed and relay.accepted > accepted:
             break
     print(f"# {name}: {took_s:.1f} s", flush=True)
     expect(relay.swallowed, "the silence did not hit the client")
