@@ -280,7 +280,8 @@ async def a_repetition_does_not_undo_what_was_done_here():
     files = (
         write_dump("tc_rooms-2.txt", cisco.room_row(old, jo, "", membersonly=1)),
         write_dump("tc_users-2.txt", *(cisco.member_row(old, u, "owner") for u in (jo, kim))),
-        write_dump("jm-2.txt", cisco.chat_row(at(1), (jo, lee), "private", "p1")),
+        write_dump("jm-2.txt", cisco.chat_row(at(1), (jo, lee), "private", "p1"),
+                   cisco.chat_row(at(2), (lee, jo), "answer", "p2")),
     )
     migrate(*files)
     expect(bookmarks("kim")[new][1], "the bookmark does not join")

@@ -48,7 +48,8 @@ struct history_message {
     Store__MessagePut *put;
     const char *nick; /* empty unless it is a room's */
     uint64_t until_us;
-    size_t count; /* of equal messages that a search found */
+    struct span sender_now; /* during a count: the sender's present address */
+    size_t count;           /* of equal messages that a search found */
 };
 
 /* ---- Archives --------------------------------------------------------------------------- */
@@ -113,10 +114,11 @@ static bool history_is_same(const struct history_message *h, const Store__Messag
     CLEANUP(arena_done) struct arena arena = {0};
     struct message_content ours, theirs;
 
+    const struct span from = address_bare_of(span_text(row->from));
     if (strcmp(row->id, put->id) != 0 ||
         !(row->room ? strcmp(row->room->nick, h->nick) == 0
-                    : span_equal(address_bare_of(span_text(row->from)),
-                                 address_bare_of(span_text(put->from)))))
+                    : span_equal(from, address_bare_of(span_text(put->from))) ||
+                          span_equal(from, h->sender_now)))
         return false;
     if (span_equal(span_of(row->body.data, row->body.len), body) || row->is_retracted ||
         (row->room && row->room->is_retracted))
@@ -135,18 +137,43 @@ static bool history_count_row(const struct read_archive_row *row, void *arg)
     return true;
 }
 
-/* Sets h->count to the copies within a margin around the message's time. */
+static bool history_is_first_holder(const Store__AddressRow *row, size_t at,
+                                    struct span address)
+{
+    for (size_t i = 0; i < at; i++)
+        if (strcmp(row->renamed[i]->address, row->renamed[at]->address) == 0)
+            return false;
+    return !span_is(address, row->renamed[at]->address);
+}
+
+/* Sets h->count to the copies within a margin around the message's time. A conversation with an
+ * earlier holder of `with` is found under that holder's present address. */
 static int history_count_copies(struct history_message *h, struct span owner, struct span with,
                                 uint64_t margin_us)
 {
     const uint64_t us = h->put->original_us;
-    const struct read_archive_query query = {.with = with,
-                                             .start_us = us > margin_us ? us - margin_us : 0,
-                                             .max = margin_us ? HISTORY_NEAR_MAX : UINT32_MAX};
+    const bool is_received = span_equal(with, address_bare_of(span_text(h->put->from)));
+    CLEANUP(arena_done) struct arena arena = {0};
+    Store__AddressRow *holders = NULL;
+    struct read_archive_query query = {.with = with,
+                                       .start_us = us > margin_us ? us - margin_us : 0,
+                                       .max = margin_us ? HISTORY_NEAR_MAX : UINT32_MAX};
     bool is_complete = false;
     h->count = 0;
     h->until_us = us + margin_us;
-    return read_archive(h->m->in.view, owner, &query, history_count_row, h, &is_complete);
+    h->sender_now = address_bare_of(span_text(h->put->from));
+    int rc = read_archive(h->m->in.view, owner, &query, history_count_row, h, &is_complete);
+    if (rc < 0 || span_is_none(with))
+        return rc;
+    rc = read_address(h->m->in.view, with, &arena, &holders);
+    for (size_t i = 0; rc >= 0 && i < holders->n_renamed; i++) {
+        if (!history_is_first_holder(holders, i, with))
+            continue;
+        query.with = span_text(holders->renamed[i]->address);
+        h->sender_now = is_received ? query.with : h->sender_now;
+        rc = read_archive(h->m->in.view, owner, &query, history_count_row, h, &is_complete);
+    }
+    return rc;
 }
 
 /* Whether the archive has the message: 1, 0 or an error. Somebody may say the same twice at one
