@@ -171,10 +171,11 @@ static void person_get(struct rpc_call *call, const ProtobufCMessage *request)
     person_add_ldap(call, p);
     person_add_lines(call, p);
     struct person_inquiry *q = arena_zeroed(&call->arena, sizeof(*q));
-    *q = (struct person_inquiry){.details = p,
-                                 .telephony = {call, p, person_release},
-                                 .directory = LDAP_AUTH_NOT_CONFIGURED,
-                                 .waiting_count = 1};
+    *q = (struct person_inquiry){
+        .details = p,
+        .telephony = {.call = call, .details = p, .done = person_release},
+        .directory = LDAP_AUTH_NOT_CONFIGURED,
+        .waiting_count = 1};
     call->user = q;
     if (!admin_fanout_is_forwarded(call))
         person_ask_elsewhere(call, q);

@@ -145,9 +145,8 @@ def peers_follow_a_new_peering_ca():
 
         set_back(east, copy)
         east.start()
-        wait_for("refusal", lambda: not any(
-            peers_of(one)[other.name]["state"] == "up" for one, other in ((east, west), (west, east))),
-            LIMIT_S)
+        wait_for("refusal", lambda: "up" not in (peers_of(east)["west"]["state"],
+                                                 peers_of(west)["east"]["state"]), LIMIT_S)
         token = json.loads(west.insist("peer", "token", "-o", "json").stdout)
         says(east.ctl("peer", "add", token["address"], "--token", token["token"], may_fail=True),
              REFUSED, "--renew")

@@ -230,7 +230,7 @@ class Administrator:
             return
         if root.release != "bookworm":
             command = re.sub(r".*backports.list.*|libraft0/\S+", "", command)
-        if user := re.search(r"(?:--admin|user add) (\w+)", command):
+        if re.search(r"(?:--admin|user add) \w+", command):
             command, stdin = command + " --password-stdin", MANUAL_PASSWORD
         elif "--join" in command:
             stdin = re.search(r"(?m)^\S{80,}$", self.said)[0]

@@ -108,13 +108,49 @@ void pending_op_will_refuse(const struct pending_op *op)
         inbound_seq_need_confirmation(&s->inbound, op->n);
 }
 
-bool pending_op_cannot_await_confirmation(const struct pending_op *op)
+bool pending_op_cannot_await_confirmation(const struct pending_op *op,
+                                          const struct inbound_seq_origin *origin)
 {
     const struct session *s = op->session;
     struct replica_status status;
-    if (!inbound_seq_awaits_confirmation(&s->inbound) || (!op->packet && pending_op_waits(op)))
+    if (!inbound_seq_awaits_confirmation(&s->inbound) ||
+        !inbound_seq_hides_refusal(&s->inbound, origin) ||
+        (!op->packet && pending_op_waits(op)))
         return false;
     replica_status(im_replica(s->worker->im), &status);
     return inbound_seq_is_half_full(&s->inbound) ||
            (op->packet && status.disk_free < status.free_space_min);
+}
+
+Store__Origin **pending_op_origin(Store__Command *c)
+{
+    switch (c->body_case) {
+    case STORE__COMMAND__BODY_USER_PUT:
+        return &c->user_put->origin;
+    case STORE__COMMAND__BODY_ROSTER_SET:
+        return &c->roster_set->origin;
+    case STORE__COMMAND__BODY_ROSTER_REMOVE:
+        return &c->roster_remove->origin;
+    case STORE__COMMAND__BODY_SUBSCRIBE:
+        return &c->subscribe->origin;
+    case STORE__COMMAND__BODY_BLOCK_SET:
+        return &c->block_set->origin;
+    case STORE__COMMAND__BODY_ITEMS_CHANGE:
+        return &c->items_change->origin;
+    case STORE__COMMAND__BODY_ITEM_SUBSCRIBE:
+        return &c->item_subscribe->origin;
+    case STORE__COMMAND__BODY_UPLOAD_GRANT:
+        return &c->upload_grant->origin;
+    case STORE__COMMAND__BODY_ARCHIVE_PREFS_SET:
+        return &c->archive_prefs_set->origin;
+    case STORE__COMMAND__BODY_ROOM_ENTER:
+        return &c->room_enter->origin;
+    case STORE__COMMAND__BODY_ROOM_LEAVE:
+        return &c->room_leave->origin;
+    case STORE__COMMAND__BODY_ROOM_CHANGE:
+        return &c->room_change->origin;
+    default: /* client sessions propose no other commands */
+        assert(false);
+        return NULL;
+    }
 }

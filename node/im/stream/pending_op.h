@@ -25,6 +25,7 @@
 
 struct actor_msg;
 struct im_worker;
+struct inbound_seq_origin;
 struct presence;
 
 enum { PENDING_OP_TAKERS_MAX = 4 }; /* further recipient sessions may see a message twice */
@@ -92,4 +93,8 @@ void pending_op_will_refuse(const struct pending_op *op);
 /* Whether a stanza behind an unconfirmed refusal is refused too, instead of waiting: the disk
  * is still full, or so many wait that the session would stop reading and miss the confirmation.
  */
-bool pending_op_cannot_await_confirmation(const struct pending_op *op);
+bool pending_op_cannot_await_confirmation(const struct pending_op *op,
+                                          const struct inbound_seq_origin *origin);
+
+/* The field for the origin in a command that a session proposes. */
+Store__Origin **pending_op_origin(Store__Command *c);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/stream/session_input.h"
 
-#include <assert.h>
 #include <string.h>
 
 #include "base/sys/log.h"
@@ -101,39 +100,6 @@ void session_input_packet(struct session *s, uint64_t n, struct packet *p)
 }
 
 /* ---- Durable stanzas ------------------------------------------------------------------ */
-
-static Store__Origin **session_input_origin(Store__Command *c)
-{
-    switch (c->body_case) {
-    case STORE__COMMAND__BODY_USER_PUT:
-        return &c->user_put->origin;
-    case STORE__COMMAND__BODY_ROSTER_SET:
-        return &c->roster_set->origin;
-    case STORE__COMMAND__BODY_ROSTER_REMOVE:
-        return &c->roster_remove->origin;
-    case STORE__COMMAND__BODY_SUBSCRIBE:
-        return &c->subscribe->origin;
-    case STORE__COMMAND__BODY_BLOCK_SET:
-        return &c->block_set->origin;
-    case STORE__COMMAND__BODY_ITEMS_CHANGE:
-        return &c->items_change->origin;
-    case STORE__COMMAND__BODY_ITEM_SUBSCRIBE:
-        return &c->item_subscribe->origin;
-    case STORE__COMMAND__BODY_UPLOAD_GRANT:
-        return &c->upload_grant->origin;
-    case STORE__COMMAND__BODY_ARCHIVE_PREFS_SET:
-        return &c->archive_prefs_set->origin;
-    case STORE__COMMAND__BODY_ROOM_ENTER:
-        return &c->room_enter->origin;
-    case STORE__COMMAND__BODY_ROOM_LEAVE:
-        return &c->room_leave->origin;
-    case STORE__COMMAND__BODY_ROOM_CHANGE:
-        return &c->room_change->origin;
-    default: /* client sessions propose no other commands */
-        assert(false);
-        return NULL;
-    }
-}
 
 static void session_input_answered(struct proposal *p, void *owner);
 static void session_input_notify_window(struct session *s);
@@ -402,7 +368,7 @@ static int session_input_propose(struct pending_op *op,
     if (op->packet) {
         session_input_fill_message(op, &origin);
     } else {
-        Store__Origin **place = session_input_origin(op->command);
+        Store__Origin **place = pending_op_origin(op->command);
         *place = &origin;
         proposal_fill(&op->proposal, op->command);
         *place = NULL;
@@ -414,6 +380,19 @@ static int session_input_propose(struct pending_op *op,
     op->proposal.home = w->loop;
     op->proposal.answered = session_input_answered;
     return replica_propose(im_replica(w->im), &op->proposal);
+}
+
+static bool session_input_waits(struct pending_op *op, const struct inbound_seq_origin *origin,
+                                bool is_excess)
+{
+    const struct session *s = op->session;
+    if ((!is_excess && hold_queue_holds(op)) || s->worker->outage.is_on)
+        return true;
+    const bool is_behind = !is_excess && inbound_seq_hides_refusal(&s->inbound, origin);
+    if (!degraded_send_holds(op) && !is_behind)
+        return false;
+    degraded_mode_stalled(&s->worker->outage);
+    return true;
 }
 
 void session_input_pump(struct session *s)
@@ -428,14 +407,9 @@ void session_input_pump(struct session *s)
         if (inbound_seq_wants_repair(&s->inbound))
             session_input_repair(s);
         struct pending_op *op = inbound_seq_next(&s->inbound, &origin);
-        const bool is_behind = op && inbound_seq_hides_refusal(&s->inbound, &origin);
-        const bool is_excess = is_behind && pending_op_cannot_await_confirmation(op);
-        if (!op || (!is_excess && hold_queue_holds(op)) || s->worker->outage.is_on)
+        const bool is_excess = op && pending_op_cannot_await_confirmation(op, &origin);
+        if (!op || session_input_waits(op, &origin, is_excess))
             return;
-        if (degraded_send_holds(op) || (is_behind && !is_excess)) {
-            degraded_mode_stalled(&s->worker->outage);
-            return;
-        }
         if (inbound_seq_is_stuck(&s->inbound)) {
             log_error("im: stanza not accepted by the log", LOG_SPAN("user", s->live.bare));
             session_teardown_fence(s);
