@@ -11,6 +11,7 @@ import contextlib
 import os
 import statistics
 import sys
+import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
@@ -22,6 +23,18 @@ from server import ROOT, Server
 from slapd import GROUPS, Slapd, group
 
 SYNCS = ("first", "unchanged")
+SETTLE_MAX_S, IDLE_US = 60, 100_000
+
+
+def cpu_us_when_idle(node: Server) -> float:
+    """The search index and the compactions follow a sync, and belong to its cost."""
+    used = cpu_us(node)
+    for _ in range(SETTLE_MAX_S):
+        time.sleep(1)
+        before, used = used, cpu_us(node)
+        if used - before < IDLE_US:
+            break
+    return used
 
 
 def sync_cpu_s(build: Path, slapd: Slapd, users: int, groups: int) -> list[float]:
@@ -35,7 +48,7 @@ def sync_cpu_s(build: Path, slapd: Slapd, users: int, groups: int) -> list[float
         for count in ("created", "unchanged"):
             before = cpu_us(node)
             ended(document(node, "ldap", "sync", "corp"), **{count: users})
-            costs.append((cpu_us(node) - before) / 1e6)
+            costs.append((cpu_us_when_idle(node) - before) / 1e6)
         teams = document(node, "team", "list")["teams"]
         expect((len(teams), sum(team["users"] for team in teams)) == (groups, users))
         return costs
