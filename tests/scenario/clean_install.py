@@ -48,7 +48,7 @@ class Node:
                          f"subjectAltName=DNS:{DOMAIN},IP:{self.address}")
         root.run(f"""install -m 644 /root/pki/{name}.pem /etc/presenced/
             install -m 640 -g presenced /root/pki/{name}.key /etc/presenced/
-            sed -E 's/\\b[nw]1\\b/{name}/; s/192[.0-9]+/{self.address}/' \
+            sed -E 's/\\b(im|w)1\\b/{name}/; s/192[.0-9]+/{self.address}/' \
                 /usr/share/presenced/examples/{example}.yaml >/etc/presenced/{name}.yaml
             systemctl enable --now {self.unit}""")
 
@@ -328,6 +328,9 @@ def the_manual_leads_to_a_chat_and_to_three_nodes():
         expect(admin.count <= 10, admin.count)
         admin.install("im2", 4)
         admin.install("im3", 4)
+        # No server has the test's domain, and backups follow in the production checklist.
+        admin.roots["im1"].run(f"presencectl setting set check.ignored_hosts {DOMAIN}; "
+                               "presencectl setting set backup.warning_days 0")
         for machine, command in install_step(5):
             admin.type(machine, command)
         print(f"# {admin.count} commands to three nodes")

@@ -15,6 +15,7 @@ SETTING_TOPICS = (
     "archive audit block capacity compliance directory inbox messages password peering pep "
     "presence replication rooms roster search spool upload xmpp"
 ).split()
+RESERVE = "replication.disk_reserve"  # at its highest, every disk is full (exhaustion.py)
 # At their lowest values, these only make a client wait for minutes.
 RATE_SETTINGS = {
     "xmpp.rate": "1GiB",
@@ -75,5 +76,5 @@ def setting_limits():
     return {
         setting: re.split(r"\.\.|, ", values)
         for setting, values in re.findall(r"^\| `([\w.]+)` \|[^|]*\| (\w[^|]*) \|", page, re.M)
-        if setting.partition(".")[0] in SETTING_TOPICS and setting not in RATE_SETTINGS
+        if setting.partition(".")[0] in SETTING_TOPICS and setting not in (*RATE_SETTINGS, RESERVE)
     }
