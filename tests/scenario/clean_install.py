@@ -308,7 +308,7 @@ def check_operation(admin):
               + script_of("start/production.md"))
     wait_for("renewal", lambda: admin.get(f"im1.dc.{DOMAIN}", 5443, "/chat/") != before)
 
-    move = re.search(r"(?s)## Move the data directory\n(.*?)\n\n`",
+    move = re.search(r"(?s)## Move the data directory\n\n(.*?)\n\n",
                      manual("operate/maintenance.md"))[1]
     edit = ("mkdir /etc/systemd/system/presenced@im2.service.d; printf '[Service]\\nReadWritePaths="
             "/srv/presenced\\n' >$_/override.conf; systemctl daemon-reload #")
