@@ -48,7 +48,7 @@ ctl() { presencectl --socket /run/presenced/n1/admin.sock "$@" 2>&1; }
 setup fourteen-chars || echo "first: $?"
 setup fifteen-letters
 ctl check passwords security --strict
-echo short | ctl user add bob --password-stdin || true
+echo short | ctl user add bob --password-stdin || true # must be refused; the test reads why
 ctl setting set password.length_min 6
 setup x
 ctl check passwords --strict || echo "strict: $?"
