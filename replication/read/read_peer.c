@@ -227,6 +227,11 @@ uint64_t read_peer_digest(const char *authority)
     return keyspace_tail_u64(span_of(hash, sizeof(hash)), sizeof(hash));
 }
 
+bool read_peer_is_current(const Store__PeerRow *row)
+{
+    return row->authorities != NULL;
+}
+
 bool read_peer_trusts(const Store__PeerRow *row, uint64_t digest)
 {
     for (size_t i = 0; row->authorities && i < row->authorities->n_trusted; i++)

@@ -65,6 +65,9 @@ Peering__DirectoryEntry *read_peer_entry(const struct statedb_view *view, uint64
                                          Peering__DirectoryEntry__Kind kind,
                                          struct span address, struct arena *arena);
 
+/* Whether all of the peer's nodes have command level 3, so that it takes the newer items. */
+bool read_peer_is_current(const Store__PeerRow *row);
+
 /* Identifies a CA by its PEM text, as in Authorities.trusted. */
 uint64_t read_peer_digest(const char *authority);
 /* Whether the peer has said that it trusts that CA. */

@@ -17,7 +17,7 @@ import ils_site
 from cases import case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, says
 from network import Network
-from peers import peer, peers_of, wait_drained, wait_state
+from peers import back_up, peer, peers_of, wait_drained, wait_state
 from people import bare, bodies, condition, fence
 from provisioning import Telephony, add_app_user, ctl_json, findings
 from push_providers import KEY_ID, TEAM, TOPIC, Providers
@@ -61,15 +61,6 @@ def with_site(function):
             function(site)
 
     return case(run)
-
-
-def back_up(node):
-    """Returns the arguments of `cluster restore`."""
-    (node.pki / "passphrase").write_text("correct horse\n")
-    path = node.pki / f"{len(list(node.pki.glob('*.backup')))}.backup"
-    arguments = (path, "--passphrase-file", node.pki / "passphrase")
-    node.ctl("cluster", "backup", *arguments)
-    return arguments
 
 
 def restore(node, backup, *options):
