@@ -15,6 +15,8 @@
  *   'w' word\0 address\0 peer    empty: a search word of an entry
  *   'k' key\0 address\0 peer     empty: a user ID, mail address or directory URI
  *   'm' user\0                   PeerMoveRow
+ *   'u' peer:u64 room\0          u64: the last RoomUpdate.sequence sent or received
+ *   'n' peer:u64 room\0 session  PeerRoomEntryRow
  *
  * Rows live in the given arena. A row that cannot be read counts as absent; the replica stops
  * the node on storage errors. Callbacks return false to stop. Threads: any. */
@@ -42,6 +44,8 @@ enum read_peer_tag {
     READ_PEER_WORD = 'w',
     READ_PEER_KEY = 'k',
     READ_PEER_MOVE = 'm',
+    READ_PEER_ROOM_SEQUENCE = 'u',
+    READ_PEER_ROOM_ENTRY = 'n',
 };
 
 enum { READ_PEER_COUNT_MAX = 64 };
