@@ -15,6 +15,7 @@
  *   'w' word\0 address\0 peer    empty: a search word of an entry
  *   'k' key\0 address\0 peer     empty: a user ID, mail address or directory URI
  *   'm' user\0                   PeerMoveRow
+ *   'M' peer:u64 user\0          empty: that move to the peer is pending
  *   'u' peer:u64 room\0          u64: the last RoomUpdate.sequence sent or received
  *   'n' peer:u64 room\0 session  PeerRoomEntryRow
  *
@@ -44,6 +45,7 @@ enum read_peer_tag {
     READ_PEER_WORD = 'w',
     READ_PEER_KEY = 'k',
     READ_PEER_MOVE = 'm',
+    READ_PEER_PENDING_MOVE = 'M',
     READ_PEER_ROOM_SEQUENCE = 'u',
     READ_PEER_ROOM_ENTRY = 'n',
 };
