@@ -100,6 +100,41 @@ Peering__DirectoryEntry *read_peer_entry(const struct statedb_view *view, uint64
     return peer_row_at(view, &key, &peering__directory_entry__descriptor, arena);
 }
 
+Store__PeerComparisonRow *read_peer_comparison(const struct statedb_view *view, uint64_t peer,
+                                               struct arena *arena)
+{
+    const ProtobufCMessageDescriptor *type = &store__peer_comparison_row__descriptor;
+    Store__PeerComparisonRow *row = peer_row_get(view, READ_PEER_COMPARISON, peer, type, arena);
+
+    return row ? row : peer_row_unpack(type, SPAN(""), arena);
+}
+
+bool read_peer_is_syncing(const struct statedb_view *view, const Store__PeerRow *row)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const Store__PeerComparisonRow *c = read_peer_comparison(view, row->id, &arena);
+
+    return row->is_scanning ||
+           (read_peer_is_current(row) && (c->is_due || c->is_sending || c->is_receiving));
+}
+
+bool read_peer_can_scan(const struct statedb_view *view, const Store__PeerRow *row)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+
+    if (row->is_scanning || !read_peer_is_current(row))
+        return row->is_scanning;
+    const Store__PeerComparisonRow *c = read_peer_comparison(view, row->id, &arena);
+    if (c->is_due) { /* a full queue would soon make it due again */
+        const Store__PeerQueueRow *queue = read_peer_queue(view, row->id, &arena);
+        return queue && queue->count < queue->max;
+    }
+    /* Kinds that name the users of both clusters need both directories. */
+    return c->is_sending && !c->is_waiting &&
+           (c->n_wanted > 0 || c->has_users ||
+            c->kind < PEERING__COMPARISON__KIND__SUBSCRIPTIONS);
+}
+
 struct read_peer_list read_peer_all(const struct statedb_view *view, struct arena *arena)
 {
     struct read_peer_list all = {0};

@@ -15,6 +15,10 @@
  *   'w' word\0 address\0 peer    empty: a search word of an entry
  *   'k' key\0 address\0 peer     empty: a user ID, mail address or directory URI
  *   'm' user\0                   PeerMoveRow
+ *   'c' peer:u64                 PeerComparisonRow
+ *   'a' peer:u64 ID\0            the address of the peer's account with that ID
+ *   'g' ID\0                     the address that has this AddressRow.lost_account
+ *   's' peer:u64 address\0       empty: rows about the address go once the users are compared
  *   'M' peer:u64 user\0          empty: that move to the peer is pending
  *   'u' peer:u64 room\0          u64: the last RoomUpdate.sequence sent or received
  *   'n' peer:u64 room\0 session  PeerRoomEntryRow
@@ -45,6 +49,10 @@ enum read_peer_tag {
     READ_PEER_WORD = 'w',
     READ_PEER_KEY = 'k',
     READ_PEER_MOVE = 'm',
+    READ_PEER_COMPARISON = 'c',
+    READ_PEER_ACCOUNT = 'a',
+    READ_PEER_LOST_ACCOUNT = 'g',
+    READ_PEER_UNCLAIMED = 's',
     READ_PEER_PENDING_MOVE = 'M',
     READ_PEER_ROOM_SEQUENCE = 'u',
     READ_PEER_ROOM_ENTRY = 'n',
@@ -73,6 +81,14 @@ Peering__DirectoryEntry *read_peer_entry(const struct statedb_view *view, uint64
 
 /* Whether all of the peer's nodes have command level 3, so that it takes the newer items. */
 bool read_peer_is_current(const Store__PeerRow *row);
+
+/* Never NULL. */
+Store__PeerComparisonRow *read_peer_comparison(const struct statedb_view *view, uint64_t peer,
+                                               struct arena *arena);
+/* Whether a comparison or a full sync is due or under way; and whether the step SCAN would
+ * advance it. */
+bool read_peer_is_syncing(const struct statedb_view *view, const Store__PeerRow *row);
+bool read_peer_can_scan(const struct statedb_view *view, const Store__PeerRow *row);
 
 /* Identifies a CA by its PEM text, as in Authorities.trusted. */
 uint64_t read_peer_digest(const char *authority);
