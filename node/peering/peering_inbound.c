@@ -3,6 +3,7 @@
 
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
@@ -11,6 +12,7 @@
 #include "node/im/core/im.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/peering/peering_item.h"
+#include "node/peering/peering_rooms.h"
 #include "node/peering/peering_stanza.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/apply/chat/apply_room.h"
@@ -18,7 +20,7 @@
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_node.h"
-#include "replication/read/read_peer.h"
+#include "replication/read/read_peer_room.h"
 
 #define INBOUND_NOT_HOME "the peer is not home to the sender"
 
@@ -117,6 +119,8 @@ static void inbound_dispatch_transient(struct peering_inbound *s, Peering__Item 
         peering_stanza_take(s->context->worker, item, s->last_index);
         return;
     }
+    if (item->body_case == PEERING__ITEM__BODY_PRESENCE)
+        peering_rooms_note(s->context, s->peer, item->presence);
     frame.items = &item;
     frame.n_items = 1;
     rpc_message_pack(&frame.base, &s->spread);
@@ -279,6 +283,11 @@ static void inbound_append(struct peering_inbound *s, struct inbound_frame *fram
     struct inbound_op *op = arena_zeroed(&frame->arena, sizeof(*op));
     const char *fault = item ? peering_item_fault(item) : NULL;
 
+    if (item && !fault && !read_node_has_level(s->context->view, READ_PEER_ROOM_LEVEL) &&
+        !peering_item_downgrade(item))
+        fault = "an item needs a release that not all nodes run";
+    if (item && !fault)
+        peering_item_add_delay(item, monoclock_wall_us(), &frame->arena);
     *op = (struct inbound_op){
         .stream = s, .item = item, .frame = item ? NULL : frame, .is_valid = !fault};
     if (fault)

@@ -6,9 +6,13 @@
 #include "node/im/core/packet.h"
 #include "proto/auth/address.h"
 #include "proto/xml/xml_reader.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/delay.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/im/message_class.h"
+#include "replication/apply/peer/apply_inbound.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/routing.h"
 
 enum item_content { ITEM_PLAIN, ITEM_ADDRESS, ITEM_XML };
 
@@ -148,7 +152,9 @@ static bool item_has_shape(const Peering__Item *item)
     case PEERING__ITEM__BODY_DIRECTORY:
         return is_durable && item_has_bare_entries(item->directory);
     case PEERING__ITEM__BODY_ROOM_REQUEST:
-        return is_durable && strchr(item->room_request->from, '/') &&
+        return is_durable &&
+               (item->room_request->kind == PEERING__ROOM_REQUEST__KIND__RESET ||
+                strchr(item->room_request->from, '/')) &&
                item_is_kind(item->room_request->stanza, PACKET_FAULT);
     case PEERING__ITEM__BODY_ROOM_UPDATE:
         return is_durable && item_is_kind(item->room_update->stanza, PACKET_FAULT);
@@ -191,6 +197,36 @@ const char *peering_item_sender(const Peering__Item *item)
     default:
         return "";
     }
+}
+
+bool peering_item_downgrade(Peering__Item *item)
+{
+    if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST)
+        return item->room_request->kind != PEERING__ROOM_REQUEST__KIND__RESET;
+    if (item->body_case != PEERING__ITEM__BODY_ROOM_UPDATE)
+        return true;
+    Peering__RoomUpdate *update = item->room_update;
+    update->sequence = update->digest = update->sent_us = 0;
+    if (update->event)
+        update->event->is_fault = false;
+    return update->kind != PEERING__ROOM_UPDATE__KIND__VERIFY;
+}
+
+void peering_item_add_delay(Peering__Item *item, uint64_t now_us, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+
+    if (item->body_case != PEERING__ITEM__BODY_SUBSCRIPTION)
+        return;
+    Peering__Subscription *subscription = item->subscription;
+    const uint64_t sent_us = apply_inbound_sent_us(item, now_us);
+    struct xml_node *content = sent_us ? peering_item_parse(subscription->body, arena) : NULL;
+    if (!content)
+        return;
+    delay_add(arena, content, routing_domain(span_text(subscription->from)), sent_us);
+    xml_writer_children(&body, content, SPAN(XMPP_NS_CLIENT));
+    subscription->body =
+        (ProtobufCBinaryData){body.size, (uint8_t *)arena_text(arena, strbuf_span(&body))};
 }
 
 void peering_item_classify(Peering__Item *item)

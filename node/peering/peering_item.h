@@ -21,6 +21,13 @@ const char *peering_item_fault(Peering__Item *item);
 /* The address in whose name a stanza, subscription, presence or event is sent; otherwise "". */
 const char *peering_item_sender(const Peering__Item *item);
 
+/* Clears the fields of a room item that need command level 3, for a cluster without it. Returns
+ * false if the item is of a kind that needs it, which such a cluster refuses. */
+bool peering_item_downgrade(Peering__Item *item);
+
+/* Adds the time of sending to a valid subscription that has waited (XEP-0203). */
+void peering_item_add_delay(Peering__Item *item, uint64_t now_us, struct arena *arena);
+
 /* Sets READ_COMPLIANCE_NO_CONTENT in the kind of a valid item's message where it applies,
  * because a peer of an earlier release does not. */
 void peering_item_classify(Peering__Item *item);

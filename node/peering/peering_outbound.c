@@ -7,6 +7,7 @@
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
 #include "node/im/core/presence.h"
+#include "node/peering/peering_item.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/read/read_peer.h"
@@ -247,6 +248,7 @@ struct outbound_filling {
     Peering__Frame *frame;
     struct arena *arena;
     size_t size;
+    bool is_current; /* read_peer_is_current() */
 };
 
 static bool outbound_has_space(const struct outbound_filling *f)
@@ -293,6 +295,8 @@ static bool outbound_take_durable(const Store__PeerOutboxRow *row, size_t size, 
          item->body_case == PEERING__ITEM__BODY_DIRECTORY && i < item->directory->n_entries;
          i++)
         peer_user_describe(f->outbound->context->view, item->directory->entries[i], f->arena);
+    if (!f->is_current)
+        (void)peering_item_downgrade(item);
     f->frame->items[f->frame->n_items++] = item;
     if (row->to_account[0])
         outbound_add_addressee(f, row);
@@ -306,12 +310,15 @@ static bool outbound_take_durable(const Store__PeerOutboxRow *row, size_t size, 
 void peering_outbound_fill(struct peering_outbound *o, Peering__Frame *frame,
                            struct arena *arena)
 {
-    struct outbound_filling f = {o, frame, arena, 0};
+    struct outbound_filling f = {.outbound = o, .frame = frame, .arena = arena};
     const bool has_durable = outbound_queued(o) > o->sent;
 
     if (!has_durable && !o->first)
         return;
     frame->items = arena_zeroed(arena, OUTBOUND_FRAME_ITEMS * sizeof(void *));
+    const Store__PeerRow *peer =
+        has_durable ? read_peer(o->context->view, o->peer, arena) : NULL;
+    f.is_current = peer && read_peer_is_current(peer);
     if (has_durable)
         read_peer_outbox(o->context->view, o->peer, o->sent, arena, outbound_take_durable, &f);
     outbound_take_transient(&f, UINT64_MAX);

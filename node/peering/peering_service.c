@@ -15,6 +15,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/peering/peering_link.h"
+#include "node/peering/peering_rooms.h"
 #include "node/peering/peering_server.h"
 #include "node/peering/peering_uploads.h"
 #include "proto/rpc/rpc_message.h"
@@ -233,6 +234,8 @@ static void service_ticked(struct wheel_timer *timer, void *arg)
     remote_peer_watch(c->worker, c->outage_ms);
     if (!status.is_leader)
         peers.count = 0;
+    for (size_t i = 0; s->is_listener && is_slow_tick && i < peers.count; i++)
+        peering_rooms_expire(c, peers.rows[i]->id);
     service_run_links(s, &peers);
 }
 

@@ -353,6 +353,11 @@ void remote_peer_spread(struct im_worker *w, uint64_t peer, struct span frame,
     remote_peer_spread_here(w, peer, frame, after_index);
 }
 
+bool remote_peer_is_silent(struct im_worker *w, uint64_t peer)
+{
+    return remote_peer_of(w, peer)->is_silent;
+}
+
 uint64_t remote_peer_silent_ms(struct im_worker *w, uint64_t peer, uint32_t sender)
 {
     const struct remote_peer *p = remote_peer_of(w, peer);

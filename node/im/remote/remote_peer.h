@@ -35,6 +35,9 @@ void remote_peer_spread_here(struct im_worker *w, uint64_t peer, struct span fra
  * outage_ms. */
 void remote_peer_watch(struct im_worker *w, uint64_t outage_ms);
 
+/* Whether remote_peer_watch() has found the peer silent, and it has not been heard since. */
+bool remote_peer_is_silent(struct im_worker *w, uint64_t peer);
+
 /* Time since the peer's last frame from another sender than this one (link_state.proto);
  * UINT64_MAX: there was none. */
 uint64_t remote_peer_silent_ms(struct im_worker *w, uint64_t peer, uint32_t sender);

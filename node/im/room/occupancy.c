@@ -301,9 +301,24 @@ static void occupancy_destroyed(struct occupancy_room *room, const Store__FeedRo
     }
 }
 
+void occupancy_notify_outsider(struct session *s, const Store__FeedRow *row)
+{
+    struct occupancy_room room = {.name = row->user};
+    occupancy_notify(
+        &(struct occupancy){.room = &room, .session = s, .nick = row->room->occupant->nick},
+        row);
+}
+
 void occupancy_row(struct im_worker *w, uint64_t index, const Store__FeedRow *row)
 {
     room_catchup_note(w, index, row);
+    if (row->kind == STORE__FEED_ROW__KIND__ROOM_UNANSWERED) {
+        struct session *s =
+            hashmap_find(&w->sessions, span_of(row->session_id.data, row->session_id.len));
+        if (s)
+            occupancy_notify_outsider(s, row);
+        return;
+    }
     if (row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT) {
         if (row->room && row->room->occupant)
             occupancy_occupant(w, row);

@@ -61,3 +61,5 @@ void occupancy_forget(struct session *s);
 void occupancy_notify(const struct occupancy *at, const Store__FeedRow *row);
 /* The same, for an occupant's current state. */
 void occupancy_notify_occupant(const struct occupancy *at, const Store__RoomOccupantRow *row);
+/* Sends a row about the session itself, which is not in the room. */
+void occupancy_notify_outsider(struct session *s, const Store__FeedRow *row);

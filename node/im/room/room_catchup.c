@@ -21,6 +21,8 @@
 
 static bool room_catchup_is_departure(const Store__FeedRow *row)
 {
+    if (row->kind == STORE__FEED_ROW__KIND__ROOM_UNANSWERED)
+        return true;
     return row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT && row->room &&
            row->room->occupant &&
            (row->room->cause >= STORE__ROOM_EVENT__CAUSE__LEFT ||
@@ -83,13 +85,12 @@ static void room_catchup_notify_departure(struct session *s, const Store__FeedRo
     const bool is_own =
         span_equal(span_of(who->session_id.data, who->session_id.len), session_info_id(s));
 
-    if (at && !room_catchup_has_nick(
-                  s, room, span_text(is_renamed ? row->room->former_nick : who->nick))) {
+    if (at && row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT &&
+        !room_catchup_has_nick(s, room,
+                               span_text(is_renamed ? row->room->former_nick : who->nick))) {
         occupancy_notify(at, row);
     } else if (!at && is_own && !is_renamed) { /* it was removed and has not rejoined */
-        struct occupancy_room former = {.name = row->user};
-        occupancy_notify(&(struct occupancy){.room = &former, .session = s, .nick = who->nick},
-                         row);
+        occupancy_notify_outsider(s, row);
     }
 }
 

@@ -46,7 +46,8 @@ void session_output_packet(struct session *s, struct packet *p, enum packet_wrap
     }
     item->packet = packet_ref(p);
     item->wrap = wrap;
-    item->is_delayed = p->stamp_us && (is_delayed || s->outbound.is_frozen || item->early);
+    item->is_delayed =
+        p->stamp_us && (is_delayed || p->is_late || s->outbound.is_frozen || item->early);
     item->message = is_row ? p->index : 0;
     item->stored = item->message;
     item->can_wait = !p->is_important && p->kind != PACKET_FAULT &&

@@ -221,6 +221,7 @@ static void feed_user_row(struct user *u, uint64_t index, const Store__FeedRow *
     case STORE__FEED_ROW__KIND__ROOM_CONFIGURED:
     case STORE__FEED_ROW__KIND__ROOM_DESTROYED:
     case STORE__FEED_ROW__KIND__ROOM_AFFILIATED:
+    case STORE__FEED_ROW__KIND__ROOM_UNANSWERED:
     case STORE__FEED_ROW__KIND__KIND_UNSPECIFIED:
     case _STORE__FEED_ROW__KIND_IS_INT_SIZE:
         break;
@@ -329,7 +330,7 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
         return true;
     }
     if (row->kind >= STORE__FEED_ROW__KIND__ROOM_MESSAGE &&
-        row->kind <= STORE__FEED_ROW__KIND__ROOM_AFFILIATED) {
+        row->kind <= STORE__FEED_ROW__KIND__ROOM_UNANSWERED) {
         feed_room(walk, index, row, message);
         return true;
     }

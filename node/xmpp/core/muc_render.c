@@ -10,6 +10,7 @@
 #include "node/xmpp/core/xmpp_render.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xmpp/core/stanza_id.h"
+#include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/muc/muc_message.h"
 #include "proto/xmpp/muc/muc_presence.h"
 #include "replication/read/read_room.h"
@@ -86,6 +87,8 @@ static unsigned muc_event_status(const Store__RoomEvent *event, bool is_own,
     const Store__RoomConfig *config = row ? row->config : NULL;
     unsigned status = event->cause < COUNT_OF(causes) ? causes[event->cause] : 0;
 
+    if (event->is_fault)
+        status |= MUC_STATUS_FAULT;
     if (!is_own)
         return status;
     status |= MUC_STATUS_SELF;
@@ -129,6 +132,21 @@ static struct xml_node *muc_occupant(struct arena *arena, const struct packet *p
     if (is_destroyed)
         muc_presence_add_destroy(arena, x, muc_text(arena, event->alternate),
                                  muc_text(arena, event->reason));
+    return n;
+}
+
+/* The error for an entry that the room's cluster has not answered. */
+static struct xml_node *muc_unanswered(struct arena *arena, const struct packet *p,
+                                       const Store__RoomOccupantRow *who)
+{
+    struct xml_node *n = stanza_new(arena, STANZA_PRESENCE, STANZA_ERROR,
+                                    muc_render_address(arena, p->room, span_text(who->nick)),
+                                    SPAN_NONE, SPAN_NONE);
+    struct xml_node *error = stanza_error_node(arena, STANZA_ERROR_REMOTE_SERVER_TIMEOUT, NULL);
+
+    xml_node_add_new(arena, n, "x", XMPP_NS_MUC);
+    xml_node_set(arena, error, "by", p->room);
+    xml_node_add(n, error);
     return n;
 }
 
@@ -178,6 +196,8 @@ struct xml_node *muc_render_event(struct arena *arena, const struct packet *p,
 {
     const bool is_presence = feed->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT ||
                              feed->kind == STORE__FEED_ROW__KIND__ROOM_DESTROYED;
+    if (feed->kind == STORE__FEED_ROW__KIND__ROOM_UNANSWERED)
+        return muc_unanswered(arena, p, feed->room->occupant);
     return is_presence ? muc_occupant(arena, p, feed, row) : muc_notice(arena, p, feed, row);
 }
 

@@ -13,6 +13,7 @@
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
 #include "node/im/remote/remote_command.h"
+#include "node/im/remote/remote_peer.h"
 #include "node/im/room/rooms.h"
 #include "node/im/stream/input_order.h"
 #include "node/xmpp/core/muc_render.h"
@@ -32,6 +33,7 @@
 #include "proto/xmpp/muc/muc_presence.h"
 #include "proto/xmpp/muc/muc_register.h"
 #include "replication/raft/command.h"
+#include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
 
 char *muc_iq_text(struct arena *arena, struct span text)
@@ -372,6 +374,26 @@ static void muc_iq_pass(struct xmpp_iq *iq, bool is_request)
         session_handled(iq->xmpp->session, iq->n);
 }
 
+/* XEP-0410. A mirror knows that the session is still in the room only while it follows the
+ * host.
+ */
+static void muc_iq_self_ping(struct xmpp_iq *iq)
+{
+    const struct statedb_view *view = xmpp_iq_view(iq);
+    const struct span room = address_bare(&iq->to);
+    Store__RoomRow *own = NULL;
+    const Store__RoomRow *row = rooms_row(iq->worker, room, &own);
+    const uint64_t host = row ? row->host_peer : 0;
+    const Store__PeerRow *peer = host ? read_peer(view, host, iq->arena) : NULL;
+
+    store__room_row__free_unpacked(own, NULL);
+    if (peer && (!peer->is_up || remote_peer_is_silent(iq->worker, host) ||
+                 read_peer_room_sequence(view, host, room) & READ_PEER_ROOM_GAP))
+        xmpp_iq_fail(iq, STANZA_ERROR_REMOTE_SERVER_TIMEOUT);
+    else
+        xmpp_iq_result(iq, NULL);
+}
+
 static void muc_iq_to_occupant(struct xmpp_iq *iq, const struct xml_node *payload,
                                bool is_request)
 {
@@ -383,7 +405,7 @@ static void muc_iq_to_occupant(struct xmpp_iq *iq, const struct xml_node *payloa
                                                                    : STANZA_ERROR_BAD_REQUEST);
     else if (is_request && span_equal(nick, iq->to.resource) &&
              xml_node_is(payload, "ping", XMPP_NS_PING))
-        xmpp_iq_result(iq, NULL);
+        muc_iq_self_ping(iq);
     else if (!is_request || !muc_iq_vcard(iq, payload, nick))
         muc_iq_pass(iq, is_request);
 }
@@ -481,6 +503,7 @@ enum stanza_error_condition muc_iq_condition(int rc, const Store__Result *result
         {"password", STANZA_ERROR_NOT_AUTHORIZED},
         {"full", STANZA_ERROR_SERVICE_UNAVAILABLE},
         {"host-unreachable", STANZA_ERROR_REMOTE_SERVER_TIMEOUT},
+        {"queue-full", STANZA_ERROR_RESOURCE_CONSTRAINT},
         {"no-voice", STANZA_ERROR_FORBIDDEN},
         {"self", STANZA_ERROR_CONFLICT},
         {"last-owner", STANZA_ERROR_CONFLICT},

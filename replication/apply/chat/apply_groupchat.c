@@ -8,7 +8,9 @@
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/room_privilege.h"
+#include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_mirror.h"
+#include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
 
 /* A room message being applied. */
@@ -27,7 +29,7 @@ static void groupchat_set_subject(struct apply *a, const struct groupchat *g)
 
     subject.body = g->command->body;
     subject.nick = g->sender->nick;
-    subject.stamp_us = a->stamp_us;
+    subject.stamp_us = a->sent_us ? a->sent_us : a->stamp_us;
     subject.lang = g->command->lang;
     subject.message = a->index;
     g->room.row->subject = &subject;
@@ -92,6 +94,10 @@ static const char *groupchat_send_private(struct apply *a, const struct groupcha
     if (!room_privilege_may_send_private(g->right, room_privilege_of(others.rows[0]),
                                          g->room.row->config))
         return "not-allowed";
+    const uint64_t peer = others.rows[0]->peer;
+    if (peer && apply_has_level(a, READ_PEER_ROOM_LEVEL) &&
+        !apply_outbox_has_space(a, peer, g->command))
+        return "queue-full";
     groupchat.nick = g->sender->nick;
     groupchat.only_user = apply_text(a, apply_bare(span_text(others.rows[0]->address)));
     apply_message_put_in_room(a, g->command, g->room.name, &groupchat, false);

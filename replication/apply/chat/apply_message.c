@@ -207,6 +207,7 @@ static void message_row_put(struct apply *a, const Store__MessagePut *c, bool is
     row.origin_id = c->origin_id;
     row.id = c->id;
     row.stamp_us = a->stamp_us;
+    row.sent_us = a->sent_us;
     if (a->session && span_is(message_sender(&row), a->session->user)) {
         row.session_id = c->origin->session_id;
         row.n = c->origin->n;

@@ -10,6 +10,7 @@
 #include "replication/apply/peer/apply_room_mirror.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_roster.h"
+#include "replication/read/read_peer_room.h"
 
 static bool inbound_is_home_to(struct apply *a, const char *address)
 {
@@ -70,6 +71,46 @@ static void inbound_subscription(struct apply *a, const Peering__Subscription *s
         apply_roster_subscribe(a, &subscribe);
 }
 
+static void inbound_room_request(struct apply *a, const Peering__RoomRequest *request,
+                                 const Store__PeerLimits *limits)
+{
+    /* An occupant may leave after its user was removed or has moved. */
+    const Store__RoomOccupantRow *leaving =
+        request->kind == PEERING__ROOM_REQUEST__KIND__LEAVE && !request->stanza &&
+                request->session_id.len == KEYSPACE_SESSION_SIZE &&
+                apply_has_level(a, READ_PEER_ROOM_LEVEL)
+            ? apply_room_row_occupant(a, span_text(request->room), request->session_id)
+            : NULL;
+
+    if (request->kind == PEERING__ROOM_REQUEST__KIND__RESET) {
+        apply_room_host_reset(a, span_text(request->room));
+    } else if ((leaving && leaving->peer == a->peer) || inbound_is_home_to(a, request->from)) {
+        apply_room_host_request(a, request, limits);
+    } else if (request->stanza && a->peer != ROUTING_FEDERATION &&
+               apply_has_level(a, READ_PEER_ROOM_LEVEL)) {
+        const Store__MessagePut put = apply_outbox_put(request->stanza);
+        apply_outbox_bounce(a, a->peer, &put, "forbidden");
+    }
+}
+
+uint64_t apply_inbound_sent_us(const Peering__Item *item, uint64_t now_us)
+{
+    const Peering__Stanza *stanza = NULL;
+
+    if (item->body_case == PEERING__ITEM__BODY_STANZA)
+        stanza = item->stanza;
+    else if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST)
+        stanza = item->room_request->stanza;
+    else if (item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE)
+        stanza = item->room_update->stanza;
+    if (!stanza && item->body_case != PEERING__ITEM__BODY_SUBSCRIPTION)
+        return 0;
+    const uint64_t sent_us = stanza && stanza->stamp_us ? stanza->stamp_us : item->position;
+    const uint64_t waited_s = sent_us < now_us ? (now_us - sent_us) / 1000000 : 0;
+    return waited_s >= APPLY_INBOUND_LATE_S && waited_s <= APPLY_INBOUND_WAIT_MAX_S ? sent_us
+                                                                                    : 0;
+}
+
 /* Readdresses the item if its recipient was renamed while it waited. Refuses it, and returns
  * false, if the recipient was removed. */
 static bool inbound_follow_addressee(struct apply *a, const Peering__Item *item,
@@ -106,8 +147,7 @@ void apply_inbound_item(struct apply *a, const Peering__Item *item,
         apply_peer_users_receive(a, item->directory);
         break;
     case PEERING__ITEM__BODY_ROOM_REQUEST:
-        if (inbound_is_home_to(a, item->room_request->from))
-            apply_room_host_request(a, item->room_request, limits);
+        inbound_room_request(a, item->room_request, limits);
         break;
     case PEERING__ITEM__BODY_ROOM_UPDATE:
         apply_room_mirror_update(a, item->room_update);
@@ -142,6 +182,8 @@ void apply_inbound_receive(struct apply *a, const Store__PeerChange *c)
     queue->received = c->position;
     apply_outbox_queue_put(a, c->peer_id, queue);
     a->peer = c->peer_id;
+    if (c->item && apply_has_level(a, READ_PEER_ROOM_LEVEL))
+        a->sent_us = apply_inbound_sent_us(c->item, a->stamp_us);
     if (c->item && c->limits)
         apply_inbound_item(a, c->item, c->limits);
     /* Other outcomes describe the stream, so an item's own is always a refusal. */

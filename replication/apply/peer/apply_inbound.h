@@ -12,6 +12,12 @@ struct apply;
 
 #define APPLY_INBOUND_NOT_HOME "not-home"
 
+enum { APPLY_INBOUND_LATE_S = 2, APPLY_INBOUND_WAIT_MAX_S = 31 * 86400 };
+
+/* When a durable message or subscription was sent, if it has waited between those bounds; else
+ * 0. The time is the peer's, so it is only shown: it decides neither order nor retention. */
+uint64_t apply_inbound_sent_us(const Peering__Item *item, uint64_t now_us);
+
 void apply_inbound_receive(struct apply *a, const Store__PeerChange *c);
 
 /* One item of the peer a->peer, without a position. */

@@ -3,9 +3,10 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/read/read_identity.h"
-#include "replication/read/read_peer.h"
+#include "replication/read/read_peer_room.h"
 
 enum { OUTBOX_STEP = 4096, OUTBOX_EXPIRY_STEP = 64, OUTBOX_ENVELOPE_MAX = 16 << 10 };
 
@@ -196,6 +197,21 @@ void apply_outbox_add_unlimited(struct apply *a, uint64_t peer, const void *body
     (void)outbox_append(a, peer, outbox_row_of(a, peer, &item, 0), false);
 }
 
+bool apply_outbox_is_open(struct apply *a, uint64_t peer)
+{
+    const Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
+    return queue && outbox_is_below(queue, 2);
+}
+
+uint64_t apply_outbox_sent_us(struct apply *a, const Store__MessagePut *c)
+{
+    if (!apply_has_level(a, READ_PEER_ROOM_LEVEL))
+        return 0;
+    if (c->spooled && c->spooled->accepted_us < a->stamp_us)
+        return c->spooled->accepted_us;
+    return a->sent_us ? a->sent_us : a->stamp_us;
+}
+
 bool apply_outbox_has_space(struct apply *a, uint64_t peer, const Store__MessagePut *c)
 {
     const Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
@@ -206,7 +222,8 @@ bool apply_outbox_has_space(struct apply *a, uint64_t peer, const Store__Message
 void apply_outbox_message(struct apply *a, uint64_t peer, const Store__MessagePut *c,
                           bool is_archived)
 {
-    const Peering__Stanza stanza = apply_outbox_stanza(c);
+    Peering__Stanza stanza = apply_outbox_stanza(c);
+    stanza.stamp_us = apply_outbox_sent_us(a, c);
     Peering__Item item = outbox_item_of(&stanza.base);
     (void)outbox_append(a, peer, outbox_row_of(a, peer, &item, is_archived ? 0 : a->index),
                         true);
@@ -305,6 +322,20 @@ void apply_outbox_requeue(struct apply *a, uint64_t peer, uint64_t after, uint64
     }
 }
 
+/* Returns whether the update was a private message, and has bounced. */
+static bool outbox_return_private(struct apply *a, uint64_t peer, Store__PeerQueueRow *queue,
+                                  const Peering__Item *item, const char *reason)
+{
+    if (item->body_case != PEERING__ITEM__BODY_ROOM_UPDATE)
+        return false;
+    apply_outbox_queue_put(a, peer, queue); /* the bounce may be for the same peer */
+    const bool is_returned = apply_room_host_return(a, item->room_update, reason);
+    const Store__PeerQueueRow *now = apply_outbox_queue(a, peer);
+    if (now)
+        *queue = *now;
+    return is_returned;
+}
+
 /* Removes the messages up to a position, or all items. Stops after the first bounce. Returns
  * whether more may be left. */
 static bool outbox_expire(struct apply *a, uint64_t peer, Store__PeerQueueRow *queue,
@@ -312,6 +343,7 @@ static bool outbox_expire(struct apply *a, uint64_t peer, Store__PeerQueueRow *q
 {
     const uint64_t after = MAX(queue->expired, queue->trimmed);
     const struct apply_list rows = outbox_list(a, peer, after, last, OUTBOX_EXPIRY_STEP);
+    const char *reason = is_all ? "remote-server-not-found" : "remote-server-timeout";
 
     for (size_t i = 0; i < rows.count; i++) {
         const Store__PeerOutboxRow *row =
@@ -326,8 +358,9 @@ static bool outbox_expire(struct apply *a, uint64_t peer, Store__PeerQueueRow *q
         if (sent) {
             Store__MessagePut put = apply_outbox_put(sent);
             if (apply_address_follow(a, row->from_account, &put.from))
-                apply_message_return(
-                    a, &put, is_all ? "remote-server-not-found" : "remote-server-timeout");
+                apply_message_return(a, &put, reason);
+        }
+        if (sent || outbox_return_private(a, peer, queue, row->item, reason)) {
             a->result->number = 1;
             return true;
         }

@@ -28,6 +28,12 @@ void apply_outbox_queue_put(struct apply *a, uint64_t peer, const Store__PeerQue
 bool apply_outbox_add(struct apply *a, uint64_t peer, const void *body);
 void apply_outbox_add_unlimited(struct apply *a, uint64_t peer, const void *body);
 
+/* Whether the queue would accept an item that is not a message. */
+bool apply_outbox_is_open(struct apply *a, uint64_t peer);
+
+/* Stanza.stamp_us for the entry's message. */
+uint64_t apply_outbox_sent_us(struct apply *a, const Store__MessagePut *c);
+
 /* Whether the queue would accept a message; and queues the entry's message. */
 bool apply_outbox_has_space(struct apply *a, uint64_t peer, const Store__MessagePut *c);
 void apply_outbox_message(struct apply *a, uint64_t peer, const Store__MessagePut *c,

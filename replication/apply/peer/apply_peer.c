@@ -302,6 +302,9 @@ static void peer_step_known(struct apply *a, const Store__PeerChange *c)
         apply_homes_scan(a, row);
         apply_outbox_peer_put(a, row);
         break;
+    case STORE__PEER_CHANGE__STEP__ROOM_ENTRIES:
+        apply_room_mirror_entries(a, row->id, c->room_entries);
+        break;
     case STORE__PEER_CHANGE__STEP__MOVE:
         apply_move_offer(a, row->id, c->name);
         break;

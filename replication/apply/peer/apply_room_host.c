@@ -10,6 +10,8 @@
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/peer/apply_room_compare.h"
+#include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
 
 enum { ROOM_HOST_HISTORY = 50 }; /* messages that a new mirror begins with */
@@ -89,6 +91,37 @@ static bool room_host_is_ours(struct apply *a, struct span room)
            apply_peer_of(a, room) == 0;
 }
 
+/* The answer to an entry is queued whatever the limit, so there must be space before. */
+static bool room_host_is_queue_full(struct apply *a)
+{
+    return a->peer != ROUTING_FEDERATION && apply_has_level(a, READ_PEER_ROOM_LEVEL) &&
+           !apply_outbox_is_open(a, a->peer);
+}
+
+void apply_room_host_evict(struct apply *a, struct apply_room_row *room, uint64_t peer)
+{
+    const struct apply_room_row_list occupants = apply_room_row_occupants(a, room->name);
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+
+    event.cause = STORE__ROOM_EVENT__CAUSE__ENDED;
+    event.is_fault = apply_has_level(a, READ_PEER_ROOM_LEVEL);
+    for (size_t i = 0; i < occupants.count; i++) {
+        Store__RoomOccupantRow *row = occupants.rows[i];
+        if (row->peer == peer)
+            apply_occupant_change(a, room, row, row->affiliation, STORE__ROOM_ROLE__ROLE_NONE,
+                                  &event);
+    }
+    apply_occupant_settle(a, room);
+}
+
+void apply_room_host_reset(struct apply *a, struct span name)
+{
+    struct apply_room_row room;
+
+    if (apply_room_row_find(a, name, &room) && room.row->n_mirrors > 0)
+        apply_room_host_evict(a, &room, a->peer);
+}
+
 void apply_room_host_request(struct apply *a, const Peering__RoomRequest *request,
                              const Store__PeerLimits *limits)
 {
@@ -114,10 +147,12 @@ void apply_room_host_request(struct apply *a, const Peering__RoomRequest *reques
         room_host_send(a, request, limits, refusal);
     else if (refusal)
         apply_refuse(a, refusal);
-    else if (request->kind == PEERING__ROOM_REQUEST__KIND__ENTER)
-        room_host_enter(a, request, limits);
-    else
+    else if (request->kind != PEERING__ROOM_REQUEST__KIND__ENTER)
         apply_occupant_leave(a, &leave);
+    else if ((request->is_joining || !known) && room_host_is_queue_full(a))
+        apply_refuse(a, "queue-full");
+    else
+        room_host_enter(a, request, limits);
 }
 
 /* ---- Updates ---------------------------------------------------------------------------- */
@@ -154,6 +189,37 @@ static Peering__RoomUpdate room_host_update(struct apply *a, struct span room,
     return update;
 }
 
+/* Queues an update that the queue's limit must not drop: the answer to an entry, or the news
+ * that the peer's occupant is out. */
+static void room_host_queue_always(struct apply *a, uint64_t peer,
+                                   const Peering__RoomUpdate *update)
+{
+    if (apply_has_level(a, READ_PEER_ROOM_LEVEL))
+        apply_outbox_add_unlimited(a, peer, update);
+    else
+        (void)apply_outbox_add(a, peer, update);
+}
+
+static bool room_host_is_about_peer(const Peering__RoomUpdate *update, uint64_t peer)
+{
+    const Store__RoomEvent *event = update->event;
+
+    return update->kind == PEERING__ROOM_UPDATE__KIND__DESTROYED ||
+           (event && event->occupant && event->occupant->peer == peer &&
+            (event->cause == STORE__ROOM_EVENT__CAUSE__ENTERED ||
+             event->cause >= STORE__ROOM_EVENT__CAUSE__LEFT));
+}
+
+/* Numbers a message or an event, and queues it if there is space. */
+static void room_host_queue(struct apply *a, uint64_t peer, Peering__RoomUpdate update)
+{
+    update.sequence = apply_room_compare_next(a, peer, span_text(update.room));
+    if (room_host_is_about_peer(&update, peer))
+        room_host_queue_always(a, peer, &update);
+    else
+        (void)apply_outbox_add(a, peer, &update);
+}
+
 static void room_host_send_history(struct apply *a, const struct apply_room_row *room,
                                    uint64_t peer)
 {
@@ -175,7 +241,8 @@ static void room_host_send_history(struct apply *a, const struct apply_room_row 
         Peering__Stanza stanza = apply_outbox_stanza_of_row(message);
         stanza.occupant->host_index = index;
         update.stanza = &stanza;
-        (void)apply_outbox_add(a, peer, &update);
+        update.sent_us = message->sent_us;
+        room_host_queue_always(a, peer, &update);
     }
 }
 
@@ -194,13 +261,13 @@ static void room_host_open_mirror(struct apply *a, const struct apply_room_row *
     update.config = room->row->config;
     update.subject = room->row->subject;
     update.secret = room->row->secret;
-    (void)apply_outbox_add(a, peer, &update);
+    room_host_queue_always(a, peer, &update);
     update = room_host_update(a, room->name, PEERING__ROOM_UPDATE__KIND__PRESENT);
     update.event = &event;
     for (size_t i = 0; i < occupants.count; i++) {
         event.occupant = occupants.rows[i];
         if (event.occupant->peer != peer)
-            (void)apply_outbox_add(a, peer, &update);
+            room_host_queue_always(a, peer, &update);
     }
     room_host_send_history(a, room, peer);
 }
@@ -209,15 +276,17 @@ void apply_room_host_event(struct apply *a, const struct apply_room_row *room,
                            Store__FeedRow__Kind kind, const Store__RoomEvent *event)
 {
     Store__RoomRow *row = room->row;
+    Store__RoomEvent shared = *event;
     size_t left = 0;
 
+    shared.is_fault = false;
     for (size_t i = 0; i < row->n_mirrors; i++) {
         Store__RoomMirror *mirror = row->mirrors[i];
         Peering__RoomUpdate update = room_host_update(
             a, room->name,
             (Peering__RoomUpdate__Kind)(PEERING__ROOM_UPDATE__KIND__OCCUPANT +
                                         (kind - STORE__FEED_ROW__KIND__ROOM_OCCUPANT)));
-        update.event = UNCONST(event);
+        update.event = &shared;
         if (mirror->peer == ROUTING_FEDERATION) {
             if (!mirror->is_destroyed)
                 apply_federated_room_event(a, room, &update);
@@ -231,13 +300,14 @@ void apply_room_host_event(struct apply *a, const struct apply_room_row *room,
         mirror->is_open = true;
         if (kind == STORE__FEED_ROW__KIND__ROOM_CONFIGURED)
             update.config = row->config;
-        (void)apply_outbox_add(a, mirror->peer, &update);
+        room_host_queue(a, mirror->peer, update);
         if (mirror->occupant_count > 0) {
             row->mirrors[left++] = mirror;
             continue;
         }
         update = room_host_update(a, room->name, PEERING__ROOM_UPDATE__KIND__CLOSE);
-        (void)apply_outbox_add(a, mirror->peer, &update);
+        room_host_queue_always(a, mirror->peer, &update);
+        apply_room_compare_forget(a, mirror->peer, room->name);
     }
     row->n_mirrors = left;
 }
@@ -257,10 +327,28 @@ void apply_room_host_message(struct apply *a, struct span name, const Store__Mes
         about->only_user[0] ? apply_peer_of(a, span_text(about->only_user)) : 0;
     occupant.host_index = a->index;
     stanza.occupant = &occupant;
+    stanza.stamp_us = apply_outbox_sent_us(a, c);
     update.stanza = &stanza;
     for (size_t i = 0; i < room.row->n_mirrors; i++)
         if (room.row->mirrors[i]->peer == ROUTING_FEDERATION)
             apply_federated_room_message(a, &update);
         else if (!about->only_user[0] || only == room.row->mirrors[i]->peer)
-            (void)apply_outbox_add(a, room.row->mirrors[i]->peer, &update);
+            room_host_queue(a, room.row->mirrors[i]->peer, update);
+}
+
+bool apply_room_host_return(struct apply *a, const Peering__RoomUpdate *update,
+                            const char *reason)
+{
+    const Peering__Stanza *stanza = update->stanza;
+
+    if (!stanza || !stanza->occupant || !stanza->occupant->only_user[0] ||
+        !apply_has_level(a, READ_PEER_ROOM_LEVEL))
+        return false;
+    const Store__MessagePut put = apply_outbox_put(stanza);
+    const uint64_t peer = apply_peer_of(a, span_text(put.from));
+    if (peer)
+        apply_outbox_bounce(a, peer, &put, reason);
+    else
+        apply_message_return(a, &put, reason);
+    return true;
 }

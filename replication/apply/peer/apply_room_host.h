@@ -14,6 +14,11 @@
 void apply_room_host_request(struct apply *a, const Peering__RoomRequest *request,
                              const Store__PeerLimits *limits);
 
+/* The peer a->peer has no mirror of the room, so its occupants are out. */
+void apply_room_host_reset(struct apply *a, struct span name);
+/* Removes the occupants who entered through a peer, and stores the room. */
+void apply_room_host_evict(struct apply *a, struct apply_room_row *room, uint64_t peer);
+
 /* Makes a remote full JID the command's requester in a room. */
 void apply_room_host_act_for(struct apply *a, struct span room, const char *address);
 
@@ -26,3 +31,8 @@ void apply_room_host_event(struct apply *a, const struct apply_room_row *room,
                            Store__FeedRow__Kind kind, const Store__RoomEvent *event);
 void apply_room_host_message(struct apply *a, struct span name, const Store__MessagePut *c,
                              const Store__RoomMessage *about);
+
+/* An update has left a queue undelivered. If it is a private message, which no archive has,
+ * bounces it and returns true. */
+bool apply_room_host_return(struct apply *a, const Peering__RoomUpdate *update,
+                            const char *reason);

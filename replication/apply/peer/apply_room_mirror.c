@@ -10,6 +10,65 @@
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/peer/apply_room_compare.h"
+#include "replication/apply/peer/apply_room_entry.h"
+#include "replication/apply/peer/apply_room_host.h"
+#include "replication/read/read_peer_room.h"
+
+/* ---- Closing ---------------------------------------------------------------------------- */
+
+/* Removes a local occupant without the host's word. */
+static void mirror_dismiss(struct apply *a, struct apply_room_row *room,
+                           Store__RoomOccupantRow *row, Store__RoomEvent__Cause cause)
+{
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+
+    event.cause = cause;
+    event.is_fault =
+        cause == STORE__ROOM_EVENT__CAUSE__ENDED && apply_has_level(a, READ_PEER_ROOM_LEVEL);
+    apply_occupant_change(a, room, row, row->affiliation, STORE__ROOM_ROLE__ROLE_NONE, &event);
+}
+
+static void mirror_close(struct apply *a, struct apply_room_row *room)
+{
+    const struct apply_room_row_list occupants = apply_room_row_occupants(a, room->name);
+
+    for (size_t i = 0; i < occupants.count; i++)
+        if (apply_is_local(a, span_text(occupants.rows[i]->address)))
+            mirror_dismiss(a, room, occupants.rows[i], STORE__ROOM_EVENT__CAUSE__ENDED);
+        else
+            apply_room_row_remove_occupant(a, room, occupants.rows[i]);
+    apply_room_compare_forget(a, room->row->host_peer, room->name);
+    apply_room_row_delete(a, room);
+}
+
+/* Closes the mirror, if there is one, and has the host remove this cluster's occupants. Without
+ * a mirror, an unanswered entry is already the first of the next one. */
+static void mirror_reset(struct apply *a, uint64_t host, struct span name)
+{
+    Peering__RoomRequest request = PEERING__ROOM_REQUEST__INIT;
+    struct apply_room_row room;
+
+    if (apply_room_row_find(a, name, &room))
+        mirror_close(a, &room);
+    else if (read_peer_room_unanswered(a->view, host, name, SPAN_NONE, a->arena))
+        return;
+    request.kind = PEERING__ROOM_REQUEST__KIND__RESET;
+    request.room = apply_text(a, name);
+    apply_outbox_add_unlimited(a, host, &request);
+}
+
+/* Whether a local session is in the mirror, and it has missed no update. */
+static bool mirror_is_in_use(struct apply *a, uint64_t host, struct span name)
+{
+    if (read_peer_room_sequence(a->view, host, name) & READ_PEER_ROOM_GAP)
+        return false;
+    const struct apply_room_row_list occupants = apply_room_row_occupants(a, name);
+    for (size_t i = 0; i < occupants.count; i++)
+        if (apply_room_compare_is_live(a, occupants.rows[i]))
+            return true;
+    return false;
+}
 
 /* ---- Requests --------------------------------------------------------------------------- */
 
@@ -46,15 +105,74 @@ bool apply_room_mirror_enter(struct apply *a, const Store__RoomEnter *c)
         mirror_request(a, PEERING__ROOM_REQUEST__KIND__ENTER, span_text(c->room), a->session);
     const Store__PeerRow *peer = apply_outbox_peer(a, host);
     const bool is_occupant = apply_room_row_occupant(a, span_text(c->room), request.session_id);
+    const bool is_entry = c->is_joining || !is_occupant;
     request.nick = c->nick;
     request.body = c->body;
     request.password = c->password;
     request.is_joining = c->is_joining;
     request.history = c->history;
     apply_homes_introduce(a, host, span_text(a->session->user));
-    if (!peer || (!peer->is_up && !is_occupant) || !apply_outbox_add(a, host, &request))
+    if (!peer || (!peer->is_up && !is_occupant)) {
         apply_refuse(a, "host-unreachable");
+        return true;
+    }
+    /* After a restore the host may count the mirror as open, and would not send the room. */
+    if (is_entry && apply_room_compare_is_used(a, host) && apply_outbox_is_open(a, host) &&
+        !mirror_is_in_use(a, host, span_text(c->room)))
+        mirror_reset(a, host, span_text(c->room));
+    if (!apply_outbox_add(a, host, &request))
+        apply_refuse(a, "host-unreachable");
+    else if (is_entry)
+        apply_room_entry_asked(a, host, &request);
     return true;
+}
+
+/* A request to leave for a session that may have ended. */
+static Peering__RoomRequest mirror_leave_of(struct apply *a, struct span room,
+                                            const Store__RoomOccupantRow *occupant)
+{
+    Peering__RoomRequest request = PEERING__ROOM_REQUEST__INIT;
+
+    request.kind = PEERING__ROOM_REQUEST__KIND__LEAVE;
+    request.room = apply_text(a, room);
+    request.from = occupant->address;
+    request.session_id = occupant->session_id;
+    return request;
+}
+
+/* Queues a request to leave whatever the queue's limit, and removes the occupant at once. */
+static void mirror_leave_now(struct apply *a, uint64_t host,
+                             const Peering__RoomRequest *request, Store__RoomEvent__Cause cause)
+{
+    struct apply_room_row room;
+    Store__RoomOccupantRow *row =
+        apply_room_row_occupant(a, span_text(request->room), request->session_id);
+
+    apply_outbox_add_unlimited(a, host, request);
+    if (!row || !apply_room_row_find(a, span_text(request->room), &room) ||
+        room.row->host_peer != host)
+        return;
+    mirror_dismiss(a, &room, row, cause);
+    apply_room_row_put(a, &room);
+}
+
+/* The host may still get the entry. */
+static void mirror_withdraw(struct apply *a, uint64_t host, const Store__PeerRoomEntryRow *row)
+{
+    const Peering__RoomRequest request =
+        mirror_leave_of(a, span_text(row->room), row->occupant);
+    mirror_leave_now(a, host, &request, STORE__ROOM_EVENT__CAUSE__ENDED);
+}
+
+void apply_room_mirror_entries(struct apply *a, uint64_t host, const Store__PeerRoomEntries *c)
+{
+    if (!c)
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+    else if (c->room[0])
+        apply_room_entry_refused(a, host, span_text(c->room), c->session_id);
+    else
+        apply_room_entry_expire(a, host, a->stamp_us - c->timeout_ms * UINT64_C(1000),
+                                mirror_withdraw);
 }
 
 bool apply_room_mirror_leave(struct apply *a, struct span room,
@@ -67,7 +185,9 @@ bool apply_room_mirror_leave(struct apply *a, struct span room,
     Peering__RoomRequest request =
         mirror_request(a, PEERING__ROOM_REQUEST__KIND__LEAVE, room, session);
     request.body = body;
-    (void)apply_outbox_add(a, host, &request);
+    if (!apply_outbox_add(a, host, &request) && apply_has_level(a, READ_PEER_ROOM_LEVEL) &&
+        apply_room_row_occupant(a, room, session->session_id))
+        mirror_leave_now(a, host, &request, STORE__ROOM_EVENT__CAUSE__LEFT);
     return true;
 }
 
@@ -84,6 +204,7 @@ bool apply_room_mirror_send(struct apply *a, const Store__MessagePut *c)
     about.is_subject = c->is_subject;
     about.only_role = c->only_role;
     stanza.occupant = &about;
+    stanza.stamp_us = apply_outbox_sent_us(a, c);
     request.stanza = &stanza;
     if (!apply_outbox_add(a, host, &request)) {
         apply_message_bounce(a, c, "queue-full");
@@ -95,31 +216,6 @@ bool apply_room_mirror_send(struct apply *a, const Store__MessagePut *c)
 }
 
 /* ---- Updates ---------------------------------------------------------------------------- */
-
-/* Removes the occupants from a peer, or all. */
-static void mirror_evict(struct apply *a, struct apply_room_row *room, uint64_t only_peer)
-{
-    const struct apply_room_row_list occupants = apply_room_row_occupants(a, room->name);
-    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
-
-    event.cause = STORE__ROOM_EVENT__CAUSE__ENDED;
-    for (size_t i = 0; i < occupants.count; i++) {
-        Store__RoomOccupantRow *row = occupants.rows[i];
-        if (only_peer && row->peer != only_peer)
-            continue;
-        if (only_peer || apply_is_local(a, span_text(row->address)))
-            apply_occupant_change(a, room, row, row->affiliation, STORE__ROOM_ROLE__ROLE_NONE,
-                                  &event);
-        else
-            apply_room_row_remove_occupant(a, room, row);
-    }
-}
-
-static void mirror_close(struct apply *a, struct apply_room_row *room)
-{
-    mirror_evict(a, room, 0);
-    apply_room_row_delete(a, room);
-}
 
 static void mirror_open(struct apply *a, const Peering__RoomUpdate *update)
 {
@@ -149,11 +245,14 @@ static void mirror_message(struct apply *a, struct apply_room_row *room,
     const uint64_t now_us = a->stamp_us;
     const bool is_history = update->kind == PEERING__ROOM_UPDATE__KIND__HISTORY;
 
-    if (!about || !span_equal(apply_bare(span_text(put.to)), room->name))
+    if (!span_equal(apply_bare(span_text(put.to)), room->name))
         return;
     if (is_history) {
         put.past_of = update->room;
         a->stamp_us = update->stanza->stamp_us;
+        a->sent_us = update->sent_us < now_us ? update->sent_us : 0;
+        if (a->stamp_us > now_us && apply_has_level(a, READ_PEER_ROOM_LEVEL))
+            a->stamp_us = now_us; /* retention stops at the first newer message */
     }
     apply_message_put_in_room(a, &put, room->name, about,
                               is_history ||
@@ -164,7 +263,7 @@ static void mirror_message(struct apply *a, struct apply_room_row *room,
         return;
     subject.body = put.body;
     subject.nick = about->nick;
-    subject.stamp_us = now_us;
+    subject.stamp_us = a->sent_us ? a->sent_us : now_us;
     subject.lang = put.lang;
     subject.message = a->index;
     room->row->subject = &subject;
@@ -177,19 +276,35 @@ static bool mirror_checks_session(struct apply *a, struct span room,
                                   const Store__RoomOccupantRow *occupant)
 {
     const struct span id = span_of(occupant->session_id.data, occupant->session_id.len);
-    const struct span address = span_text(occupant->address), user = apply_bare(address);
+    const struct span user = apply_bare(span_text(occupant->address));
     const Store__SessionRow *session = apply_session_find(a, id);
-    Store__SessionRow gone = STORE__SESSION_ROW__INIT;
 
     if (id.size != KEYSPACE_SESSION_SIZE || (session && !span_is(user, session->user)))
         return false;
     if (occupant->role == STORE__ROOM_ROLE__ROLE_NONE || (session && !session->ended_us) ||
         !apply_is_local(a, user))
         return true;
-    gone.session_id = occupant->session_id;
-    gone.user = apply_text(a, user);
-    gone.resource = apply_text(a, span_from(address, user.size + 1));
-    (void)apply_room_mirror_leave(a, room, &gone, (ProtobufCBinaryData){0});
+    const Peering__RoomRequest request = mirror_leave_of(a, room, occupant);
+    (void)apply_outbox_add(a, a->peer, &request);
+    return true;
+}
+
+/* Whether an update concerns a local session that is neither in the room nor waiting to enter.
+ * Its entry has failed here, so the host is asked to remove it. */
+static bool mirror_is_unwanted(struct apply *a, struct span room, const Store__RoomEvent *event,
+                               bool is_occupant)
+{
+    const Store__RoomOccupantRow *occupant = event->occupant;
+
+    if (!apply_has_level(a, READ_PEER_ROOM_LEVEL) ||
+        !apply_is_local(a, span_text(occupant->address)))
+        return false;
+    const bool is_entry = event->cause == STORE__ROOM_EVENT__CAUSE__ENTERED;
+    if ((is_entry && apply_room_entry_admitted(a, room, occupant->session_id)) || is_occupant)
+        return false;
+    const Peering__RoomRequest request = mirror_leave_of(a, room, occupant);
+    if (is_entry)
+        (void)apply_outbox_add(a, a->peer, &request);
     return true;
 }
 
@@ -204,6 +319,8 @@ static void mirror_occupant(struct apply *a, struct apply_room_row *room,
     Store__RoomOccupantRow *former = apply_room_row_occupant(a, room->name, row.session_id);
     const bool is_silent = update->kind == PEERING__ROOM_UPDATE__KIND__PRESENT;
     const bool is_out = !is_silent && event.cause >= STORE__ROOM_EVENT__CAUSE__LEFT;
+    if (!is_silent && mirror_is_unwanted(a, room->name, &event, former))
+        return;
     row.changed = a->index;
     row.entered =
         former && event.cause != STORE__ROOM_EVENT__CAUSE__ENTERED ? former->entered : a->index;
@@ -239,6 +356,34 @@ static void mirror_event(struct apply *a, struct apply_room_row *room,
             update->event);
 }
 
+/* After a gap, archived messages are left out. A client resumes its archive query after the
+ * last one that it has, and so would never get those before it. */
+static void mirror_change(struct apply *a, struct apply_room_row *room,
+                          const Peering__RoomUpdate *update)
+{
+    const bool is_complete = apply_room_compare_count(a, room, update->sequence);
+    const Store__RoomMessage *about = update->stanza ? update->stanza->occupant : NULL;
+
+    if (about && (is_complete || about->only_user[0] || !update->stanza->is_archived ||
+                  room->row->config->is_passing))
+        mirror_message(a, room, update);
+    else if (!update->stanza && update->event)
+        mirror_event(a, room, update);
+}
+
+static void mirror_verify(struct apply *a, struct span name, uint64_t digest)
+{
+    struct apply_room_row room;
+
+    if (!apply_room_row_find(a, name, &room) || !apply_room_compare_matches(a, &room, digest)) {
+        mirror_reset(a, a->peer, name);
+        return;
+    }
+    const struct apply_room_row_list occupants = apply_room_row_occupants(a, name);
+    for (size_t i = 0; i < occupants.count; i++)
+        (void)mirror_checks_session(a, name, occupants.rows[i]);
+}
+
 void apply_room_mirror_update(struct apply *a, const Peering__RoomUpdate *update)
 {
     const struct span name = span_text(update->room);
@@ -248,18 +393,19 @@ void apply_room_mirror_update(struct apply *a, const Peering__RoomUpdate *update
         apply_refuse(a, APPLY_INBOUND_NOT_HOME);
     else if (update->kind == PEERING__ROOM_UPDATE__KIND__OPEN)
         mirror_open(a, update);
+    else if (update->kind == PEERING__ROOM_UPDATE__KIND__VERIFY)
+        mirror_verify(a, name, update->digest);
     else if (!apply_room_row_find(a, name, &room))
         apply_refuse(a, "no-such-room");
     else if (update->kind == PEERING__ROOM_UPDATE__KIND__CLOSE)
         mirror_close(a, &room);
-    else if (update->stanza)
-        mirror_message(a, &room, update);
-    else if (update->event)
-        mirror_event(a, &room, update);
+    else
+        mirror_change(a, &room, update);
 }
 
 void apply_room_mirror_forget_peer(struct apply *a, uint64_t peer)
 {
+    apply_room_entry_expire(a, peer, UINT64_MAX, mirror_withdraw);
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM, SPAN_NONE);
     const size_t offset = a->key.size;
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_ROOMS, SIZE_MAX);
@@ -268,11 +414,9 @@ void apply_room_mirror_forget_peer(struct apply *a, uint64_t peer)
         struct apply_room_row room = {
             span_text(rows.rows[i].key.ptr + offset),
             apply_unpack(a, &store__room_row__descriptor, rows.rows[i].value)};
-        if (room.row && room.row->host_peer == peer) {
+        if (room.row && room.row->host_peer == peer)
             mirror_close(a, &room);
-        } else if (room.row && room.row->n_mirrors > 0) {
-            mirror_evict(a, &room, peer);
-            apply_occupant_settle(a, &room);
-        }
+        else if (room.row && room.row->n_mirrors > 0)
+            apply_room_host_evict(a, &room, peer);
     }
 }

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/peer/apply_room_entry.h"
+
+#include "replication/read/read_peer_room.h"
+
+/* Also sets a->key to the row's key. */
+static Store__PeerRoomEntryRow *room_entry_find(struct apply *a, uint64_t peer,
+                                                struct span room,
+                                                ProtobufCBinaryData session_id)
+{
+    read_peer_key(&a->key, READ_PEER_ROOM_ENTRY, peer, room);
+    strbuf_add(&a->key, span_of(session_id.data, session_id.len));
+    return apply_get(a, KEYSPACE_MENTIONS, &store__peer_room_entry_row__descriptor);
+}
+
+void apply_room_entry_asked(struct apply *a, uint64_t peer, const Peering__RoomRequest *request)
+{
+    Store__PeerRoomEntryRow row = STORE__PEER_ROOM_ENTRY_ROW__INIT;
+    Store__RoomOccupantRow occupant = STORE__ROOM_OCCUPANT_ROW__INIT;
+
+    if (!apply_has_level(a, READ_PEER_ROOM_LEVEL))
+        return;
+    const Store__PeerRoomEntryRow *former =
+        room_entry_find(a, peer, span_text(request->room), request->session_id);
+    occupant.session_id = request->session_id;
+    occupant.address = request->from;
+    occupant.nick = request->nick;
+    row.room = request->room;
+    row.occupant = &occupant;
+    row.unanswered = former ? former->unanswered + 1 : 1;
+    row.stamp_us = row.unanswered > 1 ? former->stamp_us : a->stamp_us;
+    apply_put(a, KEYSPACE_MENTIONS, &row.base);
+}
+
+bool apply_room_entry_admitted(struct apply *a, struct span room,
+                               ProtobufCBinaryData session_id)
+{
+    Store__PeerRoomEntryRow *row = room_entry_find(a, a->peer, room, session_id);
+
+    if (!row)
+        return !apply_has_level(a, READ_PEER_ROOM_LEVEL);
+    row->unanswered = 0;
+    apply_put(a, KEYSPACE_MENTIONS, &row->base);
+    return true;
+}
+
+void apply_room_entry_refused(struct apply *a, uint64_t peer, struct span room,
+                              ProtobufCBinaryData session_id)
+{
+    Store__PeerRoomEntryRow *row = room_entry_find(a, peer, room, session_id);
+
+    if (!row || row->unanswered == 0)
+        return;
+    row->unanswered--;
+    apply_put(a, KEYSPACE_MENTIONS, &row->base);
+}
+
+static void room_entry_notify(struct apply *a, const Store__PeerRoomEntryRow *row)
+{
+    Store__FeedRow feed = STORE__FEED_ROW__INIT;
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+
+    event.occupant = row->occupant;
+    feed.kind = STORE__FEED_ROW__KIND__ROOM_UNANSWERED;
+    feed.user = row->room;
+    feed.session_id = row->occupant->session_id;
+    feed.room = &event;
+    apply_feed(a, &feed);
+}
+
+void apply_room_entry_expire(struct apply *a, uint64_t peer, uint64_t until_us,
+                             apply_room_entry_fn unanswered)
+{
+    read_peer_key(&a->key, READ_PEER_ROOM_ENTRY, peer, SPAN_NONE);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const Store__PeerRoomEntryRow *row =
+            apply_unpack(a, &store__peer_room_entry_row__descriptor, rows.rows[i].value);
+        /* A time in the future is from before the cluster's time was set back. */
+        if (!row || (row->stamp_us > until_us && row->stamp_us <= a->stamp_us))
+            continue;
+        apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
+        if (row->unanswered == 0)
+            continue;
+        unanswered(a, peer, row);
+        room_entry_notify(a, row);
+    }
+}

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read_peer_room.h"
+
+#include "base/util/cleanup.h"
+#include "replication/state/keyspace.h"
+#include "replication/state/statedb.h"
+#include "replication/state/statedb_scan.h"
+
+uint64_t read_peer_room_sequence(const struct statedb_view *view, uint64_t peer,
+                                 struct span room)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+
+    read_peer_key(&key, READ_PEER_ROOM_SEQUENCE, peer, room);
+    if (statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value) != 1)
+        return 0;
+    return keyspace_tail_u64(strbuf_span(&value), sizeof(uint64_t));
+}
+
+/* NULL on an error. */
+static struct statedb_scan *peer_room_scan(const struct statedb_view *view, uint64_t peer,
+                                           struct span room)
+{
+    CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
+    struct statedb_scan *scan = NULL;
+
+    read_peer_key(&lower, READ_PEER_ROOM_ENTRY, peer, room);
+    strbuf_add(&upper, strbuf_span(&lower));
+    keyspace_after_prefix(&upper);
+    (void)statedb_scan_open(view, KEYSPACE_MENTIONS, strbuf_span(&lower), strbuf_span(&upper),
+                            false, &scan);
+    return scan;
+}
+
+bool read_peer_room_has_entries(const struct statedb_view *view, uint64_t peer)
+{
+    struct statedb_scan *scan = peer_room_scan(view, peer, SPAN_NONE);
+    struct span key, value;
+    const bool has_entries = scan && statedb_scan_next(scan, &key, &value);
+
+    (void)statedb_scan_close(scan);
+    return has_entries;
+}
+
+Store__PeerRoomEntryRow *read_peer_room_unanswered(const struct statedb_view *view,
+                                                   uint64_t peer, struct span room,
+                                                   struct span address, struct arena *arena)
+{
+    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
+    struct statedb_scan *scan = peer_room_scan(view, peer, room);
+    Store__PeerRoomEntryRow *found = NULL;
+    struct span key, value;
+
+    while (!found && scan && statedb_scan_next(scan, &key, &value)) {
+        Store__PeerRoomEntryRow *row = store__peer_room_entry_row__unpack(
+            &allocator, value.size, (const uint8_t *)value.ptr);
+        if (row && row->unanswered > 0 && row->occupant &&
+            (span_is_none(address) || span_is(address, row->occupant->address)))
+            found = row;
+    }
+    (void)statedb_scan_close(scan);
+    return found;
+}
