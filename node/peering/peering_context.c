@@ -59,9 +59,8 @@ bool peering_context_renew(struct peering_context *c, const Store__PeeringRow *i
     CLEANUP(strbuf_done) struct strbuf why = {0};
     const int64_t now_s = (int64_t)(monoclock_wall_us() / 1000000);
     const uint64_t issuer = read_peer_digest(identity->certificate);
-    int64_t from_s = 0;
 
-    if (now_s < c->renewal_s && issuer == c->issuer)
+    if (now_s >= c->valid_from_s && now_s < c->renewal_s && issuer == c->issuer)
         return false;
     c->issuer = issuer;
     strbuf_wipe(&c->key);
@@ -69,8 +68,9 @@ bool peering_context_renew(struct peering_context *c, const Store__PeeringRow *i
     int rc =
         peer_info_certificate(identity, c->node, c->node_id, &c->certificate, &c->key, &why);
     if (rc == 0)
-        rc = cluster_ca_renewal(strbuf_span(&c->certificate), &from_s, &c->renewal_s);
+        rc = cluster_ca_renewal(strbuf_span(&c->certificate), &c->valid_from_s, &c->renewal_s);
     if (rc < 0) {
+        c->valid_from_s = now_s;
         c->renewal_s = now_s + 60;
         log_error("peering: cannot sign a certificate", LOG_STR("why", strbuf_span(&why).ptr),
                   LOG_RC(rc));

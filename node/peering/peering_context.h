@@ -36,10 +36,10 @@ struct peering_context {
     uint64_t node_id;
     uint64_t outage_ms, expiry_ms; /* the settings peering.* */
     uint32_t queue_max;
-    struct strbuf info; /* a packed Frame with this cluster's `cluster` and `authorities` */
+    struct strbuf info; /* a packed Frame with `cluster`, `authorities` and `mesh` */
     struct strbuf certificate, key;
     uint64_t issuer; /* read_peer_digest() of the certificate's CA */
-    int64_t renewal_s;
+    int64_t valid_from_s, renewal_s;
     struct metric *sent, *received, *refused, *expired;
     size_t holds;
     bool is_closing;
@@ -62,7 +62,7 @@ void peering_context_limits(const struct im_worker *w, const Peering__Item *item
                             Store__PeerLimits *ret_limits);
 
 /* Issues this node a certificate from the cluster's peering CA if it has none from that CA, or
- * it is due for renewal. Returns whether there is a new one. */
+ * it is due for renewal or dated in the future. Returns whether there is a new one. */
 bool peering_context_renew(struct peering_context *c, const Store__PeeringRow *identity);
 
 /* A TLS context that trusts these CAs (PEM). The caller frees it. NULL after a logged error. */

@@ -9,6 +9,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/services/peering/peer_info.h"
+#include "cluster/services/peering/peer_mesh.h"
 #include "node/im/core/im.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/peering/peering_item.h"
@@ -326,10 +327,13 @@ static void inbound_describe(struct peering_inbound *s, const Peering__Frame *fr
     change.peer_id = s->peer;
     Store__PeerChange stored = change;
     change.cluster = frame->cluster;
-    if (read_node_has_level(s->context->view, PEER_INFO_AUTHORITIES_LEVEL))
+    if (read_node_has_level(s->context->view, PEER_INFO_AUTHORITIES_LEVEL)) {
         change.authorities = frame->authorities;
+        change.mesh = peer_mesh_accept(frame->mesh, &arena);
+    }
     stored.cluster = row ? row->cluster : NULL;
     stored.authorities = row ? row->authorities : NULL;
+    stored.mesh = row ? row->mesh : NULL;
     rpc_message_pack(&change.base, &given);
     rpc_message_pack(&stored.base, &known);
     if (span_equal(strbuf_span(&known), strbuf_span(&given)))

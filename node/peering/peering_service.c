@@ -5,12 +5,15 @@
 #include "base/event/wakeup.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/pki/cluster_ca.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/peering/peer_info.h"
+#include "cluster/services/peering/peer_mesh.h"
 #include "cluster/services/peering/peer_status.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/remote/remote_peer.h"
@@ -19,10 +22,11 @@
 #include "node/peering/peering_server.h"
 #include "node/peering/peering_uploads.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
-enum { SERVICE_TICK_MS = 200, SERVICE_SLOW_TICKS = 5 };
+enum { SERVICE_TICK_MS = 200, SERVICE_SLOW_TICKS = 5, SERVICE_AUTHORITY_TICKS = 25 };
 
 struct peering_service {
     struct peering_context context;
@@ -38,7 +42,7 @@ struct peering_service {
     struct hashmap gauges; /* names of the peers that have gauges */
     unsigned ticks;
     int listen_rc;
-    bool is_listener, is_announcing;
+    bool is_listener, is_proposing;
 };
 
 /* ---- Links ------------------------------------------------------------------------------ */
@@ -99,11 +103,24 @@ static void service_run_links(struct peering_service *s, const struct read_peer_
 
 /* ---- The listener ----------------------------------------------------------------------- */
 
-static void service_announced(int rc, const Store__Result *result, void *arg)
+static void service_proposed(int rc, const Store__Result *result, void *arg)
 {
     struct peering_service *s = arg;
     (void)rc, (void)result;
-    s->is_announcing = false;
+    s->is_proposing = false;
+}
+
+/* One change at a time; a later tick finds the others again. Returns whether it was proposed.
+ */
+static bool service_propose(struct peering_service *s, Store__PeerChange *change,
+                            Store__PeerChange__Step step)
+{
+    if (s->is_proposing)
+        return false;
+    s->is_proposing = true;
+    change->step = step;
+    peering_context_propose(&s->context, change, service_proposed, s);
+    return true;
 }
 
 /* Records where this node listens, or why it does not. */
@@ -127,12 +144,59 @@ static void service_announce(struct peering_service *s, const Store__PeeringRow 
     for (size_t i = 0; i < identity->n_endpoints; i++)
         if (identity->endpoints[i]->node_id == own.node_id)
             rpc_message_pack(&identity->endpoints[i]->base, &stored);
-    if (s->is_announcing || span_equal(strbuf_span(&wanted), strbuf_span(&stored)))
-        return;
-    change.step = STORE__PEER_CHANGE__STEP__ENDPOINT;
     change.endpoint = &own;
-    s->is_announcing = true;
-    peering_context_propose(&s->context, &change, service_announced, s);
+    if (!span_equal(strbuf_span(&wanted), strbuf_span(&stored)))
+        (void)service_propose(s, &change, STORE__PEER_CHANGE__STEP__ENDPOINT);
+}
+
+/* Every node gets a peer's heartbeats. The leader records when they stop, and when they resume.
+ */
+static void service_watch_silence(struct peering_service *s, const Store__PeerRow *row,
+                                  bool may_record)
+{
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    Store__PeerSilence silence = STORE__PEER_SILENCE__INIT;
+    bool is_heard = false;
+    const uint64_t quiet_ms = remote_peer_quiet_ms(s->context.worker, row->id, &is_heard);
+    const uint64_t heard_us = is_heard ? monoclock_wall_us() - quiet_ms * 1000 : 0;
+    const bool is_silent = quiet_ms >= s->context.outage_ms || (row->silence && !is_heard);
+
+    metric_set(peer_status_heard(row->name), (double)heard_us / 1000000);
+    if (!may_record || row->is_removing || is_silent == (row->silence != NULL))
+        return;
+    silence.heard_us = is_silent ? heard_us : 0;
+    silence.noticed_us = is_silent ? monoclock_wall_us() : 0;
+    change.peer_id = row->id;
+    change.silence = &silence;
+    if (!service_propose(s, &change, STORE__PEER_CHANGE__STEP__SILENCE))
+        return;
+    if (is_silent)
+        log_warn("peering: nothing arrives from the peer", LOG_STR("peer", row->name));
+    else
+        log_info("peering: the peer is heard again", LOG_STR("peer", row->name));
+}
+
+/* Begins to replace the peering CA after two thirds of its lifetime, if all peers can follow.
+ */
+static void service_renew_authority(struct peering_service *s,
+                                    const Store__PeeringRow *identity,
+                                    const struct read_peer_list *peers, struct arena *arena)
+{
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    Store__PeeringRow next = STORE__PEERING_ROW__INIT;
+    int64_t from_s = 0, due_s = 0;
+
+    if (identity->next_certificate[0] ||
+        cluster_ca_renewal(span_text(identity->certificate), &from_s, &due_s) < 0 ||
+        (int64_t)(monoclock_earliest_us() / 1000000) < due_s)
+        return;
+    for (size_t i = 0; i < peers->count; i++)
+        if (!peers->rows[i]->is_removing && !read_peer_is_current(peers->rows[i]))
+            return;
+    peer_info_new_authority(arena, &next.next_certificate, &next.next_key);
+    change.identity = &next;
+    if (service_propose(s, &change, STORE__PEER_CHANGE__STEP__IDENTITY))
+        log_info("peering: replacing the CA before it expires");
 }
 
 static void service_listen(struct peering_service *s)
@@ -152,9 +216,9 @@ static void service_listen(struct peering_service *s)
 
 static void service_set_gauges(const char *name, const Admin__Peer *peer, bool is_up)
 {
-    metric_set(
-        metric_gauge("peer_up", "Whether the link to a peer cluster works.", "peer", name),
-        is_up);
+    metric_set(metric_gauge("peer_up", "Whether the links to and from a peer cluster work.",
+                            "peer", name),
+               is_up);
     metric_set(
         metric_gauge("peer_users", "Users that a peer cluster is home to.", "peer", name),
         peer->user_count);
@@ -177,12 +241,15 @@ static void service_measure(struct peering_service *s, const struct read_peer_li
     s->gauges = (struct hashmap){0};
     for (size_t i = 0; i < peers->count; i++) {
         const Store__PeerRow *row = peers->rows[i];
-        service_set_gauges(row->name, peer_status_of(s->context.view, row, arena), row->is_up);
+        service_set_gauges(row->name, peer_status_of(s->context.view, row, arena),
+                           peer_mesh_is_up(row));
         (void)hashmap_set(&s->gauges, span_text(row->name), s);
         (void)hashmap_remove(&former, span_text(row->name));
     }
-    for (size_t at = 0; hashmap_next(&former, &at, &name, NULL);)
+    for (size_t at = 0; hashmap_next(&former, &at, &name, NULL);) {
         service_set_gauges(arena_text(arena, name), &none, false);
+        metric_set(peer_status_heard(arena_text(arena, name)), 0);
+    }
     hashmap_done(&former);
 }
 
@@ -201,6 +268,7 @@ static void service_load(struct peering_service *s, bool has_links, struct arena
     if (has_links) { /* in this order, a switch in between omits neither CA */
         info.authorities = peer_info_authorities(c->view, arena);
         info.cluster = peer_info_own(c->view, arena);
+        info.mesh = info.authorities ? peer_mesh_own(c->view, arena) : NULL;
     }
     strbuf_clear(&c->info);
     rpc_message_pack(&info.base, &c->info);
@@ -226,6 +294,12 @@ static void service_ticked(struct wheel_timer *timer, void *arg)
     if (s->is_listener) {
         service_listen(s);
         service_announce(s, identity, &arena);
+        const bool may_record =
+            status.is_leader && read_node_has_level(c->view, PEER_INFO_AUTHORITIES_LEVEL);
+        for (size_t i = 0; i < peers.count; i++)
+            service_watch_silence(s, peers.rows[i], may_record);
+        if (may_record && s->ticks % SERVICE_AUTHORITY_TICKS == 0)
+            service_renew_authority(s, identity, &peers, &arena);
     }
     if (s->server)
         peering_server_refresh(s->server, is_renewed);

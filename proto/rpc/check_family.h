@@ -41,7 +41,7 @@ static inline const struct check_family *check_family_at(size_t n)
         {"jobs", "Jobs that failed in the last day", true, CHECK_FAMILY_REMOTE_S},
         {"audit", "Sending the audit trail to syslog", false, CHECK_FAMILY_LOCAL_S},
         {"feed", "Feeds of the compliance record to PostgreSQL", true, CHECK_FAMILY_LOCAL_S},
-        {"users", "Names that two users share", true, CHECK_FAMILY_SCAN_S},
+        {"users", "Names that two users share, also across peers", true, CHECK_FAMILY_SCAN_S},
         {"passwords", "The password policy", true, CHECK_FAMILY_REMOTE_S},
         {"security", "Values that are weaker than those of setup --secure", false,
          CHECK_FAMILY_REMOTE_S},

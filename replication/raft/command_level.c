@@ -68,6 +68,8 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "undelivered", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_change__descriptor, "acknowledged", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__item__descriptor, "comparison", 3},
+    {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_change__descriptor, "mesh", 3},
+    {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_change__descriptor, "silence", 3},
     {STORE__COMMAND__BODY_TIME_SET, &store__command__descriptor, "time_set", 3},
     {STORE__COMMAND__BODY_TIME_REPAIR, &store__command__descriptor, "time_repair", 3},
     {STORE__COMMAND__BODY_UPLOAD_GRANT, &store__upload_grant__descriptor, "keep_days", 3},

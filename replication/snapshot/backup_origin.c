@@ -152,6 +152,7 @@ static void origin_reset_peers(struct origin_builder *b, uint64_t now_us)
     for (size_t i = 0; i < all.count; i++) {
         Store__PeerRow *row = all.rows[i];
         row->is_up = false;
+        row->silence = NULL;
         row->error = origin_text(b, "");
         row->changed_us = now_us;
         read_peer_key(&key, READ_PEER_ROW, row->id, SPAN_NONE);

@@ -320,6 +320,8 @@ static const struct settings_key keys[] = {
     SETTINGS_DURATION(
         struct cluster_settings, peering_expiry_ms, "peering.expiry", "1d", "1s", "30d",
         "How long a message waits for an unreachable peer cluster before it bounces."),
+    SETTINGS_BOOL(struct cluster_settings, peering_has_full_mesh, "peering.full_mesh", "true",
+                  "Whether `check` warns of two clusters of the mesh that are not peers."),
     SETTINGS_U32(struct cluster_settings, peering_queue_max, "peering.queue_max", "100000",
                  "10", "10000000",
                  "Maximum items queued for one peer cluster; above it, messages bounce."),

@@ -189,6 +189,7 @@ struct cluster_settings {
     bool has_web_chat;
     uint64_t peering_outage_ms, peering_expiry_ms;
     uint32_t peering_queue_max;
+    bool peering_has_full_mesh;
     struct cluster_settings_federation federation;
     char cluster_id[CLUSTER_SETTINGS_CLUSTER_ID_SIZE]; /* cluster.id */
     char dns_servers[CLUSTER_SETTINGS_URL_SIZE];

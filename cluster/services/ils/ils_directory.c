@@ -2,6 +2,7 @@
 #include "cluster/services/ils/ils_directory.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/hashmap.h"
 #include "cluster/services/directory/directory_user.h"
 #include "proto/rpc/object/object_rules.h"
 #include "replication/read/read_object.h"
@@ -135,4 +136,65 @@ bool ils_directory_find(const struct statedb_view *view, unsigned keys, struct s
     strbuf_done(&search.key);
     *ret_home = search.home;
     return search.home.node != NULL;
+}
+
+/* ---- Duplicates ------------------------------------------------------------------------- */
+
+struct ils_key_owner {
+    const char *cluster;
+    struct span user_id;
+};
+
+/* The pages with one number. */
+struct ils_duplicates {
+    struct arena arena;
+    struct hashmap keys; /* the kind's letter and the key; value: struct ils_key_owner */
+    ils_directory_duplicate_fn each;
+    void *arg;
+};
+
+static void ils_directory_note_key(struct ils_duplicates *d, struct span line,
+                                   const char *cluster)
+{
+    const struct span key = span_first(line, span_index(line, '\t'));
+    const struct span user_id = span_from(line, MIN(key.size + 1, line.size));
+    struct ils_key_owner *first = hashmap_find(&d->keys, key);
+
+    if (key.size < 2)
+        return;
+    if (!first) {
+        first = arena_zeroed(&d->arena, sizeof(*first));
+        *first = (struct ils_key_owner){cluster, user_id};
+        (void)hashmap_set(&d->keys, key, first);
+    } else if (first->cluster != cluster &&
+               (key.ptr[0] == 'u' || !span_equal(first->user_id, user_id))) {
+        d->each(key.ptr[0] == 'u' ? ILS_DIRECTORY_USER_ID : ILS_DIRECTORY_MAIL,
+                span_from(key, 1), first->cluster, cluster, d->arg);
+    }
+}
+
+static bool ils_directory_note_page(struct span name, const Store__ObjectRow *row, void *arg)
+{
+    struct ils_duplicates *d = arg;
+    const Peering__IlsPage *page = object_store_decode(&kinds_ils_page, row, &d->arena);
+    const char *cluster = arena_text(&d->arena, span_from(name, span_index(name, '/') + 1));
+
+    for (const char *at = page ? page->entries : ""; (at = strchr(at, '\n')) != NULL;) {
+        at++;
+        ils_directory_note_key(d, span_of(at, strcspn(at, "\n")), cluster);
+    }
+    return true;
+}
+
+void ils_directory_duplicates(const struct statedb_view *view, ils_directory_duplicate_fn each,
+                              void *arg)
+{
+    for (size_t i = 0; i < ILS_STORE_PAGES; i++) {
+        struct ils_duplicates d = {.each = each, .arg = arg};
+        (void)read_object_list(view, KINDS_ILS_PAGE,
+                               span_text(ils_store_page_name(i, "", &d.arena)), SPAN(""),
+                               ils_directory_note_page, &d);
+        hashmap_done(&d.keys);
+        arena_done(&d.arena);
+    }
 }

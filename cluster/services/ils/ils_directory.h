@@ -33,5 +33,12 @@ struct ils_home {
 bool ils_directory_find(const struct statedb_view *view, unsigned keys, struct span name,
                         struct arena *arena, struct ils_home *ret_home);
 
+/* Calls each() for every key that two clusters publish, with their names. A mail address is
+ * left out if both clusters give it the same user ID. Reads all pages. */
+typedef void (*ils_directory_duplicate_fn)(enum ils_directory_key kind, struct span key,
+                                           const char *one, const char *other, void *arg);
+void ils_directory_duplicates(const struct statedb_view *view, ils_directory_duplicate_fn each,
+                              void *arg);
+
 /* The first node that serves UDS, or NULL. */
 const Peering__Endpoint *ils_directory_server(const Peering__IlsMember *member);

@@ -139,7 +139,8 @@ static const struct object_hooks ils_module_hooks[] = {
     {&kinds_ils_remote, .stage = ils_module_stage_remote},
 };
 
-static const struct check_report_family ils_module_checks[] = {{"ils", ils_status_check, true}};
+static const struct check_report_family ils_module_checks[] = {
+    {"ils", ils_status_check, false}};
 
 const struct services_module ils_module = {
     SERVICES_METHODS(ils_module_methods), SERVICES_HOOKS(ils_module_hooks),

@@ -6,9 +6,12 @@
 #include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/topology.h"
+#include "cluster/services/ils/ils_directory.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "replication/replica.h"
+
+enum { ILS_STATUS_HOMES_NAMED = 10 };
 
 /* The neighbour whose link keeps the row current. */
 static const Peering__IlsCluster *ils_status_neighbour(const struct ils_network *network,
@@ -99,6 +102,47 @@ static void ils_status_check_cluster(struct check_report *c, const struct ils_ne
                          status->cluster_id, row->conflict);
 }
 
+struct ils_status_homes {
+    struct check_report *report;
+    const struct ils_network *network;
+    size_t count;
+};
+
+static const char *ils_status_cluster_id(const struct ils_network *network, const char *name)
+{
+    const Peering__IlsCluster *row = ils_store_find(network, name);
+    return row ? row->member->cluster_id : name;
+}
+
+static void ils_status_note_home(enum ils_directory_key kind, struct span key, const char *one,
+                                 const char *other, void *arg)
+{
+    struct ils_status_homes *homes = arg;
+
+    if (homes->count++ < ILS_STATUS_HOMES_NAMED)
+        check_report_add(
+            homes->report, "ils.home", CHECK_REPORT_WARN,
+            kind == ILS_DIRECTORY_USER_ID
+                ? "in one of them: presencectl enduser update USER --home-cluster=false"
+                : "change it for one of the two users",
+            "the %s %.*s is at home in both %s and %s",
+            kind == ILS_DIRECTORY_USER_ID ? "user" : "mail address or directory URI",
+            SPAN_ARG(key), ils_status_cluster_id(homes->network, one),
+            ils_status_cluster_id(homes->network, other));
+}
+
+static void ils_status_check_homes(struct check_report *c, const struct statedb_view *view,
+                                   const struct ils_network *network)
+{
+    struct ils_status_homes homes = {c, network, 0};
+
+    ils_directory_duplicates(view, ils_status_note_home, &homes);
+    if (homes.count > ILS_STATUS_HOMES_NAMED)
+        check_report_add(
+            c, "ils.home", CHECK_REPORT_WARN, "correct those above, and check again",
+            "%zu more names are at home in two clusters", homes.count - ILS_STATUS_HOMES_NAMED);
+}
+
 static void ils_status_check_network(struct check_report *c, const struct statedb_view *view,
                                      struct arena *arena)
 {
@@ -109,6 +153,7 @@ static void ils_status_check_network(struct check_report *c, const struct stated
         return;
     for (size_t i = 0; i < network.count; i++)
         ils_status_check_cluster(c, &network, network.rows[i], arena);
+    ils_status_check_homes(c, view, &network);
     for (size_t i = 0; i < topology.count; i++) {
         const Peering__IlsNode *node = NULL;
         if (object_store_read(view, &kinds_ils_node, span_text(topology.nodes[i].name), arena,

@@ -5,6 +5,8 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/peering/peer_info.h"
+#include "cluster/services/peering/peer_mesh.h"
+#include "cluster/services/peering/peer_names.h"
 #include "cluster/services/peering/peer_setup.h"
 #include "cluster/services/peering/peer_status.h"
 #include "cluster/services/peering/peer_user.h"
@@ -102,6 +104,13 @@ static void peer_handle_remove(struct rpc_call *call, const ProtobufCMessage *re
         return;
     call->user = row;
     peer_propose(call, STORE__PEER_CHANGE__STEP__REMOVE, row->id, "", peer_removal_stepped);
+}
+
+static void peer_handle_mesh(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    if (services_context_has_directory(call))
+        rpc_call_finish(call, &peer_mesh_read(services_context_view(call), &call->arena)->base);
 }
 
 static void peer_handle_duplicates(struct rpc_call *call, const ProtobufCMessage *request)
@@ -227,6 +236,8 @@ static const struct rpc_method peer_methods[] = {
     SERVICES_METHOD("PeerService", "Get", peer_request, peer, VIEWER, peer_handle_get),
     SERVICES_METHOD("PeerService", "Sync", peer_request, peer, OPERATOR, peer_handle_sync),
     SERVICES_METHOD("PeerService", "Remove", peer_request, peer, ADMIN, peer_handle_remove),
+    SERVICES_METHOD("PeerService", "GetMesh", list_peers_request, peer_mesh, VIEWER,
+                    peer_handle_mesh),
     SERVICES_METHOD("PeerService", "ListDuplicates", list_duplicates_request, duplicate_list,
                     VIEWER, peer_handle_duplicates),
     SERVICES_METHOD("PeerService", "MoveUser", move_user_request, user_move, ADMIN,
@@ -235,7 +246,8 @@ static const struct rpc_method peer_methods[] = {
                     peer_handle_get_move),
 };
 
-static const struct check_report_family peer_checks[] = {{"peers", peer_status_check, true}};
+static const struct check_report_family peer_checks[] = {{"peers", peer_status_check, true},
+                                                         {"users", peer_names_check, false}};
 
 const struct services_module peer_module = {SERVICES_METHODS(peer_methods),
                                             SERVICES_CHECKS(peer_checks)};

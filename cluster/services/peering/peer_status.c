@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/peering/peer_status.h"
 
+#include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/pki/cluster_ca.h"
@@ -8,6 +9,7 @@
 #include "cluster/services/config/host_port.h"
 #include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/peering/peer_mesh.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -26,9 +28,30 @@ static const char *status_state(const Store__PeerRow *row, const Store__PeerQueu
 {
     if (row->is_removing || !queue)
         return "removing";
-    if (!row->is_up)
-        return row->error[0] ? "down" : "connecting";
+    if (!peer_mesh_is_up(row))
+        return row->error[0] || row->silence ? "down" : "connecting";
     return row->is_scanning || !row->synced_us ? "syncing" : "up";
+}
+
+struct metric *peer_status_heard(const char *name)
+{
+    return metric_gauge("peer_heard_timestamp_seconds",
+                        "When the last frame of a peer cluster arrived; 0: none has.", "peer",
+                        name);
+}
+
+static void status_add_inbound(Admin__Peer *peer, const Store__PeerRow *row)
+{
+    peer->is_sending = row->is_up;
+    peer->heard_us = (uint64_t)(metric_value(peer_status_heard(row->name)) * 1000000);
+    peer->is_receiving = !row->silence && peer->heard_us;
+    if (!row->silence)
+        return;
+    peer->heard_us = MAX(peer->heard_us, row->silence->heard_us);
+    if (!row->error[0]) {
+        peer->since_us = row->silence->noticed_us;
+        peer->error = UNCONST("nothing arrives from it; it may not reach port 7400 here");
+    }
 }
 
 Admin__Peer *peer_status_of(const struct statedb_view *view, const Store__PeerRow *row,
@@ -47,6 +70,7 @@ Admin__Peer *peer_status_of(const struct statedb_view *view, const Store__PeerRo
     peer->user_count = row->user_count;
     peer->room_count = row->room_count;
     peer->synced_us = row->synced_us;
+    status_add_inbound(peer, row);
     peer->domains = row->cluster->domains;
     peer->n_domains = row->cluster->n_domains;
     peer->addresses = arena_zeroed(arena, (row->cluster->n_endpoints + 1) * sizeof(void *));
@@ -165,6 +189,7 @@ void peer_status_check(struct check_report *c)
 
     cluster_settings_get(&settings, view);
     status_check_listeners(c, view, &arena);
+    peer_mesh_check(c);
     for (size_t i = 0; i < all.count; i++)
         status_check_peer(c, peer_status_of(view, all.rows[i], &arena),
                           settings.peering_queue_max);

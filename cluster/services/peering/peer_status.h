@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The state of peer clusters for the admin API, the metrics and `presencectl check`. It is read
- * from the store, so every node gives the same answer.
+ * from the store, so every node gives the same answer, apart from the time of the last frame.
  *
  * Results live in the arena. Threads: any. */
 #pragma once
@@ -10,7 +10,11 @@
 #include "presenced/store/v1/store.pb-c.h"
 
 struct check_report;
+struct metric;
 struct statedb_view;
+
+/* The gauge in which the peering service keeps the time of a peer's last frame. */
+struct metric *peer_status_heard(const char *name);
 
 Admin__Peer *peer_status_of(const struct statedb_view *view, const Store__PeerRow *row,
                             struct arena *arena);

@@ -2,6 +2,7 @@
 #include "cluster/services/peering/peer_user.h"
 
 #include <ctype.h>
+#include <strings.h>
 
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_profile.h"
@@ -217,4 +218,42 @@ const char *peer_user_rival(const struct statedb_view *view, uint64_t peer,
             read_peer_search(view, READ_PEER_KEY, key, peer_user_rival_matched, &rival);
     }
     return rival.found;
+}
+
+struct peer_user_uri {
+    const Admin__EndUser *local;
+    struct arena *arena;
+    Admin__EndUser *found;
+    uint64_t peer;
+};
+
+static bool peer_user_uri_matched(uint64_t peer, const Peering__DirectoryEntry *entry,
+                                  void *arg)
+{
+    struct peer_user_uri *search = arg;
+    const char *uri = search->local->directory_uri;
+
+    if (strcmp(entry->address, search->local->address) == 0)
+        return true;
+    search->found = peer_user_of_entry(entry, search->arena);
+    if (strcasecmp(search->found->directory_uri, uri) == 0 ||
+        strcasecmp(entry->address, uri) == 0)
+        search->peer = peer;
+    return !search->peer;
+}
+
+uint64_t peer_user_with_uri(const struct statedb_view *view, const Admin__EndUser *local,
+                            struct arena *arena, Admin__EndUser **ret_user)
+{
+    struct peer_user_uri search = {.local = local, .arena = arena};
+    const struct span key = span_text(shared_key(span_text(local->directory_uri), arena));
+    const uint64_t home = read_peer_home(view, key);
+    const Peering__DirectoryEntry *entry =
+        home ? read_peer_entry(view, home, PEERING__DIRECTORY_ENTRY__KIND__USER, key, arena)
+             : NULL;
+
+    if (!entry || peer_user_uri_matched(home, entry, &search))
+        read_peer_search(view, READ_PEER_KEY, key, peer_user_uri_matched, &search);
+    *ret_user = search.found;
+    return search.peer;
 }

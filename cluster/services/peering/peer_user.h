@@ -33,3 +33,8 @@ bool peer_user_needs_login(const Peering__DirectoryEntry *entry);
 const char *peer_user_rival(const struct statedb_view *view, uint64_t peer,
                             const Admin__EndUser *user, struct arena *arena,
                             const char **ret_name);
+
+/* A peer's user with another address, whose address or directory URI is the directory URI of a
+ * local user. Returns that peer, or 0. */
+uint64_t peer_user_with_uri(const struct statedb_view *view, const Admin__EndUser *local,
+                            struct arena *arena, Admin__EndUser **ret_user);

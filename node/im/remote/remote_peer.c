@@ -366,6 +366,14 @@ uint64_t remote_peer_silent_ms(struct im_worker *w, uint64_t peer, uint32_t send
     return heard_ms ? im_worker_now_ms(w) - heard_ms : UINT64_MAX;
 }
 
+uint64_t remote_peer_quiet_ms(struct im_worker *w, uint64_t peer, bool *ret_is_heard)
+{
+    const struct remote_peer *p = remote_peer_of(w, peer);
+
+    *ret_is_heard = p->frame_ms != 0;
+    return im_worker_now_ms(w) - p->heard_ms;
+}
+
 bool remote_peer_wants_snapshot(struct im_worker *w, uint64_t id)
 {
     struct remote_peer *peer = remote_peer_of(w, id);

@@ -42,6 +42,10 @@ bool remote_peer_is_silent(struct im_worker *w, uint64_t peer);
  * UINT64_MAX: there was none. */
 uint64_t remote_peer_silent_ms(struct im_worker *w, uint64_t peer, uint32_t sender);
 
+/* Time since the peer's last frame. Without one, *ret_is_heard is false, and it counts from the
+ * first call. */
+uint64_t remote_peer_quiet_ms(struct im_worker *w, uint64_t peer, bool *ret_is_heard);
+
 /* Whether the peer has asked for a snapshot since the last call. */
 bool remote_peer_wants_snapshot(struct im_worker *w, uint64_t peer);
 

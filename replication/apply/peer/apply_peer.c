@@ -240,6 +240,7 @@ static void peer_step_describe(struct apply *a, Store__PeerRow *row, const Store
         cluster->authority = former->authority;
     row->cluster = cluster;
     row->authorities = c->authorities;
+    row->mesh = c->mesh;
     apply_outbox_peer_put(a, row);
     apply_homes_domains(a, row, former);
     peer_switch_authority(a);
@@ -291,6 +292,10 @@ static void peer_step_known(struct apply *a, const Store__PeerChange *c)
         break;
     case STORE__PEER_CHANGE__STEP__LINK:
         peer_step_link(a, row, c);
+        break;
+    case STORE__PEER_CHANGE__STEP__SILENCE:
+        row->silence = c->silence && c->silence->noticed_us ? c->silence : NULL;
+        apply_outbox_peer_put(a, row);
         break;
     case STORE__PEER_CHANGE__STEP__TRIM:
         apply_outbox_trim(a, c);

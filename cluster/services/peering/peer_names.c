@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/peering/peer_names.h"
+
+#include "base/util/cleanup.h"
+#include "cluster/services/core/check_report.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/peering/peer_user.h"
+#include "replication/read/read_peer.h"
+#include "replication/replica.h"
+
+enum { PEER_NAMES_LISTED = 10 };
+
+struct peer_names {
+    struct check_report *report;
+    const struct statedb_view *view;
+    struct read_peer_list peers;
+    size_t count;
+};
+
+static bool peer_names_visit(const void *object, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct peer_names *walk = arg;
+    const Admin__EndUser *user = object;
+    Admin__EndUser *other = NULL;
+    const uint64_t peer = user->im_enabled && user->directory_uri[0]
+                              ? peer_user_with_uri(walk->view, user, &arena, &other)
+                              : 0;
+
+    for (size_t i = 0; peer && i < walk->peers.count; i++)
+        if (walk->peers.rows[i]->id == peer && walk->count++ < PEER_NAMES_LISTED)
+            check_report_add(walk->report, "users.peers", CHECK_REPORT_WARN,
+                             "change one of the two with presencectl user update, or in LDAP",
+                             "the directory URI %s names %s here, and %s at peer %s",
+                             user->directory_uri, user->address, other->address,
+                             walk->peers.rows[i]->name);
+    return !atomic_cell_get(&walk->report->services->check_cancel);
+}
+
+void peer_names_check(struct check_report *c)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct statedb_view *view = replica_view(c->services->replica);
+    struct peer_names walk = {c, view, read_peer_all(view, &arena), 0};
+
+    if (walk.peers.count == 0)
+        return;
+    if (directory_user_list(view, SPAN(""), peer_names_visit, &walk) < 0)
+        check_report_add(c, "users.peers", CHECK_REPORT_FAIL, NULL, "the users cannot be read");
+    else if (walk.count > PEER_NAMES_LISTED)
+        check_report_add(
+            c, "users.peers", CHECK_REPORT_WARN, "correct those above, and check again",
+            "%zu more directory URIs name two users", walk.count - PEER_NAMES_LISTED);
+    else if (walk.count == 0)
+        check_report_add(c, "users.peers", CHECK_REPORT_PASS, NULL,
+                         "no directory URI also names a user of a peer");
+}

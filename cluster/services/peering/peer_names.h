@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the directory URIs of local users that also name another user at a peer cluster. In a
+ * full mesh, every such pair is found by both of its clusters.
+ *
+ * Threads: the check thread; it reads every local user. */
+#pragma once
+
+struct check_report;
+
+void peer_names_check(struct check_report *c);
