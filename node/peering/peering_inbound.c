@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/peering/peering_inbound.h"
 
+#include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
@@ -29,6 +30,7 @@ enum {
     INBOUND_PROPOSALS_MAX = 1024,
     INBOUND_SLOTS = 1024, /* senders are hashed to slots; a collision only causes a delay */
     INBOUND_SPREAD_SIZE = 64 << 10,
+    INBOUND_HEARD_MS = 250,       /* on a slow link, other frames replace late heartbeats */
     INBOUND_UNREAD_MAX = 1 << 20, /* bytes of acknowledgements */
 };
 
@@ -62,7 +64,7 @@ struct peering_inbound {
     size_t count, size;      /* not acknowledged */
     size_t proposals;
     uint64_t proposed, last_index; /* last proposed position; log index of the last answer */
-    uint64_t snapshot;
+    uint64_t snapshot, heard_ms;
     uint32_t busy[INBOUND_SLOTS], deferred[INBOUND_SLOTS];
     struct strbuf spread; /* concatenated packed frames of presence and events */
     Peering__Ack ack;
@@ -237,8 +239,12 @@ static void inbound_complete(struct peering_inbound *s)
     if (!frame)
         return;
     const Peering__Frame *beat = frame->frame;
-    if (s->call && (beat->n_items == 0 || beat->wants_snapshot))
+    const uint64_t now_ms = loop_now_ms(s->context->loop);
+    if (s->call && (beat->n_items == 0 || beat->wants_snapshot ||
+                    now_ms - s->heard_ms > INBOUND_HEARD_MS)) {
+        s->heard_ms = now_ms;
         inbound_spread(s, beat);
+    }
     s->ack.frames++;
     s->size -= frame->size;
     arena_done(&frame->arena);

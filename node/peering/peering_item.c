@@ -11,6 +11,8 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/im/message_class.h"
 #include "replication/apply/peer/apply_inbound.h"
+#include "replication/raft/command.h"
+#include "replication/raft/command_level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/routing.h"
 
@@ -199,12 +201,20 @@ const char *peering_item_sender(const Peering__Item *item)
     }
 }
 
+static bool item_needs_level_3(Peering__Item *item)
+{
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+
+    change.item = item;
+    return command_level(STORE_COMMAND(PEER_CHANGE, peer_change, &change)) >= 3;
+}
+
 bool peering_item_downgrade(Peering__Item *item)
 {
     if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST)
         return item->room_request->kind != PEERING__ROOM_REQUEST__KIND__RESET;
     if (item->body_case != PEERING__ITEM__BODY_ROOM_UPDATE)
-        return true;
+        return !item->position || !item_needs_level_3(item);
     Peering__RoomUpdate *update = item->room_update;
     update->sequence = update->digest = update->sent_us = 0;
     if (update->event)

@@ -22,7 +22,7 @@ const char *peering_item_fault(Peering__Item *item);
 const char *peering_item_sender(const Peering__Item *item);
 
 /* Clears the fields of a room item that need command level 3, for a cluster without it. Returns
- * false if the item is of a kind that needs it, which such a cluster refuses. */
+ * false if the item needs that level all the same, and must be skipped. */
 bool peering_item_downgrade(Peering__Item *item);
 
 /* Adds the time of sending to a valid subscription that has waited (XEP-0203). */

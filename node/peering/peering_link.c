@@ -19,21 +19,19 @@
 #include "node/im/remote/remote_domain.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/im/remote/remote_snapshot.h"
+#include "node/peering/peering_bulk.h"
 #include "node/peering/peering_outbound.h"
+#include "node/peering/peering_pace.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 
 enum {
-    LINK_FRAMES_MAX = 4096, /* unacknowledged */
     LINK_RETRY_MAX_MS = 2000,
-    LINK_PAGES_PER_TICK = 8,
-    LINK_SCAN_QUEUE_SIZE = 2 << 20, /* the directory sync pauses above this many queued bytes */
+    LINK_BULK_LEVEL = 3,       /* from which a step takes a size */
+    LINK_BULK_WATCH_MS = 2000, /* after a step, each commit may bring work for another */
     LINK_ACK_MAX = 4096,
     LINK_ERROR_SIZE = 240,
-};
-
-struct link_totals {
-    uint64_t items, size;
 };
 
 struct peering_link {
@@ -48,14 +46,15 @@ struct peering_link {
     struct strbuf info;      /* as last sent */
     struct strbuf endpoints; /* the peer's at the last tick, each as " HOST:PORT " */
     uint64_t authority;      /* read_peer_digest() of the peer's CA when the connection began */
-    uint64_t frames_sent, frames_acked;
-    struct link_totals totals[LINK_FRAMES_MAX]; /* cumulative, per frame */
-    uint64_t acked;                             /* last acknowledged position */
+    struct peering_pace pace;
+    struct peering_bulk bulk;
+    uint64_t bulk_until_ms; /* later on, only a tick looks for bulk data */
+    uint64_t acked;         /* last acknowledged position */
     uint64_t snapshot, refused;
     uint64_t progress_ms, beat_ms, info_ms, retry_ms, worked_ms;
-    unsigned failures, endpoint, pages;
-    bool is_flush_due, is_closed, is_ending, was_scanning, wants_snapshot;
-    bool is_trimming, is_scanning, is_reporting; /* a proposal is in flight */
+    unsigned failures, endpoint;
+    bool is_flush_due, is_bulk_due, is_closed, is_ending, was_scanning, wants_snapshot;
+    bool is_trimming, is_stepping, is_reporting; /* a proposal is in flight */
     char error[LINK_ERROR_SIZE];
 };
 
@@ -70,6 +69,7 @@ static void peering_link_release(struct peering_link *l)
 
     if (--l->holds > 0)
         return;
+    peering_bulk_done(&l->bulk);
     strbuf_done(&l->info);
     strbuf_done(&l->endpoints);
     free(l);
@@ -91,30 +91,21 @@ static void peering_link_fail(struct peering_link *l, struct span why)
 
 /* ---- Sending ---------------------------------------------------------------------------- */
 
-static void peering_link_send(struct peering_link *l, Peering__Frame *frame)
+static void peering_link_send(struct peering_link *l, Peering__Frame *frame, size_t bulk_size)
 {
-    const struct link_totals before = l->totals[l->frames_sent % LINK_FRAMES_MAX];
-
-    if (l->frames_sent == l->frames_acked)
+    if (l->pace.sent == l->pace.acked)
         l->progress_ms = peering_link_now(l);
     frame->snapshot = l->snapshot;
-    l->totals[++l->frames_sent % LINK_FRAMES_MAX] =
-        (struct link_totals){before.items + frame->n_items + 1,
-                             before.size + peering__frame__get_packed_size(frame)};
+    peering_pace_sent(
+        &l->pace, (struct peering_pace_frame){.items = frame->n_items,
+                                              .size = peering__frame__get_packed_size(frame),
+                                              .bulk_size = bulk_size,
+                                              .sent_us = monoclock_us()});
     metric_add(l->context->sent, (int64_t)frame->n_items);
     rpc_client_send(l->stream, &frame->base);
 }
 
-/* Half of the frame window is reserved for heartbeats. */
-static bool peering_link_has_window(const struct peering_link *l)
-{
-    const struct link_totals *sent = &l->totals[l->frames_sent % LINK_FRAMES_MAX];
-    const struct link_totals *acked = &l->totals[l->frames_acked % LINK_FRAMES_MAX];
-
-    return l->gate && !l->is_ending && l->frames_sent - l->frames_acked < LINK_FRAMES_MAX / 2 &&
-           sent->items - acked->items < PEERING_CONTEXT_WINDOW_ITEMS &&
-           sent->size - acked->size < PEERING_CONTEXT_WINDOW_SIZE;
-}
+static void peering_link_step(struct peering_link *l);
 
 static void peering_link_flushed(struct message *m, void *owner)
 {
@@ -122,13 +113,15 @@ static void peering_link_flushed(struct message *m, void *owner)
     (void)owner;
 
     l->is_flush_due = false;
-    while (peering_link_has_window(l)) {
+    while (l->gate && !l->is_ending && peering_pace_has_window(&l->pace)) {
         CLEANUP(arena_done) struct arena arena = {0};
         Peering__Frame frame = PEERING__FRAME__INIT;
         peering_outbound_fill(&l->outbound, &frame, &arena);
-        if (frame.n_items == 0)
+        if (frame.n_items == 0) {
+            peering_link_step(l);
             break;
-        peering_link_send(l, &frame);
+        }
+        peering_link_send(l, &frame, l->outbound.bulk_size);
     }
     peering_link_release(l);
 }
@@ -173,7 +166,7 @@ static void peering_link_beat(struct peering_link *l)
         remote_peer_snapshot(l->context->worker, l->outbound.peer) == l->snapshot;
     l->wants_snapshot &= !frame.wants_snapshot;
     l->beat_ms = peering_link_now(l);
-    peering_link_send(l, &frame);
+    peering_link_send(l, &frame, 0);
 }
 
 static void peering_link_begin_snapshot(struct peering_link *l)
@@ -230,7 +223,7 @@ static void peering_link_acked(struct span packed, void *arg)
         return;
     (void)rpc_message_unpack(&peering__ack__descriptor, packed, &arena, &message);
     const Peering__Ack *ack = (const Peering__Ack *)message;
-    if (!ack || ack->frames <= l->frames_acked || ack->frames > l->frames_sent ||
+    if (!ack || ack->frames <= l->pace.acked || ack->frames > l->pace.sent ||
         ack->position > l->outbound.sent) {
         peering_link_fail(l, SPAN("the peer sent an invalid acknowledgement"));
         return;
@@ -238,7 +231,7 @@ static void peering_link_acked(struct span packed, void *arg)
     if (ack->refused > 0 && l->refused == 0)
         log_warn("peering: the peer refused an item", LOG_STR("why", ack->reason));
     l->refused = ack->refused;
-    l->frames_acked = ack->frames;
+    peering_pace_acked(&l->pace, ack->frames, monoclock_us());
     l->acked = MAX(ack->position, l->acked);
     l->progress_ms = l->worked_ms = peering_link_now(l);
     if (ack->position > 0 || l->outbound.queued <= l->acked)
@@ -273,8 +266,8 @@ static void peering_link_opened(const struct node_subject *name, void *arg)
         peering_link_fail(l, SPAN("the peer accepts no stream"));
         return;
     }
-    l->frames_sent = l->frames_acked = l->refused = 0;
-    l->totals[0] = (struct link_totals){0};
+    l->refused = 0;
+    memset(&l->pace, 0, sizeof(l->pace));
     l->outbound.sent = l->acked;
     l->wants_snapshot = true;
     strbuf_clear(&l->info);
@@ -389,33 +382,36 @@ static void peering_link_trim(struct peering_link *l)
         peering_link_propose(l, &change, STORE__PEER_CHANGE__STEP__TRIM, peering_link_trimmed);
 }
 
-static void peering_link_scan(struct peering_link *l);
-
-static void peering_link_scanned(int rc, const Store__Result *result, void *arg)
+static void peering_link_stepped(int rc, const Store__Result *result, void *arg)
 {
     struct peering_link *l = arg;
-    (void)result;
+    const uint64_t now_ms = peering_link_now(l);
+    const bool is_done = rc == 0 && result->outcome == STORE__RESULT__OUTCOME__DONE;
 
-    l->is_scanning = false;
-    if (rc == 0 && !l->is_closed)
-        peering_link_scan(l);
+    l->is_stepping = false;
+    l->bulk_until_ms = is_done ? now_ms + LINK_BULK_WATCH_MS : 0;
+    if (is_done)
+        peering_bulk_stepped(&l->bulk, result, now_ms);
+    peering_link_wake(l);
     peering_link_release(l);
 }
 
-static void peering_link_scan(struct peering_link *l)
+/* Proposes the next step of bulk data, if the link has room. All queued items are sent. */
+static void peering_link_step(struct peering_link *l)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Store__PeerRow *row = read_peer(l->context->view, l->outbound.peer, &arena);
-    const Store__PeerQueueRow *queue =
-        read_peer_queue(l->context->view, l->outbound.peer, &arena);
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
 
-    if (!row || !queue || !row->is_scanning || !l->gate || l->is_scanning ||
-        l->pages == LINK_PAGES_PER_TICK || queue->size > LINK_SCAN_QUEUE_SIZE)
+    if (l->is_stepping || (!l->is_bulk_due && peering_link_now(l) >= l->bulk_until_ms))
         return;
-    l->pages++;
-    l->is_scanning = true;
-    peering_link_propose(l, &change, STORE__PEER_CHANGE__STEP__SCAN, peering_link_scanned);
+    const uint32_t budget = peering_pace_budget(&l->pace, monoclock_us());
+    l->is_bulk_due &= budget == 0;
+    if (!budget || !peering_bulk_next(&l->bulk, l->context, l->outbound.peer, &arena, &change))
+        return;
+    if (read_node_has_level(l->context->view, LINK_BULK_LEVEL))
+        change.bulk_size = budget;
+    l->is_stepping = true;
+    peering_link_propose(l, &change, change.step, peering_link_stepped);
 }
 
 static void peering_link_reported(int rc, const Store__Result *result, void *arg)
@@ -486,14 +482,13 @@ static void peering_link_follow_move(struct peering_link *l, const Store__PeerRo
 void peering_link_tick(struct peering_link *l, const Store__PeerRow *row)
 {
     const uint64_t now_ms = peering_link_now(l), outage_ms = l->context->outage_ms;
-    const bool is_waiting = !l->gate || l->frames_sent > l->frames_acked;
+    const bool is_waiting = !l->gate || l->pace.sent > l->pace.acked;
     /* Before the sync ends, the peer refuses the presence of users that it does not know yet.
      */
     const bool is_synced = l->was_scanning && !row->is_scanning;
     const char *refusal = restore_record_peer_refusal(l->context->view, row->id);
 
     l->was_scanning = row->is_scanning;
-    l->pages = 0;
     peering_link_follow_move(l, row);
     if (l->authority != read_peer_digest(row->cluster->authority))
         peering_link_fail(l, SPAN("the peer has replaced its CA"));
@@ -504,14 +499,17 @@ void peering_link_tick(struct peering_link *l, const Store__PeerRow *row)
         (void)snprintf(l->error, sizeof(l->error), "%s", refusal);
     else if (!l->client && now_ms >= l->retry_ms)
         peering_link_connect(l, row);
-    else if (is_waiting && now_ms - l->progress_ms > outage_ms / 3)
+    else if (is_waiting &&
+             now_ms - l->progress_ms >
+                 outage_ms / 3 + (l->gate ? peering_pace_transfer_ms(&l->pace) : 0))
         peering_link_fail(l, SPAN("no response"));
     if (l->gate && !l->is_ending) {
         if (remote_peer_wants_snapshot(l->context->worker, row->id) || is_synced)
             peering_link_begin_snapshot(l);
         if (now_ms - l->beat_ms >= outage_ms / 15)
             peering_link_beat(l);
-        peering_link_scan(l);
+        l->is_bulk_due = true;
+        peering_link_wake(l);
     }
     peering_link_report(l, row);
 }

@@ -295,8 +295,11 @@ static bool outbound_take_durable(const Store__PeerOutboxRow *row, size_t size, 
          item->body_case == PEERING__ITEM__BODY_DIRECTORY && i < item->directory->n_entries;
          i++)
         peer_user_describe(f->outbound->context->view, item->directory->entries[i], f->arena);
-    if (!f->is_current)
-        (void)peering_item_downgrade(item);
+    if (!f->is_current && !peering_item_downgrade(item))
+        item->body_case = PEERING__ITEM__BODY__NOT_SET; /* the peer skips its position */
+    if (row->is_bulk ||
+        (item->body_case == PEERING__ITEM__BODY_DIRECTORY && item->directory->is_range))
+        f->outbound->bulk_size += peering__item__get_packed_size(item);
     f->frame->items[f->frame->n_items++] = item;
     if (row->to_account[0])
         outbound_add_addressee(f, row);
@@ -313,6 +316,7 @@ void peering_outbound_fill(struct peering_outbound *o, Peering__Frame *frame,
     struct outbound_filling f = {.outbound = o, .frame = frame, .arena = arena};
     const bool has_durable = outbound_queued(o) > o->sent;
 
+    o->bulk_size = 0;
     if (!has_durable && !o->first)
         return;
     frame->items = arena_zeroed(arena, OUTBOUND_FRAME_ITEMS * sizeof(void *));

@@ -65,6 +65,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "move_id", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "number", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "message", 3},
+    {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "sent_us", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "undelivered", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_change__descriptor, "acknowledged", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__item__descriptor, "comparison", 3},

@@ -2,7 +2,7 @@
 /* Peer commands for a test store (store.h). */
 #pragma once
 
-#include "replication/read/read_peer.h"
+#include "replication/read/read_move.h"
 #include "tests/support/store.h"
 
 #define STORE_PEER_STEP(name, id) store_peer_step(STORE__PEER_CHANGE__STEP__##name, (id))
@@ -53,6 +53,39 @@ static inline void store_peer_remove(struct store *s, uint64_t peer)
 {
     while (store_peer_apply(s, STORE_PEER_STEP(REMOVE, peer)).has_more)
         continue;
+}
+
+static inline Store__Result store_peer_move(struct store *s, uint64_t peer, const char *user,
+                                            Store__PeerChange__MoveAction action, uint32_t size)
+{
+    Store__PeerChange c = STORE_PEER_STEP(MOVE, peer);
+
+    c.name = store_text(s, user);
+    c.move_action = action;
+    c.bulk_size = size;
+    return store_peer_apply(s, c);
+}
+
+static inline bool store_peer_note_move(struct span user, const Store__PeerMoveRow *row,
+                                        void *arg)
+{
+    if (!row->position)
+        strbuf_add(arg, user);
+    return row->position != 0;
+}
+
+/* Applies the next step of a move, as the link would. Returns whether there was one. */
+static inline bool store_peer_continue_move(struct store *s, uint64_t peer, uint32_t size)
+{
+    struct strbuf user = {0};
+
+    read_move_pending(store_view(s), peer, SPAN(""), store_peer_note_move, &user);
+    const bool has_step = user.size > 0;
+    if (has_step)
+        (void)store_peer_move(s, peer, user.data, STORE__PEER_CHANGE__MOVE_ACTION__CONTINUE,
+                              size);
+    strbuf_done(&user);
+    return has_step;
 }
 
 static inline Store__Result store_peer_federate(struct store *s)

@@ -10,6 +10,7 @@
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/user/apply_address.h"
@@ -53,7 +54,7 @@ static void message_inbox_count(struct apply *a, struct span user, bool is_more)
     apply_counters_put(a, user, counters);
 }
 
-static void message_inbox_put(struct apply *a, struct span user, const Store__InboxRow *row)
+void apply_message_wait(struct apply *a, struct span user, const Store__InboxRow *row)
 {
     keyspace_user_number(&a->key, a->group, user, a->index);
     apply_put_new(a, KEYSPACE_INBOX, &row->base);
@@ -297,7 +298,7 @@ void apply_message_bounce(struct apply *a, const Store__MessagePut *c, const cha
     row.session_id = a->session->session_id;
     row.is_uncounted = true; /* or bounces could fill the sender's quota */
     message_row_put(a, c, true, &(struct message_early){.count = 0}, NULL);
-    message_inbox_put(a, sender, &row);
+    apply_message_wait(a, sender, &row);
     a->session->bounce_count++;
     apply_session_put(a, a->session);
 
@@ -338,7 +339,7 @@ static void message_store(struct apply *a, const Store__MessagePut *c, bool is_f
         apply_homes_introduce(a, peer, sender);
         apply_outbox_message(a, peer, c, has_sender);
     } else {
-        message_inbox_put(a, is_to_here ? recipient : message_holder(a, recipient), &inbox);
+        apply_message_wait(a, is_to_here ? recipient : message_holder(a, recipient), &inbox);
     }
     apply_archive_add(a, sender, recipient, has_sender, has_recipient);
     if (is_to_here && !has_recipient && !is_to_self)
@@ -369,7 +370,10 @@ void apply_message_return(struct apply *a, const Store__MessagePut *c, const cha
     const Store__InboxRow inbox = STORE__INBOX_ROW__INIT;
     Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
 
-    if (!apply_has_user(a, sender) ||
+    const uint64_t new_home = apply_move_destination(a, sender);
+    if (new_home)
+        apply_outbox_bounce(a, new_home, c, reason);
+    if (new_home || !apply_has_user(a, sender) ||
         message_is_inbox_full(a, sender, APPLY_OUTBOX_COUNT_DEFAULT))
         return;
     row.from = c->to;
@@ -380,7 +384,7 @@ void apply_message_return(struct apply *a, const Store__MessagePut *c, const cha
     row.refusal = apply_text(a, span_text(reason[0] ? reason : "service-unavailable"));
     keyspace_number(&a->key, a->group, a->index);
     apply_put_new(a, KEYSPACE_MESSAGES, &row.base);
-    message_inbox_put(a, sender, &inbox);
+    apply_message_wait(a, sender, &inbox);
     apply_feed_of(a, sender, a->index, false);
 }
 
@@ -496,7 +500,7 @@ void apply_message_put_addressed(struct apply *a, const Store__MessagePut *c)
     row.session_id = session->session_id;
     row.is_uncounted = true; /* the limits of the session's output apply */
     message_row_put(a, c, false, &(struct message_early){.count = 0}, NULL);
-    message_inbox_put(a, user, &row);
+    apply_message_wait(a, user, &row);
     apply_feed_of(a, user, a->index, false);
     apply_compliance_message(a, c);
     if (session->bounce_count > 0)

@@ -42,6 +42,9 @@ void apply_message_put_in_room(struct apply *a, const Store__MessagePut *c, stru
 void apply_message_put_past_in_room(struct apply *a, const Store__MessagePut *c,
                                     Store__RoomMessage *groupchat);
 
+/* Puts this entry's message into a user's inbox. */
+void apply_message_wait(struct apply *a, struct span user, const Store__InboxRow *row);
+
 /* A session of the user received the message: removes its inbox row, if any. */
 void apply_message_delivered(struct apply *a, struct span user, uint64_t index);
 

@@ -177,22 +177,37 @@ static bool retraction_try(struct retraction *r, struct span owner, struct span 
     return retraction_finish(r);
 }
 
-/* What message_content.h reads and writes here is part of command level 2. */
-void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struct span room,
-                              const Store__RoomMessage *groupchat)
+/* The ID that a message retracts, or an empty one. What message_content.h reads and writes here
+ * is part of command level 2. */
+static struct span retraction_id(struct apply *a, const Store__MessagePut *c)
 {
     const struct span payload = span_of(c->body.data, c->body.len);
     struct message_content content;
 
-    if (!retraction_has(payload, "urn:xmpp:message-retract:") || !apply_has_level(a, 2) ||
-        (groupchat && groupchat->only_user[0]))
-        return;
+    if (!retraction_has(payload, "urn:xmpp:message-retract:") || !apply_has_level(a, 2))
+        return SPAN("");
     message_content_read(payload, a->arena, &content);
-    if (content.retracts.size == 0)
+    return content.retracts;
+}
+
+void apply_retraction_moved(struct apply *a, const Store__MessagePut *c, struct span user,
+                            struct span with)
+{
+    struct retraction r = {.a = a, .command = c, .id = retraction_id(a, c)};
+
+    if (r.id.size > 0)
+        (void)retraction_try(&r, user, with);
+}
+
+void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struct span room,
+                              const Store__RoomMessage *groupchat)
+{
+    struct retraction r = {
+        .a = a, .command = c, .groupchat = groupchat, .id = retraction_id(a, c)};
+
+    if (r.id.size == 0 || (groupchat && groupchat->only_user[0]))
         return;
     const struct span from = apply_bare(span_text(c->from)), to = apply_bare(span_text(c->to));
-    struct retraction r = {
-        .a = a, .command = c, .groupchat = groupchat, .id = content.retracts};
     if (groupchat)
         (void)retraction_try(&r, room, SPAN_NONE);
     else if (!retraction_try(&r, from, to) && r.byte_count < APPLY_RETRACTION_BYTES_MAX)

@@ -20,3 +20,7 @@ void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struc
 /* Stores the message of that index with the tombstone as its body. */
 void apply_retraction_replace(struct apply *a, Store__MessageRow *m, uint64_t index,
                               struct span tombstone);
+
+/* The same only in the archive of a user who is moving here. */
+void apply_retraction_moved(struct apply *a, const Store__MessagePut *c, struct span user,
+                            struct span with);

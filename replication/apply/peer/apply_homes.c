@@ -5,6 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/chat/apply_room_row.h"
+#include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/read/read_identity.h"
@@ -17,6 +18,7 @@
 enum {
     HOMES_PAGE = 200,
     HOMES_PAGE_SIZE = 128 << 10,
+    HOMES_ATTRIBUTES_SIZE = 300, /* bytes; about what an entry gains when it is sent */
     HOMES_PURGE_STEP = 1000,
     HOMES_REASON_ATTRIBUTES = 2,
     HOMES_ENTRIES_MAX = 2000000, /* users and rooms per peer */
@@ -144,6 +146,10 @@ void apply_homes_claim(struct apply *a, Store__PeerRow *peer,
         apply_get(a, KEYSPACE_MENTIONS, &peering__directory_entry__descriptor);
     if (!former && (entry->is_removed || *count >= HOMES_ENTRIES_MAX))
         return;
+    if (entry->is_removed && entry->kind == HOMES_USER &&
+        !apply_move_withdrawn(a, peer->id, entry))
+        return;
+    read_peer_entry_key(&a->key, peer->id, entry->kind, address);
     if (entry->is_removed)
         apply_delete(a, KEYSPACE_MENTIONS);
     else
@@ -382,7 +388,7 @@ void apply_homes_introduce(struct apply *a, uint64_t peer, struct span user)
 /* The local rows after the cursor. Sets *ret_offset to where the address begins in their keys.
  */
 static struct apply_list homes_list_next(struct apply *a, const Store__PeerRow *peer,
-                                         size_t *ret_offset)
+                                         size_t max, size_t *ret_offset)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
     const struct span after = span_text(peer->scan_after);
@@ -397,17 +403,19 @@ static struct apply_list homes_list_next(struct apply *a, const Store__PeerRow *
     keyspace_after_prefix(&upper);
     strbuf_add_byte(&a->key, '\0');
     return apply_list_range(a, is_user ? KEYSPACE_USERS : KEYSPACE_ROOMS, strbuf_span(&upper),
-                            HOMES_PAGE);
+                            max);
 }
 
-void apply_homes_scan(struct apply *a, Store__PeerRow *peer)
+void apply_homes_scan(struct apply *a, Store__PeerRow *peer, uint32_t bulk_size)
 {
+    const size_t max =
+        bulk_size ? MIN(bulk_size / HOMES_ATTRIBUTES_SIZE + 1, HOMES_PAGE) : HOMES_PAGE;
     Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;
     size_t offset = 0, size = 0;
 
     if (!peer->is_scanning)
         return;
-    const struct apply_list rows = homes_list_next(a, peer, &offset);
+    const struct apply_list rows = homes_list_next(a, peer, max, &offset);
     page.entries = arena_zeroed(a->arena, (rows.count + 1) * sizeof(void *));
     for (; page.n_entries < rows.count && size < HOMES_PAGE_SIZE; page.n_entries++) {
         const struct apply_found *row = &rows.rows[page.n_entries];
@@ -423,8 +431,8 @@ void apply_homes_scan(struct apply *a, Store__PeerRow *peer)
     page.is_range = true;
     page.kind = peer->scan_kind;
     page.after = peer->scan_after;
-    page.is_last = page.n_entries == rows.count && rows.count < HOMES_PAGE;
-    if (!apply_outbox_add(a, peer->id, &page))
+    page.is_last = page.n_entries == rows.count && rows.count < max;
+    if (!(bulk_size ? apply_outbox_add_bulk : apply_outbox_add)(a, peer->id, &page))
         return;
     if (!page.is_last) {
         peer->scan_after = page.entries[page.n_entries - 1]->address;

@@ -46,7 +46,7 @@ void apply_homes_receive(struct apply *a, uint64_t id, const Peering__DirectoryP
 
 /* Begins a full sync to the peer; and queues its next page. The caller stores the row. */
 void apply_homes_begin_scan(Store__PeerRow *peer);
-void apply_homes_scan(struct apply *a, Store__PeerRow *peer);
+void apply_homes_scan(struct apply *a, Store__PeerRow *peer, uint32_t bulk_size);
 
 /* One step of removing a peer's entries. Returns whether none is left. */
 bool apply_homes_purge(struct apply *a, Store__PeerRow *peer);

@@ -4,6 +4,7 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/compliance/apply_transient.h"
 #include "replication/apply/peer/apply_move.h"
+#include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_peer_users.h"
 #include "replication/apply/peer/apply_room_host.h"
@@ -46,10 +47,12 @@ static void inbound_bounce(struct apply *a, const Peering__Bounce *bounce)
         return;
     const Store__MessagePut put = apply_outbox_put(bounce->stanza);
     /* The recipient may have left the peer since and have no home cluster, so only a bounce for
-     * a local user is refused. */
+     * a local user is refused. A sender's former home passes on the errors that it gets. */
     if (apply_realm(a, span_text(put.to)) == ROUTING_OURS &&
         apply_has_user(a, apply_bare(span_text(put.to))) &&
-        !apply_move_is_from(a, a->peer, apply_bare(span_text(put.to))))
+        !apply_move_is_from(a, a->peer, apply_bare(span_text(put.to))) &&
+        !(apply_has_level(a, APPLY_MOVE_ROW_LEVEL) &&
+          apply_move_is_from(a, a->peer, apply_bare(span_text(put.from)))))
         apply_refuse(a, APPLY_INBOUND_NOT_HOME);
     else
         apply_message_return(a, &put, bounce->reason);

@@ -2,82 +2,28 @@
 #include "replication/apply/peer/apply_move.h"
 
 #include "replication/apply/apply_object.h"
-#include "replication/apply/chat/apply_archive.h"
-#include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_session.h"
 #include "replication/apply/peer/apply_homes.h"
-#include "replication/apply/peer/apply_inbound.h"
+#include "replication/apply/peer/apply_move_in.h"
+#include "replication/apply/peer/apply_move_row.h"
+#include "replication/apply/peer/apply_move_send.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/user/apply_address.h"
-#include "replication/apply/user/apply_block.h"
-#include "replication/apply/user/apply_contact_group.h"
-#include "replication/apply/user/apply_item.h"
-#include "replication/apply/user/apply_member_rows.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_purge.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
 #include "replication/read/read_identity.h"
-#include "replication/read/read_node.h"
-#include "replication/read/read_object.h"
-#include "replication/read/read_peer.h"
+#include "replication/read/read_move.h"
 
-#define MOVE_PART(name)  PEERING__MOVE_PART__KIND__##name
-#define MOVE_STATE(name) STORE__PEER_MOVE_ROW__STATE__##name
+#define MOVE_PART(name)  APPLY_MOVE_ROW_PART(name)
+#define MOVE_STATE(name) APPLY_MOVE_ROW_STATE(name)
 
-static Store__PeerMoveRow *move_row(struct apply *a, struct span user)
-{
-    read_peer_key(&a->key, READ_PEER_MOVE, 0, user);
-    return apply_get(a, KEYSPACE_MENTIONS, &store__peer_move_row__descriptor);
-}
-
-static void move_set_state(struct apply *a, uint64_t peer, const char *user,
-                           Store__PeerMoveRow__State state, const char *reason)
-{
-    Store__PeerMoveRow row = STORE__PEER_MOVE_ROW__INIT;
-
-    row.state = state;
-    row.peer_id = peer;
-    row.reason = apply_text(a, span_text(reason));
-    read_peer_key(&a->key, READ_PEER_MOVE, 0, span_text(user));
-    apply_put(a, KEYSPACE_MENTIONS, &row.base);
-}
-
-static Peering__MovePart move_part(char *user, Peering__MovePart__Kind kind)
-{
-    Peering__MovePart part = PEERING__MOVE_PART__INIT;
-    part.kind = kind;
-    part.user = user;
-    return part;
-}
-
-static void move_signal(struct apply *a, uint64_t peer, char *user,
-                        Peering__MovePart__Kind kind, const char *reason)
-{
-    Peering__MovePart part = move_part(user, kind);
-    part.reason = apply_text(a, span_text(reason));
-    (void)apply_outbox_add(a, peer, &part);
-}
-
-bool apply_move_is_from(struct apply *a, uint64_t peer, struct span user)
-{
-    const Store__PeerMoveRow *row = move_row(a, user);
-    return row && row->peer_id == peer;
-}
-
-void apply_move_forget_peer(struct apply *a, uint64_t peer)
-{
-    read_peer_key(&a->key, READ_PEER_MOVE, 0, SPAN_NONE);
-    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
-
-    for (size_t i = 0; i < rows.count; i++) {
-        const Store__PeerMoveRow *row =
-            apply_unpack(a, &store__peer_move_row__descriptor, rows.rows[i].value);
-        if (row && row->peer_id == peer)
-            apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
-    }
-}
-
-/* ---- Outgoing moves ---------------------------------------------------------------------- */
+enum {
+    MOVE_STEP_SIZE_MAX = 128 << 10,
+    MOVE_LOGOUTS_MAX = 3, /* a client that reconnects at once does not hold up the move */
+    MOVE_LOGOUT_MS = 150, /* for the unavailable presence, which only the home may send */
+};
 
 static const char *move_refusal(struct apply *a, struct span user)
 {
@@ -90,347 +36,415 @@ static const char *move_refusal(struct apply *a, struct span user)
     return apply_policy_holds(a, user) ? "held" : NULL;
 }
 
-static Store__ObjectRow *move_directory_entry(struct apply *a, const char *user)
+/* Makes the peer the user's home, or undoes that. */
+static void move_claim(struct apply *a, const char *user, const Store__PeerMoveRow *row,
+                       Store__Person *person)
 {
-    read_object_key_begin(&a->key, a->group, READ_OBJECT_ROW);
-    read_object_key_add(&a->key, READ_OBJECT_USER, span_text(user));
-    return apply_get(a, KEYSPACE_MENTIONS, &store__object_row__descriptor);
+    Store__PeerRow *peer = apply_outbox_peer(a, row->peer_id);
+    Peering__DirectoryEntry entry = PEERING__DIRECTORY_ENTRY__INIT;
+    Peering__Attribute id = PEERING__ATTRIBUTE__INIT, version = id;
+    Peering__Attribute *attributes[] = {&id, &version};
+
+    if (!peer)
+        return;
+    id.name = UNCONST(READ_IDENTITY_ATTRIBUTE);
+    id.value = row->account_id;
+    version.name = UNCONST("version"); /* without it, the ID is not trusted */
+    version.value = UNCONST("0");
+    entry.address = UNCONST(user);
+    entry.is_removed = row->state != MOVE_STATE(SENT);
+    entry.person = person;
+    entry.attributes = attributes;
+    entry.n_attributes = row->move_id ? 2 : row->account_id[0] != '\0';
+    apply_homes_claim(a, peer, &entry);
+    apply_outbox_peer_put(a, peer);
 }
 
-/* The offer has the keys of the directory entry, so that the peer can decline a taken name. */
-static void move_send_offer(struct apply *a, uint64_t peer, char *user)
+/* The account that stays here while the move is SENT, or NULL. */
+static Store__UserRow *move_kept_account(struct apply *a, const char *user,
+                                         const Store__PeerMoveRow *row)
 {
-    Peering__MovePart part = move_part(user, MOVE_PART(OFFER));
-    Store__ObjectRow keys = STORE__OBJECT_ROW__INIT;
-    const Store__ObjectRow *entry = move_directory_entry(a, user);
+    Store__UserRow *account =
+        row->state == MOVE_STATE(SENT) && row->account ? apply_user(a, span_text(user)) : NULL;
 
-    if (entry && read_node_has_level(a->view, 2)) {
-        keys.keys = entry->keys;
-        keys.n_keys = entry->n_keys;
-        part.directory_entry = &keys;
-    }
-    (void)apply_outbox_add(a, peer, &part);
+    return account && account->is_im_disabled &&
+                   strcmp(apply_address_account(a, span_text(user)), row->account_id) == 0
+               ? account
+               : NULL;
 }
 
-void apply_move_offer(struct apply *a, uint64_t peer, char *user)
+/* Ends an outgoing move, after which the user is at home here. */
+static void move_take_back(struct apply *a, const char *user, Store__PeerMoveRow *row,
+                           const char *reason)
 {
-    const Store__PeerMoveRow *row = move_row(a, span_text(user));
-    const bool is_moving =
-        row && (row->state == MOVE_STATE(OFFERED) || row->state == MOVE_STATE(INCOMING));
+    Store__UserRow *account = move_kept_account(a, user, row);
+
+    row->account = NULL;
+    apply_move_row_set(a, user, row, MOVE_STATE(DECLINED), reason);
+    if (!account)
+        return;
+    account->is_im_disabled = false;
+    apply_user_put(a, span_text(user), account);
+    move_claim(a, user, row, NULL);
+    apply_homes_user_changed(a, span_text(user));
+}
+
+/* The same, and tells the peer. One of an earlier release ends the move only at END. */
+static void move_give_up(struct apply *a, const char *user, Store__PeerMoveRow *row,
+                         const char *reason)
+{
+    move_take_back(a, user, row, reason);
+    apply_move_row_signal(a, row->peer_id, user, row->move_id,
+                          row->move_id ? MOVE_PART(DECLINE) : MOVE_PART(END),
+                          row->move_id ? reason : "");
+}
+
+/* ---- Steps ------------------------------------------------------------------------------ */
+
+static void move_begin(struct apply *a, const char *user, Store__PeerMoveRow *row)
+{
+    row->started_us = a->stamp_us;
+    row->account_id = apply_address_account(a, span_text(user));
+}
+
+static void move_offer(struct apply *a, const Store__PeerRow *peer, char *user)
+{
+    const Store__PeerMoveRow *former = apply_move_row_get(a, span_text(user));
+    const bool is_moving = former && read_move_is_pending(former) &&
+                           (former->state != MOVE_STATE(SENT) || former->started_us);
     const char *refusal = is_moving ? "moving" : move_refusal(a, span_text(user));
+    Store__PeerMoveRow row = STORE__PEER_MOVE_ROW__INIT;
 
     if (refusal) {
         apply_refuse(a, refusal);
         return;
     }
-    /* End the sessions now, while unavailable presence can still reach the contacts. */
-    apply_users_end_sessions(a, user);
-    apply_homes_introduce(a, peer, span_text(user));
-    move_set_state(a, peer, user, MOVE_STATE(OFFERED), "");
-    move_send_offer(a, peer, user);
+    row.peer_id = peer->id;
+    if (apply_has_level(a, APPLY_MOVE_ROW_LEVEL))
+        move_begin(a, user, &row);
+    else /* the hand-over would be too late for the unavailable presence */
+        apply_users_end_sessions(a, user);
+    if (row.started_us && read_peer_is_current(peer))
+        row.move_id = MAX(a->stamp_us, former ? former->move_id + 1 : 0);
+    apply_homes_introduce(a, peer->id, span_text(user));
+    apply_move_row_set(a, user, &row, MOVE_STATE(OFFERED), "");
+    apply_move_send_offer(&(struct apply_move_send){.apply = a, .user = user, .row = &row});
+    if (row.position)
+        apply_move_row_put(a, span_text(user), &row);
 }
 
-static void move_send_account(struct apply *a, char *user, const Store__UserRow *row)
+static void move_hand_over(struct apply_move_send *m, const Store__UserRow *account)
 {
-    Peering__MovePart part = move_part(user, MOVE_PART(ACCOUNT));
-    Store__ObjectAccount account = STORE__OBJECT_ACCOUNT__INIT;
+    struct apply *a = m->apply;
+    Peering__MovePart *sent = apply_move_send_account(m, account);
 
-    account.verifiers = row->verifiers;
-    account.n_verifiers = row->n_verifiers;
-    account.sets_disabled = true;
-    account.is_disabled = row->is_disabled;
-    account.person = row->person;
-    part.account = &account;
-    part.directory_entry = move_directory_entry(a, user);
-    if (!part.directory_entry)
-        part.reason = apply_address_account(a, span_text(user));
-    (void)apply_outbox_add(a, a->peer, &part);
-
-    part = move_part(user, MOVE_PART(PREFERENCES));
-    keyspace_text(&a->key, a->group, span_text(user));
-    if (!apply_has(a, KEYSPACE_PREFS))
-        return;
-    part.preferences =
-        (ProtobufCBinaryData){a->value.size, (uint8_t *)apply_text(a, strbuf_span(&a->value))};
-    (void)apply_outbox_add(a, a->peer, &part);
-}
-
-static struct apply_list move_list(struct apply *a, enum keyspace_cf cf, const char *user)
-{
-    keyspace_text(&a->key, a->group, span_text(user));
-    return apply_list_prefix(a, cf, SIZE_MAX);
-}
-
-static void move_send_contacts(struct apply *a, char *user, enum keyspace_cf cf)
-{
-    const struct apply_list rows = move_list(a, cf, user);
-
-    for (size_t i = 0; i < rows.count; i++) {
-        Peering__MovePart part =
-            move_part(user, cf == KEYSPACE_ROSTER ? MOVE_PART(CONTACT) : MOVE_PART(BLOCKED));
-        part.contact = apply_text(a, keyspace_text_at(rows.rows[i].key, 1));
-        if (cf == KEYSPACE_ROSTER)
-            part.roster = apply_unpack(a, &store__roster_row__descriptor, rows.rows[i].value);
-        (void)apply_outbox_add(a, a->peer, &part);
+    apply_move_send_rest(m);
+    Store__UserRow *kept = m->row->started_us ? apply_user(a, span_text(m->user)) : NULL;
+    if (kept) {
+        sent->account->n_verifiers = sent->n_undelivered = 0;
+        m->row->account = sent;
+        apply_users_end_sessions(a, m->user);
+        kept->is_im_disabled = true;
+        apply_user_put(a, span_text(m->user), kept);
+        apply_homes_user_changed(a, span_text(m->user));
     }
+    apply_move_row_set(a, m->user, m->row, MOVE_STATE(SENT), "");
+    if (!kept)
+        apply_users_remove_own(a, m->user);
+    move_claim(a, m->user, m->row, account->person);
 }
 
-/* The rows of nodes sort before those of their items. */
-static void move_send_items(struct apply *a, char *user)
+static void move_copy(struct apply_move_send *m)
 {
-    const struct apply_list rows = move_list(a, KEYSPACE_ITEMS, user);
+    struct apply *a = m->apply;
+    const struct span user = span_text(m->user);
+    const bool has_level = m->row->started_us != 0;
+    const char *refusal =
+        has_level && strcmp(apply_address_account(a, user), m->row->account_id) != 0
+            ? "no-such-user"
+            : move_refusal(a, user);
+    const Store__UserRow *account = apply_user(a, user);
 
-    for (size_t i = 0; i < rows.count; i++) {
-        const struct span tagged = keyspace_text_at(rows.rows[i].key, 1);
-        Peering__MovePart part = move_part(user, MOVE_PART(ITEM));
-        Store__ItemStep step = STORE__ITEM_STEP__INIT;
-        const Store__ItemNodeRow *node =
-            tagged.ptr[0] == KEYSPACE_ITEM_NODE
-                ? apply_unpack(a, &store__item_node_row__descriptor, rows.rows[i].value)
-                : NULL;
-        const Store__ItemRow *item =
-            tagged.ptr[0] == KEYSPACE_ITEM_NUMBER
-                ? apply_unpack(a, &store__item_row__descriptor, rows.rows[i].value)
-                : NULL;
-        step.node = apply_text(a, span_from(tagged, 1));
-        step.is_silent = true;
-        if (node) {
-            step.kind = STORE__ITEM_STEP__KIND__CREATE;
-            step.options = node->options;
-            if (step.options->fields & APPLY_ITEM_OMITS_PAYLOADS)
-                step.options->fields |= APPLY_ITEM_PAYLOADS;
-            step.options->fields |= 2 * APPLY_ITEM_TYPE - APPLY_ITEM_ACCESS; /* all others */
-        } else if (item) {
-            step.item = item->id;
-            step.payload = item->payload;
-        }
-        part.step = &step;
-        if (node || item)
-            (void)apply_outbox_add(a, a->peer, &part);
-    }
-}
-
-static bool move_is_for_session(struct apply *a, struct span inbox_row)
-{
-    const Store__InboxRow *row = apply_unpack(a, &store__inbox_row__descriptor, inbox_row);
-    return row && row->kind == STORE__INBOX_ROW__KIND__ADDRESSED;
-}
-
-/* Undelivered messages are sent only as waiting ones; the new cluster archives them on
- * arrival. */
-static void move_send_messages(struct apply *a, char *user, enum keyspace_cf cf)
-{
-    const struct span name = span_text(user);
-    const uint64_t purged = apply_address_has_history(a, name) ? 0 : apply_purge_index(a, name);
-    const struct apply_list rows = cf == KEYSPACE_ARCHIVE
-                                       ? apply_address_archive(a, name, SIZE_MAX)
-                                       : move_list(a, cf, user);
-
-    for (size_t i = 0; i < rows.count; i++) {
-        const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(index));
-        keyspace_user_number(&a->key, a->group, span_text(user), index);
-        if (index <= purged ||
-            (cf == KEYSPACE_ARCHIVE ? apply_has(a, KEYSPACE_INBOX)
-                                    : move_is_for_session(a, rows.rows[i].value)))
-            continue;
-        keyspace_number(&a->key, a->group, index);
-        const Store__MessageRow *row =
-            apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
-        if (!row || row->is_bounced || row->refusal[0])
-            continue;
-        Peering__MovePart part =
-            move_part(user, cf == KEYSPACE_ARCHIVE ? MOVE_PART(ARCHIVED) : MOVE_PART(WAITING));
-        Peering__Stanza stanza = apply_outbox_stanza_of_row(row);
-        stanza.from = apply_text(a, apply_address_now(a, span_text(row->from), index));
-        stanza.to = apply_text(a, apply_address_now(a, span_text(row->to), index));
-        part.stanza = &stanza;
-        (void)apply_outbox_add(a, a->peer, &part);
-    }
-}
-
-static void move_hand_over(struct apply *a, char *user)
-{
-    const char *refusal = move_refusal(a, span_text(user));
-    const Store__UserRow *row = apply_user(a, span_text(user));
-    Peering__DirectoryEntry entry = PEERING__DIRECTORY_ENTRY__INIT;
-
-    if (refusal || !row) {
-        move_set_state(a, a->peer, user, MOVE_STATE(DECLINED), refusal);
-        move_signal(a, a->peer, user, MOVE_PART(END), "");
-        return;
-    }
-    move_send_account(a, user, row);
-    apply_member_rows_store(a, span_text(user));
-    apply_contact_group_forget(a, span_text(user));
-    move_send_contacts(a, user, KEYSPACE_ROSTER);
-    move_send_contacts(a, user, KEYSPACE_BLOCKS);
-    move_send_items(a, user);
-    move_send_messages(a, user, KEYSPACE_ARCHIVE);
-    move_send_messages(a, user, KEYSPACE_INBOX);
-    move_signal(a, a->peer, user, MOVE_PART(END), "");
-    move_set_state(a, a->peer, user, MOVE_STATE(SENT), "");
-    apply_users_remove_own(a, user);
-
-    Store__PeerRow *peer = apply_outbox_peer(a, a->peer);
-    entry.address = user;
-    entry.person = row->person;
-    if (!peer)
-        return;
-    apply_homes_claim(a, peer, &entry);
-    apply_outbox_peer_put(a, peer);
-}
-
-/* ---- Incoming moves ---------------------------------------------------------------------- */
-
-static void move_consider(struct apply *a, char *user, const Store__ObjectRow *entry)
-{
-    const char *refusal = !apply_serves(a, span_text(user))              ? "wrong-domain"
-                          : apply_peer_of(a, span_text(user)) != a->peer ? "duplicate"
-                          : apply_object_user_clashes(a, user, entry)    ? "name-taken"
-                                                                         : NULL;
-    if (!refusal)
-        move_set_state(a, a->peer, user, MOVE_STATE(INCOMING), "");
-    move_signal(a, a->peer, user, refusal ? MOVE_PART(DECLINE) : MOVE_PART(ACCEPT),
-                refusal ? refusal : "");
-}
-
-/* Stores the directory entry with those references that exist here. If it is still refused,
- * because a name was taken after the offer, the account is created without it. */
-static bool move_take_entry(struct apply *a, const Peering__MovePart *part)
-{
-    Store__ObjectChange change = STORE__OBJECT_CHANGE__INIT;
-    Store__ObjectOp op = STORE__OBJECT_OP__INIT, *ops = &op;
-    Store__ObjectRow row = *part->directory_entry;
-
-    row.references = arena_zeroed(a->arena, (row.n_references + 1) * sizeof(void *));
-    row.n_references = 0;
-    for (size_t i = 0; i < part->directory_entry->n_references; i++) {
-        Store__ObjectReference *reference = part->directory_entry->references[i];
-        if (read_object_exists(a->view, reference->kind, span_text(reference->key)) == 1)
-            row.references[row.n_references++] = reference;
-    }
-    op.mode = STORE__OBJECT_OP__MODE__PUT;
-    op.kind = READ_OBJECT_USER;
-    op.key = part->user;
-    op.row = &row;
-    op.account = part->account;
-    change.ops = &ops;
-    change.n_ops = 1;
-    apply_object_change(a, &change);
-    return a->result->rows[0] == STORE__RESULT__OUTCOME__DONE;
-}
-
-static void move_take_account(struct apply *a, const Peering__MovePart *part)
-{
-    Peering__DirectoryEntry entry = PEERING__DIRECTORY_ENTRY__INIT;
-    Store__PeerRow *peer = apply_outbox_peer(a, a->peer);
-
-    if (!peer || !apply_users_is_account(part->user, part->account) ||
-        apply_peer_of(a, span_text(part->user)) != a->peer) {
-        apply_refuse(a, APPLY_INBOUND_NOT_HOME);
-        return;
-    }
-    entry.address = part->user;
-    entry.is_removed = true;
-    apply_homes_claim(a, peer, &entry);
-    apply_outbox_peer_put(a, peer);
-    if (part->directory_entry && move_take_entry(a, part))
-        return;
-    apply_users_account(a, part->user, part->account);
-    Store__UserRow *row = apply_user(a, span_text(part->user));
-    if (!row || !read_identity_is_valid(part->reason) ||
-        !apply_has_level(a, READ_IDENTITY_LEVEL))
-        return;
-    row->uuid = part->reason;
-    apply_user_put(a, span_text(part->user), row);
-    apply_homes_user_changed(a, span_text(part->user));
-}
-
-static void move_take_contact(struct apply *a, const Peering__MovePart *part)
-{
-    Store__RosterPut put = STORE__ROSTER_PUT__INIT;
-    Store__BlockSet block = STORE__BLOCK_SET__INIT;
-    char *contact = part->contact;
-
-    put.user = block.user = part->user;
-    put.contact = contact;
-    put.row = part->roster;
-    block.add = &contact;
-    block.n_add = 1;
-    if (part->kind == MOVE_PART(CONTACT))
-        apply_roster_put(a, &put);
-    else
-        apply_block_set(a, &block);
-}
-
-static void move_take_message(struct apply *a, const Peering__MovePart *part)
-{
-    Store__MessagePut put = apply_outbox_put(part->stanza);
-    const uint64_t now_us = a->stamp_us;
-
-    if (part->stanza->stamp_us && part->stanza->stamp_us < now_us)
-        a->stamp_us = part->stanza->stamp_us;
-    if (part->kind == MOVE_PART(ARCHIVED)) {
-        put.past_of = part->user;
-        apply_message_put(a, &put);
-    } else if (span_is(apply_bare(span_text(put.to)), part->user)) {
-        apply_message_store_received(a, &put);
-    }
-    a->stamp_us = now_us;
-}
-
-static void move_take_data(struct apply *a, const Peering__MovePart *part)
-{
-    Store__ItemsChange items = STORE__ITEMS_CHANGE__INIT;
-    Store__ArchivePrefsSet prefs = STORE__ARCHIVE_PREFS_SET__INIT;
-    Store__ItemStep *step = part->step;
-
-    items.user = prefs.user = part->user;
-    if (part->kind == MOVE_PART(PREFERENCES)) {
-        prefs.prefs =
-            store__archive_prefs__unpack(NULL, part->preferences.len, part->preferences.data);
-        apply_archive_prefs(a, &prefs);
-        store__archive_prefs__free_unpacked(prefs.prefs, NULL);
-    } else if (step) {
-        items.steps = &step;
-        items.n_steps = 1;
-        items.nodes_max = items.items_max = UINT32_MAX;
-        items.size_max = UINT64_MAX;
-        apply_item_change(a, &items);
-    } else if (part->stanza) {
-        move_take_message(a, part);
+    if (refusal || !account) {
+        move_give_up(a, m->user, m->row, refusal);
+    } else if (m->row->move_id && !apply_move_send_messages(m)) {
+        apply_move_row_put(a, user, m->row);
+    } else if (has_level && m->row->logouts < MOVE_LOGOUTS_MAX &&
+               apply_session_exists(a, user)) {
+        apply_users_end_sessions(a, m->user);
+        m->row->logouts++;
+        apply_move_row_put(a, user, m->row);
+        a->result->number = MOVE_LOGOUT_MS;
     } else {
-        move_take_contact(a, part);
+        move_hand_over(m, account);
     }
 }
 
-static void move_take(struct apply *a, const Peering__MovePart *part)
+static void move_continue(struct apply_move_send *m, const Store__PeerRow *peer)
 {
-    if (part->kind == MOVE_PART(END)) {
-        move_set_state(a, a->peer, part->user, MOVE_STATE(DONE), "");
-        move_signal(a, a->peer, part->user, MOVE_PART(DONE), "");
-    } else if (part->account) {
-        move_take_account(a, part);
-    } else if (apply_has_user(a, span_text(part->user)) &&
-               apply_is_local(a, span_text(part->user))) {
-        move_take_data(a, part);
+    Store__PeerMoveRow *row = m->row;
+
+    if (!row || row->peer_id != peer->id || row->is_incoming || !row->started_us ||
+        !read_move_is_pending(row)) {
+        read_peer_key(&m->apply->key, READ_PEER_PENDING_MOVE, peer->id, span_text(m->user));
+        apply_delete(m->apply, KEYSPACE_MENTIONS);
+    } else if (row->move_id && !read_peer_is_current(peer)) {
+        move_take_back(m->apply, m->user, row, "interrupted");
+    } else if (row->state == MOVE_STATE(COPYING)) {
+        move_copy(m);
+    } else if (row->item_key.len > 0 && !move_kept_account(m->apply, m->user, row)) {
+        move_give_up(m->apply, m->user, row, "no-such-user");
+    } else if (row->move_id) {
+        if (row->state == MOVE_STATE(OFFERED))
+            apply_move_send_offer(m);
+        else if (row->item_key.len > 0)
+            apply_move_send_rest(m);
+        else
+            apply_move_send_end(m);
+        apply_move_row_put(m->apply, span_text(m->user), row);
     }
+}
+
+/* ---- Cancelling ------------------------------------------------------------------------- */
+
+/* Gives a recovered user the other half of the subscriptions that local users have. */
+static void move_mirror_roster(struct apply *a, char *user)
+{
+    keyspace_text(&a->key, a->group, span_text(user));
+    strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROSTER);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const struct span contact = span_from(keyspace_text_at(rows.rows[i].key, 1), 1);
+        Store__RosterRow own = STORE__ROSTER_ROW__INIT;
+        Store__RosterPut put = STORE__ROSTER_PUT__INIT;
+        keyspace_pair(&a->key, a->group, contact, span_text(user));
+        const Store__RosterRow *theirs =
+            apply_get(a, KEYSPACE_ROSTER, &store__roster_row__descriptor);
+        if (!theirs || (!theirs->is_to && !theirs->is_from))
+            continue;
+        own.is_listed = true;
+        own.is_to = theirs->is_from;
+        own.is_from = theirs->is_to;
+        put.user = user;
+        put.contact = apply_text(a, contact);
+        put.row = &own;
+        apply_roster_put(a, &put);
+    }
+}
+
+static void move_recover(struct apply *a, char *user, Store__PeerMoveRow *row)
+{
+    Peering__MovePart *part = row->account;
+
+    if (!apply_serves(a, span_text(user)) ||
+        apply_object_user_clashes(a, user, part->directory_entry)) {
+        apply_refuse(a, "name-taken");
+        return;
+    }
+    part->user = user;
+    a->peer = row->peer_id;
+    apply_move_in_account(a, part);
+    a->peer = 0;
+    move_mirror_roster(a, user);
+    move_take_back(a, user, row, "recovered");
+    apply_outcome(a, STORE__RESULT__OUTCOME__DONE);
+}
+
+/* A peer of an earlier release hands the user over as soon as it is accepted. */
+static void move_cancel(struct apply *a, char *user, Store__PeerMoveRow *row, bool is_forced)
+{
+    const bool is_incoming = row && row->state == MOVE_STATE(INCOMING);
+
+    if (row && row->account && read_move_is_lost(a->view, span_text(user), row))
+        move_recover(a, user, row);
+    else if (!row || !read_move_is_pending(row))
+        apply_refuse(a, "not-moving");
+    else if (!is_forced && (row->state == MOVE_STATE(SENT) ||
+                            (is_incoming && (row->has_account || !row->move_id))))
+        apply_refuse(a, "handed-over");
+    else if (is_incoming)
+        apply_move_in_abandon(a, user, row, "cancelled");
+    else
+        move_give_up(a, user, row, "cancelled");
+}
+
+void apply_move_change(struct apply *a, const Store__PeerRow *peer, const Store__PeerChange *c)
+{
+    struct apply_move_send m = {.apply = a,
+                                .user = c->name,
+                                .row = apply_move_row_get(a, span_text(c->name)),
+                                .size_max = c->bulk_size ? MIN(c->bulk_size, MOVE_STEP_SIZE_MAX)
+                                                         : MOVE_STEP_SIZE_MAX};
+
+    if (c->move_action == STORE__PEER_CHANGE__MOVE_ACTION__OFFER)
+        move_offer(a, peer, c->name);
+    else if (c->move_action == STORE__PEER_CHANGE__MOVE_ACTION__CONTINUE)
+        move_continue(&m, peer);
+    else
+        move_cancel(a, c->name, m.row,
+                    c->move_action == STORE__PEER_CHANGE__MOVE_ACTION__FORCE_CANCEL);
+}
+
+/* ---- The peer's answers ----------------------------------------------------------------- */
+
+static void move_accepted(struct apply *a, char *user, Store__PeerMoveRow *row)
+{
+    if (!apply_has_level(a, APPLY_MOVE_ROW_LEVEL)) {
+        move_copy(&(struct apply_move_send){.apply = a, .user = user, .row = row});
+        return;
+    }
+    if (!row->started_us) /* offered below that level */
+        move_begin(a, user, row);
+    row->position = 0;
+    apply_move_row_set(a, user, row, MOVE_STATE(COPYING), "");
+}
+
+/* A hold that came after the hand-over keeps the account, without IM. */
+static void move_confirmed(struct apply *a, char *user, Store__PeerMoveRow *row)
+{
+    if (move_kept_account(a, user, row) && !apply_policy_holds(a, span_text(user)))
+        apply_users_remove_moved(a, user);
+    apply_move_row_set(a, user, row, MOVE_STATE(DONE), "");
+}
+
+static void move_answered(struct apply *a, Store__PeerMoveRow *row,
+                          const Peering__MovePart *part)
+{
+    const bool is_pending =
+        row->state == MOVE_STATE(OFFERED) || (row->move_id && read_move_is_pending(row));
+
+    if (part->kind == MOVE_PART(ACCEPT) && row->state == MOVE_STATE(OFFERED))
+        move_accepted(a, part->user, row);
+    else if (part->kind == MOVE_PART(DECLINE) && is_pending)
+        move_take_back(a, part->user, row, part->reason);
+    else if (part->kind == MOVE_PART(DONE) && row->state == MOVE_STATE(SENT) &&
+             row->item_key.len == 0)
+        move_confirmed(a, part->user, row);
+    else if (part->kind == MOVE_PART(DONE) && row->state == MOVE_STATE(LOST))
+        apply_move_row_delete(a, span_text(part->user)); /* the user left there on purpose */
 }
 
 void apply_move_receive(struct apply *a, const Peering__MovePart *part)
 {
-    const Store__PeerMoveRow *row = move_row(a, span_text(part->user));
+    Store__PeerMoveRow *row = apply_move_row_get(a, span_text(part->user));
+    const bool is_known = row && row->peer_id == a->peer && row->move_id == part->move_id &&
+                          row->state != MOVE_STATE(DECLINED);
+    const bool is_answer = part->kind == MOVE_PART(ACCEPT) ||
+                           part->kind == MOVE_PART(DECLINE) || part->kind == MOVE_PART(DONE);
 
-    if (part->kind == MOVE_PART(OFFER))
-        move_consider(a, part->user, part->directory_entry);
-    else if (!row || row->peer_id != a->peer)
-        apply_refuse(a, APPLY_INBOUND_NOT_HOME);
-    else if (row->state == MOVE_STATE(INCOMING))
-        move_take(a, part);
-    else if (row->state == MOVE_STATE(OFFERED) && part->kind == MOVE_PART(ACCEPT))
-        move_hand_over(a, part->user);
-    else if (row->state == MOVE_STATE(OFFERED) && part->kind == MOVE_PART(DECLINE))
-        move_set_state(a, a->peer, part->user, MOVE_STATE(DECLINED), part->reason);
-    else if (row->state == MOVE_STATE(SENT) && part->kind == MOVE_PART(DONE))
-        move_set_state(a, a->peer, part->user, MOVE_STATE(DONE), "");
+    if (is_answer && is_known && row->state != MOVE_STATE(INCOMING))
+        move_answered(a, row, part);
+    else if (!is_answer || !part->move_id)
+        apply_move_in_receive(a, row, part);
+    else if (is_known && part->kind == MOVE_PART(DECLINE))
+        apply_move_in_abandon(a, part->user, row, part->reason);
+    else if (part->kind == MOVE_PART(ACCEPT))
+        apply_move_row_signal(a, a->peer, part->user, part->move_id, MOVE_PART(DECLINE),
+                              "cancelled");
+}
+
+/* ---- Other changes of a user who moves or has moved -------------------------------------- */
+
+bool apply_move_is_from(struct apply *a, uint64_t peer, struct span user)
+{
+    const Store__PeerMoveRow *row = apply_move_row_get(a, user);
+    return row && row->peer_id == peer;
+}
+
+bool apply_move_is_under_way(struct apply *a, struct span user)
+{
+    const Store__PeerMoveRow *row = apply_move_row_get(a, user);
+    return row && (row->state == MOVE_STATE(SENT) || row->state == MOVE_STATE(INCOMING));
+}
+
+uint64_t apply_move_destination(struct apply *a, struct span user)
+{
+    const Store__PeerMoveRow *row = apply_move_row_get(a, user);
+    return row && row->account && apply_peer_of(a, user) == row->peer_id ? row->peer_id : 0;
+}
+
+static const char *move_attribute(const Peering__DirectoryEntry *entry, const char *name)
+{
+    for (size_t i = 0; i < entry->n_attributes; i++)
+        if (strcmp(entry->attributes[i]->name, name) == 0)
+            return entry->attributes[i]->value;
+    return NULL;
+}
+
+/* The record follows a rename. Without a reason, the peer is asked whether the user ever
+ * arrived. */
+static void move_follow_departure(struct apply *a, Store__PeerMoveRow *row,
+                                  const Peering__DirectoryEntry *entry)
+{
+    const char *to = move_attribute(entry, APPLY_HOMES_RENAMED_TO);
+
+    if (!to && !move_attribute(entry, APPLY_HOMES_DELETED)) {
+        apply_move_row_set(a, entry->address, row, MOVE_STATE(LOST), "");
+        if (row->move_id)
+            apply_move_row_signal(a, row->peer_id, entry->address, row->move_id, MOVE_PART(END),
+                                  "");
+        return;
+    }
+    apply_move_row_delete(a, span_text(entry->address));
+    if (!to || read_peer_home(a->view, span_text(to)) != row->peer_id ||
+        apply_move_row_get(a, span_text(to)))
+        return;
+    row->move_id = 0; /* the peer has its row under the former address */
+    row->account->directory_entry = NULL;
+    row->account->reason = row->account_id;
+    apply_move_row_put(a, span_text(to), row);
+}
+
+bool apply_move_withdrawn(struct apply *a, uint64_t peer, const Peering__DirectoryEntry *entry)
+{
+    Store__PeerMoveRow *row = apply_move_row_get(a, span_text(entry->address));
+
+    if (!row || row->peer_id != peer || !row->started_us)
+        return true;
+    if (row->state == MOVE_STATE(SENT))
+        return false;
+    if (row->state == MOVE_STATE(INCOMING) && row->move_id && !row->has_account)
+        apply_move_in_abandon(a, entry->address, row, "interrupted");
+    else if (row->account)
+        move_follow_departure(a, row, entry);
+    return true;
+}
+
+void apply_move_address_taken(struct apply *a, struct span user)
+{
+    if (!apply_has_level(a, APPLY_MOVE_ROW_LEVEL))
+        return;
+    const Store__PeerMoveRow *row = apply_move_row_get(a, user);
+    apply_purge_finish_archive(a, user);
+    if (row && row->state == MOVE_STATE(LOST) && !a->peer)
+        apply_move_row_delete(a, user);
+}
+
+void apply_move_account_removed(struct apply *a, const char *user)
+{
+    Store__PeerMoveRow *row = apply_move_row_get(a, span_text(user));
+
+    if (row && row->state == MOVE_STATE(INCOMING) && row->move_id && !row->has_account)
+        apply_move_in_abandon(a, user, row, "interrupted");
+}
+
+void apply_move_forget_peer(struct apply *a, uint64_t peer)
+{
+    read_peer_key(&a->key, READ_PEER_MOVE, 0, SPAN_NONE);
+    const size_t offset = a->key.size;
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const char *user = rows.rows[i].key.ptr + offset;
+        Store__PeerMoveRow *row =
+            apply_unpack(a, &store__peer_move_row__descriptor, rows.rows[i].value);
+        if (!row || row->peer_id != peer)
+            continue;
+        if (row->is_incoming && read_move_is_pending(row))
+            apply_move_in_abandon(a, user, row, "cancelled");
+        else if (row->started_us && read_move_is_pending(row))
+            move_take_back(a, user, row, "cancelled");
+        apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
+    }
 }

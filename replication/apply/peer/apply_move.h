@@ -1,21 +1,44 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Moves a user to a peer cluster.
+/* Moves a user to a peer cluster. The rosters and archives of contacts stay as they are.
  *
- * The home cluster offers the user. When the peer accepts, one log entry puts the account and
- * all its data into the queue, removes them here and makes the peer the user's home. The data
- * is thus always in one of two replicated stores, and later messages queue up behind it. The
- * rosters and archives of contacts stay as they are. */
+ *   OFFERED  The peer is asked.
+ *   COPYING  It has accepted. Steps that the link paces queue the archive and the inbox, while
+ *            the user goes on working here. When they have caught up, the sessions end.
+ *   SENT     One entry has queued the account, roster and block list, and made the peer the
+ *            user's home, so later messages follow them. Further steps queue the PEP items.
+ *            The account stays here, without IM, and returns if the peer declines or is
+ * removed. DONE     The peer has confirmed all parts, and the user's rows are deleted here. The
+ * move's row keeps what is needed to create the account again. LOST     The peer has withdrawn
+ * the user without a reason, as after a restore.
+ *
+ * Parts are numbered, so the peer notices when a restore of either side has left a gap. A peer
+ * of an earlier release needs the account first, and gets all data in one entry. Below command
+ * level 3, the entry that receives ACCEPT queues everything and deletes it here. */
 #pragma once
 
 #include "replication/apply/apply.h"
 
-void apply_move_offer(struct apply *a, uint64_t peer, char *user);
+void apply_move_change(struct apply *a, const Store__PeerRow *peer, const Store__PeerChange *c);
 
 /* A part from the peer a->peer. */
 void apply_move_receive(struct apply *a, const Peering__MovePart *part);
 
-/* Whether the user came from that peer. */
+/* Whether the user's last move was from or to that peer. */
 bool apply_move_is_from(struct apply *a, uint64_t peer, struct span user);
 
-/* Forgets the moves to and from a peer that is removed. */
+/* Whether the user's roster is on its way, from here or to here. */
+bool apply_move_is_under_way(struct apply *a, struct span user);
+
+/* The peer to which a user has moved from here, or 0. Level 3. */
+uint64_t apply_move_destination(struct apply *a, struct span user);
+
+/* A peer no longer lists a user. Returns false if its entry must stay, because the account is
+ * still on its way there. */
+bool apply_move_withdrawn(struct apply *a, uint64_t peer, const Peering__DirectoryEntry *entry);
+
+/* Call before an account gets an address, and before one is removed. */
+void apply_move_address_taken(struct apply *a, struct span user);
+void apply_move_account_removed(struct apply *a, const char *user);
+
+/* Ends and forgets the moves to and from a peer that is removed. */
 void apply_move_forget_peer(struct apply *a, uint64_t peer);

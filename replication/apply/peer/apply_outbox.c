@@ -3,11 +3,13 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer_room.h"
 
+enum { OUTBOX_BULK_LEVEL = 3 };
 enum { OUTBOX_STEP = 4096, OUTBOX_EXPIRY_STEP = 64, OUTBOX_ENVELOPE_MAX = 16 << 10 };
 
 Store__PeerRow *apply_outbox_peer(struct apply *a, uint64_t peer)
@@ -123,7 +125,17 @@ static bool outbox_is_message(const Peering__Item *item)
 
 static bool outbox_is_below(const Store__PeerQueueRow *queue, uint64_t times)
 {
-    return queue->count < times * queue->max && queue->size < times * APPLY_OUTBOX_SIZE_MAX;
+    return queue->count - queue->bulk_count < times * queue->max &&
+           queue->size - queue->bulk_size < times * APPLY_OUTBOX_SIZE_MAX;
+}
+
+static void outbox_uncount(Store__PeerQueueRow *queue, const Store__PeerOutboxRow *row,
+                           size_t size)
+{
+    queue->count--;
+    queue->size -= size;
+    queue->bulk_count -= row->is_bulk ? 1 : 0;
+    queue->bulk_size -= row->is_bulk ? size : 0;
 }
 
 char **apply_outbox_addressee(const Peering__Item *item)
@@ -180,6 +192,8 @@ static bool outbox_append(struct apply *a, uint64_t peer, Store__PeerOutboxRow r
     queue->last = item->position;
     queue->count++;
     queue->size += size;
+    queue->bulk_count += row.is_bulk ? 1 : 0;
+    queue->bulk_size += row.is_bulk ? size : 0;
     apply_outbox_queue_put(a, peer, queue);
     return true;
 }
@@ -187,8 +201,18 @@ static bool outbox_append(struct apply *a, uint64_t peer, Store__PeerOutboxRow r
 bool apply_outbox_add(struct apply *a, uint64_t peer, const void *body)
 {
     Peering__Item item = outbox_item_of(body);
-    return outbox_append(a, peer, outbox_row_of(a, peer, &item, 0),
-                         item.body_case != PEERING__ITEM__BODY_MOVE);
+    if (item.body_case == PEERING__ITEM__BODY_MOVE)
+        return apply_outbox_add_bulk(a, peer, body);
+    return outbox_append(a, peer, outbox_row_of(a, peer, &item, 0), true);
+}
+
+bool apply_outbox_add_bulk(struct apply *a, uint64_t peer, const void *body)
+{
+    Peering__Item item = outbox_item_of(body);
+    Store__PeerOutboxRow row = outbox_row_of(a, peer, &item, 0);
+
+    row.is_bulk = apply_has_level(a, OUTBOX_BULK_LEVEL);
+    return outbox_append(a, peer, row, false);
 }
 
 void apply_outbox_add_unlimited(struct apply *a, uint64_t peer, const void *body)
@@ -259,8 +283,7 @@ static void outbox_remove(struct apply *a, Store__PeerQueueRow *queue,
                           const struct apply_found *found, const Store__PeerOutboxRow *row)
 {
     apply_delete_key(a, KEYSPACE_MENTIONS, found->key);
-    queue->count--;
-    queue->size -= found->value.size;
+    outbox_uncount(queue, row, found->value.size);
     if (row->message)
         (void)apply_message_release(a, row->message);
 }
@@ -275,8 +298,7 @@ const Peering__Item *apply_outbox_take(struct apply *a, uint64_t peer, uint64_t 
     if (!queue || !row)
         return NULL;
     apply_delete(a, KEYSPACE_MENTIONS);
-    queue->count--;
-    queue->size -= store__peer_outbox_row__get_packed_size(row);
+    outbox_uncount(queue, row, store__peer_outbox_row__get_packed_size(row));
     if (queue->count == 0)
         queue->trimmed = queue->last;
     apply_outbox_queue_put(a, peer, queue);
@@ -293,8 +315,7 @@ static void outbox_move_to_end(struct apply *a, uint64_t peer, const struct appl
     if (!queue)
         return;
     apply_delete_key(a, KEYSPACE_MENTIONS, found->key);
-    queue->count--;
-    queue->size -= found->value.size;
+    outbox_uncount(queue, row, found->value.size);
     apply_outbox_queue_put(a, peer, queue);
     (void)outbox_append(a, peer, *row, false);
 }
@@ -320,6 +341,20 @@ void apply_outbox_requeue(struct apply *a, uint64_t peer, uint64_t after, uint64
             has_moved = true;
         }
     }
+}
+
+/* The error for a sender who has moved since may be queued for the same peer. */
+static void outbox_return_sent(struct apply *a, uint64_t peer, Store__PeerQueueRow *queue,
+                               const Store__MessagePut *sent, const char *reason)
+{
+    const bool has_moved = apply_move_destination(a, apply_bare(span_text(sent->from))) == peer;
+
+    if (has_moved)
+        apply_outbox_queue_put(a, peer, queue);
+    apply_message_return(a, sent, reason);
+    const Store__PeerQueueRow *now = has_moved ? apply_outbox_queue(a, peer) : NULL;
+    if (now)
+        *queue = *now;
 }
 
 /* Returns whether the update was a private message, and has bounced. */
@@ -358,7 +393,7 @@ static bool outbox_expire(struct apply *a, uint64_t peer, Store__PeerQueueRow *q
         if (sent) {
             Store__MessagePut put = apply_outbox_put(sent);
             if (apply_address_follow(a, row->from_account, &put.from))
-                apply_message_return(a, &put, reason);
+                outbox_return_sent(a, peer, queue, &put, reason);
         }
         if (sent || outbox_return_private(a, peer, queue, row->item, reason)) {
             a->result->number = 1;

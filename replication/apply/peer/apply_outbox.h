@@ -3,8 +3,8 @@
  * stays until the peer has committed it.
  *
  * Messages are refused when the queue is full, and expire. Other items never expire and may
- * fill the queue to twice its limit; the parts of a moving user, and renames and removals of
- * users, are not limited. */
+ * fill the queue to twice its limit; renames and removals of users are not limited. Bulk data,
+ * which includes all parts of a move, is paced by the link, and takes no room from the rest. */
 #pragma once
 
 #include <stdbool.h>
@@ -27,6 +27,7 @@ void apply_outbox_queue_put(struct apply *a, uint64_t peer, const Store__PeerQue
  * room. */
 bool apply_outbox_add(struct apply *a, uint64_t peer, const void *body);
 void apply_outbox_add_unlimited(struct apply *a, uint64_t peer, const void *body);
+bool apply_outbox_add_bulk(struct apply *a, uint64_t peer, const void *body);
 
 /* Whether the queue would accept an item that is not a message. */
 bool apply_outbox_is_open(struct apply *a, uint64_t peer);

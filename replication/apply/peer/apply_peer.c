@@ -304,14 +304,14 @@ static void peer_step_known(struct apply *a, const Store__PeerChange *c)
         peer_step_sync(a, row, c);
         break;
     case STORE__PEER_CHANGE__STEP__SCAN:
-        apply_homes_scan(a, row);
+        apply_homes_scan(a, row, c->bulk_size);
         apply_outbox_peer_put(a, row);
         break;
     case STORE__PEER_CHANGE__STEP__ROOM_ENTRIES:
         apply_room_mirror_entries(a, row->id, c->room_entries);
         break;
     case STORE__PEER_CHANGE__STEP__MOVE:
-        apply_move_offer(a, row->id, c->name);
+        apply_move_change(a, row, c);
         break;
     default:
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);

@@ -13,6 +13,7 @@
 
 enum {
     PURGE_ROWS_MAX = 10000,
+    PURGE_MOVED_ROWS = 250, /* in the first step, which shares its entry with other work */
     PURGE_CONTACT_COST = 4, /* cost of one conversation's scans, in rows */
 };
 
@@ -288,15 +289,16 @@ static void purge_store(struct apply *a, const struct purge *p)
     apply_put_bytes(a, KEYSPACE_CLUSTER, strbuf_span(&value));
 }
 
-/* Loads the first pending purge of an address. */
-static bool purge_load(struct apply *a, struct span user, struct purge *ret_purge)
+/* Loads the pending purge of an address that has `skipped` others before it. */
+static bool purge_load(struct apply *a, struct span user, size_t skipped,
+                       struct purge *ret_purge)
 {
     read_purge_key(&a->key, a->group, user);
-    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_CLUSTER, 1);
-    if (rows.count == 0)
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_CLUSTER, skipped + 1);
+    if (rows.count <= skipped)
         return false;
-    const struct span value = rows.rows[0].value;
-    const bool is_period = rows.rows[0].key.size > a->key.size;
+    const struct span value = rows.rows[skipped].value;
+    const bool is_period = rows.rows[skipped].key.size > a->key.size;
     const size_t numbers = is_period ? PURGE_PERIOD_NUMBERS : PURGE_NUMBERS;
 
     *ret_purge = (struct purge){
@@ -395,6 +397,40 @@ void apply_purge_begin(struct apply *a, struct span user, uint32_t rows_max, boo
     purge_periods(a, apply_address_remove(a, user, is_forgotten), rows_max, keeps_history);
 }
 
+void apply_purge_archive(struct apply *a, struct read_address_periods periods)
+{
+    const bool had_more = a->result->has_more;
+
+    purge_periods(a, periods, PURGE_MOVED_ROWS, true);
+    a->result->has_more = had_more;
+}
+
+void apply_purge_moved(struct apply *a, struct span user)
+{
+    const struct read_address_periods own = apply_address_own(a, user);
+
+    purge_inbox(a, user);
+    apply_dedupe_forget(a, user);
+    own.list[own.count - 1].until = a->index;
+    apply_purge_archive(a, own);
+}
+
+void apply_purge_finish_archive(struct apply *a, struct span user)
+{
+    const struct read_address_periods own = apply_address_own(a, user);
+    const bool had_more = a->result->has_more;
+    struct purge p;
+
+    for (size_t i = 0; i < own.count; i++)
+        for (size_t skipped = 0; purge_load(a, own.list[i].address, skipped, &p);) {
+            if (p.is_period && p.last > own.list[i].after && p.last <= own.list[i].until)
+                purge_run(a, &p, PURGE_ROWS_MAX);
+            else
+                skipped++;
+        }
+    a->result->has_more = had_more;
+}
+
 bool apply_purge_erase_removed(struct apply *a, struct span user, uint32_t rows_max)
 {
     const struct read_address_periods periods = apply_address_removed(a, user);
@@ -409,7 +445,7 @@ void apply_purge_step(struct apply *a, struct span user, uint32_t rows_max)
 {
     struct purge p;
 
-    if (purge_load(a, user, &p))
+    if (purge_load(a, user, 0, &p))
         purge_run(a, &p, rows_max);
     else
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);

@@ -14,12 +14,20 @@
 #include <stdint.h>
 
 #include "base/util/span.h"
+#include "replication/read/read_address.h"
 
 struct apply;
 
 /* Empties the user's inbox and does the first step. */
 void apply_purge_begin(struct apply *a, struct span user, uint32_t rows_max,
                        bool keeps_history);
+
+/* Level 3. Begins to delete these periods of an archive, whose user is at home at a peer; and
+ * the same for a whole account, with its inbox. Colleagues keep their side. Readers do not skip
+ * those rows, so the purge must be finished before an account gets the address. */
+void apply_purge_archive(struct apply *a, struct read_address_periods periods);
+void apply_purge_moved(struct apply *a, struct span user);
+void apply_purge_finish_archive(struct apply *a, struct span user);
 
 /* Begins to erase what colleagues have kept of the removed users of an address. Returns false
  * if there are none. */

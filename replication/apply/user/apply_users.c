@@ -10,6 +10,7 @@
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_move.h"
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
@@ -88,6 +89,7 @@ void apply_users_take_address(struct apply *a, struct span user)
 {
     const bool is_moved_here = a->peer != 0;
 
+    apply_move_address_taken(a, user);
     if (apply_address_taken(a, user) && !is_moved_here)
         apply_users_forget_remote(a, user);
     apply_address_retire(a, user);
@@ -316,11 +318,12 @@ static void directory_erase_messages(struct apply *a, struct span user,
 /* The order of the writes is part of the state's hash, and must not change. removal: NULL if
  * the user lives on at a peer, so that other users' rows stay. */
 static void directory_erase(struct apply *a, char *name, const Store__UserRow *former,
-                            const Store__UserRemove *removal)
+                            const Store__UserRemove *removal, bool is_moved)
 {
     const bool is_everywhere = removal != NULL;
     const struct span user = span_text(name);
 
+    apply_move_account_removed(a, name);
     directory_count(a, former->n_verifiers, former->verifiers, false);
     apply_account_person(a, user, NULL);
     apply_team_forget(a, user);
@@ -336,7 +339,7 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
     } else {
         apply_roster_forget_own(a, user);
         apply_block_forget_own(a, user);
-        apply_message_forget_own(a, user);
+        (is_moved ? apply_purge_moved : apply_message_forget_own)(a, user);
         keyspace_text(&a->key, a->group, user);
         apply_delete(a, KEYSPACE_PREFS);
     }
@@ -364,7 +367,15 @@ void apply_users_remove_own(struct apply *a, char *user)
     const Store__UserRow *former = apply_user(a, span_text(user));
 
     if (former)
-        directory_erase(a, user, former, NULL);
+        directory_erase(a, user, former, NULL, false);
+}
+
+void apply_users_remove_moved(struct apply *a, char *user)
+{
+    const Store__UserRow *former = apply_user(a, span_text(user));
+
+    if (former)
+        directory_erase(a, user, former, NULL, true);
 }
 
 void apply_users_remove(struct apply *a, const Store__UserRemove *c)
@@ -393,5 +404,6 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c)
         return;
     }
     directory_erase(a, c->user, former,
-                    !apply_peer_of(a, user) && !apply_homes_is_duplicate(a, user) ? c : NULL);
+                    !apply_peer_of(a, user) && !apply_homes_is_duplicate(a, user) ? c : NULL,
+                    false);
 }

@@ -26,6 +26,8 @@ void apply_users_end_sessions(struct apply *a, char *user);
 
 /* Removes only the user's own rows, because the user has moved to a peer cluster. */
 void apply_users_remove_own(struct apply *a, char *user);
+/* Level 3. The same, but the archive is deleted in steps. */
+void apply_users_remove_moved(struct apply *a, char *user);
 
 /* Level 2. Removes a peer's user from contact lists, block lists and rooms here. */
 void apply_users_forget_remote(struct apply *a, struct span user);

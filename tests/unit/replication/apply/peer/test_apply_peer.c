@@ -56,6 +56,8 @@ static void scan(struct store *s)
 {
     while (read_peer(store_view(s), PEER, &s->arena)->is_scanning)
         (void)store_peer_apply(s, STORE_PEER_STEP(SCAN, PEER));
+    while (store_peer_continue_move(s, PEER, 0))
+        continue;
 }
 
 static void exchange_all(void)

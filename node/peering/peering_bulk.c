@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/peering/peering_bulk.h"
+
+#include "base/event/loop.h"
+#include "replication/read/read_move.h"
+#include "replication/read/read_peer.h"
+
+enum { BULK_REPEAT_MS = 10000 };
+
+struct bulk_choice {
+    struct peering_bulk *bulk;
+    const struct statedb_view *view;
+    const Store__PeerRow *peer;
+    const Store__PeerQueueRow *queue;
+    uint64_t now_ms;
+    struct arena *arena;
+    Store__PeerChange *change;
+};
+
+static bool bulk_next_scan(struct bulk_choice *c)
+{
+    c->change->step = STORE__PEER_CHANGE__STEP__SCAN;
+    return read_peer_can_scan(c->view, c->peer);
+}
+
+/* A restore of the peer may have lost a request that it had acknowledged. */
+static bool bulk_consider_move(struct span user, const Store__PeerMoveRow *row, void *arg)
+{
+    const struct bulk_choice *c = arg;
+    const bool is_repeated =
+        c->bulk->is_repeating && row->move_id && row->position <= c->queue->trimmed;
+
+    if (row->position && !is_repeated)
+        return true;
+    c->change->name = arena_text(c->arena, user);
+    return false;
+}
+
+static bool bulk_next_move(struct bulk_choice *c)
+{
+    struct peering_bulk *b = c->bulk;
+
+    if (c->now_ms < b->moves_resume_ms)
+        return false;
+    if (b->user.size > 0)
+        read_move_pending(c->view, c->peer->id, strbuf_span(&b->user), bulk_consider_move, c);
+    if (!c->change->name[0]) {
+        b->is_repeating = c->now_ms >= b->repeat_ms;
+        b->repeat_ms = b->is_repeating ? c->now_ms + BULK_REPEAT_MS : b->repeat_ms;
+        read_move_pending(c->view, c->peer->id, SPAN(""), bulk_consider_move, c);
+    }
+    strbuf_clear(&b->user);
+    strbuf_add_text(&b->user, c->change->name);
+    c->change->step = STORE__PEER_CHANGE__STEP__MOVE;
+    c->change->move_action = STORE__PEER_CHANGE__MOVE_ACTION__CONTINUE;
+    return b->user.size > 0;
+}
+
+/* Each returns whether it has a step. */
+static bool (*const bulk_sources[])(struct bulk_choice *c) = {
+    bulk_next_scan,
+    bulk_next_move,
+};
+
+bool peering_bulk_next(struct peering_bulk *b, const struct peering_context *context,
+                       uint64_t peer, struct arena *arena, Store__PeerChange *change)
+{
+    struct bulk_choice c = {.bulk = b,
+                            .view = context->view,
+                            .peer = read_peer(context->view, peer, arena),
+                            .queue = read_peer_queue(context->view, peer, arena),
+                            .now_ms = loop_now_ms(context->loop),
+                            .arena = arena,
+                            .change = change};
+
+    for (size_t i = 0; c.peer && c.queue && i < COUNT_OF(bulk_sources); i++) {
+        store__peer_change__init(change);
+        if (bulk_sources[b->turn++ % COUNT_OF(bulk_sources)](&c)) {
+            b->is_move_step = change->step == STORE__PEER_CHANGE__STEP__MOVE;
+            return true;
+        }
+    }
+    return false;
+}
+
+void peering_bulk_stepped(struct peering_bulk *b, const Store__Result *result, uint64_t now_ms)
+{
+    if (b->is_move_step)
+        b->moves_resume_ms = now_ms + result->number;
+}
+
+void peering_bulk_done(struct peering_bulk *b)
+{
+    strbuf_done(&b->user);
+}

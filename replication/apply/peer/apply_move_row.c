@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/peer/apply_move_row.h"
+
+#include "replication/apply/peer/apply_outbox.h"
+#include "replication/read/read_move.h"
+#include "replication/read/read_object.h"
+
+Store__PeerMoveRow *apply_move_row_get(struct apply *a, struct span user)
+{
+    read_peer_key(&a->key, READ_PEER_MOVE, 0, user);
+    return apply_get(a, KEYSPACE_MENTIONS, &store__peer_move_row__descriptor);
+}
+
+void apply_move_row_put(struct apply *a, struct span user, const Store__PeerMoveRow *row)
+{
+    read_peer_key(&a->key, READ_PEER_MOVE, 0, user);
+    apply_put(a, KEYSPACE_MENTIONS, &row->base);
+}
+
+void apply_move_row_delete(struct apply *a, struct span user)
+{
+    read_peer_key(&a->key, READ_PEER_MOVE, 0, user);
+    apply_delete(a, KEYSPACE_MENTIONS);
+}
+
+void apply_move_row_set(struct apply *a, const char *user, Store__PeerMoveRow *row,
+                        Store__PeerMoveRow__State state, const char *reason)
+{
+    row->state = state;
+    row->reason = apply_text(a, span_text(reason));
+    apply_move_row_put(a, span_text(user), row);
+    if (row->is_incoming || !row->started_us)
+        return;
+    read_peer_key(&a->key, READ_PEER_PENDING_MOVE, row->peer_id, span_text(user));
+    if (read_move_is_pending(row))
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    else
+        apply_delete(a, KEYSPACE_MENTIONS);
+}
+
+void apply_move_row_signal(struct apply *a, uint64_t peer, const char *user, uint64_t move_id,
+                           Peering__MovePart__Kind kind, const char *reason)
+{
+    Peering__MovePart part = PEERING__MOVE_PART__INIT;
+
+    part.kind = kind;
+    part.user = UNCONST(user);
+    part.reason = UNCONST(reason);
+    part.move_id = move_id;
+    (void)apply_outbox_add(a, peer, &part);
+}
+
+Store__ObjectRow *apply_move_row_entry(struct apply *a, const char *user)
+{
+    read_object_key_begin(&a->key, a->group, READ_OBJECT_ROW);
+    read_object_key_add(&a->key, READ_OBJECT_USER, span_text(user));
+    return apply_get(a, KEYSPACE_MENTIONS, &store__object_row__descriptor);
+}

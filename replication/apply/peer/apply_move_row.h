@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The row of a user's last move, and the answers that both sides of a move queue. */
+#pragma once
+
+#include "replication/apply/apply.h"
+
+#define APPLY_MOVE_ROW_PART(name)  PEERING__MOVE_PART__KIND__##name
+#define APPLY_MOVE_ROW_STATE(name) STORE__PEER_MOVE_ROW__STATE__##name
+
+enum { APPLY_MOVE_ROW_LEVEL = 3 }; /* from which a row has more than state, peer and reason */
+
+Store__PeerMoveRow *apply_move_row_get(struct apply *a, struct span user); /* or NULL */
+void apply_move_row_put(struct apply *a, struct span user, const Store__PeerMoveRow *row);
+void apply_move_row_delete(struct apply *a, struct span user);
+
+/* Changes the state, and stores the row. */
+void apply_move_row_set(struct apply *a, const char *user, Store__PeerMoveRow *row,
+                        Store__PeerMoveRow__State state, const char *reason);
+
+/* Queues a part without data. */
+void apply_move_row_signal(struct apply *a, uint64_t peer, const char *user, uint64_t move_id,
+                           Peering__MovePart__Kind kind, const char *reason);
+
+/* The user's directory entry, or NULL. */
+Store__ObjectRow *apply_move_row_entry(struct apply *a, const char *user);

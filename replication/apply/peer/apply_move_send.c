@@ -1,0 +1,321 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/peer/apply_move_send.h"
+
+#include "base/util/cleanup.h"
+#include "replication/apply/peer/apply_move_row.h"
+#include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/user/apply_address.h"
+#include "replication/apply/user/apply_contact_group.h"
+#include "replication/apply/user/apply_item.h"
+#include "replication/apply/user/apply_member_rows.h"
+#include "replication/apply/user/apply_purge.h"
+#include "replication/read/read_node.h"
+
+enum {
+    SENDING_MESSAGE_SIZE = 128, /* bytes; hardly a message is smaller */
+    SENDING_ITEM_ROWS = 32,     /* per step */
+    SENDING_ENVELOPE_SIZE = 16, /* bytes of the item around a part */
+};
+
+static Peering__MovePart sending_part(const struct apply_move_send *m,
+                                      Peering__MovePart__Kind kind)
+{
+    Peering__MovePart part = PEERING__MOVE_PART__INIT;
+    part.kind = kind;
+    part.user = m->user;
+    part.move_id = m->row->move_id;
+    return part;
+}
+
+/* A part that is too large leaves a gap in the numbers, so the peer ends the move. */
+static void sending_queue(struct apply_move_send *m, Peering__MovePart *part)
+{
+    if (m->row->started_us)
+        m->row->number++;
+    if (m->row->move_id)
+        part->number = m->row->number;
+    m->size += peering__move_part__get_packed_size(part) + SENDING_ENVELOPE_SIZE;
+    (void)apply_outbox_add(m->apply, m->row->peer_id, part);
+}
+
+/* Queues a part that the peer answers. */
+static void sending_request(struct apply_move_send *m, const Peering__MovePart *part)
+{
+    (void)apply_outbox_add(m->apply, m->row->peer_id, part);
+    const Store__PeerQueueRow *queue = apply_outbox_queue(m->apply, m->row->peer_id);
+    if (queue && m->row->started_us)
+        m->row->position = queue->last;
+}
+
+/* The offer has the keys of the directory entry, so that the peer can decline a taken name. */
+void apply_move_send_offer(struct apply_move_send *m)
+{
+    Peering__MovePart part = sending_part(m, APPLY_MOVE_ROW_PART(OFFER));
+    Store__ObjectRow keys = STORE__OBJECT_ROW__INIT;
+    const Store__ObjectRow *entry = apply_move_row_entry(m->apply, m->user);
+
+    if (entry && read_node_has_level(m->apply->view, 2)) {
+        keys.keys = entry->keys;
+        keys.n_keys = entry->n_keys;
+        part.directory_entry = &keys;
+    }
+    sending_request(m, &part);
+}
+
+void apply_move_send_end(struct apply_move_send *m)
+{
+    Peering__MovePart part = sending_part(m, APPLY_MOVE_ROW_PART(END));
+
+    part.number = m->row->move_id ? m->row->number + 1 : 0;
+    sending_request(m, &part);
+}
+
+static struct apply_list sending_list(const struct apply_move_send *m, enum keyspace_cf cf)
+{
+    keyspace_text(&m->apply->key, m->apply->group, span_text(m->user));
+    return apply_list_prefix(m->apply, cf, SIZE_MAX);
+}
+
+/* ---- Messages --------------------------------------------------------------------------- */
+
+static uint64_t sending_index_at(struct apply_list rows, size_t at)
+{
+    return at < rows.count ? keyspace_tail_u64(rows.rows[at].key, sizeof(uint64_t))
+                           : UINT64_MAX;
+}
+
+static bool sending_is_for_session(struct apply *a, struct span inbox_row)
+{
+    const Store__InboxRow *row = apply_unpack(a, &store__inbox_row__descriptor, inbox_row);
+    return row && row->kind == STORE__INBOX_ROW__KIND__ADDRESSED;
+}
+
+static const Store__MessageRow *sending_message_row(struct apply *a, uint64_t index)
+{
+    keyspace_number(&a->key, a->group, index);
+    return apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+}
+
+static void sending_message(struct apply_move_send *m, uint64_t index, bool is_waiting,
+                            bool is_archived)
+{
+    struct apply *a = m->apply;
+    const Store__MessageRow *row = sending_message_row(a, index);
+
+    if (!row || row->is_bounced || row->refusal[0])
+        return;
+    Peering__MovePart part = sending_part(m, is_waiting ? APPLY_MOVE_ROW_PART(WAITING)
+                                                        : APPLY_MOVE_ROW_PART(ARCHIVED));
+    Peering__Stanza stanza = apply_outbox_stanza_of_row(row);
+    stanza.from = apply_text(a, apply_address_now(a, span_text(row->from), index));
+    stanza.to = apply_text(a, apply_address_now(a, span_text(row->to), index));
+    if (is_waiting && part.move_id) {
+        part.message = index;
+        stanza.is_archived = is_archived;
+    }
+    part.sent_us = part.move_id ? row->sent_us : 0;
+    part.stanza = &stanza;
+    sending_queue(m, &part);
+}
+
+/* A peer of an earlier release gets undelivered messages only as waiting ones, and archives
+ * them on arrival. */
+static void sending_all_messages(struct apply_move_send *m, enum keyspace_cf cf)
+{
+    struct apply *a = m->apply;
+    const struct span user = span_text(m->user);
+    const uint64_t purged = apply_address_has_history(a, user) ? 0 : apply_purge_index(a, user);
+    const struct apply_list rows =
+        cf == KEYSPACE_ARCHIVE ? apply_address_archive(a, user, SIZE_MAX) : sending_list(m, cf);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const uint64_t index = sending_index_at(rows, i);
+        keyspace_user_number(&a->key, a->group, user, index);
+        if (index > purged &&
+            !(cf == KEYSPACE_ARCHIVE ? apply_has(a, KEYSPACE_INBOX)
+                                     : sending_is_for_session(a, rows.rows[i].value)))
+            sending_message(m, index, cf == KEYSPACE_INBOX, cf == KEYSPACE_ARCHIVE);
+    }
+}
+
+/* The rows of a period that follow the cursor. */
+static struct apply_list sending_list_next(const struct apply_move_send *m, enum keyspace_cf cf,
+                                           struct read_address_period period, size_t max)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    struct apply *a = m->apply;
+    const uint64_t after = MAX(period.after, m->row->index);
+
+    keyspace_user_number(&upper, a->group, period.address, period.until + 1);
+    keyspace_user_number(&a->key, a->group, period.address, after + 1);
+    return apply_list_range(a, cf, strbuf_span(&upper), after < period.until ? max : 0);
+}
+
+bool apply_move_send_messages(struct apply_move_send *m)
+{
+    struct apply *a = m->apply;
+    const struct read_address_periods own = apply_address_own(a, span_text(m->user));
+    const size_t max = m->size_max / SENDING_MESSAGE_SIZE + 1;
+    size_t period = 0, in_archive = 0, in_inbox = 0;
+
+    while (period + 1 < own.count && own.list[period].until <= m->row->index)
+        period++;
+    const uint64_t until = own.list[period].until;
+    const struct apply_list archive =
+        sending_list_next(m, KEYSPACE_ARCHIVE, own.list[period], max);
+    const struct apply_list inbox = sending_list_next(
+        m, KEYSPACE_INBOX, (struct read_address_period){span_text(m->user), 0, until}, max);
+    for (size_t i = 0; i < max && m->size < m->size_max; i++) {
+        const uint64_t archived = sending_index_at(archive, in_archive);
+        const uint64_t waiting = sending_index_at(inbox, in_inbox);
+        const uint64_t index = MIN(archived, waiting);
+        if (index == UINT64_MAX) {
+            m->row->index = period + 1 < own.count ? until : m->row->index;
+            return period + 1 == own.count;
+        }
+        if (index == archived || !sending_is_for_session(a, inbox.rows[in_inbox].value))
+            sending_message(m, index, index == waiting, index == archived);
+        in_archive += index == archived;
+        in_inbox += index == waiting;
+        m->row->index = index;
+    }
+    return false;
+}
+
+/* ---- The account ------------------------------------------------------------------------ */
+
+static void sending_contacts(struct apply_move_send *m, enum keyspace_cf cf)
+{
+    const struct apply_list rows = sending_list(m, cf);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        Peering__MovePart part =
+            sending_part(m, cf == KEYSPACE_ROSTER ? APPLY_MOVE_ROW_PART(CONTACT)
+                                                  : APPLY_MOVE_ROW_PART(BLOCKED));
+        part.contact = apply_text(m->apply, keyspace_text_at(rows.rows[i].key, 1));
+        if (cf == KEYSPACE_ROSTER)
+            part.roster =
+                apply_unpack(m->apply, &store__roster_row__descriptor, rows.rows[i].value);
+        sending_queue(m, &part);
+    }
+}
+
+/* The errors for the user's own messages that the user has not seen yet. */
+static void sending_bounces(struct apply_move_send *m, struct apply_list inbox)
+{
+    for (size_t i = 0; i < inbox.count; i++) {
+        const Store__MessageRow *row =
+            sending_message_row(m->apply, sending_index_at(inbox, i));
+        Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
+        if (!row || !row->refusal[0])
+            continue;
+        put.from = m->user;
+        put.to = row->from;
+        put.id = row->id;
+        apply_outbox_bounce(m->apply, m->row->peer_id, &put, row->refusal);
+    }
+}
+
+Peering__MovePart *apply_move_send_account(struct apply_move_send *m,
+                                           const Store__UserRow *account)
+{
+    struct apply *a = m->apply;
+    const struct span user = span_text(m->user);
+    const struct apply_list inbox =
+        m->row->move_id ? sending_list(m, KEYSPACE_INBOX) : (struct apply_list){0};
+    Peering__MovePart *part = arena_zeroed(a->arena, sizeof(*part));
+    Peering__MovePart prefs = sending_part(m, APPLY_MOVE_ROW_PART(PREFERENCES));
+
+    *part = sending_part(m, APPLY_MOVE_ROW_PART(ACCOUNT));
+    part->account = arena_zeroed(a->arena, sizeof(*part->account));
+    store__object_account__init(part->account);
+    part->account->verifiers = account->verifiers;
+    part->account->n_verifiers = account->n_verifiers;
+    part->account->sets_disabled = true;
+    part->account->is_disabled = account->is_disabled;
+    part->account->person = account->person;
+    part->directory_entry = apply_move_row_entry(a, m->user);
+    if (!part->directory_entry)
+        part->reason = apply_address_account(a, user);
+    part->undelivered = arena_zeroed(a->arena, (inbox.count + 1) * sizeof(uint64_t));
+    for (; part->n_undelivered < inbox.count; part->n_undelivered++)
+        part->undelivered[part->n_undelivered] = sending_index_at(inbox, part->n_undelivered);
+    sending_queue(m, part);
+
+    keyspace_text(&a->key, a->group, user);
+    if (apply_has(a, KEYSPACE_PREFS)) {
+        prefs.preferences = (ProtobufCBinaryData){
+            a->value.size, (uint8_t *)apply_text(a, strbuf_span(&a->value))};
+        sending_queue(m, &prefs);
+    }
+    apply_member_rows_store(a, user);
+    apply_contact_group_forget(a, user);
+    sending_contacts(m, KEYSPACE_ROSTER);
+    sending_contacts(m, KEYSPACE_BLOCKS);
+    sending_bounces(m, inbox);
+    return part;
+}
+
+/* ---- PEP items -------------------------------------------------------------------------- */
+
+/* The rows of nodes sort before those of their items. */
+static void sending_item(struct apply_move_send *m, const struct apply_found *found)
+{
+    struct apply *a = m->apply;
+    const struct span tagged = keyspace_text_at(found->key, 1);
+    Peering__MovePart part = sending_part(m, APPLY_MOVE_ROW_PART(ITEM));
+    Store__ItemStep step = STORE__ITEM_STEP__INIT;
+    const Store__ItemNodeRow *node =
+        tagged.ptr[0] == KEYSPACE_ITEM_NODE
+            ? apply_unpack(a, &store__item_node_row__descriptor, found->value)
+            : NULL;
+    const Store__ItemRow *item =
+        tagged.ptr[0] == KEYSPACE_ITEM_NUMBER
+            ? apply_unpack(a, &store__item_row__descriptor, found->value)
+            : NULL;
+
+    step.node = apply_text(a, span_from(tagged, 1));
+    step.is_silent = true;
+    if (node) {
+        step.kind = STORE__ITEM_STEP__KIND__CREATE;
+        step.options = node->options;
+        if (step.options->fields & APPLY_ITEM_OMITS_PAYLOADS)
+            step.options->fields |= APPLY_ITEM_PAYLOADS;
+        step.options->fields |= 2 * APPLY_ITEM_TYPE - APPLY_ITEM_ACCESS; /* all others */
+    } else if (item) {
+        step.item = item->id;
+        step.payload = item->payload;
+    }
+    part.step = &step;
+    if (node || item)
+        sending_queue(m, &part);
+}
+
+void apply_move_send_rest(struct apply_move_send *m)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    struct apply *a = m->apply;
+    ProtobufCBinaryData *next = &m->row->item_key;
+    const bool is_paced = m->row->move_id != 0;
+
+    keyspace_text(&upper, a->group, span_text(m->user));
+    strbuf_clear(&a->key);
+    strbuf_add(&a->key, next->len ? span_of(next->data, next->len) : strbuf_span(&upper));
+    keyspace_after_prefix(&upper);
+    const struct apply_list rows = apply_list_range(
+        a, KEYSPACE_ITEMS, strbuf_span(&upper), is_paced ? SENDING_ITEM_ROWS + 1 : SIZE_MAX);
+    for (size_t i = 0; i < rows.count; i++) {
+        if (is_paced && (i == SENDING_ITEM_ROWS || m->size >= m->size_max)) {
+            *next = (ProtobufCBinaryData){rows.rows[i].key.size,
+                                          (uint8_t *)apply_text(a, rows.rows[i].key)};
+            return;
+        }
+        sending_item(m, &rows.rows[i]);
+    }
+    *next = (ProtobufCBinaryData){0};
+    if (!is_paced) {
+        sending_all_messages(m, KEYSPACE_ARCHIVE);
+        sending_all_messages(m, KEYSPACE_INBOX);
+    }
+    apply_move_send_end(m);
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the moves of users between peer clusters (apply_move.h). read_peer.h has the keys.
+ *
+ * Threads: any. */
+#pragma once
+
+#include "replication/read/read_peer.h"
+
+/* Both are borrowed. Returns false to stop. */
+typedef bool (*read_move_fn)(struct span user, const Store__PeerMoveRow *row, void *arg);
+
+/* The last move of each user after one (empty: from the first). */
+void read_move_all(const struct statedb_view *view, struct span after, read_move_fn each,
+                   void *arg);
+/* The same for the pending moves to a peer. Level 3. */
+void read_move_pending(const struct statedb_view *view, uint64_t peer, struct span after,
+                       read_move_fn each, void *arg);
+
+/* Whether the move, to or from a peer, has not ended. */
+bool read_move_is_pending(const Store__PeerMoveRow *row);
+/* Whether the user was moved to a peer, and no cluster is the user's home any more. */
+bool read_move_is_lost(const struct statedb_view *view, struct span user,
+                       const Store__PeerMoveRow *row);
+
+/* What a pending move waits for, as the object of "waits for"; otherwise "". */
+char *read_move_waits_for(const struct statedb_view *view, const Store__PeerMoveRow *row,
+                          struct arena *arena);
