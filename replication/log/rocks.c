@@ -50,6 +50,9 @@ enum { FLUSHES_NICENESS = 4, COMPACTIONS_NICENESS = 15 };
     "block_based_table_factory={index_type=kTwoLevelIndexSearch;partition_filters=true};"
 
 static const char *const layout_options[ROCKS_LAYOUT_COUNT] = {
+    [ROCKS_TIERED] = "max_bytes_for_level_base=64M;level_compaction_dynamic_level_bytes=false;"
+                     "compression_per_level=kNoCompression:kNoCompression:kZSTD;"
+                     "compression_opts={level=1};target_file_size_base=16M",
     /* Lookups are for keys that exist, so a filter would save nothing. */
     [ROCKS_ASCENDING] = ROCKS_LARGE_OPTIONS
     "max_bytes_for_level_base=8M;level_compaction_dynamic_level_bytes=false;"
@@ -412,7 +415,7 @@ void rocks_fit_cache(const struct rocks *r)
     if (!r->cache)
         return;
     for (size_t i = 0; i < rocks_family_count(r); i++) {
-        const bool is_plain = !is_converted || rocks_layout_of(r, i) == ROCKS_PLAIN;
+        const bool is_plain = !is_converted || rocks_layout_of(r, i) <= ROCKS_TIERED;
         *(is_plain ? &plain_size : &other_size) += rocks_property(r, i, SIZE_PROPERTY);
     }
     rocksdb_cache_set_capacity(r->cache, rocks_cache_size(plain_size, other_size));

@@ -14,9 +14,10 @@
 enum { ROCKS_TABLE_FORMAT = 5 };
 
 /* How a family's files are kept (docs/internals/adr/0021-the-archive-stays-in-rocksdb.md). All
- * but the first are for families that grow for years. */
+ * but the first two are for families that grow for years. */
 enum rocks_layout {
     ROCKS_PLAIN,     /* uncompressed, in levels */
+    ROCKS_TIERED,    /* the same, but compressed below the first level */
     ROCKS_ASCENDING, /* new keys are above all others: compressed, in levels */
     ROCKS_SCATTERED, /* new keys are anywhere: compressed, in sorted runs of growing size */
     ROCKS_LAYOUT_COUNT,

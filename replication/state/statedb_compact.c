@@ -150,7 +150,7 @@ static void compact_work(struct pool_job *self)
 
     for (enum keyspace_cf cf = 0; cf < KEYSPACE_CF_COUNT; cf++) {
         const enum rocks_layout layout = statedb_disk_layout(cf);
-        if (layout == ROCKS_PLAIN)
+        if (layout <= ROCKS_TIERED)
             continue;
         const size_t count = compact_list(live, cf, converted_from, files);
         for (size_t i = 0; i < count; i++)

@@ -7,73 +7,29 @@ import functools
 import itertools
 import pathlib
 import queue
-import re
-import subprocess
 import sys
-import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import grpc
-from cases import case, expect, wait_for
-from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
+from cases import case, expect
 from peers import peers_of
 from people import bare, bodies, presence_of, sync
-from server import DOMAIN, ROOT, Server, make_authority, make_certificate
+from server import DOMAIN, Server
+from stock_peer import (
+    SERVICE,
+    call,
+    channel,
+    join,
+    make_identity,
+    message_type,
+    server_ca,
+)
 from wire import signed_in
 
 CODE = grpc.StatusCode
-SERVICE = "/presenced.peering.v1.PeeringService/"
-CROCKFORD = "0123456789abcdefghjkmnpqrstvwxyz"
-POOL = descriptor_pool.DescriptorPool()
-FACTORY = message_factory.MessageFactory(POOL)
 positions = itertools.count(1)
 servers = []
-
-
-def message_type(name):
-    return FACTORY.GetPrototype(POOL.FindMessageTypeByName(f"presenced.peering.v1.{name}"))
-
-
-def secret_of(token):
-    bits = "".join(f"{CROCKFORD.index(letter):05b}" for letter in token.lower()[3:])
-    return int(bits[256:384], 2).to_bytes(16, "big")
-
-
-def server_ca(server, port):
-    """The last certificate of the port's chain."""
-    command = ["openssl", "s_client", "-showcerts", "-connect", f"{server.address}:{port}"]
-    text = subprocess.run(command, input=b"", capture_output=True, check=False).stdout
-    found = re.findall(rb"-----BEGIN CERT.*?END CERTIFICATE-----\n", text, re.DOTALL)
-    return found[-1] if found else None
-
-
-def channel(server, has_certificate=True, port=7400, ca=None):
-    own = [(server.folder / "peer" / n).read_bytes() for n in ("own.key", "own.pem")]
-    credentials = grpc.ssl_channel_credentials(
-        ca or wait_for("open port", lambda: server_ca(server, port)),
-        *(own if has_certificate else ()),
-    )
-    options = [("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1)]
-    return grpc.secure_channel(f"{server.address}:{port}", credentials, options)
-
-
-def call(line, path, request):
-    """The packed reply, or the status code."""
-    try:
-        return line.unary_unary(path)(request.SerializeToString() if request else b"", timeout=60)
-    except grpc.RpcError as error:
-        return error.code()
-
-
-def join(server, token, version=1):
-    cluster = {
-        "name": "stock",
-        "authority": (server.folder / "peer/ca.pem").read_text(),
-        "domains": [DOMAIN],
-    }
-    request = message_type("JoinRequest")(version=version, secret=secret_of(token), cluster=cluster)
-    return call(channel(server, False), SERVICE + "Join", request)
 
 
 def deliver(*frames, has_certificate=True):
@@ -108,23 +64,15 @@ def node():
     servers.append(Server().start())
     server = servers[0]
     server.add_users("alice", "bob")
-    with tempfile.NamedTemporaryFile() as out:
-        command = ["protoc", f"-o{out.name}", "--include_imports", "-I.", "-I/usr/include"]
-        subprocess.run(
-            [*command, "presenced/peering/v1/peering.proto"], cwd=ROOT / "proto/rpc", check=True
-        )
-        for file in descriptor_pb2.FileDescriptorSet.FromString(out.read()).file:
-            POOL.Add(file)
-    make_authority(server.folder / "peer")
-    make_certificate(
-        server.folder / "peer", "own", "/CN=stock/OU=admin", "extendedKeyUsage=clientAuth"
-    )
+    make_identity(server)
     info = message_type("ClusterInfo").FromString(
         join(server, server.ctl("peer", "token").stdout.strip())
     )
     expect(DOMAIN in info.domains, info)
     entries = [{"address": bare(name)} for name in ("zed", "bob")]
-    deliver({"items": [{"position": next(positions), "directory": {"entries": entries}}]})
+    deliver(
+        {"items": [{"position": next(positions), "directory": {"entries": entries}}]}
+    )
     return server
 
 
@@ -137,11 +85,18 @@ def close():
 def a_token_admits_a_stock_client():
     server = node()
     expect(peers_of(server)["stock"]["userCount"] == 2)
-    info = message_type("ClusterInfo").FromString(call(channel(server), SERVICE + "Describe", None))
+    info = message_type("ClusterInfo").FromString(
+        call(channel(server), SERVICE + "Describe", None)
+    )
     expect(info.authority.encode() == server_ca(server, 7400), info)
     expect(join(server, "pj1" + "0" * 84) == CODE.PERMISSION_DENIED)
-    expect(join(server, server.ctl("peer", "token").stdout.strip(), 2) == CODE.FAILED_PRECONDITION)
-    expect(call(channel(server, False), SERVICE + "Describe", None) == CODE.UNAUTHENTICATED)
+    expect(
+        join(server, server.ctl("peer", "token").stdout.strip(), 2)
+        == CODE.FAILED_PRECONDITION
+    )
+    expect(
+        call(channel(server, False), SERVICE + "Describe", None) == CODE.UNAUTHENTICATED
+    )
     expect(deliver({}, has_certificate=False) == CODE.UNAUTHENTICATED)
 
 
@@ -156,7 +111,8 @@ def a_peer_certificate_opens_no_other_port():
         answer = call(line, path, None)
         expect(answer in (CODE.UNAUTHENTICATED, CODE.UNAVAILABLE), path, answer)
     expect(
-        call(channel(server), "/presenced.admin.v1.PeerService/List", None) == CODE.UNIMPLEMENTED
+        call(channel(server), "/presenced.admin.v1.PeerService/List", None)
+        == CODE.UNIMPLEMENTED
     )
 
 
@@ -166,7 +122,9 @@ def a_repeated_item_takes_effect_once():
     items = [chat("one"), chat("two"), chat("three")]
     deliver({"items": items[:2]})
     ack = deliver({"items": items[:1]}, {"items": items[1:]})
-    expect((ack.frames, ack.position, ack.refused) == (2, items[-1]["position"], 0), ack)
+    expect(
+        (ack.frames, ack.position, ack.refused) == (2, items[-1]["position"], 0), ack
+    )
     seen = []
     alice.until(lambda e: seen.append(e) or "three" in bodies(seen))
     expect(bodies(seen) == ["one", "two", "three"], bodies(seen))
@@ -187,7 +145,10 @@ def a_peer_speaks_only_for_its_own_users():
             "position": next(positions),
             "move": {"kind": "CONTACT", "user": bare("alice"), "contact": bare("zed")},
         },
-        {"position": next(positions), "room_update": {"room": f"r@conference.{DOMAIN}"}},
+        {
+            "position": next(positions),
+            "room_update": {"room": f"r@conference.{DOMAIN}"},
+        },
     ]
     shown = {"presence": {"from": f"{bare('zed')}/r", "to": [bare("alice")]}}
     ack = deliver({"items": [*refused, shown]})
@@ -202,7 +163,9 @@ def a_peer_speaks_only_for_its_own_users():
 def a_bad_frame_ends_only_its_stream():
     alice = signed_in(node(), "alice")
     frames = queue.SimpleQueue()
-    acks = channel(node()).stream_stream(SERVICE + "Deliver")(iter(frames.get, None), timeout=120)
+    acks = channel(node()).stream_stream(SERVICE + "Deliver")(
+        iter(frames.get, None), timeout=120
+    )
     expect(deliver(b"\xff\xff\xff") == CODE.INVALID_ARGUMENT)
     expect(deliver(bytes((2 << 20) + 1)) == CODE.RESOURCE_EXHAUSTED)
     expect(deliver({"version": 2}) == CODE.FAILED_PRECONDITION)

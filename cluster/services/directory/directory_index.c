@@ -11,6 +11,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_remote.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/term_table.h"
 #include "proto/rpc/object/object_rules.h"
@@ -22,9 +23,10 @@
 enum { INDEX_NAME_MAX = 64 }; /* bytes that decide the order */
 enum { INDEX_QUEUE_MAX = 1024, INDEX_USER_ID = 1 /* the unique index of the field `name` */ };
 
-/* One allocation: this, the address, the name in lower case, and the aligned terms. */
+/* A local user. One allocation: this, the address, the name in lower case, and the aligned
+ * terms.
+ */
 struct index_record {
-    uint64_t peer;
     uint32_t size, terms_at;
     unsigned flags;
     struct directory_login_facts login;
@@ -45,6 +47,7 @@ struct directory_index {
     struct rwlock lock;
     struct hashmap records; /* by address */
     struct term_table terms;
+    struct directory_remote remote;
 };
 
 static struct directory_index *index_of(const struct statedb_view *view)
@@ -72,11 +75,8 @@ static struct index_record *index_make_record(const struct directory_index_user 
                                               struct span address, struct arena *arena)
 {
     struct directory_terms terms;
-    const char *name =
-        user->peer
-            ? ""
-            : object_rules_fold(
-                  span_text(directory_user_full_name(user->entry, user->person, arena)), arena);
+    const char *name = object_rules_fold(
+        span_text(directory_user_full_name(user->entry, user->person, arena)), arena);
     const size_t name_size = strnlen(name, INDEX_NAME_MAX);
     size_t at =
         index_padded(offsetof(struct index_record, address) + address.size + name_size + 2);
@@ -86,7 +86,6 @@ static struct index_record *index_make_record(const struct directory_index_user 
     for (size_t i = 0; i < terms.count; i++)
         size += index_padded(sizeof(struct term) + terms.at[i].text.size + 1);
     struct index_record *record = mem_zeroed(1, size);
-    record->peer = user->peer;
     record->size = (uint32_t)size;
     record->terms_at = (uint32_t)at;
     record->flags = user->flags;
@@ -103,15 +102,34 @@ static struct index_record *index_make_record(const struct directory_index_user 
     return record;
 }
 
+static void index_put_remote(struct directory_index *index,
+                             const struct directory_index_user *user, const char *address,
+                             struct arena *arena)
+{
+    const struct term_segment_user remote = {.peer = user->peer,
+                                             .address = address,
+                                             .needs_login =
+                                                 user->flags & DIRECTORY_INDEX_NEEDS_LOGIN};
+    struct directory_terms terms;
+
+    directory_terms_of(user->entry, user->person, arena, &terms);
+    directory_remote_put(&index->remote, remote, &terms);
+}
+
 static int index_read_again(struct directory_index *index, struct span address,
                             struct arena *arena)
 {
     struct directory_index_user user;
     const int rc = index->source->read(index->view, address, arena, &user);
     struct index_record *former = hashmap_find(&index->records, address);
-    struct index_record *record = rc == 1 ? index_make_record(&user, address, arena) : NULL;
+    struct index_record *record =
+        rc == 1 && !user.peer ? index_make_record(&user, address, arena) : NULL;
     const struct term *term = NULL;
 
+    if (rc == 1 && user.peer)
+        index_put_remote(index, &user, arena_text(arena, address), arena);
+    else if (!former)
+        directory_remote_remove(&index->remote, arena_text(arena, address));
     if (former && record && former->size == record->size &&
         memcmp(former, record, record->size) == 0) {
         free(record);
@@ -134,6 +152,7 @@ static void index_clear(struct directory_index *index)
         free(record);
     hashmap_done(&index->records);
     term_table_done(&index->terms);
+    directory_remote_done(&index->remote);
 }
 
 /* ---- Following the replica -------------------------------------------------------------- */
@@ -222,6 +241,8 @@ static int index_catch_up(struct directory_index *index)
         reading.domain = directory_domain_default(index->view, &arena);
     for (size_t at = 0; hashmap_next(&changes, &at, &name, NULL);)
         index_read_name(name, &reading);
+    if (is_void || hashmap_count(&changes) > 0)
+        directory_remote_commit(&index->remote);
     hashmap_done(&changes);
     arena_done(&reading.arena);
     if (rc < 0 || reading.rc < 0)
@@ -287,16 +308,17 @@ void directory_index_free(struct directory_index *index)
 /* ---- Searching -------------------------------------------------------------------------- */
 
 struct index_hit {
-    const struct index_record *record;
+    const char *address;
     const char *term; /* "" unless the order is by term or name */
     uint64_t rank;
     bool is_descending;
-    size_t peer; /* its place in the list of peers */
+    uint64_t peer; /* its place in the list of peers; by term, its ID */
 };
 
 struct index_search {
     const struct directory_index_query *query;
     const struct statedb_view *view;
+    struct arena *arena;
     struct read_peer_list peers; /* if the order is by clause */
     struct index_hit *hits;
     size_t count, wanted, capacity;
@@ -352,7 +374,7 @@ static int index_compare(const void *one, const void *other)
     if (a->peer != b->peer)
         return a->peer < b->peer ? -1 : 1;
     const int order = strcmp(a->term, b->term);
-    return order ? order : strcmp(a->record->address, b->record->address);
+    return order ? order : strcmp(a->address, b->address);
 }
 
 /* Keeps the first `wanted` hits in order, so a broad search sorts little. */
@@ -362,6 +384,48 @@ static void index_cut(struct index_search *s)
     s->is_cut = s->count >= s->wanted;
     if (s->is_cut)
         s->count = s->wanted;
+}
+
+/* Returns false if the hit is too far down. */
+static bool index_add_hit(struct index_search *s, struct index_hit hit)
+{
+    if (s->wanted == 0 || (s->is_cut && index_compare(&hit, &s->hits[s->wanted - 1]) > 0))
+        return false;
+    s->hits[s->count++] = hit;
+    if (s->count == s->capacity)
+        index_cut(s);
+    return true;
+}
+
+static bool index_offer_remote(size_t clause, const char *term,
+                               const struct term_segment_user *user, void *arg)
+{
+    struct index_search *s = arg;
+    struct index_hit hit = {.address = user->address, .term = "", .rank = 2 * clause + 1};
+
+    while (hit.peer < s->peers.count && s->peers.rows[hit.peer]->id != user->peer)
+        hit.peer++;
+    if (s->query->order == DIRECTORY_INDEX_BY_TERM) {
+        hit.term = arena_text(s->arena, span_text(term));
+        hit.peer = user->peer;
+    }
+    return index_add_hit(s, hit);
+}
+
+static void index_search_remote(const struct directory_index *index, struct index_search *s)
+{
+    const struct directory_index_query *q = s->query;
+    const struct directory_remote_query query = {
+        .clauses = q->clauses,
+        .clause_count = DIRECTORY_INDEX_CLAUSES_MAX,
+        .has_login = !(q->without & DIRECTORY_INDEX_NEEDS_LOGIN),
+        .is_by_term = q->order == DIRECTORY_INDEX_BY_TERM,
+        .wanted = s->wanted,
+        .offer = index_offer_remote,
+        .arg = s};
+
+    if (!(q->without & DIRECTORY_INDEX_REMOTE))
+        s->total += directory_remote_search(&index->remote, &query);
 }
 
 static uint64_t index_last_seen(const struct index_search *s, const struct index_record *record)
@@ -379,7 +443,8 @@ static void index_consider(struct index_search *s, size_t clause,
 {
     const struct directory_index_query *q = s->query;
     const struct term *term = index_meets_all(record, &q->clauses[clause]);
-    struct index_hit hit = {.record = record, .term = "", .is_descending = q->is_descending};
+    struct index_hit hit = {
+        .address = record->address, .term = "", .is_descending = q->is_descending};
 
     if (!term || (q->without_roles >> record->login.role & 1U) ||
         (q->without_states >> directory_login_state(record->login, q->policy) & 1U))
@@ -393,22 +458,16 @@ static void index_consider(struct index_search *s, size_t clause,
     }
     s->total++;
     if (q->order == DIRECTORY_INDEX_BY_CLAUSE || q->order == DIRECTORY_INDEX_BY_TERM)
-        hit.rank = 2 * clause + (record->peer != 0);
+        hit.rank = 2 * clause;
     if (q->order == DIRECTORY_INDEX_BY_LAST_SEEN)
         hit.rank = index_last_seen(s, record);
     if (q->order == DIRECTORY_INDEX_BY_NAME) {
         const char *name = record->address + strlen(record->address) + 1;
         hit.term = name[0] ? name : record->address;
     }
-    while (hit.peer < s->peers.count && s->peers.rows[hit.peer]->id != record->peer)
-        hit.peer++;
     if (q->order == DIRECTORY_INDEX_BY_TERM)
         hit.term = term->text;
-    if (s->wanted == 0 || (s->is_cut && index_compare(&hit, &s->hits[s->wanted - 1]) > 0))
-        return;
-    s->hits[s->count++] = hit;
-    if (s->count == s->capacity)
-        index_cut(s);
+    (void)index_add_hit(s, hit);
 }
 
 static const struct directory_terms_condition *
@@ -458,7 +517,7 @@ int directory_index_search(const struct statedb_view *view,
                            struct directory_index_result *ret_result)
 {
     struct directory_index *index = index_of(view);
-    struct index_search s = {.query = query, .view = view};
+    struct index_search s = {.query = query, .view = view, .arena = arena};
 
     *ret_result = (struct directory_index_result){0};
     if (!index)
@@ -469,12 +528,14 @@ int directory_index_search(const struct statedb_view *view,
     rwlock_write(&index->lock);
     const int rc = index_catch_up(index);
     ret_result->waited_us = monoclock_us() - began_us;
-    if (query->start < hashmap_count(&index->records))
+    if (query->start < hashmap_count(&index->records) + directory_remote_count(&index->remote))
         s.wanted = query->start + query->max;
     s.capacity = 2 * s.wanted + 1;
     s.hits = mem_zeroed(s.capacity, sizeof(*s.hits));
     for (size_t i = 0; rc == 0 && i < DIRECTORY_INDEX_CLAUSES_MAX; i++)
         index_walk(index, &s, i);
+    if (rc == 0)
+        index_search_remote(index, &s);
     index_cut(&s);
     ret_result->total = s.total;
     ret_result->passed = s.passed;
@@ -482,7 +543,7 @@ int directory_index_search(const struct statedb_view *view,
     ret_result->addresses = arena_zeroed(arena, (ret_result->count + 1) * sizeof(struct span));
     for (size_t i = 0; i < ret_result->count; i++)
         ret_result->addresses[i] =
-            arena_copy(arena, span_text(s.hits[query->start + i].record->address));
+            arena_copy(arena, span_text(s.hits[query->start + i].address));
     rwlock_leave(&index->lock);
     free(s.hits);
     return rc;

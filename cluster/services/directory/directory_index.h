@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The directory index: the users of this cluster and of its peers under their search terms
- * (directory_terms.h), in the memory of each node.
+ * (directory_terms.h), in the memory of each node. Those of peers are packed
+ * (directory_remote.h).
  *
  * It is derived from the replica. The index observes the state database, notes the addresses
  * whose rows change, and reads those users again: in the background, and before each search, so
@@ -63,13 +64,14 @@ enum { DIRECTORY_INDEX_CLAUSES_MAX = 1 + DIRECTORY_TERMS_TEXT_CLAUSES };
  * come before those of peers. */
 enum directory_index_order {
     DIRECTORY_INDEX_BY_ADDRESS,
-    DIRECTORY_INDEX_BY_CLAUSE,    /* then by peer and address */
-    DIRECTORY_INDEX_BY_TERM,      /* then by the term that meets the clause's first condition */
-    DIRECTORY_INDEX_BY_NAME,      /* directory_user_full_name(); without one, the address */
+    DIRECTORY_INDEX_BY_CLAUSE, /* then by peer and address */
+    DIRECTORY_INDEX_BY_TERM,   /* then by the term that meets the first condition, and so on */
+    DIRECTORY_INDEX_BY_NAME,   /* directory_user_full_name(); without one, the address */
     DIRECTORY_INDEX_BY_LAST_SEEN, /* reads the account of each match */
 };
 
-/* Finds the users who meet any clause that has conditions. */
+/* Finds the users who meet any clause that has conditions. A query that includes users of peers
+ * must be by clause or by term, ascending, and without `after`, states or roles. */
 struct directory_index_query {
     struct directory_terms_clause clauses[DIRECTORY_INDEX_CLAUSES_MAX];
     unsigned without;  /* leaves out users with one of these flags */
