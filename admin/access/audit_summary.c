@@ -143,6 +143,7 @@ static const struct summary_row summary_rows[] = {
      " the token keys, ending all tokens"},
     {"OauthService/RotateKeys", NULL, "rotate", "rotated", " the token keys"},
     {"PeerService/Add", NULL, "add", "added", " the peer cluster[ {name}][ at {address}]"},
+    {"PeerService/CancelMove", NULL, "cancel", "cancelled", " the move[ of {@user}]"},
     {"PeerService/CreateToken", NULL, "create", "created", " a peering token"},
     {"PeerService/MoveUser", NULL, "move", "moved",
      " the user[ {@user}][ to the peer cluster {peer}]"},

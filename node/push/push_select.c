@@ -10,6 +10,7 @@
 #include "node/im/remote/remote_command.h"
 #include "node/peering/peering_item.h"
 #include "replication/read/read.h"
+#include "replication/read/read_archive_id.h"
 #include "replication/read/read_room.h"
 
 /* The work on one row. */
@@ -127,7 +128,8 @@ static void select_for_message(struct select_job *job, struct span user)
     for (size_t i = 0; i < list.count; i++) {
         const struct span resource = span_text(list.devices[i]->resource);
         const struct live_session *l = select_session(job, user, resource);
-        struct push_select_notice notice = {.kind = job->content.kind};
+        struct push_select_notice notice = {
+            .kind = job->content.kind, .archive_tag = read_archive_id_tag(job->view, user)};
         if (is_of_room && !span_equal(im_resource(to), resource))
             continue;
         if (is_of_room)

@@ -18,8 +18,9 @@
 /* A notification for one device. */
 struct push_select_notice {
     enum push_content_kind kind;
-    uint64_t index;  /* the log entry */
-    uint64_t due_ms; /* loop time */
+    uint64_t index;       /* the log entry */
+    uint64_t archive_tag; /* of the user's archive; 0 for a room's */
+    uint64_t due_ms;      /* loop time */
     /* The device's session, whose acknowledgement withdraws the notification. */
     char session_id[SESSION_ID_SIZE];
     bool has_session;

@@ -238,6 +238,7 @@ static void notify_request(struct push_target *t, const Admin__PushApp *app, con
     const struct push_provider_message message = {
         .token = device->token,
         .index = entry->notice.index,
+        .archive_tag = entry->notice.archive_tag,
         .type = push_content_name(entry->notice.kind),
         .sender = notify_sender(s, entry, arena),
         .text = entry->text,

@@ -26,6 +26,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
+#include "replication/read/read_archive_id.h"
 #include "replication/read/read_item.h"
 
 /* The parts of an export, in order. A cursor has the format "PART NUMBER NODE". */
@@ -49,6 +50,7 @@ struct portable_writer {
     /* Position within the part at which the chunk ends; 0 and empty at a part boundary. */
     uint64_t number;
     struct strbuf node;
+    uint64_t archive_tag;
     int rc;
 };
 
@@ -316,7 +318,8 @@ static bool writer_archived(const struct read_archive_row *row, void *arg)
     struct portable_writer *w = arg;
     struct packet *p = packet_of_row(row->message, row->index);
     w->number = row->index;
-    writer_add(w, mam_query_result(&w->arena, &any, decimal_text(&w->arena, row->index),
+    writer_add(w, mam_query_result(&w->arena, &any,
+                                   read_archive_id_text(&w->arena, w->archive_tag, row->index),
                                    row->stamp_us, xmpp_render_plain(&w->arena, p, p->from)));
     packet_unref(p);
     return !writer_is_full(w);
@@ -329,6 +332,7 @@ static bool writer_messages(struct portable_writer *w, bool is_archive)
     const struct read_archive_query query = {
         .with = SPAN_NONE, .after = w->number, .max = UINT32_MAX};
     bool is_complete = false;
+    w->archive_tag = read_archive_id_tag(w->view, w->user);
     if (w->number == 0)
         strbuf_add_text(w->out, is_archive ? "<archive xmlns='" XMPP_NS_PORTABLE_MAM "'>"
                                            : "<offline-messages>");

@@ -114,6 +114,7 @@ static int option_with_value(struct cli_command *command, struct arguments *a,
         if (seconds == 0 || seconds > 3600 || *end != '\0')
             return -1;
         command->where.timeout_ms = (uint32_t)seconds * 1000;
+        command->has_timeout = true;
         return 1;
     }
     return 0;

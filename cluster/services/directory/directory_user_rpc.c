@@ -27,6 +27,7 @@
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
+#include "replication/read/read_move.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -95,6 +96,9 @@ Admin__User *directory_user_rpc_read(struct rpc_call *call, const char *name)
         rpc_call_fail(call, rpc_status_of_err(ERR_CORRUPT), NULL, "the store cannot be read");
         return NULL;
     }
+    const Store__PeerMoveRow *move = read_peer_move(view, span_text(name), &call->arena);
+    if (move)
+        user->move = read_move_waits_for(view, move, &call->arena);
     user->mechanisms = arena_zeroed(&call->arena, (row->n_verifiers + 1) * sizeof(char *));
     for (size_t i = 0; i < row->n_verifiers; i++) {
         const int kind = (int)row->verifiers[i]->kind;

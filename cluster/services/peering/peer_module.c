@@ -1,19 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/peering/peer_module.h"
 
+#include "base/util/cleanup.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/peering/peer_info.h"
 #include "cluster/services/peering/peer_mesh.h"
+#include "cluster/services/peering/peer_move.h"
 #include "cluster/services/peering/peer_names.h"
 #include "cluster/services/peering/peer_setup.h"
 #include "cluster/services/peering/peer_status.h"
 #include "cluster/services/peering/peer_user.h"
-#include "replication/read/read_peer.h"
+#include "replication/read/read_move.h"
 #include "replication/read/routing.h"
 
-enum { PEER_DUPLICATES_PAGE = 200 };
+enum { PEER_DUPLICATES_PAGE = 200, PEER_MOVES_PAGE = 200 };
 
 /* Looks up a peer by name. Fails the call if there is none. */
 static Store__PeerRow *peer_named(struct rpc_call *call, const char *name)
@@ -126,64 +128,105 @@ static void peer_handle_duplicates(struct rpc_call *call, const ProtobufCMessage
 
 /* ---- Moving a user ---------------------------------------------------------------------- */
 
-static const char *peer_move_refusal(const char *reason)
-{
-    static const char *const texts[][2] = {
-        {"no-such-user", "this cluster is not the user's home"},
-        {"duplicate", "another cluster has a user with the same address"},
-        {"held", "the user's archive is on hold"},
-        {"moving", "the user is already being moved"},
-        {"name-taken", "another user of the peer has one of the user's names"},
-        {"wrong-domain", "the peer does not serve the user's domain"},
-    };
-    for (size_t i = 0; i < COUNT_OF(texts); i++)
-        if (strcmp(reason, texts[i][0]) == 0)
-            return texts[i][1];
-    return "the peer refused it";
-}
-
 static void peer_answer_move(struct rpc_call *call, const char *user)
 {
-    static const char *const states[] = {"offered", "sent", "done", "declined", "incoming"};
-    Admin__UserMove answer = ADMIN__USER_MOVE__INIT;
+    CLEANUP(strbuf_done) struct strbuf notice = {0};
+    const struct statedb_view *view = services_context_view(call);
+    const Store__PeerMoveRow *row = read_peer_move(view, span_text(user), &call->arena);
+    const Store__PeerRow *peer = row ? read_peer(view, row->peer_id, &call->arena) : NULL;
+    Admin__UserMove *answer = peer_move_get(view, span_text(user), &call->arena);
     Admin__EndUser *entry = NULL;
-    const Store__PeerMoveRow *move =
-        read_peer_move(services_context_view(call), span_text(user), &call->arena);
-    const Store__PeerRow *peer =
-        move ? read_peer(services_context_view(call), move->peer_id, &call->arena) : NULL;
-    if (!peer) {
+
+    if (!peer || !answer) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "%s is not being moved", user);
         return;
     }
-    answer.user = UNCONST(user);
-    answer.peer = peer->name;
-    answer.state = UNCONST(states[move->state]);
-    if (move->state == STORE__PEER_MOVE_ROW__STATE__DECLINED)
-        answer.reason = UNCONST(peer_move_refusal(move->reason));
-    if (directory_user_by_address(services_context_view(call), span_text(user), &call->arena,
-                                  &entry) == 1 &&
-        entry->ldap_directory[0])
-        answer.notice =
-            (char *)"the user comes from an LDAP directory, and can log in at the peer "
-                    "only once the peer syncs that entry; take it out of the sync here";
-    rpc_call_finish(call, &answer.base);
+    if (read_move_is_pending(row) && row->state != STORE__PEER_MOVE_ROW__STATE__INCOMING) {
+        strbuf_add_text(&notice, peer_mesh_move_warning(view, peer, &call->arena));
+        if (directory_user_by_address(view, span_text(user), &call->arena, &entry) == 1 &&
+            entry->ldap_directory[0])
+            strbuf_printf(&notice,
+                          "%sthe user comes from an LDAP directory, and can log in at the peer "
+                          "only once the peer syncs that entry; take it out of the sync here",
+                          notice.size ? "; " : "");
+    }
+    answer->notice = arena_text(&call->arena, strbuf_span(&notice));
+    rpc_call_finish(call, &answer->base);
+}
+
+/* Once the account has left, only the peer's directory has the user's names. Fails the call,
+ * and returns NULL, if the name cannot be an address. */
+static const char *peer_moving_user(struct rpc_call *call, const char *name)
+{
+    Admin__EndUser *found = NULL;
+
+    if (!services_context_has_directory(call))
+        return NULL;
+    const struct statedb_view *view = services_context_view(call);
+    const bool is_found =
+        directory_user_find(view, span_text(name), &call->arena, &found) == 1 ||
+        peer_user_find(view, span_text(name), &call->arena, &found);
+    return is_found ? found->address : directory_account_jid(call, name);
 }
 
 static void peer_handle_get_move(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Admin__MoveUserRequest *ask = (const void *)request;
-    Admin__EndUser *found = NULL;
+    const char *user = peer_moving_user(call, ask->user);
 
-    if (!services_context_has_directory(call))
-        return;
-    /* Once the account has left, only the peer's directory has the user's names. */
-    const bool is_found =
-        directory_user_find(services_context_view(call), span_text(ask->user), &call->arena,
-                            &found) == 1 ||
-        peer_user_find(services_context_view(call), span_text(ask->user), &call->arena, &found);
-    const char *user = is_found ? found->address : directory_account_jid(call, ask->user);
     if (user)
         peer_answer_move(call, user);
+}
+
+static void peer_handle_list_moves(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Admin__ListMovesRequest *ask = (const void *)request;
+
+    if (services_context_has_directory(call))
+        rpc_call_finish(call,
+                        &peer_move_list(services_context_view(call), span_text(ask->page_token),
+                                        PEER_MOVES_PAGE, &call->arena)
+                             ->base);
+}
+
+static void peer_move_cancelled(struct rpc_call *call, const Store__Result *result)
+{
+    const bool is_too_late = strcmp(result->reason, "handed-over") == 0;
+
+    if (result->outcome == STORE__RESULT__OUTCOME__DONE)
+        peer_answer_move(call, call->user);
+    else
+        rpc_call_fail(
+            call, RPC_STATUS_FAILED_PRECONDITION,
+            is_too_late
+                ? "wait for the peer; after --force, both clusters or neither may have the user"
+                : "presencectl peer moves",
+            "the move of %s cannot be cancelled: %s", (const char *)call->user,
+            peer_move_refusal(result->reason));
+}
+
+static void peer_handle_cancel_move(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Admin__CancelMoveRequest *ask = (const void *)request;
+    const char *user = peer_moving_user(call, ask->user);
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    const Store__Command command = peer_info_command(&change);
+
+    if (!user)
+        return;
+    const Store__PeerMoveRow *row =
+        read_peer_move(services_context_view(call), span_text(user), &call->arena);
+    if (!row) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl peer moves",
+                      "%s is not being moved", user);
+        return;
+    }
+    change.step = STORE__PEER_CHANGE__STEP__MOVE;
+    change.peer_id = row->peer_id;
+    call->user = change.name = UNCONST(user);
+    change.move_action = ask->force ? STORE__PEER_CHANGE__MOVE_ACTION__FORCE_CANCEL
+                                    : STORE__PEER_CHANGE__MOVE_ACTION__CANCEL;
+    services_propose(call, &command, peer_move_cancelled);
 }
 
 static void peer_move_offered(struct rpc_call *call, const Store__Result *result)
@@ -244,9 +287,14 @@ static const struct rpc_method peer_methods[] = {
                     peer_handle_move),
     SERVICES_METHOD("PeerService", "GetMove", move_user_request, user_move, VIEWER,
                     peer_handle_get_move),
+    SERVICES_METHOD("PeerService", "ListMoves", list_moves_request, user_move_list, VIEWER,
+                    peer_handle_list_moves),
+    SERVICES_METHOD("PeerService", "CancelMove", cancel_move_request, user_move, ADMIN,
+                    peer_handle_cancel_move),
 };
 
 static const struct check_report_family peer_checks[] = {{"peers", peer_status_check, true},
+                                                         {"peers", peer_move_check, false},
                                                          {"users", peer_names_check, false}};
 
 const struct services_module peer_module = {SERVICES_METHODS(peer_methods),

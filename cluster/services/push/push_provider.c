@@ -9,6 +9,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 #include "proto/auth/jwt/jwt_assertion.h"
+#include "replication/read/read_archive_id.h"
 
 #define PROVIDER_ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 
@@ -156,7 +157,7 @@ struct http_client_request push_provider_request(const Admin__PushApp *app, cons
     enum { HEADERS_MAX = 8 };
     struct http_client_request request = provider_request_for(app);
     const char **headers = arena_zeroed(arena, HEADERS_MAX * sizeof(*headers));
-    const char *id = provider_format(arena, "%" PRIu64, m->index);
+    const char *id = read_archive_id_text(arena, m->archive_tag, m->index).ptr;
     CLEANUP(provider_release) json_t *payload = NULL;
 
     headers[0] = provider_format(arena, "Authorization: Bearer %s", bearer);

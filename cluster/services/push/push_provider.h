@@ -11,10 +11,10 @@
 enum { PUSH_PROVIDER_APNS_TOKEN_S = 40 * 60 };
 
 struct push_provider_message {
-    const char *token; /* of the device */
-    uint64_t index;
-    const char *type;          /* push_content_name() */
-    const char *sender, *text; /* NULL: not included */
+    const char *token;           /* of the device */
+    uint64_t index, archive_tag; /* for read_archive_id_text() */
+    const char *type;            /* push_content_name() */
+    const char *sender, *text;   /* NULL: not included */
     const char *alert_text;
     uint32_t ttl_s; /* how long the provider keeps it for a device that is offline */
     uint64_t now_s;

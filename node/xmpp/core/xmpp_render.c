@@ -22,6 +22,7 @@
 #include "proto/xmpp/im/blocking_stanza.h"
 #include "proto/xmpp/im/carbons.h"
 #include "proto/xmpp/im/roster_stanza.h"
+#include "replication/read/read_archive_id.h"
 
 static struct xml_node *render_error(struct arena *arena, const char *reason);
 
@@ -132,12 +133,12 @@ struct xml_node *xmpp_render_plain(struct arena *arena, const struct packet *p,
 }
 
 struct xml_node *xmpp_render_stored(struct arena *arena, const struct packet *p,
-                                    struct span owner)
+                                    struct span owner, uint64_t tag)
 {
     struct xml_node *n = xmpp_render_plain(arena, p, p->from);
     /* Clients continue an archive query after the last ID, so it must be in the archive. */
     if (p->index && !p->refusal && p->class != PACKET_QUEUE)
-        stanza_id_add(arena, n, owner, decimal_text(arena, p->index));
+        stanza_id_add(arena, n, owner, read_archive_id_text(arena, tag, p->index));
     return n;
 }
 
@@ -155,7 +156,7 @@ void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap
                              ? xmpp_render_event(&arena, p, session_info_address(f->session))
                          : p->kind == PACKET_ANNOUNCEMENT
                              ? render_announcement(&arena, f, p)
-                             : xmpp_render_stored(&arena, p, owner);
+                             : xmpp_render_stored(&arena, p, owner, f->archive_tag);
 
     metric_add(f->metrics->stanzas[kind][XMPP_METRICS_OUT], 1);
     if (p->index && !is_delayed && !packet_is_presence(p))

@@ -34,9 +34,10 @@ void xmpp_render_presence_to(const struct presence *p, struct span to, struct st
 /* The IM core's packet kind for a message or IQ. */
 enum packet_kind xmpp_render_kind_of(const struct stanza *stanza);
 
-/* Renders a stored message, with its stanza-id, for the archive of `owner`. */
+/* Renders a stored message, with its stanza-id, for the archive of `owner`. tag:
+ * read_archive_id_tag(). */
 struct xml_node *xmpp_render_stored(struct arena *arena, const struct packet *p,
-                                    struct span owner);
+                                    struct span owner, uint64_t tag);
 
 /* Looks up a condition by its name (RFC 6120, 8.3.3); undefined-condition if unknown. */
 enum stanza_error_condition xmpp_render_condition(const char *name);

@@ -70,6 +70,7 @@ struct xmpp_session {
     char *user;           /* bare JID */
     char *lang;           /* of the stream; "" if not given */
     uint64_t login_index; /* for read_is_login_outdated() */
+    uint64_t archive_tag; /* read_archive_id_tag() */
     bool is_sso;          /* logged in by single sign-on */
     char *address, *tls;
     char *failover_target; /* failover target as host:port; kept until sent to the client */

@@ -5,7 +5,6 @@
 
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
-#include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "node/im/core/im.h"
 #include "node/im/room/rooms.h"
@@ -15,6 +14,7 @@
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/im/mam_query.h"
 #include "replication/read/read_archive.h"
+#include "replication/read/read_archive_id.h"
 #include "replication/read/read_room.h"
 #include "replication/replica.h"
 
@@ -64,9 +64,9 @@ static void archive_find_room(struct archive_request *r)
 /* Converts a message id to its log index. Refuses ids that are not in this archive. */
 static int archive_index_of(struct archive_request *r, struct span id, uint64_t *ret_index)
 {
-    uint64_t index = 0;
+    const uint64_t index = read_archive_id_index(id, r->page.tag);
 
-    if (decimal_u64(id, &index) < 0 || index == 0)
+    if (index == 0)
         return archive_refuse(r, STANZA_ERROR_ITEM_NOT_FOUND);
     if (index > replica_applied(im_replica(im_worker_im(r->iq->worker))))
         return archive_refuse(r, STANZA_ERROR_RESOURCE_CONSTRAINT);
@@ -259,6 +259,7 @@ void iq_mam_query(struct xmpp_iq *iq, const struct xml_node *payload)
     struct archive_request *r = arena_zeroed(iq->arena, sizeof(*r));
     r->iq = iq;
     r->page.owner = archive_owner(r);
+    r->page.tag = read_archive_id_tag(xmpp_iq_view(iq), r->page.owner);
     r->page.requester = iq->xmpp ? session_info_address(iq->xmpp->session) : iq->stanza->from;
     archive_find_room(r);
     int rc = archive_read_request(r, payload);
@@ -300,8 +301,9 @@ static struct xml_node *archive_metadata(const struct statedb_view *view, struct
         return NULL;
     struct span first_id = SPAN_NONE, last_id = SPAN_NONE;
     if (first.index && last.index) {
-        first_id = decimal_text(arena, first.index);
-        last_id = decimal_text(arena, last.index);
+        const uint64_t tag = read_archive_id_tag(view, owner);
+        first_id = read_archive_id_text(arena, tag, first.index);
+        last_id = read_archive_id_text(arena, tag, last.index);
     }
     return mam_query_metadata(arena, first_id, first.stamp_us, last_id, last.stamp_us);
 }

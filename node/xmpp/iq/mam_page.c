@@ -3,11 +3,11 @@
 
 #include <stdlib.h>
 
-#include "base/util/decimal.h"
 #include "node/im/core/packet.h"
 #include "node/xmpp/core/muc_render.h"
 #include "node/xmpp/core/xmpp_render.h"
 #include "proto/xmpp/im/mam_query.h"
+#include "replication/read/read_archive_id.h"
 
 bool mam_page_take(const struct read_archive_row *row, void *page)
 {
@@ -33,9 +33,9 @@ struct rsm_page mam_page_finish(struct mam_page *page, struct arena *arena)
     if (page->row_count == 0)
         return (struct rsm_page){.first = SPAN_NONE, .last = SPAN_NONE};
     qsort((void *)page->rows, page->row_count, sizeof(void *), mam_page_order);
-    return (struct rsm_page){.first = decimal_text(arena, page->rows[0]->index),
-                             .last =
-                                 decimal_text(arena, page->rows[page->row_count - 1]->index)};
+    return (struct rsm_page){
+        .first = read_archive_id_text(arena, page->tag, page->rows[0]->index),
+        .last = read_archive_id_text(arena, page->tag, page->rows[page->row_count - 1]->index)};
 }
 
 struct xml_node *mam_page_stanza(const struct mam_page *page, size_t position,
@@ -46,12 +46,14 @@ struct xml_node *mam_page_stanza(const struct mam_page *page, size_t position,
         page->rows[page->is_flipped ? page->row_count - 1 - position : position];
     struct xml_node *message = stanza_new(arena, STANZA_MESSAGE, STANZA_NORMAL, page->owner,
                                           page->requester, SPAN_NONE);
-    struct xml_node *stored = span_is_none(p->room) ? xmpp_render_stored(arena, p, page->owner)
-                                                    : muc_render_stored(arena, p, page->secret);
+    struct xml_node *stored = span_is_none(p->room)
+                                  ? xmpp_render_stored(arena, p, page->owner, page->tag)
+                                  : muc_render_stored(arena, p, page->secret);
 
     xml_node_add(message,
                  mam_query_result(arena, &(struct mam_query){.query_id = page->query_id},
-                                  decimal_text(arena, p->index), p->stamp_us, stored));
+                                  read_archive_id_text(arena, page->tag, p->index), p->stamp_us,
+                                  stored));
     return message;
 }
 

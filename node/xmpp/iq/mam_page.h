@@ -21,6 +21,7 @@ struct mam_page {
     struct span requester; /* full JID */
     struct span secret;    /* the room's, for occupant ids */
     struct span query_id;  /* SPAN_NONE: none */
+    uint64_t tag;          /* read_archive_id_tag() */
     bool is_flipped;
 
     struct packet *rows[MAM_PAGE_MAX];

@@ -5,7 +5,6 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
-#include "base/util/decimal.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
@@ -15,6 +14,7 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/im/mam_query.h"
 #include "replication/read/read_address.h"
+#include "replication/read/read_archive_id.h"
 
 enum {
     MAM_SEARCH_STEP = 1000,    /* messages that are read with one iterator */
@@ -126,7 +126,7 @@ static void mam_search_answer(struct mam_search *s)
     struct rsm_page ids = mam_page_finish(&s->page, arena);
 
     if (!s->page.is_complete && !s->is_full && s->position) { /* the time was up */
-        const struct span position = decimal_text(arena, s->position);
+        const struct span position = read_archive_id_text(arena, s->page.tag, s->position);
         if (s->bounds.is_backwards || s->page.row_count == 0)
             ids.first = position;
         if (!s->bounds.is_backwards || s->page.row_count == 0)
@@ -189,6 +189,7 @@ void mam_search_start(struct xmpp_iq *iq, const struct mam_page *page,
                                 .requester = mam_search_copy(s, page->requester),
                                 .secret = mam_search_copy(s, page->secret),
                                 .query_id = mam_search_copy(s, page->query_id),
+                                .tag = page->tag,
                                 .is_flipped = page->is_flipped};
     if (filter->words.size > 0 && word_match_parse(filter->words, &s->arena, &s->words) < 0) {
         mam_search_free(&s->job.done);

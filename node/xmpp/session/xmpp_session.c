@@ -32,6 +32,7 @@
 #include "proto/xmpp/im/csi.h"
 #include "proto/xmpp/stream/sm_stanza.h"
 #include "replication/read/read.h"
+#include "replication/read/read_archive_id.h"
 
 #define XMPP_SESSION_OUTDATED "the credentials have changed since the login"
 
@@ -475,6 +476,7 @@ static void xmpp_session_arrived(struct message *message, void *owner)
     (void)owner;
 
     f->worker = im_worker_of(f->im, span_text(f->user));
+    f->archive_tag = read_archive_id_tag(im_view(f->im), span_text(f->user));
     stream_channel_join(f->channel, &xmpp_session_channel, f);
     xmpp_sm_open(f);
     xmpp_order_open(f, xmpp_session_released);

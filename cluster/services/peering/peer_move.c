@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/peering/peer_move.h"
+
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "cluster/services/core/check_report.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/peering/peer_mesh.h"
+#include "replication/read/read_move.h"
+#include "replication/replica.h"
+
+enum {
+    MOVES_NAMED = 5,          /* users per finding */
+    MOVES_SLOW_S = 24 * 3600, /* a million messages take an hour at 1 Mbit/s */
+};
+
+const char *peer_move_refusal(const char *reason)
+{
+    static const char *const texts[][2] = {
+        {"no-such-user", "this cluster is not the user's home"},
+        {"duplicate", "another cluster has a user with the same address"},
+        {"held", "the user's archive is on hold"},
+        {"moving", "the user is already being moved"},
+        {"name-taken", "another user of the peer has one of the user's names"},
+        {"wrong-domain", "the peer does not serve the user's domain"},
+        {"cancelled", "an administrator cancelled the move"},
+        {"recovered", "the peer had lost the user, whose account was created here again"},
+        {"interrupted", "the peer did not get all data, as after a restore of either cluster"},
+        {"not-moving", "no move is pending, and the user is not lost"},
+        {"handed-over", "the account is already on its way"},
+        {"not-recoverable", "another user has one of the names, or the domain is gone"},
+    };
+    for (size_t i = 0; i < COUNT_OF(texts); i++)
+        if (strcmp(reason, texts[i][0]) == 0)
+            return texts[i][1];
+    return "the peer refused it";
+}
+
+static Admin__UserMove *moves_describe(const struct statedb_view *view, struct span user,
+                                       const Store__PeerMoveRow *row, struct arena *arena)
+{
+    static const char *const states[] = {"offered",  "sent",    "done", "declined",
+                                         "incoming", "copying", "done"};
+    const Store__PeerRow *peer = read_peer(view, row->peer_id, arena);
+    const bool is_lost = read_move_is_lost(view, user, row);
+
+    if (!peer || (size_t)row->state >= COUNT_OF(states))
+        return NULL;
+    Admin__UserMove *move = arena_zeroed(arena, sizeof(*move));
+    admin__user_move__init(move);
+    move->user = arena_text(arena, user);
+    move->peer = peer->name;
+    move->state = UNCONST(is_lost ? "lost" : states[row->state]);
+    if (row->state == STORE__PEER_MOVE_ROW__STATE__DECLINED)
+        move->reason = UNCONST(peer_move_refusal(row->reason));
+    else if (is_lost)
+        move->reason = UNCONST("the peer no longer has the user, as after a restore");
+    move->waits_for = read_move_waits_for(view, row, arena);
+    move->started_us = row->started_us;
+    move->item_count = row->number;
+    return move;
+}
+
+Admin__UserMove *peer_move_get(const struct statedb_view *view, struct span user,
+                               struct arena *arena)
+{
+    const Store__PeerMoveRow *row = read_peer_move(view, user, arena);
+    return row ? moves_describe(view, user, row, arena) : NULL;
+}
+
+struct moves_page {
+    const struct statedb_view *view;
+    struct arena *arena;
+    Admin__UserMoveList *list;
+    size_t max;
+};
+
+static bool moves_add_to_page(struct span user, const Store__PeerMoveRow *row, void *arg)
+{
+    const struct moves_page *page = arg;
+    Admin__UserMoveList *list = page->list;
+
+    if (!read_move_is_pending(row) && !read_move_is_lost(page->view, user, row))
+        return true;
+    if (list->n_moves == page->max) {
+        list->next_page_token = list->moves[page->max - 1]->user;
+        return false;
+    }
+    list->moves[list->n_moves] = moves_describe(page->view, user, row, page->arena);
+    list->n_moves += list->moves[list->n_moves] != NULL;
+    return true;
+}
+
+Admin__UserMoveList *peer_move_list(const struct statedb_view *view, struct span after,
+                                    size_t max, struct arena *arena)
+{
+    struct moves_page page = {view, arena, arena_zeroed(arena, sizeof(*page.list)), max};
+
+    admin__user_move_list__init(page.list);
+    page.list->moves = arena_zeroed(arena, max * sizeof(void *));
+    read_move_all(view, after, moves_add_to_page, &page);
+    return page.list;
+}
+
+/* ---- presencectl check ------------------------------------------------------------------ */
+
+struct moves_names {
+    struct strbuf text;
+    size_t count;
+};
+
+struct moves_check {
+    const struct statedb_view *view;
+    struct moves_names lost, stuck, running;
+};
+
+static bool moves_note(struct span user, const Store__PeerMoveRow *row, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct moves_check *check = arg;
+    const bool is_lost = read_move_is_lost(check->view, user, row);
+    const Store__PeerRow *peer = is_lost || read_move_is_pending(row)
+                                     ? read_peer(check->view, row->peer_id, &arena)
+                                     : NULL;
+
+    if (!peer)
+        return true;
+    const bool is_stuck = !peer_mesh_is_up(peer) ||
+                          row->started_us + MOVES_SLOW_S * 1000000ULL < monoclock_wall_us();
+    struct moves_names *names = is_lost    ? &check->lost
+                                : is_stuck ? &check->stuck
+                                           : &check->running;
+    if (names->count < MOVES_NAMED)
+        strbuf_printf(&names->text, "%s%.*s (%s %s)", names->count ? ", " : "", SPAN_ARG(user),
+                      row->state == STORE__PEER_MOVE_ROW__STATE__INCOMING ? "from" : "to",
+                      peer->name);
+    else if (names->count == MOVES_NAMED)
+        strbuf_add_text(&names->text, ", ...");
+    names->count++;
+    return true;
+}
+
+void peer_move_check(struct check_report *c)
+{
+    struct moves_check check = {.view = replica_view(c->services->replica)};
+
+    read_move_all(check.view, SPAN(""), moves_note, &check);
+    if (check.lost.count > 0)
+        check_report_add(
+            c, "peers.lost", CHECK_REPORT_FAIL,
+            "presencectl peer moves lists all; user cancel-move creates an account "
+            "here again",
+            "no cluster has these moved users any more: %s", check.lost.text.data);
+    if (check.stuck.count > 0)
+        check_report_add(c, "peers.moves", CHECK_REPORT_WARN,
+                         "presencectl peer moves says what they wait for; repair the link, or "
+                         "run user cancel-move",
+                         "moves wait for a peer: %s", check.stuck.text.data);
+    if (check.running.count > 0)
+        check_report_add(c, "peers.moves", CHECK_REPORT_PASS, NULL, "moves are under way: %s",
+                         check.running.text.data);
+    strbuf_done(&check.lost.text);
+    strbuf_done(&check.stuck.text);
+    strbuf_done(&check.running.text);
+}
