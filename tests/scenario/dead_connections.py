@@ -107,10 +107,10 @@ def ldap_login():
 
 
 def ldap_bind():
-    """Only the connection for binds goes silent, which is the newer of a pair."""
+    """Only the connection for binds goes silent, which a login uses last."""
     relay, unit, (user,) = ldap_unit("bind", 1)
     unit.sync()
-    relay.silence = lambda _: relay.silent.update(relay.pairs[-2:])
+    relay.silence = lambda _: relay.silent.update(relay.latest)
     return relay, lambda: expect(ldap_site.logs_in(user), "the login failed")
 
 
@@ -479,7 +479,7 @@ ROWS = [
 
 
 def recovers(name, relay, use, limit_s, after_bytes):
-    # The silence may miss: the client has changed its connection, or a check has opened the newest.
+    # The silence may miss: the client has changed its connection, or a check has come in between.
     for _ in range(3):
         use()
         time.sleep(1)  # for the last response, which use() may not await

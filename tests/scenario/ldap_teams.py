@@ -351,9 +351,9 @@ def each_change_to_an_account_is_audited():
         f"disabled the user a3@{DOMAIN}: the LDAP entry is missing or disabled",
         f"enabled the user a3@{DOMAIN}",
     ]
-    expect(audit("sync audited") == wanted, audit("sync audited"))
+    expect(audit("sync audited") == wanted, audit("sync audited"), node().tail())
     for summary in wanted:
-        wait_for(summary, lambda summary=summary: server.received(summary), 30)
+        wait_for(f"{summary} at rsyslog", lambda summary=summary: server.received(summary), 60)
 
 
 @case

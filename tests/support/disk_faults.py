@@ -5,6 +5,8 @@ import signal
 import tempfile
 from pathlib import Path
 
+WAL_BLOCK, WAL_HEADER, WAL_FIRST = 32768, 7, 2  # bytes; bytes; a record type
+
 
 def prepare_hang(node):
     """Call before the node starts, and after give_clock()."""
@@ -47,11 +49,27 @@ def set_back(node, copy):
     shutil.copytree(copy, node.folder / "data", dirs_exist_ok=True)
 
 
+def writes_in(log):
+    """The offsets at which writes begin in a RocksDB write-ahead log (wal_check.h)."""
+    data, at, offsets = log.read_bytes(), 0, []
+    while at + WAL_HEADER <= len(data) and data[at + 6]:
+        if data[at + 6] <= WAL_FIRST:
+            offsets.append(at)
+        at += WAL_HEADER + int.from_bytes(data[at + 4 : at + 6], "little")
+        if -at % WAL_BLOCK < WAL_HEADER:
+            at += -at % WAL_BLOCK
+    return offsets
+
+
 def damage_log(node):
-    """Flips a bit among the synced entries of a node that does not run."""
+    """Flips a bit among the synced entries of a node that does not run. It spares the last write,
+    which may be most of the file, because damage there counts as a torn write."""
     log = max((node.folder / "data/raftdb").glob("*.log"), key=lambda path: int(path.stem))
-    if log.stat().st_size < 4096:  # an idle node writes its entries to a table
+    if len(writes := writes_in(log)) > 3:
+        offset = writes[len(writes) // 2 - 1]
+    else:  # an idle node writes its entries to a table
         log = max(log.parent.glob("*.sst"), key=lambda path: path.stat().st_size)
+        offset = log.stat().st_size // 2
     data = bytearray(log.read_bytes())
-    data[len(data.rstrip(b"\0")) // 2] ^= 0x40
+    data[offset] ^= 0x40
     log.write_bytes(data)

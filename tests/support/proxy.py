@@ -11,6 +11,7 @@ class Proxy:
         self.address, self.port = self.listener.getsockname()
         self.pairs = []
         self.silent = set()
+        self.latest = ()  # both ends of the connection that last relayed bytes
         self.accepted = self.swallowed = 0  # connections; bytes
         self.bytes_left = None  # until silence()
         threading.Thread(target=self.accept, daemon=True).start()
@@ -40,6 +41,7 @@ class Proxy:
                 if one in self.silent:
                     self.swallowed += len(data)
                 else:
+                    self.latest = (one, other)
                     other.sendall(data)
         except OSError:
             pass

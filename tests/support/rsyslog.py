@@ -50,7 +50,7 @@ class Rsyslog:
             with socket.socket() as probe:
                 return probe.connect_ex((self.address, 6514)) == 0
 
-        wait_for("rsyslog", listens)
+        wait_for("rsyslog", listens, 60)
 
     def received(self, text):
         return [

@@ -135,8 +135,10 @@ def tap(part, script, cases, limit_s, arguments, again, omitted=None, env=None):
         name = f"{script.stem}.{found.group(2)}"
         state = "failed" if found.group(1) else "passed" if found.group(3) is None else "skipped"
         failed += state == "failed"
+        errors = re.findall(r"(?m)^# (\w*(?:Error|Exception|Expired|Ended)\b.*)", text[:found.start()])
+        why = errors[-1][:300] if state == "failed" and errors else found.group(3) or ""
         if found.group(3) != IN_FIRST_LEVEL:
-            yield Result(f"{part}.{name}", state, found.group(3) or "", log, f"{again} {name}")
+            yield Result(f"{part}.{name}", state, why, log, f"{again} {name}")
     plan = re.search(r"(?m)^1\.\.(\d+)$", text)
     if not seen or (code != 0 and not failed) or (plan and int(plan[1]) != count):
         yield Result(f"{part}.{script.stem}", "failed", f"ended with {code} after {count} cases",

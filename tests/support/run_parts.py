@@ -571,6 +571,8 @@ def main():
     write_junit(results, LOGS / "junit.xml")
     print_slowest()
     count = {s: sum(r.state == s for r in results) for s in ("passed", "failed", "skipped")}
+    for result in [r for r in results if r.state == "failed"][:10]:
+        print(f"failed: {result.name}" + (f": {result.why}" if result.why else ""))
     print("report: build/tests/junit.xml")
     print(f"{count['passed']} passed, {count['failed']} failed, {count['skipped']} skipped")
     return 1 if count["failed"] or not results else 0
