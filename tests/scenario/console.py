@@ -353,6 +353,7 @@ def a_peer_is_added_and_its_failure_shows():
         page.go("overview")
         page.see(".remotes .card.good", "west")
         page.go("peers")
+        page.see(".mesh .own", "east")
         act(page, row("west"), "Sync")
         page.press("main", "Create peering token")
         page.see("dialog label.required", "Name")  # it is a part of the route
@@ -364,6 +365,7 @@ def a_peer_is_added_and_its_failure_shows():
         west.kill()
         page.see(".remotes .card.bad", "west")
         page.go("peers")
+        page.see(".mesh p", "east – west")
         act(page, row("west"), "Remove", confirm="west")
         page.see(".empty", "Create a peering token")
 

@@ -266,6 +266,32 @@ def uds_follows_changes():
 
 
 @case
+def a_user_with_two_home_clusters_is_reported():
+    s = site()
+    add_user(s.spoke1, "twice", "--mail", "twice@mail.example")
+    add_user(s.spoke2, "Twice")
+    add_user(s.hub1, "ivy", "--directory-uri", "twice@mail.example")
+
+    def reported(node):
+        return sorted(
+            f["seen"] for f in ctl_json(node, "check", "ils")["findings"] if f["id"] == "ils.home"
+        )
+
+    wanted = [
+        "the mail address or directory URI twice@mail.example is at home in both hub1 and spoke1",
+        "the user twice is at home in both spoke1 and spoke2",
+    ]
+    for node in (s.spoke1, s.hub2):
+        wait_for("both findings", lambda node=node: reported(node) == wanted, LIMIT_S)
+    s.spoke1.ctl("enduser", "update", "twice", "--home-cluster=false")
+    for node in s.nodes:
+        wait_for("no finding", lambda node=node: not reported(node), LIMIT_S)
+    for node, name in ((s.spoke1, "twice"), (s.spoke2, "Twice"), (s.hub1, "ivy")):
+        node.ctl("enduser", "remove", name, "--yes")
+    wait_home(s.hub1, None, username="twice")
+
+
+@case
 def central_learns_clusters_and_keys():
     s = site()
     learned = entries(s.central)["spoke2"]

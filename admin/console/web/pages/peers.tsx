@@ -5,6 +5,7 @@ import { POLL } from "../core/live";
 import { Action } from "../ui/action";
 import { ListTable } from "../ui/table";
 import { Section } from "../ui/widgets";
+import { Mesh } from "./mesh";
 import { showToken } from "./nodes";
 
 export function Federation() {
@@ -29,7 +30,7 @@ export function Peers() {
   return (
     <Section title={t("Peer clusters")} command="peer list" tools={tools}>
       <ListTable id="PeerService_List" list="peers" topics={[POLL]} rowKey={(peer) => peer.name}
-        columns={["name", "state", "error", "domains", "userCount", "queueDepth", "syncedUs"]}
+        columns={["name", "state", "error", "domains", "userCount", "queueDepth", "heardUs", "syncedUs"]}
         empty={t("There is none. Create a peering token in one central cluster, and choose Add in the other.")}
         actions={({ name }) => (
           <>
@@ -38,6 +39,7 @@ export function Peers() {
                     text={t("Its users and rooms can no longer be reached, and queued messages return to their senders. Remove this cluster there too.")} />
           </>
         )} />
+      <Mesh />
     </Section>
   );
 }
