@@ -250,11 +250,13 @@ void peer_mesh_check(struct check_report *c)
     cluster_settings_get(&settings, view);
     for (size_t i = 0; settings.peering_has_full_mesh && i < mesh->n_links; i++)
         if (strcmp(mesh->links[i]->state, "missing") == 0 && count++ < MESH_MISSING_NAMED)
-            check_report_add(c, "peers.mesh", CHECK_REPORT_WARN,
-                             "run presencectl peer token in one and peer add in the other; if "
-                             "that is intended, set peering.full_mesh to false",
-                             "%s and %s are not peers, so their users cannot reach each other",
-                             mesh->links[i]->one, mesh->links[i]->other);
+            check_report_add(
+                c, "peers.mesh", CHECK_REPORT_WARN,
+                "run presencectl peer token in one and peer add in the other; if "
+                "that is intended, set peering.full_mesh to false",
+                "the clusters %s and %s are not peers, so their users cannot reach "
+                "each other",
+                mesh->links[i]->one, mesh->links[i]->other);
     if (count > MESH_MISSING_NAMED)
         check_report_add(c, "peers.mesh", CHECK_REPORT_WARN, "presencectl peer mesh",
                          "%zu more links are missing", count - MESH_MISSING_NAMED);

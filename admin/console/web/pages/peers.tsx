@@ -30,7 +30,7 @@ export function Peers() {
   return (
     <Section title={t("Peer clusters")} command="peer list" tools={tools}>
       <ListTable id="PeerService_List" list="peers" topics={[POLL]} rowKey={(peer) => peer.name}
-        columns={["name", "state", "error", "domains", "userCount", "queueDepth", "heardUs", "syncedUs"]}
+        columns={["name", "state", "error", "domains", "userCount", "queueDepth", "heardUs"]}
         empty={t("There is none. Create a peering token in one central cluster, and choose Add in the other.")}
         actions={({ name }) => (
           <>
