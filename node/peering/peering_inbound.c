@@ -18,6 +18,7 @@
 #include "node/peering/peering_stanza.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/apply/chat/apply_room.h"
+#include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_identity.h"
@@ -268,8 +269,10 @@ static void inbound_advance(struct peering_inbound *s)
     }
     if (s->call)
         inbound_spread(s, NULL);
-    if (s->call && s->ack.frames != frames)
+    if (s->call && s->ack.frames != frames) {
         rpc_call_send(s->call, &s->ack.base);
+        s->ack.committed = 0;
+    }
     if (s->call && s->is_input_over && !s->first)
         rpc_call_finish(STEAL(s->call), NULL);
     if (s->call || s->proposals > 0)
@@ -348,6 +351,25 @@ static void inbound_describe(struct peering_inbound *s, const Peering__Frame *fr
     peering_context_propose(s->context, &change, inbound_described, s);
 }
 
+/* Compares the positions of both sides when a stream begins. This node's state may be behind,
+ * so the log entry decides. */
+static void inbound_resume(struct peering_inbound *s, const Peering__Frame *frame)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const Store__PeerQueueRow *queue = read_peer_queue(s->context->view, s->peer, &arena);
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+
+    s->ack.committed = queue ? queue->received : 0;
+    if (frame->acknowledged <= s->ack.committed ||
+        !read_node_has_level(s->context->view, APPLY_COMPARE_STATE_LEVEL))
+        return;
+    change.step = STORE__PEER_CHANGE__STEP__SYNC;
+    change.peer_id = s->peer;
+    change.acknowledged = frame->acknowledged;
+    s->proposals++;
+    peering_context_propose(s->context, &change, inbound_described, s);
+}
+
 /* Ends the stream and returns NULL if the frame is rejected. */
 static const Peering__Frame *inbound_unpack(struct peering_inbound *s, struct span packed,
                                             struct arena *arena)
@@ -387,6 +409,8 @@ static void inbound_take_frame(struct peering_inbound *s, struct span packed)
         free(frame);
         return;
     }
+    if (!s->has_version)
+        inbound_resume(s, frame->frame);
     s->has_version = true;
     s->is_recording = read_compliance_is_on(s->context->view);
     s->size += frame->size = packed.size;

@@ -16,6 +16,8 @@
 #include "replication/read/read_compliance.h"
 #include "replication/read/routing.h"
 
+enum { ITEM_REPORT_MAX = 16 << 10 }; /* bytes */
+
 enum item_content { ITEM_PLAIN, ITEM_ADDRESS, ITEM_XML };
 
 /* Validation rules by field name. A name has the same meaning in every message. */
@@ -24,14 +26,15 @@ static const struct item_rule {
     enum item_content content;
     size_t count_max; /* 0: as many as fit a frame */
 } item_rules[] = {
-    {"from", ITEM_ADDRESS, 0},     {"to", ITEM_ADDRESS, 0},
-    {"body", ITEM_XML, 0},         {"address", ITEM_ADDRESS, 0},
-    {"room", ITEM_ADDRESS, 0},     {"user", ITEM_ADDRESS, 0},
-    {"contact", ITEM_ADDRESS, 0},  {"payload", ITEM_XML, 0},
-    {"pending_body", ITEM_XML, 0}, {"only_user", ITEM_ADDRESS, 0},
-    {"entries", ITEM_PLAIN, 1000}, {"attributes", ITEM_PLAIN, 32},
-    {"keys", ITEM_PLAIN, 16},      {"words", ITEM_PLAIN, 16},
-    {"nodes", ITEM_PLAIN, 1000},
+    {"from", ITEM_ADDRESS, 0},      {"to", ITEM_ADDRESS, 0},
+    {"body", ITEM_XML, 0},          {"address", ITEM_ADDRESS, 0},
+    {"room", ITEM_ADDRESS, 0},      {"user", ITEM_ADDRESS, 0},
+    {"contact", ITEM_ADDRESS, 0},   {"payload", ITEM_XML, 0},
+    {"pending_body", ITEM_XML, 0},  {"only_user", ITEM_ADDRESS, 0},
+    {"entries", ITEM_PLAIN, 1000},  {"attributes", ITEM_PLAIN, 32},
+    {"keys", ITEM_PLAIN, 16},       {"words", ITEM_PLAIN, 16},
+    {"nodes", ITEM_PLAIN, 1000},    {"compared", ITEM_PLAIN, 1000},
+    {"corrections", ITEM_PLAIN, 8}, {"examples", ITEM_PLAIN, 5},
 };
 
 static struct item_rule item_rule_of(const char *name)
@@ -131,9 +134,23 @@ static bool item_is_kind(const Peering__Stanza *stanza, enum packet_kind last)
     return !stanza || (stanza->kind & UINT8_MAX) <= last;
 }
 
+Peering__DirectoryPage *peering_item_directory(const Peering__Item *item)
+{
+    if (item->body_case == PEERING__ITEM__BODY_COMPARISON)
+        return item->comparison->directory;
+    return item->body_case == PEERING__ITEM__BODY_DIRECTORY ? item->directory : NULL;
+}
+
+/* A report is stored with the comparison's state. */
+static bool item_has_short_report(const Peering__Comparison *comparison)
+{
+    return !comparison->report ||
+           peering__comparison_report__get_packed_size(comparison->report) <= ITEM_REPORT_MAX;
+}
+
 static bool item_has_bare_entries(const Peering__DirectoryPage *page)
 {
-    for (size_t i = 0; i < page->n_entries; i++)
+    for (size_t i = 0; page && i < page->n_entries; i++)
         if (!strchr(page->entries[i]->address, '@') || strchr(page->entries[i]->address, '/'))
             return false;
     return true;
@@ -153,6 +170,9 @@ static bool item_has_shape(const Peering__Item *item)
         return is_durable;
     case PEERING__ITEM__BODY_DIRECTORY:
         return is_durable && item_has_bare_entries(item->directory);
+    case PEERING__ITEM__BODY_COMPARISON:
+        return is_durable && item_has_bare_entries(item->comparison->directory) &&
+               item_has_short_report(item->comparison);
     case PEERING__ITEM__BODY_ROOM_REQUEST:
         return is_durable &&
                (item->room_request->kind == PEERING__ROOM_REQUEST__KIND__RESET ||

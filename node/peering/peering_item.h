@@ -18,6 +18,9 @@ enum { PEERING_ITEM_SIZE_MAX = 1000 << 10 }; /* bytes of a durable item */
 /* Why the item is invalid (a static string), or NULL. */
 const char *peering_item_fault(Peering__Item *item);
 
+/* The directory page that an item carries, or NULL. */
+Peering__DirectoryPage *peering_item_directory(const Peering__Item *item);
+
 /* The address in whose name a stanza, subscription, presence or event is sent; otherwise "". */
 const char *peering_item_sender(const Peering__Item *item);
 

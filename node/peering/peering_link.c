@@ -14,6 +14,7 @@
 #include "base/util/utf8.h"
 #include "cluster/link/node_client.h"
 #include "cluster/services/peering/peer_info.h"
+#include "cluster/services/peering/peer_report.h"
 #include "cluster/services/restore/restore_record.h"
 #include "node/im/core/im.h"
 #include "node/im/remote/remote_domain.h"
@@ -48,6 +49,7 @@ struct peering_link {
     uint64_t authority;      /* read_peer_digest() of the peer's CA when the connection began */
     struct peering_pace pace;
     struct peering_bulk bulk;
+    struct peer_report_seen report;
     uint64_t bulk_until_ms; /* later on, only a tick looks for bulk data */
     uint64_t acked;         /* last acknowledged position */
     uint64_t snapshot, refused;
@@ -160,6 +162,7 @@ static void peering_link_beat(struct peering_link *l)
     if (known)
         frame = *(Peering__Frame *)known;
     frame.version = PEER_INFO_VERSION;
+    frame.acknowledged = l->pace.sent == 0 ? l->acked : 0;
     frame.wants_snapshot = l->gate && l->wants_snapshot;
     frame.is_snapshot_complete =
         l->gate && !l->outbound.first &&
@@ -210,6 +213,8 @@ static void peering_link_close_gate(struct peering_link *l)
 
 /* ---- The connection --------------------------------------------------------------------- */
 
+static void peering_link_follow_position(struct peering_link *l, uint64_t committed);
+
 static void peering_link_acked(struct span packed, void *arg)
 {
     static const struct gate_frontend frontend = {.packet = peering_link_packet,
@@ -237,6 +242,7 @@ static void peering_link_acked(struct span packed, void *arg)
     if (ack->position > 0 || l->outbound.queued <= l->acked)
         l->failures = 0;
     if (!l->gate) {
+        peering_link_follow_position(l, ack->committed);
         l->gate = remote_domain_open(l->context->worker, im_peer_key(l->outbound.peer, key),
                                      &frontend, l);
         remote_snapshot_start(l->context->worker, l->outbound.peer, l->snapshot);
@@ -453,6 +459,23 @@ static void peering_link_synced(int rc, const Store__Result *result, void *arg)
     peering_link_release(arg);
 }
 
+/* If the peer has an item that this cluster has never queued, this one has lost its state. */
+static void peering_link_follow_position(struct peering_link *l, uint64_t committed)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct statedb_view *view = l->context->view;
+    const Store__PeerQueueRow *queue = read_peer_queue(view, l->outbound.peer, &arena);
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    uint64_t first = 0;
+
+    if (!queue || committed <= MAX(l->acked, MAX(queue->trimmed, queue->expired)))
+        return;
+    read_peer_outbox(view, l->outbound.peer, committed - 1, &arena, peering_link_note_first,
+                     &first);
+    if (first != committed)
+        peering_link_propose(l, &change, STORE__PEER_CHANGE__STEP__SYNC, peering_link_synced);
+}
+
 /* If all of the peer's endpoints change at once, a restored copy has replaced the original, or
  * the original has returned. The link must follow, and both directories may be outdated. */
 static void peering_link_follow_move(struct peering_link *l, const Store__PeerRow *row)
@@ -485,7 +508,8 @@ void peering_link_tick(struct peering_link *l, const Store__PeerRow *row)
     const bool is_waiting = !l->gate || l->pace.sent > l->pace.acked;
     /* Before the sync ends, the peer refuses the presence of users that it does not know yet.
      */
-    const bool is_synced = l->was_scanning && !row->is_scanning;
+    const bool is_compared = peer_report_follow(&l->report, l->context->view, row);
+    const bool is_synced = is_compared || (l->was_scanning && !row->is_scanning);
     const char *refusal = restore_record_peer_refusal(l->context->view, row->id);
 
     l->was_scanning = row->is_scanning;

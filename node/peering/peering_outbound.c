@@ -291,10 +291,9 @@ static bool outbound_take_durable(const Store__PeerOutboxRow *row, size_t size, 
     outbound_take_transient(f, item->position);
     if (!outbound_has_space(f))
         return false;
-    for (size_t i = 0;
-         item->body_case == PEERING__ITEM__BODY_DIRECTORY && i < item->directory->n_entries;
-         i++)
-        peer_user_describe(f->outbound->context->view, item->directory->entries[i], f->arena);
+    const Peering__DirectoryPage *page = peering_item_directory(item);
+    for (size_t i = 0; page && i < page->n_entries; i++)
+        peer_user_describe(f->outbound->context->view, page->entries[i], f->arena);
     if (!f->is_current && !peering_item_downgrade(item))
         item->body_case = PEERING__ITEM__BODY__NOT_SET; /* the peer skips its position */
     if (row->is_bulk ||
@@ -303,9 +302,7 @@ static bool outbound_take_durable(const Store__PeerOutboxRow *row, size_t size, 
     f->frame->items[f->frame->n_items++] = item;
     if (row->to_account[0])
         outbound_add_addressee(f, row);
-    f->size += item->body_case == PEERING__ITEM__BODY_DIRECTORY
-                   ? peering__item__get_packed_size(item)
-                   : size;
+    f->size += page ? peering__item__get_packed_size(item) : size;
     f->outbound->sent = item->position;
     return true;
 }

@@ -14,6 +14,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/peering/peer_info.h"
 #include "cluster/services/peering/peer_mesh.h"
+#include "cluster/services/peering/peer_report.h"
 #include "cluster/services/peering/peer_status.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/remote/remote_peer.h"
@@ -336,6 +337,7 @@ struct peering_service *peering_service_open(struct im *im, unsigned worker_inde
             metric_counter("peer_messages_expired_total",
                            "Messages for peer clusters that bounced after peering.expiry."),
         .holds = 1};
+    peer_report_register();
     s->is_listener = s->context.loop == peering_service_listener_loop(im);
     if (s->is_listener && uploads) {
         peering_uploads_init(&s->uploads, &s->context, uploads);

@@ -27,6 +27,7 @@
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/compliance/apply_transient.h"
 #include "replication/apply/peer/apply_peer.h"
+#include "replication/apply/peer/apply_peer_accounts.h"
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_contact_group.h"
@@ -518,6 +519,7 @@ int applier_apply(struct statedb_batch *batch, uint64_t index,
             applier_dispatch(&a, command);
         if (a.session && command && command->body_case != STORE__COMMAND__BODY_MESSAGE_PUT)
             apply_session_note_refusal(&a);
+        apply_peer_accounts_follow(&a);
         apply_counters_write(&a);
         applier_keep_result(&a, header);
     }

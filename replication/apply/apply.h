@@ -34,6 +34,14 @@ struct apply_counted {
     bool is_changed;
 };
 
+/* An address whose holder has changed in the current command (apply_peer_accounts.h). */
+struct apply_rehomed {
+    struct apply_rehomed *next;
+    struct span address;
+    const char *former_id, *id; /* once is_vacated */
+    bool is_vacated;
+};
+
 struct apply {
     struct statedb_batch *batch;
     const struct statedb_view *view; /* the batch's view: includes its writes */
@@ -45,10 +53,11 @@ struct apply {
     Store__Result *result;
     Store__SessionRow *session; /* the requesting session (Origin), or NULL */
     struct span domain;         /* default domain; SPAN_NONE until first used */
-    Store__PeerListRow *peers;  /* NULL until first used */
-    uint64_t peer;              /* the peer cluster that sent the command's item, or 0 */
-    uint32_t origin_hash;       /* while a spooled message is stored (ArchiveRow), or 0 */
-    uint32_t feed_count;        /* feed rows of this entry so far */
+    struct apply_rehomed *rehomed;
+    Store__PeerListRow *peers; /* NULL until first used */
+    uint64_t peer;             /* the peer cluster that sent the command's item, or 0 */
+    uint32_t origin_hash;      /* while a spooled message is stored (ArchiveRow), or 0 */
+    uint32_t feed_count;       /* feed rows of this entry so far */
     struct apply_counted counted[APPLY_COUNTED_MAX];
     unsigned counted_next; /* next slot to evict */
     int rc;

@@ -254,12 +254,25 @@ void read_peer_duplicates(const struct statedb_view *view, struct span after,
     (void)statedb_scan_close(scan);
 }
 
-uint64_t read_peer_digest(const char *authority)
+const char *read_peer_attribute(const Peering__DirectoryEntry *entry, const char *name)
+{
+    for (size_t i = 0; entry && i < entry->n_attributes; i++)
+        if (strcmp(entry->attributes[i]->name, name) == 0)
+            return entry->attributes[i]->value;
+    return NULL;
+}
+
+uint64_t read_peer_hash(struct span bytes)
 {
     uint8_t hash[SHA256_DIGEST_LENGTH];
 
-    (void)SHA256((const uint8_t *)authority, strlen(authority), hash);
+    (void)SHA256((const uint8_t *)bytes.ptr, bytes.size, hash);
     return keyspace_tail_u64(span_of(hash, sizeof(hash)), sizeof(hash));
+}
+
+uint64_t read_peer_digest(const char *authority)
+{
+    return read_peer_hash(span_text(authority));
 }
 
 bool read_peer_is_current(const Store__PeerRow *row)

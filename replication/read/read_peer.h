@@ -90,6 +90,11 @@ Store__PeerComparisonRow *read_peer_comparison(const struct statedb_view *view, 
 bool read_peer_is_syncing(const struct statedb_view *view, const Store__PeerRow *row);
 bool read_peer_can_scan(const struct statedb_view *view, const Store__PeerRow *row);
 
+/* The value of an attribute; NULL if there is none, or no entry. */
+const char *read_peer_attribute(const Peering__DirectoryEntry *entry, const char *name);
+
+/* The first 8 bytes of the SHA-256, big-endian. */
+uint64_t read_peer_hash(struct span bytes);
 /* Identifies a CA by its PEM text, as in Authorities.trusted. */
 uint64_t read_peer_digest(const char *authority);
 /* Whether the peer has said that it trusts that CA. */

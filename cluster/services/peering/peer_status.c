@@ -10,6 +10,7 @@
 #include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/peering/peer_mesh.h"
+#include "cluster/services/peering/peer_report.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -24,13 +25,14 @@ static bool status_note_oldest(const Store__PeerOutboxRow *row, size_t size, voi
     return false;
 }
 
-static const char *status_state(const Store__PeerRow *row, const Store__PeerQueueRow *queue)
+static const char *status_state(const struct statedb_view *view, const Store__PeerRow *row,
+                                const Store__PeerQueueRow *queue)
 {
     if (row->is_removing || !queue)
         return "removing";
     if (!peer_mesh_is_up(row))
         return row->error[0] || row->silence ? "down" : "connecting";
-    return row->is_scanning || !row->synced_us ? "syncing" : "up";
+    return read_peer_is_syncing(view, row) || !row->synced_us ? "syncing" : "up";
 }
 
 struct metric *peer_status_heard(const char *name)
@@ -64,13 +66,14 @@ Admin__Peer *peer_status_of(const struct statedb_view *view, const Store__PeerRo
 
     admin__peer__init(peer);
     peer->name = row->name;
-    peer->state = arena_text(arena, span_text(status_state(row, queue)));
+    peer->state = arena_text(arena, span_text(status_state(view, row, queue)));
     peer->error = row->error;
     peer->since_us = row->changed_us;
     peer->user_count = row->user_count;
     peer->room_count = row->room_count;
     peer->synced_us = row->synced_us;
     status_add_inbound(peer, row);
+    peer_report_fill(peer, view, row->id, arena);
     peer->domains = row->cluster->domains;
     peer->n_domains = row->cluster->n_domains;
     peer->addresses = arena_zeroed(arena, (row->cluster->n_endpoints + 1) * sizeof(void *));
@@ -155,6 +158,7 @@ static void status_check_peer(struct check_report *c, const Admin__Peer *peer,
         check_report_add(c, "peers.link", CHECK_REPORT_PASS, NULL,
                          "peer %s is up, with %u users", peer->name,
                          (unsigned)peer->user_count);
+    peer_report_check(c, peer);
     if (peer->lag_ms > STATUS_LAG_WARN_MS || peer->queue_depth > queue_max / 2)
         check_report_add(c, "peers.queue", CHECK_REPORT_WARN,
                          "messages bounce at peering.queue_max and after peering.expiry",

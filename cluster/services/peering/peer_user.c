@@ -6,6 +6,7 @@
 
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_profile.h"
+#include "replication/apply/peer/apply_own_entry.h"
 #include "replication/read/read.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
@@ -48,6 +49,7 @@ static char *shared_key(struct span text, struct arena *arena)
     return key;
 }
 
+/* apply_own_entry_policy_version() must cover the same settings. */
 unsigned peer_user_policy(const struct statedb_view *view)
 {
     struct cluster_settings settings;
@@ -57,22 +59,14 @@ unsigned peer_user_policy(const struct statedb_view *view)
            (settings.overrides_vcard ? PEER_USER_OVERRIDES_VCARD : 0U);
 }
 
-static bool shared_has(const Peering__DirectoryEntry *entry, const char *attribute)
-{
-    for (size_t i = 0; i < entry->n_attributes; i++)
-        if (strcmp(entry->attributes[i]->name, attribute) == 0)
-            return true;
-    return false;
-}
-
 bool peer_user_is_searchable(const Peering__DirectoryEntry *entry)
 {
-    return !entry->is_hidden && !shared_has(entry, PEER_USER_NO_SEARCH);
+    return !entry->is_hidden && !read_peer_attribute(entry, PEER_USER_NO_SEARCH);
 }
 
 bool peer_user_needs_login(const Peering__DirectoryEntry *entry)
 {
-    return shared_has(entry, PEER_USER_LOGIN_ONLY);
+    return read_peer_attribute(entry, PEER_USER_LOGIN_ONLY) != NULL;
 }
 
 static void shared_add(Peering__DirectoryEntry *entry, const char *name, const char *value,
@@ -111,7 +105,8 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
 
     if (!user)
         return;
-    entry->attributes = arena_zeroed(arena, (SHARED_COUNT + 1) * sizeof(void *));
+    const char *version = read_peer_attribute(entry, APPLY_OWN_ENTRY_VERSION);
+    entry->attributes = arena_zeroed(arena, (SHARED_COUNT + 2) * sizeof(void *));
     entry->n_attributes = 0;
     entry->keys = arena_zeroed(arena, SHARED_COUNT * sizeof(void *));
     for (size_t i = 0; i < SHARED_COUNT; i++) {
@@ -124,6 +119,8 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
         if (shared_fields[i].is_key)
             entry->keys[entry->n_keys++] = shared_key(span_text(value), arena);
     }
+    if (version)
+        shared_add(entry, APPLY_OWN_ENTRY_VERSION, version, arena);
     const unsigned policy = peer_user_policy(view);
     if (policy & (PEER_USER_HIDDEN | PEER_USER_NEEDS_LOGIN))
         shared_add(entry,

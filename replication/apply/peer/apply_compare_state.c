@@ -77,6 +77,8 @@ void apply_compare_state_corrected(struct apply *a, uint64_t peer,
     if (one->n_examples < APPLY_COMPARE_STATE_EXAMPLES) {
         char *example = apply_text(a, utf8_cut(name, COMPARE_STATE_NAME_MAX));
         utf8_repair(example);
+        for (char *c = example; *c; c++)
+            *c = (char)((unsigned char)*c < ' ' ? ' ' : *c);
         one->examples = compare_state_grown(a, one->examples, one->n_examples);
         one->examples[one->n_examples++] = example;
     }

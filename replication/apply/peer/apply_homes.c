@@ -5,8 +5,10 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/chat/apply_room_row.h"
+#include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/peer/apply_own_entry.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
@@ -20,7 +22,6 @@ enum {
     HOMES_PAGE_SIZE = 128 << 10,
     HOMES_ATTRIBUTES_SIZE = 300, /* bytes; about what an entry gains when it is sent */
     HOMES_PURGE_STEP = 1000,
-    HOMES_REASON_ATTRIBUTES = 2,
     HOMES_ENTRIES_MAX = 2000000, /* users and rooms per peer */
 };
 
@@ -71,9 +72,68 @@ bool apply_homes_is_duplicate(struct apply *a, struct span address)
     return apply_has(a, KEYSPACE_MENTIONS);
 }
 
+const char *apply_homes_account(const Peering__DirectoryEntry *entry)
+{
+    return read_peer_attribute(entry, APPLY_OWN_ENTRY_VERSION) ? read_identity_of_entry(entry)
+                                                               : "";
+}
+
+static Peering__DirectoryEntry *homes_user_at(struct apply *a, uint64_t peer, struct span user)
+{
+    return peer ? read_peer_entry(a->view, peer, HOMES_USER, user, a->arena) : NULL;
+}
+
+bool apply_homes_is_at_peer(struct apply *a, struct span user)
+{
+    const Store__PeerListRow *peers = apply_peers(a);
+
+    if (!apply_homes_is_duplicate(a, user))
+        return false;
+    const char *own = apply_address_account(a, user);
+    for (size_t i = 0; own[0] && i < peers->n_ids; i++) {
+        const Peering__DirectoryEntry *entry = homes_user_at(a, peers->ids[i], user);
+        const char *id = read_identity_of_entry(entry);
+        if (entry && (!id[0] || strcmp(id, own) == 0))
+            return true;
+    }
+    return !own[0];
+}
+
+static void homes_note_holder(struct apply *a, struct span address)
+{
+    if (!apply_has_level(a, READ_IDENTITY_LEVEL))
+        return;
+    struct apply_rehomed *change = arena_zeroed(a->arena, sizeof(*change));
+    change->address = span_text(apply_text(a, address));
+    change->next = a->rehomed;
+    a->rehomed = change;
+}
+
+void apply_homes_im_changed(struct apply *a, struct span user, bool is_enabled)
+{
+    if (is_enabled)
+        homes_note_holder(a, user);
+    else if (apply_has_level(a, READ_IDENTITY_LEVEL) && !homes_of(a, user))
+        apply_address_lost(a, user, 0, apply_address_account(a, user));
+}
+
+/* The home of a user or room has changed. former_id: the account in the former home's entry. */
+static void homes_moved(struct apply *a, struct span address, uint64_t home,
+                        const char *former_id, bool was_duplicate)
+{
+    const char *id =
+        apply_homes_account(was_duplicate ? homes_user_at(a, home, address) : NULL);
+
+    homes_note_holder(a, address);
+    /* What the new holder has sent so far was refused. */
+    if (id[0] && strcmp(id, former_id) != 0)
+        apply_compare_state_due(a, home);
+}
+
 /* Decides the home of an address after a claim has changed. changed: that claim's peer, or 0.
- */
-static void homes_settle(struct apply *a, struct span address, uint64_t changed)
+ * ended: the claim, if it has ended. */
+static void homes_settle_claim(struct apply *a, struct span address, uint64_t changed,
+                               const Peering__DirectoryEntry *ended)
 {
     const Store__PeerListRow *peers = apply_peers(a);
     const bool is_domain = span_index(address, '@') == address.size;
@@ -98,7 +158,13 @@ static void homes_settle(struct apply *a, struct span address, uint64_t changed)
     else if (!home && former)
         apply_delete(a, KEYSPACE_MENTIONS);
     if (former && claims == 0 && !is_domain)
-        apply_address_lost(a, address, former);
+        apply_address_lost(a, address, former, "");
+    if (home != former && !is_domain && apply_has_level(a, READ_IDENTITY_LEVEL)) {
+        const char *id = apply_homes_account(ended ? ended : homes_user_at(a, former, address));
+        if (id[0] && !ended)
+            apply_address_lost(a, address, former, id);
+        homes_moved(a, address, home, id, was_duplicate);
+    }
     read_peer_key(&a->key, READ_PEER_DUPLICATE, 0, address);
     if (claims > 1 && !is_domain)
         apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
@@ -106,7 +172,63 @@ static void homes_settle(struct apply *a, struct span address, uint64_t changed)
         apply_delete(a, KEYSPACE_MENTIONS);
 }
 
+static void homes_settle(struct apply *a, struct span address, uint64_t changed)
+{
+    homes_settle_claim(a, address, changed, NULL);
+}
+
 /* ---- Entries of peers ------------------------------------------------------------------- */
+
+/* The peer's account has left the address. */
+static void homes_account_left(struct apply *a, uint64_t peer, struct span address,
+                               const char *id)
+{
+    read_peer_key(&a->key, READ_PEER_ACCOUNT, peer, span_text(id));
+    const bool is_listed = apply_has(a, KEYSPACE_MENTIONS);
+    const bool is_renamed = is_listed && !span_equal(strbuf_span(&a->value), address);
+
+    if (is_listed && !is_renamed)
+        apply_delete(a, KEYSPACE_MENTIONS);
+    if (homes_of(a, address) != peer)
+        return;
+    /* After a rename, rows that are left belong to no account. */
+    if (!is_renamed || !apply_address_row(a, address)->lost_account[0])
+        apply_address_lost(a, address, peer,
+                           is_renamed ? read_identity_make(span_text(id), a->arena) : id);
+    homes_note_holder(a, address);
+}
+
+/* The peer lists the account at the address, perhaps before it withdraws the former one. */
+static void homes_account_arrived(struct apply *a, uint64_t peer, struct span address,
+                                  const char *id)
+{
+    read_peer_key(&a->key, READ_PEER_ACCOUNT, peer, span_text(id));
+    const struct span former = apply_has(a, KEYSPACE_MENTIONS)
+                                   ? span_text(apply_text(a, strbuf_span(&a->value)))
+                                   : address;
+
+    apply_put_bytes(a, KEYSPACE_MENTIONS, address);
+    if (!span_equal(former, address) && homes_of(a, former) == peer)
+        apply_address_lost(a, former, peer, id);
+    if (homes_of(a, address) == peer)
+        homes_note_holder(a, address);
+}
+
+static void homes_follow_account(struct apply *a, uint64_t peer,
+                                 const Peering__DirectoryEntry *former,
+                                 const Peering__DirectoryEntry *entry)
+{
+    const char *before = apply_homes_account(former);
+    const char *now = entry->is_removed ? "" : apply_homes_account(entry);
+
+    if (entry->kind != HOMES_USER || strcmp(before, now) == 0 ||
+        !apply_has_level(a, READ_IDENTITY_LEVEL))
+        return;
+    if (before[0])
+        homes_account_left(a, peer, span_text(entry->address), before);
+    if (now[0])
+        homes_account_arrived(a, peer, span_text(entry->address), now);
+}
 
 static void homes_index_texts(struct apply *a, enum read_peer_tag index, char *const *texts,
                               size_t count, struct span tail, bool is_added)
@@ -158,10 +280,11 @@ void apply_homes_claim(struct apply *a, Store__PeerRow *peer,
         homes_index(a, peer->id, former, false);
     if (!entry->is_removed)
         homes_index(a, peer->id, entry, true);
+    homes_follow_account(a, peer->id, former, entry);
     if (former && !entry->is_removed)
         return;
     *count = former ? *count - 1 : *count + 1;
-    homes_settle(a, address, peer->id);
+    homes_settle_claim(a, address, peer->id, former);
 }
 
 static void homes_drop(struct apply *a, Store__PeerRow *peer, struct span stored)
@@ -216,7 +339,7 @@ void apply_homes_receive(struct apply *a, uint64_t id, const Peering__DirectoryP
     if (page->is_range)
         peer->synced_us = page->is_last && page->kind == HOMES_ROOM ? a->stamp_us : 0;
     if (page->wants_sync)
-        apply_homes_begin_scan(peer);
+        apply_homes_begin_sync(a, peer);
     apply_outbox_peer_put(a, peer);
 }
 
@@ -241,63 +364,23 @@ bool apply_homes_purge(struct apply *a, Store__PeerRow *peer)
 
 /* ---- Our entries ------------------------------------------------------------------------ */
 
-static void homes_add_attribute(struct apply *a, Peering__DirectoryEntry *entry,
-                                const char *name, struct span value)
-{
-    Peering__Attribute *attribute = arena_zeroed(a->arena, sizeof(*attribute));
-
-    peering__attribute__init(attribute);
-    attribute->name = apply_text(a, span_text(name));
-    attribute->value = apply_text(a, value);
-    if (!entry->attributes)
-        entry->attributes = arena_zeroed(a->arena, HOMES_REASON_ATTRIBUTES * sizeof(void *));
-    entry->attributes[entry->n_attributes++] = attribute;
-}
-
-/* The other attributes are added when the entry is sent. */
-static Peering__DirectoryEntry *homes_user_entry(struct apply *a, struct span user,
-                                                 const Store__UserRow *row)
-{
-    Peering__DirectoryEntry *entry = arena_zeroed(a->arena, sizeof(*entry));
-
-    peering__directory_entry__init(entry);
-    entry->address = apply_text(a, user);
-    entry->is_removed = !row || row->is_im_disabled;
-    if (entry->is_removed)
-        return entry;
-    entry->is_hidden = row->is_disabled;
-    entry->person = row->person;
-    const char *account = apply_address_account(a, user);
-    if (account[0])
-        homes_add_attribute(a, entry, READ_IDENTITY_ATTRIBUTE, span_text(account));
-    return entry;
-}
-
-static Peering__DirectoryEntry *homes_room_entry(struct apply *a, struct span name,
-                                                 const Store__RoomRow *row)
-{
-    Peering__DirectoryEntry *entry = homes_user_entry(a, name, NULL);
-
-    entry->kind = HOMES_ROOM;
-    entry->is_removed = !row || row->host_peer;
-    if (entry->is_removed)
-        return entry;
-    entry->is_hidden = row->is_locked || row->config->is_hidden;
-    entry->person = arena_zeroed(a->arena, sizeof(*entry->person));
-    store__person__init(entry->person);
-    if (!entry->is_hidden)
-        entry->person->name = row->config->name;
-    return entry;
-}
-
-void apply_homes_begin_scan(Store__PeerRow *peer)
+static void homes_begin_scan(Store__PeerRow *peer)
 {
     peer->is_scanning = true;
     peer->scan_kind = HOMES_USER;
     peer->scan_after = UNCONST("");
 }
 
-/* If the queue has no space for the change, a full sync replaces it. */
+void apply_homes_begin_sync(struct apply *a, Store__PeerRow *peer)
+{
+    peer->is_scanning = false;
+    if (read_peer_is_current(peer))
+        apply_compare_state_due(a, peer->id);
+    else
+        homes_begin_scan(peer);
+}
+
+/* If the queue has no space for the change, a sync replaces it. */
 static void homes_send(struct apply *a, uint64_t peer, Peering__DirectoryEntry *entry)
 {
     Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;
@@ -307,7 +390,7 @@ static void homes_send(struct apply *a, uint64_t peer, Peering__DirectoryEntry *
     Store__PeerRow *row = apply_outbox_add(a, peer, &page) ? NULL : apply_outbox_peer(a, peer);
     if (!row)
         return;
-    apply_homes_begin_scan(row);
+    apply_homes_begin_sync(a, row);
     apply_outbox_peer_put(a, row);
 }
 
@@ -323,7 +406,7 @@ static void homes_announce(struct apply *a, Peering__DirectoryEntry *entry)
 void apply_homes_user_changed(struct apply *a, struct span user)
 {
     if (apply_peers(a)->n_ids > 0)
-        homes_announce(a, homes_user_entry(a, user, apply_user(a, user)));
+        homes_announce(a, apply_own_entry_user(a, user, apply_user(a, user)));
 }
 
 /* A full sync cannot tell why an address is gone, so the queue's limit does not apply. */
@@ -347,8 +430,8 @@ void apply_homes_user_deleted(struct apply *a, struct span user)
         apply_homes_user_changed(a, user);
         return;
     }
-    Peering__DirectoryEntry *entry = homes_user_entry(a, user, NULL);
-    homes_add_attribute(a, entry, APPLY_HOMES_DELETED, SPAN("true"));
+    Peering__DirectoryEntry *entry = apply_own_entry_user(a, user, NULL);
+    apply_own_entry_add(a, entry, APPLY_OWN_ENTRY_DELETED, SPAN("true"));
     homes_announce_with_reason(a, &entry, 1);
 }
 
@@ -359,12 +442,12 @@ void apply_homes_user_renamed(struct apply *a, struct span from, struct span to,
 
     if (apply_peers(a)->n_ids == 0)
         return;
-    Peering__DirectoryEntry *entries[] = {homes_user_entry(a, to, apply_user(a, to)),
-                                          homes_user_entry(a, from, NULL)};
+    Peering__DirectoryEntry *entries[] = {apply_own_entry_user(a, to, apply_user(a, to)),
+                                          apply_own_entry_user(a, from, NULL)};
     strbuf_printf(&seconds, "%" PRIu64, forward_s);
     if (is_followed) {
-        homes_add_attribute(a, entries[1], APPLY_HOMES_RENAMED_TO, to);
-        homes_add_attribute(a, entries[1], APPLY_HOMES_FORWARD_S, strbuf_span(&seconds));
+        apply_own_entry_add(a, entries[1], APPLY_OWN_ENTRY_RENAMED_TO, to);
+        apply_own_entry_add(a, entries[1], APPLY_OWN_ENTRY_FORWARD_S, strbuf_span(&seconds));
     }
     homes_announce_with_reason(a, entries, 2);
 }
@@ -372,17 +455,29 @@ void apply_homes_user_renamed(struct apply *a, struct span from, struct span to,
 void apply_homes_room_changed(struct apply *a, struct span name, const Store__RoomRow *room)
 {
     if (apply_peers(a)->n_ids > 0)
-        homes_announce(a, homes_room_entry(a, name, room));
+        homes_announce(a, apply_own_entry_room(a, name, room));
+}
+
+static bool homes_may_lack_users(struct apply *a, const Store__PeerRow *peer)
+{
+    if (!read_peer_is_current(peer))
+        return peer->is_scanning;
+    const Store__PeerComparisonRow *c = apply_compare_state_get(a, peer->id);
+    return c->is_due ||
+           (c->is_sending &&
+            (c->kind == PEERING__COMPARISON__KIND__USERS ||
+             (c->n_wanted > 0 && c->wanted_kind == PEERING__COMPARISON__KIND__USERS)));
 }
 
 void apply_homes_introduce(struct apply *a, uint64_t peer, struct span user)
 {
     read_peer_key(&a->key, READ_PEER_ROW, peer, SPAN_NONE);
     const Store__PeerRow *row = apply_get(a, KEYSPACE_MENTIONS, &store__peer_row__descriptor);
-    const Store__UserRow *account = row && row->is_scanning ? apply_user(a, user) : NULL;
+    const Store__UserRow *account =
+        row && homes_may_lack_users(a, row) ? apply_user(a, user) : NULL;
 
     if (account)
-        homes_send(a, peer, homes_user_entry(a, user, account));
+        homes_send(a, peer, apply_own_entry_user(a, user, account));
 }
 
 /* The local rows after the cursor. Sets *ret_offset to where the address begins in their keys.
@@ -422,10 +517,10 @@ void apply_homes_scan(struct apply *a, Store__PeerRow *peer, uint32_t bulk_size)
         const struct span address = span_text(row->key.ptr + offset);
         page.entries[page.n_entries] =
             peer->scan_kind == HOMES_USER
-                ? homes_user_entry(a, address,
-                                   apply_unpack(a, &store__user_row__descriptor, row->value))
-                : homes_room_entry(a, address,
-                                   apply_unpack(a, &store__room_row__descriptor, row->value));
+                ? apply_own_entry_user(
+                      a, address, apply_unpack(a, &store__user_row__descriptor, row->value))
+                : apply_own_entry_room(
+                      a, address, apply_unpack(a, &store__room_row__descriptor, row->value));
         size += peering__directory_entry__get_packed_size(page.entries[page.n_entries]);
     }
     page.is_range = true;
@@ -438,7 +533,7 @@ void apply_homes_scan(struct apply *a, Store__PeerRow *peer, uint32_t bulk_size)
         peer->scan_after = page.entries[page.n_entries - 1]->address;
         return;
     }
-    apply_homes_begin_scan(peer);
+    homes_begin_scan(peer);
     peer->scan_kind = HOMES_ROOM;
     peer->is_scanning = page.kind == HOMES_USER;
 }

@@ -2,7 +2,8 @@
 /* The directory of peered clusters: which cluster is home to a user, a room or a domain.
  *
  * Changes travel in the same queue as messages, so a peer knows a user before the user's first
- * message. A full sync walks the local users and rooms in pages, from a stored cursor.
+ * message. A comparison (apply_compare.h) repairs what was missed. Peers of earlier releases
+ * get a full sync instead, which walks the local users and rooms in pages.
  *
  * A local user who is enabled for IM, a local room and a served domain always win. Among peers
  * the first claim wins. Further claims are recorded as duplicates, and take over when the
@@ -16,14 +17,15 @@
 void apply_homes_user_changed(struct apply *a, struct span user);
 void apply_homes_room_changed(struct apply *a, struct span name, const Store__RoomRow *room);
 
-/* The attributes by which a removed entry says what became of the user. Without one, the user
- * may have moved or lost IM. */
-#define APPLY_HOMES_DELETED    "deleted"
-#define APPLY_HOMES_RENAMED_TO "renamed_to"
-#define APPLY_HOMES_FORWARD_S  "forward_seconds"
+/* The account's ID in a peer's entry. It is "" without a version, because the IDs of earlier
+ * releases do not last. */
+const char *apply_homes_account(const Peering__DirectoryEntry *entry);
 
-/* Like apply_homes_user_changed(), with those attributes. is_followed: peers rewrite their
- * references. */
+/* An existing local account has got or lost IM, and with it the address. */
+void apply_homes_im_changed(struct apply *a, struct span user, bool is_enabled);
+
+/* Like apply_homes_user_changed(), with the reason (apply_own_entry.h). is_followed: peers
+ * rewrite their references. */
 void apply_homes_user_deleted(struct apply *a, struct span user);
 void apply_homes_user_renamed(struct apply *a, struct span from, struct span to,
                               bool is_followed, uint64_t forward_s);
@@ -33,6 +35,9 @@ void apply_homes_introduce(struct apply *a, uint64_t peer, struct span user);
 
 /* Whether several clusters claim the address. */
 bool apply_homes_is_duplicate(struct apply *a, struct span address);
+
+/* Whether a peer claims a local user's address, and may do so for the same account. */
+bool apply_homes_is_at_peer(struct apply *a, struct span user);
 
 /* Stores or removes an entry of a peer. The caller stores the peer's row. */
 void apply_homes_claim(struct apply *a, Store__PeerRow *peer,
@@ -44,8 +49,9 @@ void apply_homes_domains(struct apply *a, const Store__PeerRow *peer,
 
 void apply_homes_receive(struct apply *a, uint64_t id, const Peering__DirectoryPage *page);
 
-/* Begins a full sync to the peer; and queues its next page. The caller stores the row. */
-void apply_homes_begin_scan(Store__PeerRow *peer);
+/* Requests a comparison, or begins a full sync to a peer of an earlier release; and queues the
+ * next page of that. The caller stores the row. */
+void apply_homes_begin_sync(struct apply *a, Store__PeerRow *peer);
 void apply_homes_scan(struct apply *a, Store__PeerRow *peer, uint32_t bulk_size);
 
 /* One step of removing a peer's entries. Returns whether none is left. */

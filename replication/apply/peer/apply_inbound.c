@@ -3,6 +3,9 @@
 
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/compliance/apply_transient.h"
+#include "replication/apply/peer/apply_compare.h"
+#include "replication/apply/peer/apply_compare_state.h"
+#include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_outbox.h"
@@ -17,6 +20,14 @@ static bool inbound_is_home_to(struct apply *a, const char *address)
 {
     if (apply_peer_of(a, span_text(address)) == a->peer)
         return true;
+    /* An unknown sender or a duplicate is not the peer's fault. */
+    const struct span bare = apply_bare(span_text(address));
+    const Store__UserRow *local = apply_user(a, bare);
+    const Store__PeerRow *peer = apply_outbox_peer(a, a->peer);
+    if (peer && !read_peer_is_syncing(a->view, peer) && !apply_homes_is_duplicate(a, bare) &&
+        (read_peer_home(a->view, bare) || (local && !local->is_im_disabled)) &&
+        !apply_move_is_from(a, a->peer, bare))
+        apply_compare_state_fault(a, a->peer, "an item in the name of another cluster's user");
     apply_refuse(a, APPLY_INBOUND_NOT_HOME);
     return false;
 }
@@ -155,6 +166,9 @@ void apply_inbound_item(struct apply *a, const Peering__Item *item,
     case PEERING__ITEM__BODY_ROOM_UPDATE:
         apply_room_mirror_update(a, item->room_update);
         break;
+    case PEERING__ITEM__BODY_COMPARISON:
+        apply_compare_receive(a, item->comparison, limits);
+        break;
     case PEERING__ITEM__BODY_MOVE:
         apply_move_receive(a, item->move);
         break;
@@ -189,6 +203,8 @@ void apply_inbound_receive(struct apply *a, const Store__PeerChange *c)
         a->sent_us = apply_inbound_sent_us(c->item, a->stamp_us);
     if (c->item && c->limits)
         apply_inbound_item(a, c->item, c->limits);
+    else
+        apply_compare_state_fault(a, a->peer, "an invalid or unknown item");
     /* Other outcomes describe the stream, so an item's own is always a refusal. */
     if (a->result->outcome != STORE__RESULT__OUTCOME__DONE &&
         a->result->outcome != STORE__RESULT__OUTCOME__REFUSED)

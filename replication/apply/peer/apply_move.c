@@ -8,6 +8,7 @@
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_move_send.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/peer/apply_own_entry.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_purge.h"
@@ -377,9 +378,9 @@ static const char *move_attribute(const Peering__DirectoryEntry *entry, const ch
 static void move_follow_departure(struct apply *a, Store__PeerMoveRow *row,
                                   const Peering__DirectoryEntry *entry)
 {
-    const char *to = move_attribute(entry, APPLY_HOMES_RENAMED_TO);
+    const char *to = move_attribute(entry, APPLY_OWN_ENTRY_RENAMED_TO);
 
-    if (!to && !move_attribute(entry, APPLY_HOMES_DELETED)) {
+    if (!to && !move_attribute(entry, APPLY_OWN_ENTRY_DELETED)) {
         apply_move_row_set(a, entry->address, row, MOVE_STATE(LOST), "");
         if (row->move_id)
             apply_move_row_signal(a, row->peer_id, entry->address, row->move_id, MOVE_PART(END),

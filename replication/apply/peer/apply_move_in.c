@@ -135,16 +135,13 @@ void apply_move_in_account(struct apply *a, const Peering__MovePart *part)
         (has_level && arrival_enable_entry(a, part, id));
 
     if (!has_entry)
-        apply_users_account(a, part->user, part->account);
+        apply_users_account_with_id(a, part->user, part->account,
+                                    has_level && read_identity_is_valid(id) ? id : "");
     Store__UserRow *row = apply_user(a, user);
     if (!row || !has_level)
         return;
-    const bool takes_id = !has_entry && read_identity_is_valid(id);
-    row->uuid = takes_id ? id : row->uuid;
     row->arrived_us = a->stamp_us;
     apply_user_put(a, user, row);
-    if (takes_id)
-        apply_homes_user_changed(a, user);
 }
 
 static bool arrival_account(struct apply *a, Store__PeerMoveRow *row,

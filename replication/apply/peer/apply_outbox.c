@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/user/apply_address.h"
@@ -174,6 +175,15 @@ static Store__PeerOutboxRow outbox_row_of(struct apply *a, uint64_t peer, Peerin
     return row;
 }
 
+/* The one place that learns of every item which the peer will not get. A user's message
+ * bounces; for anything else, only a comparison can make up. Returns false. */
+static bool outbox_drop(struct apply *a, uint64_t peer, const Peering__Item *item)
+{
+    if (!outbox_sent_message(item))
+        apply_compare_state_due(a, peer);
+    return false;
+}
+
 static bool outbox_append(struct apply *a, uint64_t peer, Store__PeerOutboxRow row,
                           bool is_limited)
 {
@@ -182,11 +192,11 @@ static bool outbox_append(struct apply *a, uint64_t peer, Store__PeerOutboxRow r
 
     if (!queue || queue->max == 0 ||
         (is_limited && !outbox_is_below(queue, outbox_is_message(item) ? 1 : 2)))
-        return false;
+        return outbox_drop(a, peer, item);
     item->position = a->stamp_us > queue->last ? a->stamp_us : queue->last + 1;
     const size_t size = store__peer_outbox_row__get_packed_size(&row);
     if (size > APPLY_OUTBOX_ITEM_MAX + OUTBOX_ENVELOPE_MAX)
-        return false;
+        return is_limited && outbox_drop(a, peer, item);
     outbox_key(&a->key, peer, item->position);
     apply_put_new(a, KEYSPACE_MENTIONS, &row.base);
     queue->last = item->position;
@@ -389,6 +399,7 @@ static bool outbox_expire(struct apply *a, uint64_t peer, Store__PeerQueueRow *q
         if (!is_all && !outbox_is_message(row->item))
             continue;
         outbox_remove(a, queue, &rows.rows[i], row);
+        (void)outbox_drop(a, peer, row->item);
         const Peering__Stanza *sent = outbox_sent_message(row->item);
         if (sent) {
             Store__MessagePut put = apply_outbox_put(sent);

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/peer/apply_peer.h"
 
+#include "replication/apply/peer/apply_compare.h"
 #include "replication/apply/peer/apply_federation.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/peer/apply_peer_accounts.h"
 #include "replication/apply/peer/apply_room_mirror.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
@@ -162,7 +164,7 @@ static const char *peer_add_refusal(struct apply *a, const Store__PeerChange *c,
     return list->n_ids >= READ_PEER_COUNT_MAX ? "too-many-peers" : NULL;
 }
 
-/* Adding a known peer again keeps its queue. It may have removed us, so a full sync follows. */
+/* Adding a known peer again keeps its queue. It may have removed us, so a sync follows. */
 static void peer_step_add(struct apply *a, const Store__PeerChange *c)
 {
     Store__PeeringRow *identity = peering_row_get(a);
@@ -200,7 +202,7 @@ static void peer_step_add(struct apply *a, const Store__PeerChange *c)
     row->seed = c->seed;
     if (former && strcmp(former->authority, c->cluster->authority) != 0)
         row->authorities = NULL;
-    apply_homes_begin_scan(row);
+    apply_homes_begin_sync(a, row);
     apply_outbox_peer_put(a, row);
     apply_homes_domains(a, row, former);
 }
@@ -215,17 +217,33 @@ static void peer_step_remove(struct apply *a, Store__PeerRow *row)
         apply_move_forget_peer(a, row->id);
         peer_switch_authority(a);
     }
-    a->result->has_more = !apply_outbox_drain(a, row->id) || !apply_homes_purge(a, row);
+    a->result->has_more = !apply_outbox_drain(a, row->id) || !apply_homes_purge(a, row) ||
+                          !apply_peer_accounts_sweep(a, row->id);
     apply_outbox_peer_put(a, row);
     if (a->result->has_more)
         return;
     apply_delete(a, KEYSPACE_MENTIONS);
     read_peer_key(&a->key, READ_PEER_QUEUE, row->id, SPAN_NONE);
     apply_delete(a, KEYSPACE_MENTIONS);
+    read_peer_key(&a->key, READ_PEER_COMPARISON, row->id, SPAN_NONE);
+    if (apply_has(a, KEYSPACE_MENTIONS))
+        apply_delete(a, KEYSPACE_MENTIONS);
     peer_list_change(a, row->id, false);
 }
 
 /* ---- Changes to an existing peer --------------------------------------------------------- */
+
+/* Begins a comparison, or a full sync in both directions. The caller stores the row. */
+static void peer_begin_sync(struct apply *a, Store__PeerRow *row)
+{
+    Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;
+
+    page.wants_sync = true;
+    if (!read_peer_is_current(row))
+        (void)apply_outbox_add(a, row->id, &page);
+    row->synced_us = 0;
+    apply_homes_begin_sync(a, row);
+}
 
 static void peer_step_describe(struct apply *a, Store__PeerRow *row, const Store__PeerChange *c)
 {
@@ -239,7 +257,10 @@ static void peer_step_describe(struct apply *a, Store__PeerRow *row, const Store
         strcmp(cluster->authority, read_peer_next_authority(row)) != 0)
         cluster->authority = former->authority;
     row->cluster = cluster;
+    const bool was_current = read_peer_is_current(row);
     row->authorities = c->authorities;
+    if (read_peer_is_current(row) != was_current)
+        peer_begin_sync(a, row);
     row->mesh = c->mesh;
     apply_outbox_peer_put(a, row);
     apply_homes_domains(a, row, former);
@@ -259,19 +280,19 @@ static void peer_step_link(struct apply *a, Store__PeerRow *row, const Store__Pe
  * would drop new items with such positions as duplicates. */
 static void peer_step_sync(struct apply *a, Store__PeerRow *row, const Store__PeerChange *c)
 {
-    Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;
     Store__PeerQueueRow *queue = apply_outbox_queue(a, row->id);
 
+    if (c->acknowledged) {
+        apply_compare_resume(a, row->id, c->acknowledged);
+        return;
+    }
     if (queue && c->position > queue->last && read_node_has_level(a->view, 2)) {
         queue->last = c->position;
         apply_outbox_queue_put(a, row->id, queue);
     }
     if (c->position > c->previous && read_node_has_level(a->view, 2))
         apply_outbox_requeue(a, row->id, c->previous, c->position);
-    page.wants_sync = true;
-    (void)apply_outbox_add(a, row->id, &page);
-    row->synced_us = 0;
-    apply_homes_begin_scan(row);
+    peer_begin_sync(a, row);
     apply_outbox_peer_put(a, row);
 }
 
@@ -304,6 +325,10 @@ static void peer_step_known(struct apply *a, const Store__PeerChange *c)
         peer_step_sync(a, row, c);
         break;
     case STORE__PEER_CHANGE__STEP__SCAN:
+        if (read_peer_is_current(row) && !row->is_scanning) {
+            apply_compare_step(a, row, c->bulk_size);
+            break;
+        }
         apply_homes_scan(a, row, c->bulk_size);
         apply_outbox_peer_put(a, row);
         break;

@@ -3,45 +3,61 @@
 
 #include <stdlib.h>
 
+#include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/peer/apply_own_entry.h"
+#include "replication/apply/peer/apply_peer_accounts.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_rename.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
 
-static const char *follow_attribute(const Peering__DirectoryEntry *entry, const char *name)
-{
-    for (size_t i = 0; i < entry->n_attributes; i++)
-        if (strcmp(entry->attributes[i]->name, name) == 0)
-            return entry->attributes[i]->value;
-    return NULL;
-}
-
-/* The peer lists the address. If another peer had it, the user has moved; if a removed peer had
- * it, this is somebody else. */
+/* Level 2. The peer lists the address. If another peer had it, the user has moved; if a removed
+ * peer had it, this is somebody else. */
 static void follow_arrival(struct apply *a, struct span address)
 {
     const uint64_t former = apply_address_taken(a, address);
 
-    apply_address_retire(a, address);
     if (former && former != a->peer && !apply_outbox_peer(a, former))
         apply_users_forget_remote(a, address);
+}
+
+/* Whether the rows about a withdrawn address may belong to another account than the one that
+ * the peer means, because this cluster has missed changes. */
+static bool follow_is_doubtful(struct apply *a, struct span address, const char *to)
+{
+    const char *id = apply_address_row(a, address)->lost_account;
+
+    if (!id[0])
+        return false;
+    if (to) {
+        const char *renamed = apply_homes_account(read_peer_entry(
+            a->view, a->peer, PEERING__DIRECTORY_ENTRY__KIND__USER, span_text(to), a->arena));
+        return renamed[0] && strcmp(id, renamed) != 0;
+    }
+    const Store__PeerComparisonRow *state = apply_compare_state_get(a, a->peer);
+    return state->is_due || (state->is_receiving && !state->has_users);
 }
 
 /* The peer has withdrawn the address, and no other cluster claims it. */
 static void follow_departure(struct apply *a, const Peering__DirectoryEntry *entry)
 {
     const struct span address = span_text(entry->address);
-    const char *to = follow_attribute(entry, APPLY_HOMES_RENAMED_TO);
-    const char *forward_s = follow_attribute(entry, APPLY_HOMES_FORWARD_S);
+    const char *to = read_peer_attribute(entry, APPLY_OWN_ENTRY_RENAMED_TO);
+    const char *forward_s = read_peer_attribute(entry, APPLY_OWN_ENTRY_FORWARD_S);
 
-    if (to && read_peer_home(a->view, span_text(to)) == a->peer && strchr(to, '@') &&
-        apply_address_may_rename(a, address))
+    if (!to && !read_peer_attribute(entry, APPLY_OWN_ENTRY_DELETED))
+        return;
+    if (follow_is_doubtful(a, address, to))
+        apply_peer_accounts_give_up(a, a->peer, address);
+    else if (to && read_peer_home(a->view, span_text(to)) == a->peer && strchr(to, '@') &&
+             apply_address_may_rename(a, address))
         apply_rename_references(a, address, span_text(to),
                                 forward_s ? strtoull(forward_s, NULL, 10) : 0);
-    else if (to || follow_attribute(entry, APPLY_HOMES_DELETED))
+    else
         apply_users_forget_remote(a, address);
 }
 
@@ -53,8 +69,8 @@ static bool follow_has_new_name(struct apply *a, const Peering__DirectoryEntry *
         read_peer_entry(a->view, a->peer, entry->kind, span_text(entry->address), a->arena);
 
     for (size_t i = 0; !entry->is_removed && i < COUNT_OF(names); i++) {
-        const char *before = former ? follow_attribute(former, names[i]) : NULL;
-        const char *now = follow_attribute(entry, names[i]);
+        const char *before = read_peer_attribute(former, names[i]);
+        const char *now = read_peer_attribute(entry, names[i]);
         if (strcmp(before ? before : "", now ? now : "") != 0)
             return true;
     }
@@ -74,14 +90,15 @@ void apply_peer_users_receive(struct apply *a, const Peering__DirectoryPage *pag
             apply_roster_name_changed(a, address);
     }
     apply_homes_receive(a, a->peer, page);
+    apply_peer_accounts_vacate(a);
     for (size_t i = 0; is_followed && i < page->n_entries; i++) {
         const Peering__DirectoryEntry *entry = page->entries[i];
         const bool is_home = read_peer_home(a->view, span_text(entry->address)) == a->peer;
         if (entry->kind != PEERING__DIRECTORY_ENTRY__KIND__USER || is_home == was_home[i])
             continue;
-        if (is_home)
-            follow_arrival(a, span_text(entry->address));
-        else
+        if (!is_home)
             follow_departure(a, entry);
+        else if (!apply_has_level(a, READ_IDENTITY_LEVEL))
+            follow_arrival(a, span_text(entry->address));
     }
 }

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 #include "replication/read/read_identity.h"
+#include "replication/read/read_peer.h"
 
 enum { HOLDER_NAME_MAX = 1000 }; /* bytes of a local part that leave room for a suffix */
 
@@ -109,6 +110,17 @@ static void holder_put(struct apply *a, struct span address, const Store__Addres
         apply_delete(a, KEYSPACE_CLUSTER);
 }
 
+/* Undoes apply_address_lost(). The caller stores the row. */
+static void holder_clear_lost(struct apply *a, struct span address, Store__AddressRow *row)
+{
+    read_peer_key(&a->key, READ_PEER_LOST_ACCOUNT, 0, span_text(row->lost_account));
+    if (row->lost_account[0] && apply_has(a, KEYSPACE_MENTIONS) &&
+        span_equal(strbuf_span(&a->value), address))
+        apply_delete(a, KEYSPACE_MENTIONS);
+    row->lost_account = UNCONST("");
+    row->lost_peer = 0;
+}
+
 static Store__AddressPeriod *holder_append(struct apply *a, Store__AddressPeriod ***list,
                                            size_t *count, struct read_address_period from)
 {
@@ -183,7 +195,7 @@ void apply_address_rename(struct apply *a, struct span from, struct span to,
     (void)holder_append(a, &row->renamed, &row->n_renamed, last);
     row->since = a->index;
     row->forward_until_us = forward_until_us;
-    row->lost_peer = 0;
+    holder_clear_lost(a, from, row);
     holder_put(a, from, row);
     for (size_t i = 0; i < own.count; i++)
         holder_redirect(a, own.list[i], to, true);
@@ -193,7 +205,8 @@ void apply_address_rename(struct apply *a, struct span from, struct span to,
     for (size_t i = 0; i < own.count; i++)
         (void)holder_append(a, &row->former, &row->n_former, own.list[i]);
     row->since = a->index;
-    row->forward_until_us = row->lost_peer = 0;
+    row->forward_until_us = 0;
+    holder_clear_lost(a, to, row);
     holder_put(a, to, row);
     read_address_last_rename_key(&a->key, a->group);
     apply_put_number(a, KEYSPACE_CLUSTER, a->index);
@@ -216,7 +229,7 @@ struct read_address_periods apply_address_remove(struct apply *a, struct span ad
         period->account = account;
     }
     row->since = a->index;
-    row->lost_peer = 0;
+    holder_clear_lost(a, address, row);
     holder_put(a, address, row);
     return own;
 }
@@ -327,12 +340,24 @@ void apply_address_erased(struct apply *a, struct read_address_period period)
     apply_delete(a, KEYSPACE_CLUSTER);
 }
 
-void apply_address_lost(struct apply *a, struct span address, uint64_t peer)
+bool apply_address_is_mentioned(struct apply *a, struct span address)
 {
     keyspace_text(&a->key, a->group, address);
-    if (!apply_has_prefix(a, KEYSPACE_MENTIONS) || !apply_has_level(a, 2))
+    return apply_has_prefix(a, KEYSPACE_MENTIONS);
+}
+
+void apply_address_lost(struct apply *a, struct span address, uint64_t peer,
+                        const char *account)
+{
+    if (!apply_address_is_mentioned(a, address) || !apply_has_level(a, 2))
         return;
     Store__AddressRow *row = apply_address_row(a, address);
+    if (account[0]) {
+        holder_clear_lost(a, address, row);
+        row->lost_account = UNCONST(account);
+        read_peer_key(&a->key, READ_PEER_LOST_ACCOUNT, 0, span_text(account));
+        apply_put_bytes(a, KEYSPACE_MENTIONS, address);
+    }
     row->lost_peer = peer;
     holder_put(a, address, row);
 }
@@ -342,9 +367,10 @@ uint64_t apply_address_taken(struct apply *a, struct span address)
     Store__AddressRow *row = apply_address_row(a, address);
     const uint64_t peer = row->lost_peer;
 
-    if (!peer && !row->forward_until_us)
+    if (!peer && !row->forward_until_us && !row->lost_account[0])
         return 0;
-    row->forward_until_us = row->lost_peer = 0;
+    row->forward_until_us = 0;
+    holder_clear_lost(a, address, row);
     holder_put(a, address, row);
     return peer;
 }

@@ -57,8 +57,13 @@ void apply_address_erase(struct apply *a, struct span address);
 /* Deletes the row of a free address if it only marks the end of this period. */
 void apply_address_erased(struct apply *a, struct read_address_period period);
 
-/* At any level. Notes that a peer no longer lists an address which rows here refer to. */
-void apply_address_lost(struct apply *a, struct span address, uint64_t peer);
+/* Whether other users' or rooms' rows refer to the address. */
+bool apply_address_is_mentioned(struct apply *a, struct span address);
+
+/* At any level. If rows refer to the address, notes that it has lost its holder: a user of that
+ * peer, or of this cluster if it is 0. account: the holder's ID, or "". */
+void apply_address_lost(struct apply *a, struct span address, uint64_t peer,
+                        const char *account);
 
 /* At any level. The address has a holder again, which ends its forwarding. Returns the peer
  * that apply_address_lost() noted, or 0. */

@@ -131,6 +131,8 @@ void apply_rename_account(struct apply *a, struct span from, struct span to, uin
     const bool is_home = !apply_peer_of(a, from) && !apply_peer_of(a, to);
     const bool is_duplicate = apply_homes_is_duplicate(a, from);
     const bool has_messages = apply_address_has_messages(a, from);
+    const Store__AddressRow *former = apply_address_row(a, from);
+    const bool had_im = former->lost_account[0] && !former->lost_peer;
     Store__UserRow *row = apply_user(a, from);
 
     if (!row)
@@ -150,6 +152,8 @@ void apply_rename_account(struct apply *a, struct span from, struct span to, uin
         rename_archives(a, from, to, is_duplicate ? 0 : forward_s);
     if (is_home)
         rename_references(a, from, to);
+    if (is_home && had_im)
+        apply_homes_im_changed(a, to, false);
 
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
     feed.kind = STORE__FEED_ROW__KIND__USER_REMOVED;

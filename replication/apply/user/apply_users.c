@@ -76,8 +76,7 @@ void apply_users_forget_remote(struct apply *a, struct span user)
     apply_block_rename_in_lists(a, user, SPAN_NONE);
     apply_pubsub_forget(a, user);
     apply_room_row_forget(a, user);
-    keyspace_text(&a->key, a->group, user);
-    const bool is_in_archives = apply_has_prefix(a, KEYSPACE_MENTIONS);
+    const bool is_in_archives = apply_address_is_mentioned(a, user);
     if ((is_in_archives || apply_address_has_history(a, user)) &&
         !apply_address_has_messages(a, user))
         (void)apply_address_remove(a, user, false);
@@ -87,10 +86,12 @@ void apply_users_forget_remote(struct apply *a, struct span user)
 
 void apply_users_take_address(struct apply *a, struct span user)
 {
-    const bool is_moved_here = a->peer != 0;
+    const char *former = apply_address_row(a, user)->lost_account;
+    const bool is_same_account =
+        a->peer != 0 || (former[0] && strcmp(former, apply_address_account(a, user)) == 0);
 
     apply_move_address_taken(a, user);
-    if (apply_address_taken(a, user) && !is_moved_here)
+    if (apply_address_taken(a, user) && !is_same_account)
         apply_users_forget_remote(a, user);
     apply_address_retire(a, user);
 }
@@ -267,6 +268,12 @@ static bool directory_has_new_name(const Store__Person *former, const Store__Per
 
 void apply_users_account(struct apply *a, char *user, const Store__ObjectAccount *account)
 {
+    apply_users_account_with_id(a, user, account, "");
+}
+
+void apply_users_account_with_id(struct apply *a, char *user,
+                                 const Store__ObjectAccount *account, const char *id)
+{
     Store__UserPut put = directory_put_of(user, account);
     Store__UserRow *row = apply_user(a, span_text(user));
     const bool is_new = row == NULL;
@@ -280,11 +287,17 @@ void apply_users_account(struct apply *a, char *user, const Store__ObjectAccount
         directory_replace(a, &put, row);
     if (is_new)
         row = apply_user(a, span_text(user));
+    if (row && id[0]) {
+        row->uuid = UNCONST(id);
+        apply_user_put(a, span_text(user), row);
+    }
     if (row && row->is_im_disabled != account->is_im_disabled) {
         row->is_im_disabled = account->is_im_disabled;
         apply_user_put(a, span_text(user), row);
         if (!is_new && row->is_im_disabled)
             directory_revoke(a, user, row);
+        if (!is_new)
+            apply_homes_im_changed(a, span_text(user), !row->is_im_disabled);
     }
     if (row && account->person && directory_has_new_name(row->person, account->person))
         apply_roster_name_changed(a, span_text(user));
@@ -347,6 +360,8 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
     apply_pubsub_forget(a, user);
     if (is_everywhere)
         apply_room_row_forget(a, user);
+    if (is_everywhere && apply_address_row(a, user)->lost_account[0])
+        (void)apply_address_taken(a, user);
     apply_object_user_removed(a, user);
     apply_counters_delete(a, user);
     keyspace_text(&a->key, a->group, user);
@@ -404,6 +419,6 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c)
         return;
     }
     directory_erase(a, c->user, former,
-                    !apply_peer_of(a, user) && !apply_homes_is_duplicate(a, user) ? c : NULL,
+                    !apply_peer_of(a, user) && !apply_homes_is_at_peer(a, user) ? c : NULL,
                     false);
 }

@@ -21,6 +21,9 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c);
  * it, creating the account if necessary. */
 bool apply_users_is_account(char *user, const Store__ObjectAccount *account);
 void apply_users_account(struct apply *a, char *user, const Store__ObjectAccount *account);
+/* The same for a moved account without an ObjectRow, which keeps its ID unless that is "". */
+void apply_users_account_with_id(struct apply *a, char *user,
+                                 const Store__ObjectAccount *account, const char *id);
 
 void apply_users_end_sessions(struct apply *a, char *user);
 

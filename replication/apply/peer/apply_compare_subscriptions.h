@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Presence subscriptions between the users of two clusters, as a kind of the comparison
+ * (apply_compare_range.h). Each direction is an item, and the cluster of the user who grants
+ * the presence owns it. A repair changes only the subscriber's side, so it grants nothing. A
+ * request that the owner has lost is sent again. */
+#pragma once
+
+#include "replication/apply/peer/apply_compare_range.h"
+
+void apply_compare_subscriptions_list_granted(struct apply *a,
+                                              struct apply_compare_range *range);
+void apply_compare_subscriptions_list_received(struct apply *a,
+                                               struct apply_compare_range *range);
+
+size_t apply_compare_subscriptions_repair(struct apply *a, uint64_t peer,
+                                          const Peering__ComparedItem *held,
+                                          Peering__Comparison *repair);
+void apply_compare_subscriptions_accept(struct apply *a, const Peering__Comparison *repair,
+                                        const Store__PeerLimits *limits);

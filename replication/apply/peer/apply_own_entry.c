@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/peer/apply_own_entry.h"
+
+#include <inttypes.h>
+
+#include "base/util/cleanup.h"
+#include "proto/rpc/rpc_message.h"
+#include "replication/apply/user/apply_address.h"
+#include "replication/read/read_identity.h"
+#include "replication/read/read_object.h"
+#include "replication/read/read_peer.h"
+
+enum {
+    OWN_ENTRY_ATTRIBUTES_MAX = 2,
+    OWN_ENTRY_HIDDEN_ROOM_VERSION = 3, /* 1 stands for an entry without a version */
+};
+
+void apply_own_entry_add(struct apply *a, Peering__DirectoryEntry *entry, const char *name,
+                         struct span value)
+{
+    Peering__Attribute *attribute = arena_zeroed(a->arena, sizeof(*attribute));
+
+    peering__attribute__init(attribute);
+    attribute->name = apply_text(a, span_text(name));
+    attribute->value = apply_text(a, value);
+    if (!entry->attributes)
+        entry->attributes = arena_zeroed(a->arena, OWN_ENTRY_ATTRIBUTES_MAX * sizeof(void *));
+    entry->attributes[entry->n_attributes++] = attribute;
+}
+
+uint64_t apply_own_entry_policy_version(struct apply *a)
+{
+    static const char *const names[] = {"search.allowed", "uds.require_authentication",
+                                        "directory.override_vcard"};
+    CLEANUP(strbuf_done) struct strbuf values = {0};
+
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        keyspace_text(&a->key, a->group, span_text(names[i]));
+        const Store__SettingRow *row =
+            apply_get(a, KEYSPACE_SETTINGS, &store__setting_row__descriptor);
+        strbuf_printf(&values, "%s\n", row ? row->value : "");
+    }
+    return read_peer_hash(strbuf_span(&values));
+}
+
+uint64_t apply_own_entry_user_version(struct apply *a, struct span user,
+                                      const Store__UserRow *row, uint64_t policy)
+{
+    CLEANUP(strbuf_done) struct strbuf content = {0};
+
+    if (!row || row->is_im_disabled)
+        return 0;
+    strbuf_add_u64be(&content, policy + (row->is_disabled ? 1 : 0));
+    strbuf_add_text(&content, row->uuid);
+    strbuf_add_u64be(&content, row->created_us);
+    if (row->person)
+        rpc_message_pack(&row->person->base, &content);
+    read_object_key_begin(&a->key, a->group, READ_OBJECT_ROW);
+    read_object_key_add(&a->key, READ_OBJECT_USER, user);
+    if (apply_has(a, KEYSPACE_MENTIONS))
+        strbuf_add(&content, strbuf_span(&a->value));
+    return read_peer_hash(strbuf_span(&content)) | 1;
+}
+
+uint64_t apply_own_entry_room_version(const Store__RoomRow *row)
+{
+    if (!row || row->host_peer)
+        return 0;
+    if (row->is_locked || row->config->is_hidden)
+        return OWN_ENTRY_HIDDEN_ROOM_VERSION;
+    return read_peer_hash(span_text(row->config->name)) | 1;
+}
+
+static void own_entry_add_version(struct apply *a, Peering__DirectoryEntry *entry,
+                                  uint64_t version)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+
+    strbuf_printf(&text, "%" PRIx64, version);
+    apply_own_entry_add(a, entry, APPLY_OWN_ENTRY_VERSION, strbuf_span(&text));
+}
+
+Peering__DirectoryEntry *apply_own_entry_user(struct apply *a, struct span user,
+                                              const Store__UserRow *row)
+{
+    Peering__DirectoryEntry *entry = arena_zeroed(a->arena, sizeof(*entry));
+
+    peering__directory_entry__init(entry);
+    entry->address = apply_text(a, user);
+    entry->is_removed = !row || row->is_im_disabled;
+    if (entry->is_removed)
+        return entry;
+    entry->is_hidden = row->is_disabled;
+    entry->person = row->person;
+    const char *account = apply_address_account(a, user);
+    if (!account[0])
+        return entry;
+    apply_own_entry_add(a, entry, READ_IDENTITY_ATTRIBUTE, span_text(account));
+    own_entry_add_version(
+        a, entry,
+        apply_own_entry_user_version(a, user, row, apply_own_entry_policy_version(a)));
+    return entry;
+}
+
+Peering__DirectoryEntry *apply_own_entry_room(struct apply *a, struct span name,
+                                              const Store__RoomRow *row)
+{
+    Peering__DirectoryEntry *entry = apply_own_entry_user(a, name, NULL);
+
+    entry->kind = PEERING__DIRECTORY_ENTRY__KIND__ROOM;
+    entry->is_removed = !row || row->host_peer;
+    if (entry->is_removed)
+        return entry;
+    entry->is_hidden = row->is_locked || row->config->is_hidden;
+    entry->person = arena_zeroed(a->arena, sizeof(*entry->person));
+    store__person__init(entry->person);
+    if (!entry->is_hidden)
+        entry->person->name = row->config->name;
+    if (apply_has_level(a, READ_IDENTITY_LEVEL))
+        own_entry_add_version(a, entry, apply_own_entry_room_version(row));
+    return entry;
+}
+
+Peering__DirectoryEntry *apply_own_entry_at(struct apply *a, Peering__DirectoryEntry__Kind kind,
+                                            struct span address)
+{
+    if (kind == PEERING__DIRECTORY_ENTRY__KIND__ROOM) {
+        keyspace_room(&a->key, a->group, KEYSPACE_ROOM, address);
+        return apply_own_entry_room(a, address,
+                                    apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor));
+    }
+    const Store__UserRow *row = apply_user(a, address);
+    Peering__DirectoryEntry *entry = apply_own_entry_user(a, address, row);
+    if (!row && !read_peer_home(a->view, address) &&
+        !read_peer_move(a->view, address, a->arena))
+        apply_own_entry_add(a, entry, APPLY_OWN_ENTRY_ABSENT, SPAN("true"));
+    return entry;
+}

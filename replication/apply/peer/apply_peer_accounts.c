@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/peer/apply_peer_accounts.h"
+
+#include "base/util/cleanup.h"
+#include "replication/apply/peer/apply_compare_state.h"
+#include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/user/apply_address.h"
+#include "replication/apply/user/apply_rename.h"
+#include "replication/apply/user/apply_users.h"
+#include "replication/read/read_identity.h"
+#include "replication/read/read_peer.h"
+
+enum { ACCOUNTS_SWEEP_STEP = 50 };
+
+struct accounts_holder {
+    const char *id; /* NULL: nobody has the address. "": the ID is unknown */
+    uint64_t peer;
+};
+
+static struct accounts_holder accounts_holder_of(struct apply *a, struct span address)
+{
+    const uint64_t peer = read_peer_home(a->view, address);
+
+    if (peer) {
+        const Peering__DirectoryEntry *entry = read_peer_entry(
+            a->view, peer, PEERING__DIRECTORY_ENTRY__KIND__USER, address, a->arena);
+        return (struct accounts_holder){entry ? apply_homes_account(entry) : NULL, peer};
+    }
+    const Store__UserRow *row = apply_user(a, address);
+    return (struct accounts_holder){
+        row && !row->is_im_disabled ? apply_address_account(a, address) : NULL, 0};
+}
+
+/* The address in an index row, or SPAN_NONE. */
+static struct span accounts_look_up(struct apply *a, enum read_peer_tag index, uint64_t peer,
+                                    const char *id)
+{
+    read_peer_key(&a->key, index, peer, span_text(id));
+    return apply_has(a, KEYSPACE_MENTIONS) ? span_text(apply_text(a, strbuf_span(&a->value)))
+                                           : SPAN_NONE;
+}
+
+static struct span accounts_address_at(struct apply *a, uint64_t peer, const char *id)
+{
+    const struct span address = accounts_look_up(a, READ_PEER_ACCOUNT, peer, id);
+    return !span_is_none(address) && read_peer_home(a->view, address) == peer ? address
+                                                                              : SPAN_NONE;
+}
+
+/* Where a peer is home to the account, or SPAN_NONE. A cluster other than its last one counts
+ * only while no rows refer to the address, so that a false ID cannot replace them. */
+static struct span accounts_address_of(struct apply *a, const char *id, uint64_t last_peer)
+{
+    const Store__PeerListRow *peers = apply_peers(a);
+    struct span address = last_peer ? accounts_address_at(a, last_peer, id) : SPAN_NONE;
+
+    for (size_t i = 0; span_is_none(address) && i < peers->n_ids; i++) {
+        const struct span found = accounts_address_at(a, peers->ids[i], id);
+        if (!span_is_none(found) && !apply_address_is_mentioned(a, found))
+            address = found;
+    }
+    return address;
+}
+
+static void accounts_forget(struct apply *a, struct span address)
+{
+    apply_users_forget_remote(a, address);
+    if (!apply_has_user(a, address))
+        return;
+    Store__CountersRow *counters = apply_counters(a, address); /* its own roster is gone too */
+    counters->roster_count = counters->pending_count = 0;
+    apply_counters_put(a, address, counters);
+}
+
+static void accounts_rename(struct apply *a, struct span from, struct span to)
+{
+    if (apply_address_may_rename(a, from))
+        apply_rename_references(a, from, to, 0);
+    else
+        accounts_forget(a, from);
+    (void)apply_address_taken(a, from);
+}
+
+void apply_peer_accounts_give_up(struct apply *a, uint64_t peer, struct span address)
+{
+    read_peer_key(&a->key, READ_PEER_UNCLAIMED, peer, address);
+    apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+}
+
+/* Moves the rows of the address's former holder out of the way. */
+static void accounts_set_aside(struct apply *a, struct span address,
+                               const Store__AddressRow *former)
+{
+    CLEANUP(strbuf_done) struct strbuf seed = {0};
+
+    strbuf_add_text(&seed, former->lost_account);
+    strbuf_add_u64be(&seed, a->index);
+    const struct span aside =
+        apply_address_retired(a, address, read_identity_make(strbuf_span(&seed), a->arena));
+    accounts_rename(a, address, aside);
+    apply_address_lost(a, aside, former->lost_peer, former->lost_account);
+    if (!span_is_none(accounts_address_of(a, former->lost_account, former->lost_peer)))
+        return; /* the same entry renames them again */
+    apply_peer_accounts_give_up(a, former->lost_peer, aside);
+    const Store__PeerComparisonRow *state = apply_compare_state_get(a, former->lost_peer);
+    if (!state->is_receiving || state->has_users)
+        apply_compare_state_due(a, former->lost_peer);
+}
+
+static void accounts_vacate(struct apply *a, struct apply_rehomed *change)
+{
+    const struct span address = change->address;
+    const Store__AddressRow *row = apply_address_row(a, address);
+    const struct accounts_holder holder = accounts_holder_of(a, address);
+    const uint64_t former = row->lost_peer;
+
+    change->is_vacated = true;
+    change->former_id = row->lost_account;
+    change->id = holder.id;
+    if (!holder.id)
+        return;
+    if (!holder.id[0] || !row->lost_account[0]) {
+        /* If another peer had the address, the user has moved. If a removed peer had it, this
+         * is somebody else. */
+        if (holder.peer && former && former != holder.peer && !apply_outbox_peer(a, former))
+            accounts_forget(a, address);
+    } else if (strcmp(holder.id, row->lost_account) != 0 && (holder.peer || !a->peer)) {
+        if ((former && former == holder.peer) ||
+            !span_is_none(accounts_address_of(a, row->lost_account, former)))
+            accounts_set_aside(a, address, row);
+        else
+            accounts_forget(a, address);
+    }
+    (void)apply_address_taken(a, address);
+    if (holder.peer)
+        apply_address_retire(a, address);
+}
+
+void apply_peer_accounts_vacate(struct apply *a)
+{
+    for (struct apply_rehomed *change = a->rehomed; change; change = change->next)
+        if (!change->is_vacated)
+            accounts_vacate(a, change);
+}
+
+/* Brings the waiting rows of an account to its present address. */
+static void accounts_reunite(struct apply *a, const char *id)
+{
+    const struct span from =
+        id && id[0] ? accounts_look_up(a, READ_PEER_LOST_ACCOUNT, 0, id) : SPAN_NONE;
+
+    if (span_is_none(from))
+        return;
+    const struct span to = accounts_address_of(a, id, apply_address_row(a, from)->lost_peer);
+    if (!span_is_none(to) && !span_equal(from, to))
+        accounts_rename(a, from, to);
+}
+
+void apply_peer_accounts_follow(struct apply *a)
+{
+    apply_peer_accounts_vacate(a);
+    for (const struct apply_rehomed *change = STEAL(a->rehomed); change;
+         change = change->next) {
+        accounts_reunite(a, change->former_id);
+        accounts_reunite(a, change->id);
+    }
+}
+
+bool apply_peer_accounts_sweep(struct apply *a, uint64_t peer)
+{
+    read_peer_key(&a->key, READ_PEER_UNCLAIMED, peer, SPAN_NONE);
+    const size_t offset = a->key.size;
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, ACCOUNTS_SWEEP_STEP);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const struct span address = span_text(rows.rows[i].key.ptr + offset);
+        apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
+        if (apply_address_row(a, address)->lost_peer == peer &&
+            !accounts_holder_of(a, address).id)
+            accounts_forget(a, address);
+    }
+    return rows.count == 0;
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Between clusters a person is an account (command level 3). Contacts, blocks and affiliations
+ * are stored by address, and this module keeps them with the account's ID (read_identity.h):
+ * another ID at an address ends them, and the same ID at another address is a rename.
+ *
+ * When an account leaves an address, the address remembers its ID (apply_address_lost()), and
+ * the rows wait. If the same peer lists another account there, the former one may still turn up
+ * under a new name. Its rows then wait under NAME.removed-TAG@DOMAIN until the users have been
+ * compared. IDs from peers of earlier releases are not used (apply_homes_account()). */
+#pragma once
+
+#include "replication/apply/apply.h"
+
+/* For the addresses in a->rehomed, which apply_homes collects during a command. The first takes
+ * a former holder's rows away from a new one. The second does that too, renames, and empties
+ * the list. */
+void apply_peer_accounts_vacate(struct apply *a);
+void apply_peer_accounts_follow(struct apply *a);
+
+/* The rows about an address end with the next sweep, unless its account turns up before. */
+void apply_peer_accounts_give_up(struct apply *a, uint64_t peer, struct span address);
+/* One step of that sweep. Returns whether nothing was left to do. */
+bool apply_peer_accounts_sweep(struct apply *a, uint64_t peer);
