@@ -383,6 +383,24 @@ static bool compare_take_owned(struct apply *a, Store__PeerComparisonRow *c,
     return true;
 }
 
+/* Returns whether the message belongs to the present comparison. If both sides begin one, the
+ * higher run wins. A side that does not know the other's run, as after a restore, begins a
+ * higher one. So does one that is due, because the message may be older than the reason. */
+static bool compare_join_run(struct apply *a, Store__PeerComparisonRow *c,
+                             const Peering__Comparison *message)
+{
+    if (message->run > c->run && message->is_first && !c->is_due) {
+        compare_begin(c, message->run);
+        apply_compare_state_put(a, a->peer, c);
+    } else if (message->run > c->run ||
+               (message->is_first && (message->run < c->run || !c->is_receiving))) {
+        c->run = MAX(c->run, message->run);
+        c->is_due = true;
+        apply_compare_state_put(a, a->peer, c);
+    }
+    return message->run == c->run && !c->is_due;
+}
+
 void apply_compare_receive(struct apply *a, const Peering__Comparison *message,
                            const Store__PeerLimits *limits)
 {
@@ -398,15 +416,7 @@ void apply_compare_receive(struct apply *a, const Peering__Comparison *message,
         apply_compare_state_fault(a, a->peer, "a malformed comparison");
         return;
     }
-    /* If both sides begin, the higher run wins. The peer may not know ours, after a restore. */
-    if (message->is_first && message->run > c->run) {
-        compare_begin(c, message->run);
-        apply_compare_state_put(a, a->peer, c);
-    } else if (message->is_first && (message->run < c->run || !c->is_receiving)) {
-        apply_compare_state_due(a, a->peer);
-        return;
-    }
-    if (message->run != c->run || c->is_due)
+    if (!compare_join_run(a, c, message))
         return;
     if (!(is_answer ? compare_take_answer(a, c, message)
                     : compare_take_owned(a, c, message, limits)))
