@@ -217,15 +217,14 @@ void read_peer_entries(const struct statedb_view *view, Peering__DirectoryEntry_
     }
 }
 
-void read_peer_search(const struct statedb_view *view, enum read_peer_tag index,
-                      struct span text, read_peer_entry_fn each, void *arg)
+void read_peer_search(const struct statedb_view *view, struct span text,
+                      read_peer_entry_fn each, void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf from = {0};
     struct span key, value;
 
-    read_peer_key(&from, index, 0, text);
-    from.size -= index == READ_PEER_WORD;
+    read_peer_key(&from, READ_PEER_KEY, 0, text);
     struct statedb_scan *scan = peer_scan_open(view, &from, from.size);
     while (scan && statedb_scan_next(scan, &key, &value)) {
         const struct span address = keyspace_text_at(key, 2);

@@ -12,7 +12,7 @@
  *   'e' peer:u64 kind address\0  DirectoryEntry, as the peer sent it
  *   'h' address\0                u64: the peer that is home to a user, room or domain
  *   'x' address\0                empty: more than one cluster claims the address
- *   'w' word\0 address\0 peer    empty: a search word of an entry
+ *   'w' word\0 address\0 peer    empty: a search word; not written from level 3 on
  *   'k' key\0 address\0 peer     empty: a user ID, mail address or directory URI
  *   'm' user\0                   PeerMoveRow
  *   'c' peer:u64                 PeerComparisonRow
@@ -123,10 +123,9 @@ typedef bool (*read_peer_entry_fn)(uint64_t peer, const Peering__DirectoryEntry 
 void read_peer_entries(const struct statedb_view *view, Peering__DirectoryEntry__Kind kind,
                        struct span prefix, read_peer_entry_fn each, void *arg);
 
-/* The users with a word that begins with `text` (READ_PEER_WORD), or with exactly that key
- * (READ_PEER_KEY). */
-void read_peer_search(const struct statedb_view *view, enum read_peer_tag index,
-                      struct span text, read_peer_entry_fn each, void *arg);
+/* The users with exactly that key (READ_PEER_KEY). */
+void read_peer_search(const struct statedb_view *view, struct span text,
+                      read_peer_entry_fn each, void *arg);
 
 /* Addresses that several clusters claim, after one (empty: from the first). */
 typedef bool (*read_peer_address_fn)(struct span address, void *arg);

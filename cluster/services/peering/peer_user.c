@@ -176,7 +176,7 @@ uint64_t peer_user_find(const struct statedb_view *view, struct span name, struc
     if (entry)
         (void)peer_user_matched(home, entry, &match);
     else
-        read_peer_search(view, READ_PEER_KEY, key, peer_user_matched, &match);
+        read_peer_search(view, key, peer_user_matched, &match);
     return match.is_ambiguous ? 0 : match.peer;
 }
 
@@ -212,7 +212,7 @@ const char *peer_user_rival(const struct statedb_view *view, uint64_t peer,
         const Peering__DirectoryEntry *entry =
             read_peer_entry(view, peer, PEERING__DIRECTORY_ENTRY__KIND__USER, key, arena);
         if (!entry || peer_user_rival_matched(peer, entry, &rival))
-            read_peer_search(view, READ_PEER_KEY, key, peer_user_rival_matched, &rival);
+            read_peer_search(view, key, peer_user_rival_matched, &rival);
     }
     return rival.found;
 }
@@ -250,7 +250,7 @@ uint64_t peer_user_with_uri(const struct statedb_view *view, const Admin__EndUse
              : NULL;
 
     if (!entry || peer_user_uri_matched(home, entry, &search))
-        read_peer_search(view, READ_PEER_KEY, key, peer_user_uri_matched, &search);
+        read_peer_search(view, key, peer_user_uri_matched, &search);
     *ret_user = search.found;
     return search.peer;
 }

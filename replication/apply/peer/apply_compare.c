@@ -7,6 +7,7 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_peer_accounts.h"
 #include "replication/apply/peer/apply_room_compare.h"
+#include "replication/apply/peer/apply_room_host.h"
 #include "replication/read/read_peer.h"
 
 #define COMPARE_STEP(name) PEERING__COMPARISON__STEP__##name
@@ -61,7 +62,7 @@ static size_t compare_repair_room(struct apply *a, uint64_t peer,
                                   Peering__Comparison *repair)
 {
     (void)repair;
-    apply_room_compare_repair(a, peer, span_text((const char *)held->key.data));
+    apply_room_host_repair(a, peer, span_text((const char *)held->key.data));
     return held->key.len + COMPARE_VERIFY_SIZE;
 }
 

@@ -238,7 +238,7 @@ static void homes_index_texts(struct apply *a, enum read_peer_tag index, char *c
         strbuf_add(&a->key, tail);
         if (is_added)
             apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
-        else
+        else if (index == READ_PEER_KEY || apply_has(a, KEYSPACE_MENTIONS))
             apply_delete(a, KEYSPACE_MENTIONS);
     }
 }
@@ -252,7 +252,8 @@ static void homes_index(struct apply *a, uint64_t peer, const Peering__Directory
     strbuf_add_u64be(&tail, peer);
     homes_index_texts(a, READ_PEER_KEY, entry->keys, entry->n_keys, strbuf_span(&tail),
                       is_added);
-    if (entry->person)
+    /* Only release 0.2.0 reads the words, so from level 3 on they are only deleted. */
+    if (entry->person && (!is_added || !apply_has_level(a, 3)))
         homes_index_texts(a, READ_PEER_WORD, entry->person->words, entry->person->n_words,
                           strbuf_span(&tail), is_added);
 }

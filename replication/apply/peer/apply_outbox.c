@@ -5,7 +5,6 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_move.h"
-#include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer_room.h"
@@ -367,18 +366,28 @@ static void outbox_return_sent(struct apply *a, uint64_t peer, Store__PeerQueueR
         *queue = *now;
 }
 
-/* Returns whether the update was a private message, and has bounced. */
+/* Bounces a room's update if it is a private message, which no archive has. */
 static bool outbox_return_private(struct apply *a, uint64_t peer, Store__PeerQueueRow *queue,
                                   const Peering__Item *item, const char *reason)
 {
-    if (item->body_case != PEERING__ITEM__BODY_ROOM_UPDATE)
+    const Peering__Stanza *stanza =
+        item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE ? item->room_update->stanza : NULL;
+
+    if (!stanza || !stanza->occupant || !stanza->occupant->only_user[0] ||
+        !apply_has_level(a, READ_PEER_ROOM_LEVEL))
         return false;
+    const Store__MessagePut put = apply_outbox_put(stanza);
+    const uint64_t home = apply_peer_of(a, span_text(put.from));
+    if (!home) {
+        apply_message_return(a, &put, reason);
+        return true;
+    }
     apply_outbox_queue_put(a, peer, queue); /* the bounce may be for the same peer */
-    const bool is_returned = apply_room_host_return(a, item->room_update, reason);
+    apply_outbox_bounce(a, home, &put, reason);
     const Store__PeerQueueRow *now = apply_outbox_queue(a, peer);
     if (now)
         *queue = *now;
-    return is_returned;
+    return true;
 }
 
 /* Removes the messages up to a position, or all items. Stops after the first bounce. Returns

@@ -3,18 +3,17 @@
 
 #include <openssl/sha.h>
 
-#include "base/util/cleanup.h"
 #include "proto/rpc/rpc_message.h"
-#include "replication/apply/chat/apply_occupant.h"
-#include "replication/apply/chat/apply_session.h"
 #include "replication/apply/peer/apply_compare_state.h"
-#include "replication/apply/peer/apply_outbox.h"
+#include "replication/read/read.h"
 #include "replication/read/read_peer_room.h"
+#include "replication/read/read_room.h"
 
 bool apply_room_compare_is_used(struct apply *a, uint64_t peer)
 {
-    const Store__PeerRow *row = apply_outbox_peer(a, peer);
-    return row && read_peer_is_current(row) && apply_has_level(a, READ_PEER_ROOM_LEVEL);
+    const Store__PeerRow *row = read_peer(a->view, peer, a->arena);
+    return row && !row->is_removing && read_peer_is_current(row) &&
+           apply_has_level(a, READ_PEER_ROOM_LEVEL);
 }
 
 /* ---- Sequence numbers ------------------------------------------------------------------- */
@@ -58,36 +57,7 @@ void apply_room_compare_forget(struct apply *a, uint64_t peer, struct span name)
 
 /* ---- Digests ---------------------------------------------------------------------------- */
 
-static void room_compare_add(struct strbuf *content, ProtobufCBinaryData bytes)
-{
-    strbuf_add_u64be(content, bytes.len);
-    strbuf_add(content, span_of(bytes.data, bytes.len));
-}
-
-/* Never 0. The room's secret is included, so a peer without a mirror learns nothing from it. */
-static uint64_t room_compare_hash(struct apply *a, uint64_t peer,
-                                  const struct apply_room_row *room,
-                                  struct apply_room_row_list occupants)
-{
-    CLEANUP(strbuf_wipe) struct strbuf content = {0}; /* with the password */
-    const Store__RoomRow *row = room->row;
-    uint8_t hash[SHA256_DIGEST_LENGTH];
-
-    strbuf_add_u64be(&content, room_compare_sequence(a, peer, room->name));
-    room_compare_add(&content, row->secret);
-    room_compare_add(&content, row->subject ? row->subject->body : (ProtobufCBinaryData){0});
-    rpc_message_pack(&row->config->base, &content);
-    for (size_t i = 0; i < occupants.count; i++) {
-        const Store__RoomOccupantRow *occupant = occupants.rows[i];
-        room_compare_add(&content, occupant->session_id);
-        strbuf_printf(&content, "%s\n%s\n%d %d\n", occupant->address, occupant->nick,
-                      (int)occupant->affiliation, (int)occupant->role);
-    }
-    (void)SHA256((const uint8_t *)content.data, content.size, hash);
-    return keyspace_tail_u64(span_of(hash, sizeof(hash)), sizeof(uint64_t)) | 1;
-}
-
-static bool room_compare_is_mirrored(const Store__RoomRow *row, uint64_t peer)
+bool apply_room_compare_is_mirrored(const Store__RoomRow *row, uint64_t peer)
 {
     for (size_t i = 0; i < row->n_mirrors; i++)
         if (row->mirrors[i]->peer == peer)
@@ -95,71 +65,88 @@ static bool room_compare_is_mirrored(const Store__RoomRow *row, uint64_t peer)
     return false;
 }
 
-/* Whether the occupant entered through a peer that is no longer home to its address. */
-static bool room_compare_is_stray(struct apply *a, uint64_t peer,
-                                  const Store__RoomOccupantRow *occupant)
+bool apply_room_compare_is_stray(struct apply *a, uint64_t peer,
+                                 const Store__RoomOccupantRow *occupant)
 {
     return occupant->peer == peer && apply_peer_of(a, span_text(occupant->address)) != peer;
+}
+
+bool apply_room_compare_is_live(struct apply *a, const Store__RoomOccupantRow *occupant)
+{
+    const struct span id = span_of(occupant->session_id.data, occupant->session_id.len);
+    Store__SessionRow *session = NULL;
+    const bool is_live =
+        apply_checked(a, read_session(a->view, id, &session)) == 1 && !session->ended_us;
+
+    store__session_row__free_unpacked(session, NULL);
+    return is_live;
+}
+
+struct room_compare_walk {
+    struct apply *a;
+    uint64_t peer;
+    bool is_mirror;
+    bool must_leave; /* an occupant */
+    struct strbuf content;
+};
+
+static void room_compare_add(struct strbuf *content, ProtobufCBinaryData bytes)
+{
+    strbuf_add_u64be(content, bytes.len);
+    strbuf_add(content, span_of(bytes.data, bytes.len));
+}
+
+static bool room_compare_add_occupant(const Store__RoomOccupantRow *occupant, void *arg)
+{
+    struct room_compare_walk *walk = arg;
+
+    room_compare_add(&walk->content, occupant->session_id);
+    strbuf_printf(&walk->content, "%s\n%s\n%d %d\n", occupant->address, occupant->nick,
+                  (int)occupant->affiliation, (int)occupant->role);
+    if (walk->is_mirror ? apply_is_local(walk->a, span_text(occupant->address)) &&
+                              !apply_room_compare_is_live(walk->a, occupant)
+                        : apply_room_compare_is_stray(walk->a, walk->peer, occupant))
+        walk->must_leave = true;
+    return true;
+}
+
+/* Never 0. The room's secret is included, so a peer without a mirror learns nothing from it. */
+static uint64_t room_compare_hash(struct apply *a, uint64_t peer,
+                                  const struct apply_room_row *room, bool *ret_must_leave)
+{
+    const Store__RoomRow *row = room->row;
+    struct room_compare_walk walk = {.a = a, .peer = peer, .is_mirror = row->host_peer != 0};
+    uint8_t hash[SHA256_DIGEST_LENGTH];
+
+    strbuf_add_u64be(&walk.content, room_compare_sequence(a, peer, room->name));
+    room_compare_add(&walk.content, row->secret);
+    room_compare_add(&walk.content,
+                     row->subject ? row->subject->body : (ProtobufCBinaryData){0});
+    rpc_message_pack(&row->config->base, &walk.content);
+    (void)apply_checked(
+        a, read_room_occupants(a->view, room->name, room_compare_add_occupant, &walk));
+    (void)SHA256((const uint8_t *)walk.content.data, walk.content.size, hash);
+    strbuf_wipe(&walk.content); /* it has the password */
+    *ret_must_leave = walk.must_leave;
+    return keyspace_tail_u64(span_of(hash, sizeof(hash)), sizeof(uint64_t)) | 1;
 }
 
 uint64_t apply_room_compare_digest(struct apply *a, uint64_t peer,
                                    const struct apply_room_row *room)
 {
-    if (room->row->host_peer != peer && !room_compare_is_mirrored(room->row, peer))
+    bool must_leave = false;
+
+    if (room->row->host_peer != peer && !apply_room_compare_is_mirrored(room->row, peer))
         return 0;
-    const struct apply_room_row_list occupants = apply_room_row_occupants(a, room->name);
-    const uint64_t digest = room_compare_hash(a, peer, room, occupants);
-
-    for (size_t i = 0; i < occupants.count; i++) {
-        const Store__RoomOccupantRow *occupant = occupants.rows[i];
-        if (!room->row->host_peer && room_compare_is_stray(a, peer, occupant))
-            return digest ^ 2;
-        if (room->row->host_peer && apply_is_local(a, span_text(occupant->address)) &&
-            !apply_room_compare_is_live(a, occupant))
-            return digest ^ 4;
-    }
-    return digest;
-}
-
-bool apply_room_compare_is_live(struct apply *a, const Store__RoomOccupantRow *occupant)
-{
-    const Store__SessionRow *session =
-        apply_session_find(a, span_of(occupant->session_id.data, occupant->session_id.len));
-    return session && !session->ended_us;
+    const uint64_t digest = room_compare_hash(a, peer, room, &must_leave);
+    if (!must_leave)
+        return digest;
+    return digest ^ (room->row->host_peer ? 2 : 4);
 }
 
 bool apply_room_compare_matches(struct apply *a, const struct apply_room_row *mirror,
                                 uint64_t digest)
 {
-    return digest == room_compare_hash(a, mirror->row->host_peer, mirror,
-                                       apply_room_row_occupants(a, mirror->name));
-}
-
-static void room_compare_remove_strays(struct apply *a, uint64_t peer,
-                                       struct apply_room_row *room)
-{
-    const struct apply_room_row_list occupants = apply_room_row_occupants(a, room->name);
-    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
-
-    event.cause = STORE__ROOM_EVENT__CAUSE__ENDED;
-    for (size_t i = 0; i < occupants.count; i++)
-        if (room_compare_is_stray(a, peer, occupants.rows[i]))
-            apply_occupant_change(a, room, occupants.rows[i], occupants.rows[i]->affiliation,
-                                  STORE__ROOM_ROLE__ROLE_NONE, &event);
-    apply_occupant_settle(a, room);
-}
-
-void apply_room_compare_repair(struct apply *a, uint64_t peer, struct span name)
-{
-    Peering__RoomUpdate update = PEERING__ROOM_UPDATE__INIT;
-    struct apply_room_row room;
-
-    if (apply_room_row_find(a, name, &room) && room_compare_is_mirrored(room.row, peer)) {
-        room_compare_remove_strays(a, peer, &room);
-        update.digest = apply_room_compare_digest(a, peer, &room);
-    }
-    update.kind =
-        update.digest ? PEERING__ROOM_UPDATE__KIND__VERIFY : PEERING__ROOM_UPDATE__KIND__CLOSE;
-    update.room = apply_text(a, name);
-    apply_outbox_add_unlimited(a, peer, &update);
+    bool must_leave = false;
+    return digest == room_compare_hash(a, mirror->row->host_peer, mirror, &must_leave);
 }

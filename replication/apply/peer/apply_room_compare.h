@@ -22,11 +22,13 @@ uint64_t apply_room_compare_digest(struct apply *a, uint64_t peer,
 bool apply_room_compare_matches(struct apply *a, const struct apply_room_row *mirror,
                                 uint64_t digest);
 
+/* Whether the peer has occupants in the room. */
+bool apply_room_compare_is_mirrored(const Store__RoomRow *row, uint64_t peer);
+/* Whether the occupant entered through a peer that is no longer home to its address. */
+bool apply_room_compare_is_stray(struct apply *a, uint64_t peer,
+                                 const Store__RoomOccupantRow *occupant);
 /* Whether the occupant is a session of this cluster that has not ended. */
 bool apply_room_compare_is_live(struct apply *a, const Store__RoomOccupantRow *occupant);
-
-/* At the host: the peer's digest of this room differs, or only one side has one. */
-void apply_room_compare_repair(struct apply *a, uint64_t peer, struct span name);
 
 /* At the host: the number of the next update; 0 if the peer takes none. */
 uint64_t apply_room_compare_next(struct apply *a, uint64_t peer, struct span name);

@@ -6,6 +6,7 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_federated_room.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_inbound.h"
@@ -118,8 +119,11 @@ void apply_room_host_reset(struct apply *a, struct span name)
 {
     struct apply_room_row room;
 
-    if (apply_room_row_find(a, name, &room) && room.row->n_mirrors > 0)
-        apply_room_host_evict(a, &room, a->peer);
+    if (!apply_room_row_find(a, name, &room) ||
+        !apply_room_compare_is_mirrored(room.row, a->peer))
+        return;
+    apply_room_host_evict(a, &room, a->peer);
+    apply_compare_state_corrected(a, a->peer, PEERING__COMPARISON__KIND__ROOMS, name);
 }
 
 void apply_room_host_request(struct apply *a, const Peering__RoomRequest *request,
@@ -336,19 +340,32 @@ void apply_room_host_message(struct apply *a, struct span name, const Store__Mes
             room_host_queue(a, room.row->mirrors[i]->peer, update);
 }
 
-bool apply_room_host_return(struct apply *a, const Peering__RoomUpdate *update,
-                            const char *reason)
-{
-    const Peering__Stanza *stanza = update->stanza;
+/* ---- Repairs ---------------------------------------------------------------------------- */
 
-    if (!stanza || !stanza->occupant || !stanza->occupant->only_user[0] ||
-        !apply_has_level(a, READ_PEER_ROOM_LEVEL))
-        return false;
-    const Store__MessagePut put = apply_outbox_put(stanza);
-    const uint64_t peer = apply_peer_of(a, span_text(put.from));
-    if (peer)
-        apply_outbox_bounce(a, peer, &put, reason);
-    else
-        apply_message_return(a, &put, reason);
-    return true;
+static void room_host_remove_strays(struct apply *a, uint64_t peer, struct apply_room_row *room)
+{
+    const struct apply_room_row_list occupants = apply_room_row_occupants(a, room->name);
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+
+    event.cause = STORE__ROOM_EVENT__CAUSE__ENDED;
+    for (size_t i = 0; i < occupants.count; i++)
+        if (apply_room_compare_is_stray(a, peer, occupants.rows[i]))
+            apply_occupant_change(a, room, occupants.rows[i], occupants.rows[i]->affiliation,
+                                  STORE__ROOM_ROLE__ROLE_NONE, &event);
+    apply_occupant_settle(a, room);
+}
+
+void apply_room_host_repair(struct apply *a, uint64_t peer, struct span name)
+{
+    Peering__RoomUpdate update = PEERING__ROOM_UPDATE__INIT;
+    struct apply_room_row room;
+
+    if (apply_room_row_find(a, name, &room) && apply_room_compare_is_mirrored(room.row, peer)) {
+        room_host_remove_strays(a, peer, &room);
+        update.digest = apply_room_compare_digest(a, peer, &room);
+    }
+    update.kind =
+        update.digest ? PEERING__ROOM_UPDATE__KIND__VERIFY : PEERING__ROOM_UPDATE__KIND__CLOSE;
+    update.room = apply_text(a, name);
+    apply_outbox_add_unlimited(a, peer, &update);
 }

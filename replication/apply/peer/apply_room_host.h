@@ -32,7 +32,5 @@ void apply_room_host_event(struct apply *a, const struct apply_room_row *room,
 void apply_room_host_message(struct apply *a, struct span name, const Store__MessagePut *c,
                              const Store__RoomMessage *about);
 
-/* An update has left a queue undelivered. If it is a private message, which no archive has,
- * bounces it and returns true. */
-bool apply_room_host_return(struct apply *a, const Peering__RoomUpdate *update,
-                            const char *reason);
+/* The peer's digest of the room differs, or only one side has one (apply_room_compare.h). */
+void apply_room_host_repair(struct apply *a, uint64_t peer, struct span name);

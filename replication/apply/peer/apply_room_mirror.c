@@ -49,7 +49,7 @@ static void mirror_reset(struct apply *a, uint64_t host, struct span name)
     Peering__RoomRequest request = PEERING__ROOM_REQUEST__INIT;
     struct apply_room_row room;
 
-    if (apply_room_row_find(a, name, &room))
+    if (apply_room_row_find(a, name, &room) && room.row->host_peer == host)
         mirror_close(a, &room);
     else if (read_peer_room_unanswered(a->view, host, name, SPAN_NONE, a->arena))
         return;
@@ -375,7 +375,8 @@ static void mirror_verify(struct apply *a, struct span name, uint64_t digest)
 {
     struct apply_room_row room;
 
-    if (!apply_room_row_find(a, name, &room) || !apply_room_compare_matches(a, &room, digest)) {
+    if (!apply_room_row_find(a, name, &room) || room.row->host_peer != a->peer ||
+        !apply_room_compare_matches(a, &room, digest)) {
         mirror_reset(a, a->peer, name);
         return;
     }
@@ -388,13 +389,14 @@ void apply_room_mirror_update(struct apply *a, const Peering__RoomUpdate *update
 {
     const struct span name = span_text(update->room);
     struct apply_room_row room;
+    const bool is_room = apply_occupant_is_room(a, name);
 
-    if (!apply_occupant_is_room(a, name) || mirror_host(a, name) != a->peer)
+    if (is_room && update->kind == PEERING__ROOM_UPDATE__KIND__VERIFY)
+        mirror_verify(a, name, update->digest); /* also if another cluster has the name now */
+    else if (!is_room || mirror_host(a, name) != a->peer)
         apply_refuse(a, APPLY_INBOUND_NOT_HOME);
     else if (update->kind == PEERING__ROOM_UPDATE__KIND__OPEN)
         mirror_open(a, update);
-    else if (update->kind == PEERING__ROOM_UPDATE__KIND__VERIFY)
-        mirror_verify(a, name, update->digest);
     else if (!apply_room_row_find(a, name, &room))
         apply_refuse(a, "no-such-room");
     else if (update->kind == PEERING__ROOM_UPDATE__KIND__CLOSE)
