@@ -39,17 +39,13 @@ def hub_and_spokes():
 def wait_link(node, one, other, state):
     def shows_it():
         links = ctl_json(node, "peer", "mesh")["links"]
-        return [
-            x["state"] for x in links if {x["one"], x["other"]} == {one, other}
-        ] == [state]
+        return [x["state"] for x in links if {x["one"], x["other"]} == {one, other}] == [state]
 
     wait_for(f"link {one} - {other} that is {state} at {node.name}", shows_it, LIMIT_S)
 
 
 def wait_finding(node, family, name):
-    return wait_for(
-        f"{name} at {node.name}", lambda: findings(node, family).get(name), LIMIT_S
-    )
+    return wait_for(f"{name} at {node.name}", lambda: findings(node, family).get(name), LIMIT_S)
 
 
 def wait_no_finding(node, family):
@@ -64,12 +60,7 @@ def a_blocked_direction_fails_in_both_clusters():
 
     def row_of_silent_peer():
         row = peers_of(west)["east"]
-        return (
-            row["isSending"]
-            and not row["isReceiving"]
-            and row["state"] == "down"
-            and row
-        )
+        return row["isSending"] and not row["isReceiving"] and row["state"] == "down" and row
 
     row = wait_for("silent peer", row_of_silent_peer, LIMIT_S)
     expect(abs(int(row["heardUs"]) - cut_us) < 30e6, row)
@@ -79,9 +70,7 @@ def a_blocked_direction_fails_in_both_clusters():
     wait_link(south, "east", "west", "down")
     west.stop()
     west.start()
-    expect(
-        not peers_of(west)["east"]["isReceiving"], "a restart has hidden the silence"
-    )
+    expect(not peers_of(west)["east"]["isReceiving"], "a restart has hidden the silence")
     link(east, west).heal()
     wait_state(west, "east", "up")
     wait_for(
@@ -118,9 +107,7 @@ def every_cluster_names_a_missing_link():
         expect("west" in text and "south" in text, text)
     east.add_users("mover")
     wait_state(east, "west", "up")
-    expect(
-        "west has no link to south" in east.ctl("user", "move", "mover", "west").stderr
-    )
+    expect("west has no link to south" in east.ctl("user", "move", "mover", "west").stderr)
     south.ctl("setting", "set", "peering.full_mesh", "false")
     wait_no_finding(south, "peers")
     peer(west, south)
@@ -158,9 +145,7 @@ def certificates_and_the_ca_renew_before_they_expire():
     for node, other in ((one, two), (two, one)):
         wait_for(
             "new CA",
-            lambda node=node, other=other: (
-                peers_of(node)[other.name]["fingerprint"] not in first
-            ),
+            lambda node=node, other=other: peers_of(node)[other.name]["fingerprint"] not in first,
             LIMIT_S,
         )
     turn_to(21 * 365)  # the first CAs have expired

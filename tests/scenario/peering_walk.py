@@ -73,6 +73,7 @@ class Walk:
             check_all(site)
             self.asked.clear()
             if not number:
+                self.name = "back_up"
                 for node in site.nodes:
                     self.back_up(node)
         print(f"# {len(site.messages)} messages; {dict(self.counts)}")
@@ -102,9 +103,7 @@ class Walk:
 
     def employee(self):
         self.site.find_people()
-        return self.pick(
-            person for person in self.site.present() if not person.is_chair
-        )
+        return self.pick(person for person in self.site.present() if not person.is_chair)
 
     def client(self, person=None):
         client = self.site.online(person or self.pick(self.site.present()))
@@ -114,12 +113,8 @@ class Walk:
 
     def visitor(self):
         """A client, and a room that it is in."""
-        clients = [
-            p.client for p in self.site.people if p.client and p.client.is_online
-        ]
-        return self.pick(
-            (c, room) for c in clients for room, v in c.visits.items() if v.is_in
-        )
+        clients = [p.client for p in self.site.people if p.client and p.client.is_online]
+        return self.pick((c, room) for c in clients for room, v in c.visits.items() if v.is_in)
 
     def two_clusters(self):
         return self.rng.sample(self.site.nodes, 2)
@@ -138,9 +133,7 @@ class Walk:
     @step(14)
     def chat(self, count=1):
         client = self.client()
-        address = self.pick(
-            p for p in self.site.present() if p is not client.person
-        ).accounts[0][1]
+        address = self.pick(p for p in self.site.present() if p is not client.person).accounts[0][1]
         readers = [person for person in self.site.people if address in person.addresses]
         if client.person in readers:
             raise Impossible
@@ -159,15 +152,11 @@ class Walk:
     @step(7)
     def subscribe(self):
         client = self.client()
-        address = self.pick(
-            p for p in self.site.present() if p is not client.person
-        ).accounts[0][1]
+        address = self.pick(p for p in self.site.present() if p is not client.person).accounts[0][1]
         self.log(client.person, address)
         self.asked.add(client.person)
         self.site.requests.add((client.person, address))
-        self.site.revoked -= {
-            pair for pair in self.site.revoked if pair[0] is client.person
-        }
+        self.site.revoked -= {pair for pair in self.site.revoked if pair[0] is client.person}
         client.commit(f"<presence to='{address}' type='subscribe'/>")
 
     @step(3)
@@ -176,9 +165,7 @@ class Walk:
         watcher, owner = pair = self.pick(sorted(pairs, key=str))
         self.site.find_people()
         client = self.client(owner)
-        if watcher not in self.site.present() or not self.site.knows(
-            client.node, watcher
-        ):
+        if watcher not in self.site.present() or not self.site.knows(client.node, watcher):
             raise Impossible
         self.log(owner, watcher)
         self.site.lasting.discard(pair)
@@ -242,9 +229,7 @@ class Walk:
     def set_subject(self):
         room = self.pick(self.site.homes)
         self.log(room)
-        self.site.homes[room].ctl(
-            "room", "update", room, "--subject", f"s{self.site.step}"
-        )
+        self.site.homes[room].ctl("room", "update", room, "--subject", f"s{self.site.step}")
 
     @step(1)
     def add_room(self):
@@ -263,9 +248,7 @@ class Walk:
 
     def free_name(self, node):
         """Free in that cluster. Another may have it, unnoticed during an outage."""
-        taken = {
-            a for person in self.site.people for n, a in person.accounts if n is node
-        }
+        taken = {a for person in self.site.people for n, a in person.accounts if n is node}
         return self.pick(name for name in NAMES if bare(name) not in taken)
 
     @step(8)
@@ -350,11 +333,7 @@ class Walk:
     def back_up(self, node=None):
         node = node or self.pick(self.site.nodes)
         self.log(node)
-        rooms = {
-            r: set(self.site.members[r])
-            for r, n in self.site.homes.items()
-            if n is node
-        }
+        rooms = {r: set(self.site.members[r]) for r, n in self.site.homes.items() if n is node}
         self.backups.append(
             (node, back_up(node), self.site.step, rooms, self.site.room_counts[node])
         )
@@ -365,9 +344,7 @@ class Walk:
         node, backup, taken, rooms, count = self.pick(self.backups[-6:])
         self.log(node, "to step", taken)
         restore_in_place(node, backup)
-        site.homes = {
-            room: home for room, home in site.homes.items() if home is not node
-        }
+        site.homes = {room: home for room, home in site.homes.items() if home is not node}
         site.room_counts[node] = count
         for room, members in rooms.items():
             site.homes[room], site.members[room] = node, set(members)
@@ -384,9 +361,7 @@ class Walk:
 
 @case
 def three_clusters():
-    seed, rounds = (
-        (random.randrange(1 << 32), LONG_COUNT) if cases.is_long else SHORT_FORM
-    )
+    seed, rounds = (random.randrange(1 << 32), LONG_COUNT) if cases.is_long else SHORT_FORM
     seed = int(os.environ.get("PRESENCED_SEED", seed))
     rounds = int(os.environ.get("PRESENCED_COUNT", rounds))
     print(f"# PRESENCED_SEED={seed} PRESENCED_COUNT={rounds}", flush=True)

@@ -51,22 +51,16 @@ def subscriptions_agree(site):
     """Returns the pairs (watcher, owner)."""
     people, watched, granted = by_address(site), set(), set()
     for address, person in people.items():
-        for row in ctl_json(person.accounts[0][0], "user", "roster", address)[
-            "contacts"
-        ]:
+        for row in ctl_json(person.accounts[0][0], "user", "roster", address)["contacts"]:
             contact = people.get(row["contact"])
             if contact and row["subscription"] in ("to", "both"):
                 watched.add((person, contact))
             if contact and row["subscription"] in ("from", "both"):
                 granted.add((contact, person))
-    expect(
-        watched == granted, "only one side has", watched - granted, granted - watched
-    )
+    expect(watched == granted, "only one side has", watched - granted, granted - watched)
     for watcher, owner in granted:
         asked = any((watcher, address) in site.requests for address in owner.addresses)
-        expect(
-            asked and (watcher, owner) not in site.revoked, watcher, "watches", owner
-        )
+        expect(asked and (watcher, owner) not in site.revoked, watcher, "watches", owner)
     for watcher in people.values():
         shown = watcher.client.available - {watcher.client.wire.jid}
         wanted = {owner.client.wire.jid for one, owner in granted if one is watcher}
@@ -79,28 +73,18 @@ def rooms_agree(site):
     people, pairs = by_address(site), set()
     for room, home in site.homes.items():
         shown = ctl_json(home, "room", "show", room)
-        members = {
-            people.get(m["user"])
-            for m in shown["members"]
-            if m["affiliation"] == "member"
-        }
+        members = {people.get(m["user"]) for m in shown["members"] if m["affiliation"] == "member"}
         members.discard(None)
-        expect(
-            members <= site.members[room], room, "admits", members - site.members[room]
-        )
+        expect(members <= site.members[room], room, "admits", members - site.members[room])
         pairs |= {(person, room) for person in members}
         inside = {occupant["address"]: occupant["nick"] for occupant in shown["inside"]}
-        visitors = [
-            person for person in people.values() if room in person.client.visits
-        ]
+        visitors = [person for person in people.values() if room in person.client.visits]
         believed = {person.client.wire.jid: str(person) for person in visitors}
         expect(inside == believed, room, "has", inside, "but the clients say", believed)
         for person in visitors:
             visit = person.client.visits[room]
             expect(visit.is_in, person, "has no answer from", room)
-            expect(
-                person in members or person is site.chair(room), person, "is in", room
-            )
+            expect(person in members or person is site.chair(room), person, "is in", room)
             expect(
                 visit.nicks == set(inside.values()),
                 person,
@@ -131,9 +115,7 @@ def occupants_have_missed_nothing(site):
             site.messages[text].is_settled = True
         for person in site.present():
             visit = person.client.visits.get(room)
-            answer = person.client.ask(
-                "<ping xmlns='urn:xmpp:ping'/>", f"{room}/{person}"
-            )
+            answer = person.client.ask("<ping xmlns='urn:xmpp:ping'/>", f"{room}/{person}")
             expect((answer == "result") == bool(visit), person, "pings", room, answer)
             seen = [text for text in visit.texts if text in texts] if visit else []
             if seen:
@@ -145,18 +127,11 @@ def occupants_have_missed_nothing(site):
                     "of",
                     texts,
                 )
-                expect(
-                    person.client.archive(room) == texts, person, "reads less of", room
-                )
+                expect(person.client.archive(room) == texts, person, "reads less of", room)
 
 
 def reported_losses(site):
-    return [
-        loss
-        for node in site.nodes
-        for r in peers_of(node).values()
-        for loss in r["losses"]
-    ]
+    return [loss for node in site.nodes for r in peers_of(node).values() for loss in r["losses"]]
 
 
 def no_message_is_lost(site):
@@ -171,25 +146,17 @@ def no_message_is_lost(site):
         if message.room:  # its error goes to a session
             is_excused = not message.sender.is_online or message.room not in site.homes
         else:  # its error goes to an account
-            is_excused = any(
-                p.may_be_gone for p in (*message.readers, message.sender.person)
-            )
+            is_excused = any(p.may_be_gone for p in (*message.readers, message.sender.person))
         expect(is_excused or message.lost_by, text, "of step", message.step, "is lost")
         is_noticeable = len(site.restored) == 1 and not site.has_removed_peer
-        if (
-            not is_excused
-            and is_noticeable
-            and message.sender.node not in message.lost_by
-        ):
+        if not is_excused and is_noticeable and message.sender.node not in message.lost_by:
             expect(reported_losses(site), "the loss of", text, "is not reported")
 
 
 def check_all(site):
     eventually(site, directories_agree)
     pairs = eventually(site, subscriptions_agree) | eventually(site, rooms_agree)
-    kept = {
-        pair for pair in site.lasting if all(getattr(x, "accounts", x) for x in pair)
-    }
+    kept = {pair for pair in site.lasting if all(getattr(x, "accounts", x) for x in pair)}
     expect(kept <= pairs, "these have ended without a cause:", kept - pairs)
     eventually(site, occupants_have_missed_nothing)
     eventually(site, no_message_is_lost)

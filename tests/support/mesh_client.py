@@ -96,9 +96,7 @@ class Client:
         while True:
             self.results = []
             page = f"<set xmlns='http://jabber.org/protocol/rsm'><max>100</max>{after}</set>"
-            outcome = self.ask(
-                f"<query xmlns='urn:xmpp:mam:2'>{page}</query>", address, "set"
-            )
+            outcome = self.ask(f"<query xmlns='urn:xmpp:mam:2'>{page}</query>", address, "set")
             expect(outcome == "result", self.address, "cannot read", address, outcome)
             if not self.results:
                 return [text for _, text in rows if text]
@@ -107,9 +105,7 @@ class Client:
 
     def enter(self, room):
         self.visits[room] = Visit()
-        self.commit(
-            f"<presence to='{room}/{self.person}'><x xmlns='{MUC}'/></presence>"
-        )
+        self.commit(f"<presence to='{room}/{self.person}'><x xmlns='{MUC}'/></presence>")
 
     def leave(self, room):
         """The visit ends with the room's answer."""
@@ -127,9 +123,7 @@ class Client:
         elif element.tag == CLIENT + "presence":
             self.take_presence(element, element.get("from", ""), element.get("type"))
         elif element.tag == CLIENT + "message":
-            self.take_message(
-                element, self.visits.get(element.get("from", "").partition("/")[0])
-            )
+            self.take_message(element, self.visits.get(element.get("from", "").partition("/")[0]))
         else:
             self.wire.answer(element)
 
@@ -142,9 +136,7 @@ class Client:
             if kind is None:
                 self.available.add(sender)
             elif kind == "unavailable":
-                self.available -= {
-                    a for a in self.available if sender in (a, a.split("/")[0])
-                }
+                self.available -= {a for a in self.available if sender in (a, a.split("/")[0])}
         elif not visit:
             pass
         elif (kind == "error" and not visit.is_in) or (kind and 110 in codes(element)):

@@ -28,9 +28,7 @@ class Person:
     added: int  # the step
     first_home: RelayedServer
     uuid: str = ""
-    accounts: list = dataclasses.field(
-        default_factory=list
-    )  # (node, address), as last seen
+    accounts: list = dataclasses.field(default_factory=list)  # (node, address), as last seen
     addresses: set = dataclasses.field(default_factory=set)  # all so far
     known_at: set = dataclasses.field(default_factory=set)  # (node, address)
     may_be_gone: bool = False
@@ -51,9 +49,7 @@ class Message:
     readers: set  # of a chat: who had the address by then
     room: str = ""
     is_settled: bool = False  # delivered or bounced
-    lost_by: list = dataclasses.field(
-        default_factory=list
-    )  # the clusters restored since
+    lost_by: list = dataclasses.field(default_factory=list)  # the clusters restored since
 
 
 class Site(contextlib.ExitStack):
@@ -61,9 +57,7 @@ class Site(contextlib.ExitStack):
         super().__init__()
         self.nodes, self.people, self.step = [], [], 0
         self.homes = {}  # room: node
-        self.room_counts = (
-            collections.Counter()
-        )  # by node; a removed room keeps its address
+        self.room_counts = collections.Counter()  # by node; a removed room keeps its address
         self.members = {}  # room: the people whom its home has made members
         self.invited = {}  # room: all who ever were
         self.messages = {}  # by text, which is the ID too
@@ -75,12 +69,11 @@ class Site(contextlib.ExitStack):
 
     def start(self):
         for name in ("east", "west", "south"):
-            node = RelayedServer(
-                name=name, pki=self.nodes[0].pki if self.nodes else None
-            )
+            node = RelayedServer(name=name, pki=self.nodes[0].pki if self.nodes else None)
             self.callback(node.close)
             self.nodes.append(node.start())
             node.ctl("setting", "set", "auth.trusted_networks", "127.0.0.0/8")
+            node.ctl("setting", "set", "rooms.create", "admins")
             self.add_person(node, f"chair-{name}", is_chair=True)
             self.add_room(node, name)
         return self
@@ -107,9 +100,7 @@ class Site(contextlib.ExitStack):
         self.room_counts[node] += 1
 
     def chair(self, room):
-        return next(
-            p for p in self.people if p.is_chair and p.first_home is self.homes[room]
-        )
+        return next(p for p in self.people if p.is_chair and p.first_home is self.homes[room])
 
     def find_people(self):
         """Moves and restores change accounts in their own time, so the clusters are asked."""
@@ -159,9 +150,7 @@ class Site(contextlib.ExitStack):
             return False
         if (node, address) not in person.known_at:
             rows = [peers_of(home).get(node.name), peers_of(node).get(home.name)]
-            if all(
-                row and row["state"] == "up" and not row["queueDepth"] for row in rows
-            ):
+            if all(row and row["state"] == "up" and not row["queueDepth"] for row in rows):
                 person.known_at.add((node, address))
         return (node, address) in person.known_at
 
@@ -204,9 +193,7 @@ class Site(contextlib.ExitStack):
             if node in self.restored:
                 node.ctl("cluster", "takeover", may_fail=True)
             rows = peers_of(node).values()
-            work += [
-                (node.name, r) for r in rows if r["state"] != "up" or r["queueDepth"]
-            ]
+            work += [(node.name, r) for r in rows if r["state"] != "up" or r["queueDepth"]]
             moves = ctl_json(node, "peer", "moves")["moves"]
             work += [(node.name, m) for m in moves if m["state"] != "lost"]
         return work
@@ -228,14 +215,13 @@ class Site(contextlib.ExitStack):
             for move in ctl_json(node, "peer", "moves")["moves"]:
                 print(f"#   {node.name} recovers {move['user']}", flush=True)
                 node.ctl("user", "cancel-move", move["user"])
+                self.find_people()
+                person = next(p for p in self.people if (node, move["user"]) in p.accounts)
+                node.ctl("user", "passwd", move["user"], "--password-stdin", stdin=person.password)
                 self.lasting.clear()
                 return True
-        accounts = [
-            (p, node, address) for p in self.people for node, address in p.accounts
-        ]
-        for (one, node, address), (other, _, second) in itertools.combinations(
-            accounts, 2
-        ):
+        accounts = [(p, node, address) for p in self.people for node, address in p.accounts]
+        for (one, node, address), (other, _, second) in itertools.combinations(accounts, 2):
             if one is other or address == second:
                 text = node.ctl("check", "peers", may_fail=True).stdout
                 expect(
@@ -245,9 +231,7 @@ class Site(contextlib.ExitStack):
                     address,
                     text,
                 )
-                print(
-                    f"#   {node.name} removes the duplicate {one} {address}", flush=True
-                )
+                print(f"#   {node.name} removes the duplicate {one} {address}", flush=True)
                 node.ctl("user", "remove", address, "--yes")
                 one.may_be_gone |= one is not other
                 self.lasting.clear()
