@@ -26,6 +26,7 @@
 #include "replication/apply/compliance/apply_expiry.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/compliance/apply_transient.h"
+#include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_peer.h"
 #include "replication/apply/peer/apply_peer_accounts.h"
 #include "replication/apply/user/apply_account.h"
@@ -519,6 +520,7 @@ int applier_apply(struct statedb_batch *batch, uint64_t index,
             applier_dispatch(&a, command);
         if (a.session && command && command->body_case != STORE__COMMAND__BODY_MESSAGE_PUT)
             apply_session_note_refusal(&a);
+        apply_move_follow_withdrawn(&a);
         apply_peer_accounts_follow(&a);
         apply_counters_write(&a);
         applier_keep_result(&a, header);

@@ -42,6 +42,14 @@ struct apply_rehomed {
     bool is_vacated;
 };
 
+/* A moving or moved user whom the peer has stopped listing in this command (apply_move.h). */
+struct apply_withdrawn {
+    struct apply_withdrawn *next;
+    uint64_t peer;
+    const char *address, *renamed_to; /* renamed_to may be NULL */
+    bool is_deleted;
+};
+
 struct apply {
     struct statedb_batch *batch;
     const struct statedb_view *view; /* the batch's view: includes its writes */
@@ -54,6 +62,7 @@ struct apply {
     Store__SessionRow *session; /* the requesting session (Origin), or NULL */
     struct span domain;         /* default domain; SPAN_NONE until first used */
     struct apply_rehomed *rehomed;
+    struct apply_withdrawn *withdrawn;
     Store__PeerListRow *peers; /* NULL until first used */
     uint64_t peer;             /* the peer cluster that sent the command's item, or 0 */
     uint32_t origin_hash;      /* while a spooled message is stored (ArchiveRow), or 0 */

@@ -76,6 +76,13 @@ bool read_move_is_lost(const struct statedb_view *view, struct span user,
     return !is_here;
 }
 
+uint64_t read_move_destination(const struct statedb_view *view, struct span user,
+                               struct arena *arena)
+{
+    const Store__PeerMoveRow *row = read_peer_move(view, user, arena);
+    return row && row->account && read_peer_home(view, user) == row->peer_id ? row->peer_id : 0;
+}
+
 char *read_move_waits_for(const struct statedb_view *view, const Store__PeerMoveRow *row,
                           struct arena *arena)
 {

@@ -22,6 +22,10 @@ bool read_move_is_pending(const Store__PeerMoveRow *row);
 bool read_move_is_lost(const struct statedb_view *view, struct span user,
                        const Store__PeerMoveRow *row);
 
+/* The peer that a user has moved to from here, and is at home at; or 0. Level 3. */
+uint64_t read_move_destination(const struct statedb_view *view, struct span user,
+                               struct arena *arena);
+
 /* What a pending move waits for, as the object of "waits for"; otherwise "". */
 char *read_move_waits_for(const struct statedb_view *view, const Store__PeerMoveRow *row,
                           struct arena *arena);

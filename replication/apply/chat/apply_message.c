@@ -10,10 +10,10 @@
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/peer/apply_homes.h"
-#include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/read/read_move.h"
 
 enum { MESSAGE_EARLY_MAX = 32 }; /* early copies per message; more than a user has sessions */
 
@@ -370,7 +370,7 @@ void apply_message_return(struct apply *a, const Store__MessagePut *c, const cha
     const Store__InboxRow inbox = STORE__INBOX_ROW__INIT;
     Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
 
-    const uint64_t new_home = apply_move_destination(a, sender);
+    const uint64_t new_home = read_move_destination(a->view, sender, a->arena);
     if (new_home)
         apply_outbox_bounce(a, new_home, c, reason);
     if (new_home || !apply_has_user(a, sender) ||

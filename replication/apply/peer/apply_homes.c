@@ -6,7 +6,6 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/peer/apply_compare_state.h"
-#include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_own_entry.h"
 #include "replication/apply/user/apply_address.h"
@@ -258,6 +257,28 @@ static void homes_index(struct apply *a, uint64_t peer, const Peering__Directory
                           strbuf_span(&tail), is_added);
 }
 
+/* The entry of a user whose account is on its way to the peer stays. */
+static bool homes_may_withdraw(struct apply *a, uint64_t peer,
+                               const Peering__DirectoryEntry *entry)
+{
+    const Store__PeerMoveRow *move =
+        read_peer_move(a->view, span_text(entry->address), a->arena);
+
+    if (!move || move->peer_id != peer || !move->started_us)
+        return true;
+    if (move->state == STORE__PEER_MOVE_ROW__STATE__SENT)
+        return false;
+    struct apply_withdrawn *user = arena_zeroed(a->arena, sizeof(*user));
+    *user = (struct apply_withdrawn){
+        .next = a->withdrawn,
+        .peer = peer,
+        .address = apply_text(a, span_text(entry->address)),
+        .renamed_to = read_peer_attribute(entry, APPLY_OWN_ENTRY_RENAMED_TO),
+        .is_deleted = read_peer_attribute(entry, APPLY_OWN_ENTRY_DELETED) != NULL};
+    a->withdrawn = user;
+    return true;
+}
+
 void apply_homes_claim(struct apply *a, Store__PeerRow *peer,
                        const Peering__DirectoryEntry *entry)
 {
@@ -270,7 +291,7 @@ void apply_homes_claim(struct apply *a, Store__PeerRow *peer,
     if (!former && (entry->is_removed || *count >= HOMES_ENTRIES_MAX))
         return;
     if (entry->is_removed && entry->kind == HOMES_USER &&
-        !apply_move_withdrawn(a, peer->id, entry))
+        !homes_may_withdraw(a, peer->id, entry))
         return;
     read_peer_entry_key(&a->key, peer->id, entry->kind, address);
     if (entry->is_removed)

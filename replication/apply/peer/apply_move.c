@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/peer/apply_move.h"
 
+#include "base/util/cleanup.h"
 #include "replication/apply/apply_object.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/peer/apply_homes.h"
@@ -8,10 +9,8 @@
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_move_send.h"
 #include "replication/apply/peer/apply_outbox.h"
-#include "replication/apply/peer/apply_own_entry.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
-#include "replication/apply/user/apply_purge.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
 #include "replication/read/read_identity.h"
@@ -240,7 +239,7 @@ static void move_recover(struct apply *a, char *user, Store__PeerMoveRow *row)
 
     if (!apply_serves(a, span_text(user)) ||
         apply_object_user_clashes(a, user, part->directory_entry)) {
-        apply_refuse(a, "name-taken");
+        apply_refuse(a, "not-recoverable");
         return;
     }
     part->user = user;
@@ -359,75 +358,39 @@ bool apply_move_is_under_way(struct apply *a, struct span user)
     return row && (row->state == MOVE_STATE(SENT) || row->state == MOVE_STATE(INCOMING));
 }
 
-uint64_t apply_move_destination(struct apply *a, struct span user)
-{
-    const Store__PeerMoveRow *row = apply_move_row_get(a, user);
-    return row && row->account && apply_peer_of(a, user) == row->peer_id ? row->peer_id : 0;
-}
-
-static const char *move_attribute(const Peering__DirectoryEntry *entry, const char *name)
-{
-    for (size_t i = 0; i < entry->n_attributes; i++)
-        if (strcmp(entry->attributes[i]->name, name) == 0)
-            return entry->attributes[i]->value;
-    return NULL;
-}
-
 /* The record follows a rename. Without a reason, the peer is asked whether the user ever
  * arrived. */
 static void move_follow_departure(struct apply *a, Store__PeerMoveRow *row,
-                                  const Peering__DirectoryEntry *entry)
+                                  const struct apply_withdrawn *user)
 {
-    const char *to = move_attribute(entry, APPLY_OWN_ENTRY_RENAMED_TO);
-
-    if (!to && !move_attribute(entry, APPLY_OWN_ENTRY_DELETED)) {
-        apply_move_row_set(a, entry->address, row, MOVE_STATE(LOST), "");
+    if (!user->renamed_to && !user->is_deleted) {
+        apply_move_row_set(a, user->address, row, MOVE_STATE(LOST), "");
         if (row->move_id)
-            apply_move_row_signal(a, row->peer_id, entry->address, row->move_id, MOVE_PART(END),
+            apply_move_row_signal(a, row->peer_id, user->address, row->move_id, MOVE_PART(END),
                                   "");
         return;
     }
-    apply_move_row_delete(a, span_text(entry->address));
-    if (!to || read_peer_home(a->view, span_text(to)) != row->peer_id ||
-        apply_move_row_get(a, span_text(to)))
+    apply_move_row_delete(a, span_text(user->address));
+    const struct span to = span_text(user->renamed_to ? user->renamed_to : "");
+    if (read_peer_home(a->view, to) != row->peer_id || apply_move_row_get(a, to))
         return;
     row->move_id = 0; /* the peer has its row under the former address */
     row->account->directory_entry = NULL;
     row->account->reason = row->account_id;
-    apply_move_row_put(a, span_text(to), row);
+    apply_move_row_put(a, to, row);
 }
 
-bool apply_move_withdrawn(struct apply *a, uint64_t peer, const Peering__DirectoryEntry *entry)
+void apply_move_follow_withdrawn(struct apply *a)
 {
-    Store__PeerMoveRow *row = apply_move_row_get(a, span_text(entry->address));
-
-    if (!row || row->peer_id != peer || !row->started_us)
-        return true;
-    if (row->state == MOVE_STATE(SENT))
-        return false;
-    if (row->state == MOVE_STATE(INCOMING) && row->move_id && !row->has_account)
-        apply_move_in_abandon(a, entry->address, row, "interrupted");
-    else if (row->account)
-        move_follow_departure(a, row, entry);
-    return true;
-}
-
-void apply_move_address_taken(struct apply *a, struct span user)
-{
-    if (!apply_has_level(a, APPLY_MOVE_ROW_LEVEL))
-        return;
-    const Store__PeerMoveRow *row = apply_move_row_get(a, user);
-    apply_purge_finish_archive(a, user);
-    if (row && row->state == MOVE_STATE(LOST) && !a->peer)
-        apply_move_row_delete(a, user);
-}
-
-void apply_move_account_removed(struct apply *a, const char *user)
-{
-    Store__PeerMoveRow *row = apply_move_row_get(a, span_text(user));
-
-    if (row && row->state == MOVE_STATE(INCOMING) && row->move_id && !row->has_account)
-        apply_move_in_abandon(a, user, row, "interrupted");
+    for (const struct apply_withdrawn *user = STEAL(a->withdrawn); user; user = user->next) {
+        Store__PeerMoveRow *row = apply_move_row_get(a, span_text(user->address));
+        if (!row || row->peer_id != user->peer)
+            continue;
+        if (row->state == MOVE_STATE(INCOMING) && row->move_id && !row->has_account)
+            apply_move_in_abandon(a, user->address, row, "interrupted");
+        else if (row->account)
+            move_follow_departure(a, row, user);
+    }
 }
 
 void apply_move_forget_peer(struct apply *a, uint64_t peer)

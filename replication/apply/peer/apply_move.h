@@ -29,16 +29,8 @@ bool apply_move_is_from(struct apply *a, uint64_t peer, struct span user);
 /* Whether the user's roster is on its way, from here or to here. */
 bool apply_move_is_under_way(struct apply *a, struct span user);
 
-/* The peer to which a user has moved from here, or 0. Level 3. */
-uint64_t apply_move_destination(struct apply *a, struct span user);
-
-/* A peer no longer lists a user. Returns false if its entry must stay, because the account is
- * still on its way there. */
-bool apply_move_withdrawn(struct apply *a, uint64_t peer, const Peering__DirectoryEntry *entry);
-
-/* Call before an account gets an address, and before one is removed. */
-void apply_move_address_taken(struct apply *a, struct span user);
-void apply_move_account_removed(struct apply *a, const char *user);
+/* Acts on the users in a->withdrawn, and empties the list. */
+void apply_move_follow_withdrawn(struct apply *a);
 
 /* Ends and forgets the moves to and from a peer that is removed. */
 void apply_move_forget_peer(struct apply *a, uint64_t peer);

@@ -2,6 +2,7 @@
 #include "replication/apply/peer/apply_move_row.h"
 
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/user/apply_purge.h"
 #include "replication/read/read_move.h"
 #include "replication/read/read_object.h"
 
@@ -48,6 +49,28 @@ void apply_move_row_signal(struct apply *a, uint64_t peer, const char *user, uin
     part.reason = UNCONST(reason);
     part.move_id = move_id;
     (void)apply_outbox_add(a, peer, &part);
+}
+
+void apply_move_row_address_taken(struct apply *a, struct span user)
+{
+    if (!apply_has_level(a, APPLY_MOVE_ROW_LEVEL))
+        return;
+    const Store__PeerMoveRow *row = apply_move_row_get(a, user);
+    apply_purge_finish_archive(a, user);
+    if (row && row->state == APPLY_MOVE_ROW_STATE(LOST) && !a->peer)
+        apply_move_row_delete(a, user);
+}
+
+/* An account without IM takes along the messages that have come so far. The gap in the numbers
+ * ends the move. */
+void apply_move_row_account_removed(struct apply *a, struct span user)
+{
+    Store__PeerMoveRow *row = apply_move_row_get(a, user);
+
+    if (!row || row->state != APPLY_MOVE_ROW_STATE(INCOMING) || !row->move_id)
+        return;
+    row->number++;
+    apply_move_row_put(a, user, row);
 }
 
 Store__ObjectRow *apply_move_row_entry(struct apply *a, const char *user)

@@ -21,5 +21,9 @@ void apply_move_row_set(struct apply *a, const char *user, Store__PeerMoveRow *r
 void apply_move_row_signal(struct apply *a, uint64_t peer, const char *user, uint64_t move_id,
                            Peering__MovePart__Kind kind, const char *reason);
 
+/* Call before an account gets an address, and before one is removed. */
+void apply_move_row_address_taken(struct apply *a, struct span user);
+void apply_move_row_account_removed(struct apply *a, struct span user);
+
 /* The user's directory entry, or NULL. */
 Store__ObjectRow *apply_move_row_entry(struct apply *a, const char *user);

@@ -4,9 +4,9 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/peer/apply_compare_state.h"
-#include "replication/apply/peer/apply_move.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/read/read_identity.h"
+#include "replication/read/read_move.h"
 #include "replication/read/read_peer_room.h"
 
 enum { OUTBOX_BULK_LEVEL = 3 };
@@ -356,7 +356,8 @@ void apply_outbox_requeue(struct apply *a, uint64_t peer, uint64_t after, uint64
 static void outbox_return_sent(struct apply *a, uint64_t peer, Store__PeerQueueRow *queue,
                                const Store__MessagePut *sent, const char *reason)
 {
-    const bool has_moved = apply_move_destination(a, apply_bare(span_text(sent->from))) == peer;
+    const bool has_moved =
+        read_move_destination(a->view, apply_bare(span_text(sent->from)), a->arena) == peer;
 
     if (has_moved)
         apply_outbox_queue_put(a, peer, queue);

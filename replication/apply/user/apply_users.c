@@ -10,7 +10,7 @@
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/peer/apply_homes.h"
-#include "replication/apply/peer/apply_move.h"
+#include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
@@ -90,7 +90,7 @@ void apply_users_take_address(struct apply *a, struct span user)
     const bool is_same_account =
         a->peer != 0 || (former[0] && strcmp(former, apply_address_account(a, user)) == 0);
 
-    apply_move_address_taken(a, user);
+    apply_move_row_address_taken(a, user);
     if (apply_address_taken(a, user) && !is_same_account)
         apply_users_forget_remote(a, user);
     apply_address_retire(a, user);
@@ -336,7 +336,7 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
     const bool is_everywhere = removal != NULL;
     const struct span user = span_text(name);
 
-    apply_move_account_removed(a, name);
+    apply_move_row_account_removed(a, user);
     directory_count(a, former->n_verifiers, former->verifiers, false);
     apply_account_person(a, user, NULL);
     apply_team_forget(a, user);
