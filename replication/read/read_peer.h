@@ -11,17 +11,15 @@
  *   'o' peer:u64 position:u64    PeerOutboxRow
  *   'e' peer:u64 kind address\0  DirectoryEntry, as the peer sent it
  *   'h' address\0                u64: the peer that is home to a user, room or domain
- *   'x' address\0                empty: more than one cluster claims the address
- *   'w' word\0 address\0 peer    empty: a search word; not written from level 3 on
- *   'k' key\0 address\0 peer     empty: a user ID, mail address or directory URI
- *   'm' user\0                   PeerMoveRow
- *   'c' peer:u64                 PeerComparisonRow
- *   'a' peer:u64 ID\0            the address of the peer's account with that ID
- *   'g' ID\0                     the address that has this AddressRow.lost_account
- *   's' peer:u64 address\0       empty: rows about the address go once the users are compared
- *   'M' peer:u64 user\0          empty: that move to the peer is pending
- *   'u' peer:u64 room\0          u64: the last RoomUpdate.sequence sent or received
- *   'n' peer:u64 room\0 session  PeerRoomEntryRow
+ *   'x' address\0                several clusters claim it; not empty: a subscription was
+ * refused 'w' word\0 address\0 peer    empty: a search word; not written from level 3 on 'k'
+ * key\0 address\0 peer     empty: a user ID, mail address or directory URI 'm' user\0
+ * PeerMoveRow 'c' peer:u64                 PeerComparisonRow 'a' peer:u64 ID\0            the
+ * address of the peer's account with that ID 'g' ID\0                     the address that has
+ * this AddressRow.lost_account 's' peer:u64 address\0       empty: rows about the address go
+ * once the users are compared 'M' peer:u64 user\0          empty: that move to the peer is
+ * pending 'u' peer:u64 room\0          u64: the last RoomUpdate.sequence sent or received 'n'
+ * peer:u64 room\0 session  PeerRoomEntryRow
  *
  * Rows live in the given arena. A row that cannot be read counts as absent; the replica stops
  * the node on storage errors. Callbacks return false to stop. Threads: any. */

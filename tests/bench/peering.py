@@ -3,7 +3,8 @@
 """Intercluster peering. The figures go to build/bench/peering.json.
 
 Sizes: PRESENCED_BENCH_CLIENTS (40000, in two clusters 5:3), PRESENCED_BENCH_USERS (75000, the
-directory), PRESENCED_BENCH_CLUSTERS (30, the mesh), PRESENCED_BENCH_SECONDS (4, each measurement).
+directory), PRESENCED_BENCH_CLUSTERS (30, the mesh), PRESENCED_BENCH_SECONDS (4, each measurement),
+PRESENCED_BENCH_ROOMS (2000, shared during a comparison).
 """
 
 import contextlib
@@ -21,17 +22,22 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import accounts
 import cases
 import load_run
+import occupant
 from cases import case, expect, wait_for
 from figures import FAULTS
 from machine import pss_kb, take_files
 from peers import RelayedServer, add_peer, peer, peers_of, wait_drained, wait_state
+from people import sync
 from server import DOMAIN, ROOT, Server
+from wire import signed_in
 
 CLIENTS = int(os.environ.get("PRESENCED_BENCH_CLIENTS", "40000"))
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))
+ROOMS = int(os.environ.get("PRESENCED_BENCH_ROOMS", "2000"))
 CLUSTERS = int(os.environ.get("PRESENCED_BENCH_CLUSTERS", "30"))
 SECONDS = int(os.environ.get("PRESENCED_BENCH_SECONDS", "4"))
 CPU_FACTOR, DELAYED_SHARE, SYNC_S = 2.5, 0.5, 30  # the targets
+COMPARISON_SHARE = 0.01  # of the bytes of a full sync
 GROUP = 10  # mutual contacts; one is in the other cluster, so a fifth of all contacts is remote
 GENERATOR_MAX = min(10000, CLIENTS // 2 // GROUP * GROUP)  # clients of one process
 CHATTERS, WINDOW = 400, 16
@@ -193,6 +199,58 @@ def directory_sync():
         sync_s_for_a_million=round(took * 1e6 / USERS),
     )
     expect(took <= SYNC_S)
+
+
+def share_rooms(host, other):
+    """One session of each cluster is in every room. Returns the two clients."""
+    for name in ("rooms.created_per_user_max", "rooms.per_user_max"):
+        for node in (host, other):
+            node.insist("setting", "set", name, "10000")
+    clients = []
+    for node in (host, other):
+        node.insist("setting", "set", "xmpp.rate", "1GiB")
+        node.add_users(node.name)
+        wait_drained(node)
+        clients.append(signed_in(node, node.name))
+    rooms = [occupant.create(clients[0], persistentroom=1) for _ in range(ROOMS)]
+    wait_drained(host)
+    for room in rooms:
+        occupant.entered(clients[1], room, "Guest")
+    return clients
+
+
+@case
+def comparison():
+    """The full sync is the first comparison, when the peer knows none of the users."""
+
+    def bytes_of(action):
+        before = large.relay.bytes + small.relay.bytes
+        action()
+        for node, other in ((large, small), (small, large)):
+            wait_state(node, other.name, "up", 600)
+            wait_drained(node)
+        return large.relay.bytes + small.relay.bytes - before
+
+    def compare():
+        expect("no differences" in large.ctl("peer", "sync", small.name, "--wait").stdout)
+
+    with servers() as stack:
+        large, small = (new_node(stack, RelayedServer).start() for _ in range(2))
+        insert_users(large, "user", USERS)
+        full = bytes_of(lambda: add_peer(large, small))
+        clients = share_rooms(large, small)
+        bytes_of(lambda: sync(clients[0]))
+        begun = time.monotonic()
+        equal = bytes_of(compare)
+        took = time.monotonic() - begun
+    record(
+        comparison_rooms=ROOMS,
+        full_sync_bytes=full,
+        comparison_bytes=equal,
+        comparison_share=round(equal / full, 4),
+        comparison_s=round(took, 1),
+    )
+    expect(equal <= full * COMPARISON_SHARE)
 
 
 @case

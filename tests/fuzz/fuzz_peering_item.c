@@ -14,6 +14,33 @@ static void fuzz_close(void)
     store_close(&store);
 }
 
+static void fuzz_scan(void)
+{
+    (void)store_peer_apply(&store, STORE_PEER_STEP(SCAN, PEER));
+}
+
+/* The peer is current, and has a comparison's first digest to answer. */
+static void fuzz_begin_comparison(void)
+{
+    Peering__Authorities authorities = PEERING__AUTHORITIES__INIT;
+    Store__PeerChange describe = STORE_PEER_STEP(DESCRIBE, PEER);
+
+    describe.cluster = read_peer(store_view(&store), PEER, &store.arena)->cluster;
+    describe.authorities = &authorities;
+    (void)store_peer_apply(&store, describe);
+    fuzz_scan();
+}
+
+static void fuzz_receive(Peering__Item *item)
+{
+    if (item->body_case == PEERING__ITEM__BODY_COMPARISON && item->comparison->run == 1)
+        item->comparison->run =
+            read_peer_comparison(store_view(&store), PEER, &store.arena)->run;
+    (void)store_peer_receive(&store, PEER, item, 0);
+    if (item->body_case == PEERING__ITEM__BODY_COMPARISON)
+        fuzz_scan();
+}
+
 static void fuzz_open(void)
 {
     if (store.db)
@@ -21,6 +48,7 @@ static void fuzz_open(void)
     store_populate(&store);
     (void)store_upgrade(&store);
     (void)store_peer_add(&store, PEER, "west");
+    fuzz_begin_comparison();
     (void)atexit(fuzz_close);
 }
 
@@ -34,7 +62,7 @@ static void fuzz_check(void)
         abort();
     store__user_row__free_unpacked(row, NULL);
     store_peer_remove(&store, PEER);
-    for (const char *tag = "lpqoehxwk"; *tag; tag++) {
+    for (const char *tag = "caslpqoehxwk"; *tag; tag++) {
         struct statedb_scan *scan = NULL;
         struct span found, value;
         read_peer_key(&key, (enum read_peer_tag) * tag, 0, SPAN_NONE);
@@ -62,7 +90,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         store.batch = statedb_batch_begin(store.db);
         for (size_t i = 0; i < frame->n_items; i++)
             if (!peering_item_fault(frame->items[i]) && frame->items[i]->position)
-                (void)store_peer_receive(&store, PEER, frame->items[i], 0);
+                fuzz_receive(frame->items[i]);
         fuzz_check();
         statedb_batch_abandon(store.batch);
     }

@@ -4,6 +4,7 @@
 alone."""
 
 import functools
+import hashlib
 import itertools
 import pathlib
 import queue
@@ -14,7 +15,7 @@ import cases
 import grpc
 from cases import case, expect
 from peers import peers_of
-from people import bare, bodies, presence_of, sync
+from people import bare, bodies, presence_of, roster, sync
 from server import DOMAIN, Server
 from stock_peer import (
     SERVICE,
@@ -157,6 +158,37 @@ def a_peer_speaks_only_for_its_own_users():
     alice.until(lambda e: seen.append(e) or e.get("from") == f"{bare('zed')}/r")
     expect(len(seen + sync(alice)) == 1, [e.attrib for e in seen])
     alice.leave()
+
+
+@case
+def a_bad_comparison_changes_nothing_and_is_reported():
+    def compare(run, *steps):
+        steps = [{"is_first": True}, *steps]
+        items = [
+            {"position": next(positions), "comparison": {"run": run, **step}} for step in steps
+        ]
+        deliver({"items": items})
+        return peers_of(node())["stock"].get("fault", "")
+
+    def listed(*names):
+        return [{"key": "".join(f"{bare(name)}\0" for name in names).encode(), "hash": 2}]
+
+    item = listed("zed")[0]
+    digest = hashlib.sha256(item["key"] + item["hash"].to_bytes(8, "big")).digest()
+    good = {"step": "LIST", "compared": [item], "digest": int.from_bytes(digest[:8], "big")}
+    grant = {"step": "REPAIR", "kind": "SUBSCRIPTIONS", "compared": listed("yan", "alice")}
+    rows = [
+        (good, ""),
+        ({**good, "digest": 1}, "a digest that does not match its items"),
+        ({"kind": 99}, "an invalid or unknown item"),
+        (grant, "a subscription that is not its user's"),
+    ]
+    for run, (step, fault) in enumerate(rows, 1):
+        expect(compare(run, step) == fault, step, peers_of(node()))
+    alice = signed_in(node(), "alice")
+    expect(roster(alice) == {} and peers_of(node())["stock"]["userCount"] == 2)
+    alice.leave()
+    expect("peers.items" in node().ctl("check", "peers", may_fail=True).stdout)
 
 
 @case

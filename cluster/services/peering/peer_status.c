@@ -151,9 +151,10 @@ static void status_check_peer(struct check_report *c, const Admin__Peer *peer,
                          "peer %s is down: %s; %u items are queued", peer->name, peer->error,
                          (unsigned)peer->queue_depth);
     else if (strcmp(peer->state, "up") != 0)
-        check_report_add(c, "peers.link", CHECK_REPORT_WARN,
-                         "if this lasts, run presencectl peer list in both clusters",
-                         "peer %s is still %s", peer->name, peer->state);
+        check_report_add(
+            c, "peers.link", CHECK_REPORT_WARN,
+            "if this lasts, run presencectl peer list in both clusters, and peer sync",
+            "peer %s is still %s", peer->name, peer->state);
     else
         check_report_add(c, "peers.link", CHECK_REPORT_PASS, NULL,
                          "peer %s is up, with %u users", peer->name,

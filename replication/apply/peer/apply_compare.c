@@ -13,6 +13,9 @@
 #define COMPARE_STEP(name) PEERING__COMPARISON__STEP__##name
 #define COMPARE_KIND(name) PEERING__COMPARISON__KIND__##name
 
+/* A run is about the time at which it began. */
+#define COMPARE_RUN_AHEAD_US (UINT64_C(100) * 365 * 86400 * 1000000)
+
 /* The owner's limits for one log entry. The holder's are twice as high, so that it never
  * shortens a range that is equal. */
 enum {
@@ -21,7 +24,9 @@ enum {
     COMPARE_VISITS = 2000,
     COMPARE_SIZE = 128 << 10,
     COMPARE_LIST_SIZE_MIN = 1 << 10, /* because each list costs a round trip */
-    COMPARE_SHORTENED_MAX = 100000,  /* ranges in one comparison */
+    COMPARE_LIST_SIZE_MAX = 8 << 10,
+    COMPARE_WANT_SIZE_MAX = 40 << 10, /* both sides' lists, each with its longest key */
+    COMPARE_SHORTENED_MAX = 100000,   /* ranges in one comparison */
     COMPARE_VERIFY_SIZE = 64,
 };
 
@@ -175,7 +180,8 @@ static void compare_send_range(struct apply *a, uint64_t peer, size_t size, bool
         .peer = peer,
         .after = apply_compare_range_span(c->after),
         .count_max = is_list ? COMPARE_LIST_ITEMS : COMPARE_DIGEST_ITEMS,
-        .size_max = is_list ? MAX(size, COMPARE_LIST_SIZE_MIN) : COMPARE_SIZE,
+        .size_max = is_list ? MIN(MAX(size, COMPARE_LIST_SIZE_MIN), COMPARE_LIST_SIZE_MAX)
+                            : COMPARE_SIZE,
         .visits_max = COMPARE_VISITS};
 
     if (c->step != COMPARE_STEP(END)) {
@@ -227,6 +233,7 @@ static bool compare_is_want(const Store__PeerComparisonRow *c, const Peering__Co
             return false;
     }
     return c->step == COMPARE_STEP(LIST) &&
+           peering__comparison__get_packed_size(want) <= COMPARE_WANT_SIZE_MAX &&
            apply_compare_range_has(&range, compare_kinds[c->kind].addresses, want);
 }
 
@@ -318,7 +325,7 @@ static void compare_answer_range(struct apply *a, const Peering__Comparison *mes
         .after = apply_compare_range_span(message->after),
         .last = apply_compare_range_span(message->last),
         .count_max = 2 * (size_t)(is_list ? COMPARE_LIST_ITEMS : COMPARE_DIGEST_ITEMS),
-        .size_max = 2 * (size_t)COMPARE_SIZE,
+        .size_max = 2 * (size_t)(is_list ? COMPARE_LIST_SIZE_MAX : COMPARE_SIZE),
         .visits_max = 2 * (size_t)COMPARE_VISITS};
 
     if (!is_list) {
@@ -369,7 +376,9 @@ static bool compare_take_owned(struct apply *a, Store__PeerComparisonRow *c,
     if (!c->is_receiving)
         return false;
     if (message->step == COMPARE_STEP(REPAIR)) {
-        if (!kind->accept || !apply_compare_range_has(&all, kind->addresses, message))
+        if (!kind->accept || message->n_compared > COMPARE_LIST_ITEMS ||
+            (message->directory && message->directory->n_entries > COMPARE_LIST_ITEMS) ||
+            !apply_compare_range_has(&all, kind->addresses, message))
             return false;
         kind->accept(a, message, limits);
         return true;
@@ -412,7 +421,7 @@ void apply_compare_receive(struct apply *a, const Peering__Comparison *message,
 
     if ((size_t)message->kind >= COUNT_OF(compare_kinds) ||
         (unsigned)step > COMPARE_STEP(REPORT) || message->run == 0 ||
-        message->run > INT64_MAX ||
+        message->run > a->stamp_us + COMPARE_RUN_AHEAD_US ||
         MAX(message->after.len, message->last.len) > 2 * ((size_t)APPLY_BARE_MAX + 1)) {
         apply_compare_state_fault(a, a->peer, "a malformed comparison");
         return;

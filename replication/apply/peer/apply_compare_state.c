@@ -49,6 +49,14 @@ void apply_compare_state_due(struct apply *a, uint64_t peer)
     apply_compare_state_put(a, peer, row);
 }
 
+void apply_compare_state_due_after_users(struct apply *a, uint64_t peer)
+{
+    const Store__PeerComparisonRow *row = apply_compare_state_get(a, peer);
+
+    if (!row->is_receiving || row->has_users)
+        apply_compare_state_due(a, peer);
+}
+
 /* A copy of a list of pointers, with space for one more. */
 static void *compare_state_grown(struct apply *a, const void *list, size_t count)
 {

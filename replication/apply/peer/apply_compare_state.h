@@ -16,6 +16,9 @@ void apply_compare_state_put(struct apply *a, uint64_t peer,
 /* Either side may have missed something. A comparison that is under way begins again. */
 void apply_compare_state_due(struct apply *a, uint64_t peer);
 
+/* Subscriptions may have been missed. A comparison that has not reached them yet suffices. */
+void apply_compare_state_due_after_users(struct apply *a, uint64_t peer);
+
 /* Counts an item whose copy here was wrong. */
 void apply_compare_state_corrected(struct apply *a, uint64_t peer,
                                    Peering__Comparison__Kind kind, struct span name);

@@ -162,13 +162,13 @@ void apply_compare_subscriptions_list_received(struct apply *a,
     }
 }
 
-static void grants_ask_again(struct apply *a, struct grants_pair pair)
+static void grants_send(struct apply *a, struct grants_pair pair, Store__SubscribeKind kind)
 {
     Peering__Subscription request = PEERING__SUBSCRIPTION__INIT;
 
     request.from = apply_text(a, pair.subscriber);
     request.to = apply_text(a, pair.grantor);
-    request.kind = STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK;
+    request.kind = kind;
     apply_outbox_add_bulk(a, a->peer, &request);
 }
 
@@ -199,7 +199,7 @@ void apply_compare_subscriptions_accept(struct apply *a, const Peering__Comparis
                                         const Store__PeerLimits *limits)
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
-    /* Then this cluster may have missed the refusal of a request. */
+    /* Otherwise it knows whether its user has asked, and the peer has missed that. */
     const bool has_lost = apply_compare_state_get(a, a->peer)->here->lost_until_us;
 
     for (size_t i = 0; i < repair->n_compared; i++) {
@@ -209,17 +209,20 @@ void apply_compare_subscriptions_accept(struct apply *a, const Peering__Comparis
             !read_peer_entry(a->view, a->peer, PEERING__DIRECTORY_ENTRY__KIND__USER,
                              pair.grantor, a->arena)) {
             apply_compare_state_fault(a, a->peer, "a subscription that is not its user's");
-            continue;
+            return;
         }
         struct roster_side side = roster_side_load(a, pair.subscriber, pair.grantor);
         const uint64_t state = grants_of_subscriber(&side.row);
         if (state != item->held || state == item->hash ||
             !grants_is_shared(a, a->peer, pair.subscriber, pair.grantor))
             continue;
-        if (state == GRANTS_REQUESTED && item->hash == GRANTS_NONE && !has_lost)
-            grants_ask_again(a, pair);
-        else if (!grants_set(a, &side, item->hash, limits->roster_max))
-            continue;
+        if (state == GRANTS_REQUESTED && item->hash == GRANTS_NONE && !has_lost) {
+            grants_send(a, pair, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK);
+            continue; /* not counted, because a block has the same effect */
+        }
+        if ((state == GRANTS_NONE && !has_lost) ||
+            !grants_set(a, &side, item->hash, limits->roster_max))
+            grants_send(a, pair, STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL);
         strbuf_clear(&name);
         strbuf_printf(&name, "%s to %s", pair.subscriber.ptr, pair.grantor.ptr);
         apply_compare_state_corrected(a, a->peer, repair->kind, strbuf_span(&name));

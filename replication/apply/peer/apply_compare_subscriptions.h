@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Presence subscriptions between the users of two clusters, as a kind of the comparison
  * (apply_compare_range.h). Each direction is an item, and the cluster of the user who grants
- * the presence owns it. A repair changes only the subscriber's side, so it grants nothing. A
- * request that the owner has lost is sent again. */
+ * the presence owns it. A repair changes the subscriber's side, so it grants nothing. If the
+ * owner has missed a request or a cancellation, that is sent again. */
 #pragma once
 
 #include "replication/apply/peer/apply_compare_range.h"

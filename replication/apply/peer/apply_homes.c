@@ -89,6 +89,9 @@ bool apply_homes_is_at_peer(struct apply *a, struct span user)
     if (!apply_homes_is_duplicate(a, user))
         return false;
     const char *own = apply_address_account(a, user);
+    /* An ID that is derived from the address is the same for a namesake. */
+    if (strcmp(own, read_identity_make(user, a->arena)) == 0)
+        return false;
     for (size_t i = 0; own[0] && i < peers->n_ids; i++) {
         const Peering__DirectoryEntry *entry = homes_user_at(a, peers->ids[i], user);
         const char *id = read_identity_of_entry(entry);
@@ -116,6 +119,23 @@ void apply_homes_im_changed(struct apply *a, struct span user, bool is_enabled)
         apply_address_lost(a, user, 0, apply_address_account(a, user));
 }
 
+void apply_homes_missed_sender(struct apply *a, struct span user)
+{
+    if (apply_has_level(a, APPLY_COMPARE_STATE_LEVEL) && apply_homes_is_duplicate(a, user))
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN("refused"));
+}
+
+void apply_homes_missed_recipient(struct apply *a, struct span user)
+{
+    Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;
+    Peering__DirectoryEntry *entry = apply_own_entry_user(a, user, NULL);
+
+    apply_own_entry_add(a, entry, APPLY_OWN_ENTRY_MISSED, SPAN("true"));
+    page.entries = &entry;
+    page.n_entries = 1;
+    (void)apply_outbox_add(a, a->peer, &page);
+}
+
 /* The home of a user or room has changed. former_id: the account in the former home's entry. */
 static void homes_moved(struct apply *a, struct span address, uint64_t home,
                         const char *former_id, bool was_duplicate)
@@ -124,9 +144,13 @@ static void homes_moved(struct apply *a, struct span address, uint64_t home,
         apply_homes_account(was_duplicate ? homes_user_at(a, home, address) : NULL);
 
     homes_note_holder(a, address);
-    /* What the new holder has sent so far was refused. */
-    if (id[0] && strcmp(id, former_id) != 0)
-        apply_compare_state_due(a, home);
+    read_peer_key(&a->key, READ_PEER_DUPLICATE, 0, address);
+    /* What the new holder has sent so far was refused, and nothing went to a user without a
+     * home. */
+    const bool was_refused = id[0] && (strcmp(id, former_id) != 0 ||
+                                       (apply_has(a, KEYSPACE_MENTIONS) && a->value.size > 0));
+    if (was_refused || (home && !was_duplicate && apply_address_row(a, address)->lost_peer))
+        apply_compare_state_due_after_users(a, home);
 }
 
 /* Decides the home of an address after a claim has changed. changed: that claim's peer, or 0.
@@ -165,9 +189,10 @@ static void homes_settle_claim(struct apply *a, struct span address, uint64_t ch
         homes_moved(a, address, home, id, was_duplicate);
     }
     read_peer_key(&a->key, READ_PEER_DUPLICATE, 0, address);
-    if (claims > 1 && !is_domain)
+    const bool is_duplicate = claims > 1 && !is_domain;
+    if (is_duplicate && !(was_duplicate && apply_has_level(a, APPLY_COMPARE_STATE_LEVEL)))
         apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
-    else if (was_duplicate)
+    else if (was_duplicate && !is_duplicate)
         apply_delete(a, KEYSPACE_MENTIONS);
 }
 
@@ -184,14 +209,18 @@ static void homes_account_left(struct apply *a, uint64_t peer, struct span addre
 {
     read_peer_key(&a->key, READ_PEER_ACCOUNT, peer, span_text(id));
     const bool is_listed = apply_has(a, KEYSPACE_MENTIONS);
-    const bool is_renamed = is_listed && !span_equal(strbuf_span(&a->value), address);
+    const char *now = apply_text(a, is_listed ? strbuf_span(&a->value) : address);
 
-    if (is_listed && !is_renamed)
+    if (is_listed && span_is(address, now))
         apply_delete(a, KEYSPACE_MENTIONS);
     if (homes_of(a, address) != peer)
         return;
-    /* After a rename, rows that are left belong to no account. */
-    if (!is_renamed || !apply_address_row(a, address)->lost_account[0])
+    /* Once the rows have followed a rename, those that are left belong to no account. */
+    const Store__AddressRow *row = apply_address_row(a, address);
+    const Store__AddressPeriod *last = row->n_renamed ? row->renamed[row->n_renamed - 1] : NULL;
+    const bool is_renamed = last && last->until == row->since && !span_is(address, now) &&
+                            strcmp(last->address, now) == 0;
+    if (!is_renamed || !row->lost_account[0])
         apply_address_lost(a, address, peer,
                            is_renamed ? read_identity_make(span_text(id), a->arena) : id);
     homes_note_holder(a, address);

@@ -14,6 +14,7 @@
 #include "replication/apply/peer/apply_room_mirror.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_roster.h"
+#include "replication/read/read_move.h"
 #include "replication/read/read_peer_room.h"
 
 static bool inbound_is_home_to(struct apply *a, const char *address)
@@ -81,8 +82,14 @@ static void inbound_subscription(struct apply *a, const Peering__Subscription *s
     subscribe.items_max = limits->roster_max;
     subscribe.is_approved = limits->is_approved;
     subscribe.is_denial_omitted = true;
-    if (inbound_is_home_to(a, subscribe.from))
-        apply_roster_subscribe(a, &subscribe);
+    if (!inbound_is_home_to(a, subscribe.from)) {
+        apply_homes_missed_sender(a, span_text(subscribe.from));
+        return;
+    }
+    apply_roster_subscribe(a, &subscribe);
+    if (a->peer != ROUTING_FEDERATION && !apply_is_local(a, span_text(subscribe.to)) &&
+        read_move_destination(a->view, span_text(subscribe.to), a->arena))
+        apply_homes_missed_recipient(a, span_text(subscribe.to));
 }
 
 static void inbound_room_request(struct apply *a, const Peering__RoomRequest *request,

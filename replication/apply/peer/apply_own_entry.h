@@ -21,6 +21,9 @@ void apply_own_entry_add(struct apply *a, Peering__DirectoryEntry *entry, const 
 #define APPLY_OWN_ENTRY_RENAMED_TO "renamed_to"
 #define APPLY_OWN_ENTRY_FORWARD_S  "forward_seconds"
 
+/* The user had moved when a subscription stanza came, so its sender must compare. */
+#define APPLY_OWN_ENTRY_MISSED "missed"
+
 /* In a repair: the cluster knows of no user at the address, here or elsewhere. */
 #define APPLY_OWN_ENTRY_ABSENT "absent"
 

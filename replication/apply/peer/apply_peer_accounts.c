@@ -48,16 +48,28 @@ static struct span accounts_address_at(struct apply *a, uint64_t peer, const cha
                                                                               : SPAN_NONE;
 }
 
-/* Where a peer is home to the account, or SPAN_NONE. A cluster other than its last one counts
- * only while no rows refer to the address, so that a false ID cannot replace them. */
+static bool accounts_has_mention(struct apply *a, struct span address,
+                                 enum keyspace_mention what)
+{
+    keyspace_text(&a->key, a->group, address);
+    strbuf_add_byte(&a->key, (char)what);
+    return apply_has_prefix(a, KEYSPACE_MENTIONS);
+}
+
+/* Where a peer is home to the account, or SPAN_NONE. If its last cluster is still a peer, it
+ * may have moved to another. That address counts only while it has no contacts or affiliations
+ * here, so that a copied ID cannot replace them. */
 static struct span accounts_address_of(struct apply *a, const char *id, uint64_t last_peer)
 {
     const Store__PeerListRow *peers = apply_peers(a);
-    struct span address = last_peer ? accounts_address_at(a, last_peer, id) : SPAN_NONE;
 
+    if (!last_peer || !apply_outbox_peer(a, last_peer))
+        return SPAN_NONE;
+    struct span address = accounts_address_at(a, last_peer, id);
     for (size_t i = 0; span_is_none(address) && i < peers->n_ids; i++) {
         const struct span found = accounts_address_at(a, peers->ids[i], id);
-        if (!span_is_none(found) && !apply_address_is_mentioned(a, found))
+        if (!span_is_none(found) && !accounts_has_mention(a, found, KEYSPACE_MENTION_ROSTER) &&
+            !accounts_has_mention(a, found, KEYSPACE_MENTION_ROOM))
             address = found;
     }
     return address;
@@ -103,9 +115,19 @@ static void accounts_set_aside(struct apply *a, struct span address,
     if (!span_is_none(accounts_address_of(a, former->lost_account, former->lost_peer)))
         return; /* the same entry renames them again */
     apply_peer_accounts_give_up(a, former->lost_peer, aside);
-    const Store__PeerComparisonRow *state = apply_compare_state_get(a, former->lost_peer);
-    if (!state->is_receiving || state->has_users)
-        apply_compare_state_due(a, former->lost_peer);
+    apply_compare_state_due_after_users(a, former->lost_peer);
+}
+
+/* A user who moves here is the same. So is one with the same ID, unless the former cluster
+ * still lists that ID: IDs that are derived from the address are not unique. */
+static bool accounts_is_same(struct apply *a, const Store__AddressRow *former,
+                             struct accounts_holder holder)
+{
+    if (!holder.peer && a->peer)
+        return true;
+    return strcmp(holder.id, former->lost_account) == 0 &&
+           (!former->lost_peer || former->lost_peer == holder.peer ||
+            span_is_none(accounts_address_at(a, former->lost_peer, holder.id)));
 }
 
 static void accounts_vacate(struct apply *a, struct apply_rehomed *change)
@@ -125,7 +147,7 @@ static void accounts_vacate(struct apply *a, struct apply_rehomed *change)
          * is somebody else. */
         if (holder.peer && former && former != holder.peer && !apply_outbox_peer(a, former))
             accounts_forget(a, address);
-    } else if (strcmp(holder.id, row->lost_account) != 0 && (holder.peer || !a->peer)) {
+    } else if (!accounts_is_same(a, row, holder)) {
         if ((former && former == holder.peer) ||
             !span_is_none(accounts_address_of(a, row->lost_account, former)))
             accounts_set_aside(a, address, row);
@@ -152,9 +174,18 @@ static void accounts_reunite(struct apply *a, const char *id)
 
     if (span_is_none(from))
         return;
-    const struct span to = accounts_address_of(a, id, apply_address_row(a, from)->lost_peer);
-    if (!span_is_none(to) && !span_equal(from, to))
+    const uint64_t peer = apply_address_row(a, from)->lost_peer;
+    const struct span to = accounts_address_of(a, id, peer);
+    if (span_is_none(to) || span_equal(from, to))
+        return;
+    const uint64_t home = read_peer_home(a->view, to);
+    if (home == peer || !apply_address_is_mentioned(a, to)) {
         accounts_rename(a, from, to);
+    } else {
+        apply_rename_rows_about(a, from, to);
+        (void)apply_address_taken(a, from);
+    }
+    apply_compare_state_due_after_users(a, home);
 }
 
 void apply_peer_accounts_follow(struct apply *a)

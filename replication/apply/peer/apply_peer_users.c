@@ -77,6 +77,19 @@ static bool follow_has_new_name(struct apply *a, const Peering__DirectoryEntry *
     return false;
 }
 
+/* The user's new cluster may not have said so yet. */
+static void follow_missed(struct apply *a, const Peering__DirectoryEntry *entry)
+{
+    const Store__PeerListRow *peers = apply_peers(a);
+
+    if (!read_peer_attribute(entry, APPLY_OWN_ENTRY_MISSED))
+        return;
+    const uint64_t home = read_peer_home(a->view, span_text(entry->address));
+    for (size_t i = 0; i < peers->n_ids; i++)
+        if (peers->ids[i] != a->peer && (!home || peers->ids[i] == home))
+            apply_compare_state_due(a, peers->ids[i]);
+}
+
 void apply_peer_users_receive(struct apply *a, const Peering__DirectoryPage *page)
 {
     bool *was_home = arena_zeroed(a->arena, page->n_entries + 1);
@@ -86,6 +99,11 @@ void apply_peer_users_receive(struct apply *a, const Peering__DirectoryPage *pag
         const struct span address = span_text(page->entries[i]->address);
         was_home[i] = read_peer_home(a->view, address) == a->peer &&
                       !apply_homes_is_duplicate(a, address);
+        /* The next claim may have the same ID, if both are derived from the address. */
+        if (!was_home[i] && read_peer_home(a->view, address) == a->peer &&
+            read_peer_attribute(page->entries[i], APPLY_OWN_ENTRY_DELETED) &&
+            page->entries[i]->is_removed && apply_has_level(a, READ_IDENTITY_LEVEL))
+            apply_users_forget_remote(a, address);
         if (follow_has_new_name(a, page->entries[i]))
             apply_roster_name_changed(a, address);
     }
@@ -93,6 +111,7 @@ void apply_peer_users_receive(struct apply *a, const Peering__DirectoryPage *pag
     apply_peer_accounts_vacate(a);
     for (size_t i = 0; is_followed && i < page->n_entries; i++) {
         const Peering__DirectoryEntry *entry = page->entries[i];
+        follow_missed(a, entry);
         const bool is_home = read_peer_home(a->view, span_text(entry->address)) == a->peer;
         if (entry->kind != PEERING__DIRECTORY_ENTRY__KIND__USER || is_home == was_home[i])
             continue;

@@ -105,7 +105,7 @@ static void rename_archives(struct apply *a, struct span from, struct span to,
     apply_address_rename(a, from, to, a->stamp_us + forward_s * 1000 * 1000);
 }
 
-static void rename_references(struct apply *a, struct span from, struct span to)
+void apply_rename_rows_about(struct apply *a, struct span from, struct span to)
 {
     apply_block_rename_in_lists(a, from, to); /* first, so that no presence passes a block */
     rename_in_preferences(a, from, to);
@@ -119,7 +119,7 @@ void apply_rename_references(struct apply *a, struct span from, struct span to,
 {
     if (!apply_address_has_messages(a, from) && !apply_address_has_messages(a, to))
         rename_archives(a, from, to, forward_s);
-    rename_references(a, from, to);
+    apply_rename_rows_about(a, from, to);
 }
 
 void apply_rename_account(struct apply *a, struct span from, struct span to, uint64_t forward_s)
@@ -151,7 +151,7 @@ void apply_rename_account(struct apply *a, struct span from, struct span to, uin
     if (is_home || has_messages)
         rename_archives(a, from, to, is_duplicate ? 0 : forward_s);
     if (is_home)
-        rename_references(a, from, to);
+        apply_rename_rows_about(a, from, to);
     if (is_home && had_im)
         apply_homes_im_changed(a, to, false);
 

@@ -16,6 +16,9 @@ struct apply;
 void apply_rename_account(struct apply *a, struct span from, struct span to,
                           uint64_t forward_s);
 
+/* Only the rows of other users and of rooms; messages stay with the former address. */
+void apply_rename_rows_about(struct apply *a, struct span from, struct span to);
+
 /* Rewrites what this cluster stores about a peer's user: contact lists, block
  * lists, archive preferences and affiliations. */
 void apply_rename_references(struct apply *a, struct span from, struct span to,

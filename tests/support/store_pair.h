@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Two test stores that are current peers. The test carries their queues, and restores a store
+ * by applying a prefix of its log again. */
+#pragma once
+
+#include "tests/support/store_peer.h"
+#include "tests/support/unit.h"
+
+enum { PEER = 7 }; /* each store's number for the other */
+
+struct cluster {
+    struct store s;
+    struct strbuf log;
+    struct cluster *other;
+    size_t carried; /* bytes to the other */
+};
+
+struct backup {
+    struct strbuf log;
+    uint64_t stamp_us;
+};
+
+static struct cluster east, west;
+static struct backup saved;
+
+static inline void pass_time(void)
+{
+    east.s.stamp_us = west.s.stamp_us = MAX(east.s.stamp_us, west.s.stamp_us) + STORE_SECOND_US;
+}
+
+static inline const struct statedb_view *view(const struct cluster *c)
+{
+    return store_view(&c->s);
+}
+
+static inline Store__PeerComparisonRow *comparison(struct cluster *c)
+{
+    return read_peer_comparison(view(c), PEER, &c->s.arena);
+}
+
+static inline Store__PeerQueueRow *queue_of(struct cluster *c)
+{
+    return read_peer_queue(view(c), PEER, &c->s.arena);
+}
+
+/* ---- The link --------------------------------------------------------------------------- */
+
+static inline bool take_first(const Store__PeerOutboxRow *row, size_t size, void *arg)
+{
+    (void)size;
+    *(const Store__PeerOutboxRow **)arg = row;
+    return false;
+}
+
+static inline bool carry_one(struct cluster *from)
+{
+    Store__PeerChange trim = STORE_PEER_STEP(TRIM, PEER),
+                      receive = STORE_PEER_STEP(RECEIVE, PEER);
+    Store__PeerLimits limits = STORE__PEER_LIMITS__INIT;
+    const Store__PeerOutboxRow *row = NULL;
+
+    read_peer_outbox(view(from), PEER, 0, &from->s.arena, take_first, (void *)&row);
+    if (!row)
+        return false;
+    pass_time();
+    limits.to_account = row->to_account;
+    receive.limits = &limits;
+    receive.item = row->item;
+    receive.position = trim.position = row->item->position;
+    from->carried += peering__item__get_packed_size(row->item);
+    (void)store_peer_apply(&from->other->s, receive);
+    (void)store_peer_apply(&from->s, trim);
+    return true;
+}
+
+static inline bool scan(struct cluster *c, uint32_t size)
+{
+    Store__PeerChange step = STORE_PEER_STEP(SCAN, PEER);
+
+    if (!read_peer_can_scan(view(c), read_peer(view(c), PEER, &c->s.arena)))
+        return false;
+    pass_time();
+    step.bulk_size = size;
+    (void)store_peer_apply(&c->s, step);
+    return true;
+}
+
+static inline void exchange_all(void)
+{
+    for (size_t steps = 0;
+         carry_one(&east) || carry_one(&west) || scan(&east, 0) || scan(&west, 0); steps++)
+        assert_true(steps < 10000);
+    assert_false(
+        read_peer_is_syncing(view(&east), read_peer(view(&east), PEER, &east.s.arena)));
+    assert_false(
+        read_peer_is_syncing(view(&west), read_peer(view(&west), PEER, &west.s.arena)));
+}
+
+/* What each side does with the first frame of a new stream. */
+static inline void reconnect(void)
+{
+    for (struct cluster *c = &east; c; c = c == &east ? &west : NULL) {
+        Store__PeerChange resume = STORE_PEER_STEP(SYNC, PEER);
+        resume.acknowledged = queue_of(c->other)->trimmed;
+        if (resume.acknowledged)
+            (void)store_peer_apply(&c->s, resume);
+    }
+}
+
+static inline void add_peer(struct cluster *c)
+{
+    Peering__Authorities authorities = PEERING__AUTHORITIES__INIT;
+    Store__PeerChange describe = STORE_PEER_STEP(DESCRIBE, PEER);
+
+    pass_time();
+    (void)store_peer_add(&c->s, PEER, "other");
+    describe.cluster = read_peer(view(c), PEER, &c->s.arena)->cluster;
+    describe.authorities = &authorities;
+    (void)store_peer_apply(&c->s, describe);
+}
+
+static inline void limit_queue(struct cluster *c, uint32_t max)
+{
+    Store__PeerChange trim = STORE_PEER_STEP(TRIM, PEER);
+
+    trim.queue_max = max;
+    (void)store_peer_apply(&c->s, trim);
+}
+
+static inline void back_up(const struct cluster *c, struct backup *backup)
+{
+    strbuf_clear(&backup->log);
+    strbuf_add(&backup->log, strbuf_span(&c->log));
+    backup->stamp_us = c->s.stamp_us + 1000;
+    pass_time();
+}
+
+static inline void empty(struct cluster *c)
+{
+    if (c->s.batch)
+        statedb_batch_abandon(c->s.batch);
+    arena_reset(&c->s.arena);
+    c->s.batch = statedb_batch_begin(c->s.db);
+    c->s.index = c->carried = 0;
+    strbuf_clear(&c->log);
+}
+
+/* With the steps of restore_watch.c. */
+static inline void restore(struct cluster *c, const struct backup *backup)
+{
+    Store__PeerChange sync = STORE_PEER_STEP(SYNC, PEER), trim = STORE_PEER_STEP(TRIM, PEER);
+
+    empty(c);
+    strbuf_add(&c->log, strbuf_span(&backup->log));
+    for (struct span rest = strbuf_span(&c->log); rest.size > 0;) {
+        const struct span line = span_first(rest, span_index(rest, '\n'));
+        uint8_t *entry = arena_zeroed(&c->s.arena, line.size / 2);
+        for (size_t i = 0; i < line.size / 2; i++)
+            entry[i] =
+                (uint8_t)strtoul((char[]){line.ptr[2 * i], line.ptr[2 * i + 1], 0}, NULL, 16);
+        (void)store_apply_entry(&c->s, span_of(entry, line.size / 2));
+        rest = span_from(rest, line.size + 1);
+    }
+    pass_time();
+    sync.position = trim.expire_before_us = queue_of(c->other)->received;
+    sync.previous = trim.position = MIN(sync.position, backup->stamp_us);
+    (void)store_peer_apply(&c->s, sync);
+    while (store_peer_apply(&c->s, trim).has_more)
+        continue;
+    reconnect();
+}
+
+static inline int open_stores(void **state)
+{
+    (void)state;
+    store_open(&east.s);
+    store_open(&west.s);
+    east.s.log = &east.log;
+    west.s.log = &west.log;
+    east.other = &west;
+    west.other = &east;
+    return 0;
+}
+
+static inline int close_stores(void **state)
+{
+    (void)state;
+    for (struct cluster *c = &east; c; c = c == &east ? &west : NULL) {
+        statedb_batch_abandon(c->s.batch);
+        store_close(&c->s);
+        strbuf_done(&c->log);
+    }
+    strbuf_done(&saved.log);
+    return 0;
+}
