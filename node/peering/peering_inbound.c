@@ -66,6 +66,7 @@ struct peering_inbound {
     size_t proposals;
     uint64_t proposed, last_index; /* last proposed position; log index of the last answer */
     uint64_t snapshot, heard_ms;
+    int64_t behind_us; /* how far the peer's clock is behind ours */
     uint32_t busy[INBOUND_SLOTS], deferred[INBOUND_SLOTS];
     struct strbuf spread; /* concatenated packed frames of presence and events */
     Peering__Ack ack;
@@ -297,7 +298,7 @@ static void inbound_append(struct peering_inbound *s, struct inbound_frame *fram
         !peering_item_downgrade(item))
         fault = "an item needs a release that not all nodes run";
     if (item && !fault)
-        peering_item_add_delay(item, monoclock_wall_us(), &frame->arena);
+        peering_item_set_time(item, monoclock_wall_us(), s->behind_us, &frame->arena);
     *op = (struct inbound_op){
         .stream = s, .item = item, .frame = item ? NULL : frame, .is_valid = !fault};
     if (fault)
@@ -399,6 +400,18 @@ static const Peering__Frame *inbound_unpack(struct peering_inbound *s, struct sp
     return s->call ? frame : NULL;
 }
 
+/* A heartbeat that was held up makes the peer's clock seem further behind, so that estimate
+ * grows only slowly. */
+static void inbound_note_time(struct peering_inbound *s, uint64_t time_us)
+{
+    enum { GROWTH_MAX_US = 100000 };
+
+    if (time_us == 0 || time_us > INT64_MAX)
+        return;
+    const int64_t behind_us = (int64_t)monoclock_wall_us() - (int64_t)time_us;
+    s->behind_us = s->has_version ? MIN(behind_us, s->behind_us + GROWTH_MAX_US) : behind_us;
+}
+
 static void inbound_take_frame(struct peering_inbound *s, struct span packed)
 {
     struct inbound_frame *frame = mem_zeroed(1, sizeof(*frame));
@@ -411,6 +424,7 @@ static void inbound_take_frame(struct peering_inbound *s, struct span packed)
     }
     if (!s->has_version)
         inbound_resume(s, frame->frame);
+    inbound_note_time(s, frame->frame->time_us);
     s->has_version = true;
     s->is_recording = read_compliance_is_on(s->context->view);
     s->size += frame->size = packed.size;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/peering/peering_item.h"
 
+#include <stdlib.h>
+
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "node/im/core/packet.h"
@@ -17,6 +19,8 @@
 #include "replication/read/routing.h"
 
 enum { ITEM_REPORT_MAX = 16 << 10 }; /* bytes */
+
+enum { ITEM_SKEW_MIN_US = 1000000 }; /* less may be the delay of the network */
 
 enum item_content { ITEM_PLAIN, ITEM_ADDRESS, ITEM_XML };
 
@@ -236,24 +240,40 @@ bool peering_item_downgrade(Peering__Item *item)
     if (item->body_case != PEERING__ITEM__BODY_ROOM_UPDATE)
         return !item->position || !item_needs_level_3(item);
     Peering__RoomUpdate *update = item->room_update;
-    update->sequence = update->digest = update->sent_us = 0;
+    update->sequence = update->digest = update->sent_us = update->request = 0;
     if (update->event)
         update->event->is_fault = false;
     return update->kind != PEERING__ROOM_UPDATE__KIND__VERIFY;
 }
 
-void peering_item_add_delay(Peering__Item *item, uint64_t now_us, struct arena *arena)
+/* The message of a stanza, a room request or a room update, or NULL. */
+static Peering__Stanza *item_stanza(const Peering__Item *item)
+{
+    if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST)
+        return item->room_request->stanza;
+    if (item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE)
+        return item->room_update->stanza;
+    return item->body_case == PEERING__ITEM__BODY_STANZA ? item->stanza : NULL;
+}
+
+void peering_item_set_time(Peering__Item *item, uint64_t now_us, int64_t behind_us,
+                           struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf body = {0};
+    Peering__Stanza *stanza = item->position ? item_stanza(item) : NULL;
+    const uint64_t shift_us = llabs(behind_us) >= ITEM_SKEW_MIN_US ? (uint64_t)behind_us : 0;
 
+    if (stanza && shift_us)
+        stanza->stamp_us = (stanza->stamp_us ? stanza->stamp_us : item->position) + shift_us;
     if (item->body_case != PEERING__ITEM__BODY_SUBSCRIPTION)
         return;
     Peering__Subscription *subscription = item->subscription;
-    const uint64_t sent_us = apply_inbound_sent_us(item, now_us);
+    const uint64_t sent_us = apply_inbound_sent_us(item, now_us - shift_us);
     struct xml_node *content = sent_us ? peering_item_parse(subscription->body, arena) : NULL;
     if (!content)
         return;
-    delay_add(arena, content, routing_domain(span_text(subscription->from)), sent_us);
+    delay_add(arena, content, routing_domain(span_text(subscription->from)),
+              sent_us + shift_us);
     xml_writer_children(&body, content, SPAN(XMPP_NS_CLIENT));
     subscription->body =
         (ProtobufCBinaryData){body.size, (uint8_t *)arena_text(arena, strbuf_span(&body))};
@@ -262,14 +282,8 @@ void peering_item_add_delay(Peering__Item *item, uint64_t now_us, struct arena *
 void peering_item_classify(Peering__Item *item)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    Peering__Stanza *stanza = NULL;
+    Peering__Stanza *stanza = item_stanza(item);
 
-    if (item->body_case == PEERING__ITEM__BODY_STANZA)
-        stanza = item->stanza;
-    else if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST)
-        stanza = item->room_request->stanza;
-    else if (item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE)
-        stanza = item->room_update->stanza;
     if (!stanza || !read_compliance_is_content(stanza->kind))
         return;
     const struct xml_node *content = peering_item_parse(stanza->body, &arena);

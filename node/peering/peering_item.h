@@ -28,8 +28,10 @@ const char *peering_item_sender(const Peering__Item *item);
  * false if the item needs that level all the same, and must be skipped. */
 bool peering_item_downgrade(Peering__Item *item);
 
-/* Adds the time of sending to a valid subscription that has waited (XEP-0203). */
-void peering_item_add_delay(Peering__Item *item, uint64_t now_us, struct arena *arena);
+/* Corrects a valid item's time of sending by how far the peer's clock is behind ours. A
+ * subscription that has waited gets it as a delay element (XEP-0203). */
+void peering_item_set_time(Peering__Item *item, uint64_t now_us, int64_t behind_us,
+                           struct arena *arena);
 
 /* Sets READ_COMPLIANCE_NO_CONTENT in the kind of a valid item's message where it applies,
  * because a peer of an earlier release does not. */

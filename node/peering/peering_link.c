@@ -162,6 +162,7 @@ static void peering_link_beat(struct peering_link *l)
     if (known)
         frame = *(Peering__Frame *)known;
     frame.version = PEER_INFO_VERSION;
+    frame.time_us = monoclock_wall_us();
     frame.acknowledged = l->pace.sent == 0 ? l->acked : 0;
     frame.wants_snapshot = l->gate && l->wants_snapshot;
     frame.is_snapshot_complete =

@@ -320,7 +320,7 @@ static bool writer_archived(const struct read_archive_row *row, void *arg)
     w->number = row->index;
     writer_add(w, mam_query_result(&w->arena, &any,
                                    read_archive_id_text(&w->arena, w->archive_tag, row->index),
-                                   row->stamp_us, xmpp_render_plain(&w->arena, p, p->from)));
+                                   p->stamp_us, xmpp_render_plain(&w->arena, p, p->from)));
     packet_unref(p);
     return !writer_is_full(w);
 }

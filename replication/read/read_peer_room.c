@@ -54,7 +54,7 @@ Store__PeerRoomEntryRow *read_peer_room_unanswered(const struct statedb_view *vi
     while (!found && scan && statedb_scan_next(scan, &key, &value)) {
         Store__PeerRoomEntryRow *row = store__peer_room_entry_row__unpack(
             &allocator, value.size, (const uint8_t *)value.ptr);
-        if (row && row->unanswered > 0 && row->occupant &&
+        if (row && row->occupant &&
             (span_is_none(address) || span_is(address, row->occupant->address)))
             found = row;
     }

@@ -14,7 +14,7 @@ enum { READ_PEER_ROOM_LEVEL = 3 }; /* the command level that writes these rows *
 uint64_t read_peer_room_sequence(const struct statedb_view *view, uint64_t peer,
                                  struct span room);
 
-/* Whether a session has recently asked to enter one of the peer's rooms. */
+/* Whether a session waits to enter one of the peer's rooms. */
 bool read_peer_room_has_entries(const struct statedb_view *view, uint64_t peer);
 /* The unanswered request of a full JID (SPAN_NONE: of anybody) to enter the room, or NULL. */
 Store__PeerRoomEntryRow *read_peer_room_unanswered(const struct statedb_view *view,

@@ -371,9 +371,9 @@ static int index_compare(const void *one, const void *other)
     }
     if (a->rank != b->rank)
         return a->rank < b->rank ? -1 : 1;
-    if (a->peer != b->peer)
-        return a->peer < b->peer ? -1 : 1;
     const int order = strcmp(a->term, b->term);
+    if (order == 0 && a->peer != b->peer)
+        return a->peer < b->peer ? -1 : 1;
     return order ? order : strcmp(a->address, b->address);
 }
 

@@ -281,7 +281,9 @@ struct archive_end {
 
 static bool archive_note_end(const struct read_archive_row *row, void *arg)
 {
-    *(struct archive_end *)arg = (struct archive_end){row->index, row->stamp_us};
+    const uint64_t sent_us = row->message->sent_us;
+    *(struct archive_end *)arg =
+        (struct archive_end){row->index, sent_us ? sent_us : row->stamp_us};
     return true;
 }
 

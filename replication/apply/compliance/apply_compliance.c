@@ -93,8 +93,7 @@ static bool record_begin_message(struct apply *a, const Store__MessagePut *c, st
     r->row.id = c->id;
     r->row.lang = c->lang;
     r->row.body = c->body;
-    const uint64_t queued_us = a->sent_us ? a->sent_us : a->stamp_us;
-    const uint64_t sent_us = c->spooled ? c->spooled->accepted_us : queued_us;
+    const uint64_t sent_us = c->spooled ? c->spooled->accepted_us : a->stamp_us;
     r->row.sent_us = sent_us < r->row.stamp_us ? sent_us : 0;
     return true;
 }

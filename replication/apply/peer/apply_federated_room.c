@@ -87,7 +87,8 @@ static size_t federated_find_history(struct apply *a, const struct apply_room_ro
             break;
         size_left -= m->body.len;
         m->room->host_index = index;
-        ret_found[count++] = apply_outbox_stanza_of_row(m);
+        ret_found[count] = apply_outbox_stanza_of_row(m);
+        ret_found[count++].stamp_us = m->sent_us ? m->sent_us : m->stamp_us;
     }
     return count;
 }

@@ -4,7 +4,6 @@
 #include <openssl/sha.h>
 
 #include "proto/rpc/rpc_message.h"
-#include "replication/apply/peer/apply_compare_state.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
@@ -34,19 +33,17 @@ uint64_t apply_room_compare_next(struct apply *a, uint64_t peer, struct span nam
     return sequence;
 }
 
-bool apply_room_compare_count(struct apply *a, const struct apply_room_row *mirror,
-                              uint64_t sequence)
+bool apply_room_compare_finds_gap(struct apply *a, const struct apply_room_row *mirror,
+                                  uint64_t sequence)
 {
     if (sequence == 0)
-        return true;
+        return false;
     const uint64_t last = room_compare_sequence(a, mirror->row->host_peer, mirror->name);
     if (last & READ_PEER_ROOM_GAP)
         return false;
     const bool is_next = sequence == last + 1;
     apply_put_number(a, KEYSPACE_MENTIONS, is_next ? sequence : last | READ_PEER_ROOM_GAP);
-    if (!is_next)
-        apply_compare_state_due(a, mirror->row->host_peer);
-    return is_next;
+    return !is_next;
 }
 
 void apply_room_compare_forget(struct apply *a, uint64_t peer, struct span name)
@@ -99,11 +96,13 @@ static void room_compare_add(struct strbuf *content, ProtobufCBinaryData bytes)
 static bool room_compare_add_occupant(const Store__RoomOccupantRow *occupant, void *arg)
 {
     struct room_compare_walk *walk = arg;
+    const struct span address = span_text(occupant->address);
 
     room_compare_add(&walk->content, occupant->session_id);
     strbuf_printf(&walk->content, "%s\n%s\n%d %d\n", occupant->address, occupant->nick,
                   (int)occupant->affiliation, (int)occupant->role);
-    if (walk->is_mirror ? apply_is_local(walk->a, span_text(occupant->address)) &&
+    if (walk->is_mirror ? apply_is_local(walk->a, address) &&
+                              apply_has_user(walk->a, apply_bare(address)) &&
                               !apply_room_compare_is_live(walk->a, occupant)
                         : apply_room_compare_is_stray(walk->a, walk->peer, occupant))
         walk->must_leave = true;

@@ -32,9 +32,9 @@ bool apply_room_compare_is_live(struct apply *a, const Store__RoomOccupantRow *o
 
 /* At the host: the number of the next update; 0 if the peer takes none. */
 uint64_t apply_room_compare_next(struct apply *a, uint64_t peer, struct span name);
-/* At a mirror: counts an update. Returns false if it has missed one since it was opened. */
-bool apply_room_compare_count(struct apply *a, const struct apply_room_row *mirror,
-                              uint64_t sequence);
+/* At a mirror: counts an update. Returns true if it is the first that follows a missing one. */
+bool apply_room_compare_finds_gap(struct apply *a, const struct apply_room_row *mirror,
+                                  uint64_t sequence);
 /* On either side: the mirror is closed. */
 void apply_room_compare_forget(struct apply *a, uint64_t peer, struct span name);
 

@@ -13,46 +13,46 @@ static Store__PeerRoomEntryRow *room_entry_find(struct apply *a, uint64_t peer,
     return apply_get(a, KEYSPACE_MENTIONS, &store__peer_room_entry_row__descriptor);
 }
 
-void apply_room_entry_asked(struct apply *a, uint64_t peer, const Peering__RoomRequest *request)
+void apply_room_entry_asked(struct apply *a, uint64_t peer, const Peering__RoomRequest *request,
+                            uint64_t position)
 {
-    Store__PeerRoomEntryRow row = STORE__PEER_ROOM_ENTRY_ROW__INIT;
+    Store__PeerRoomEntryRow first = STORE__PEER_ROOM_ENTRY_ROW__INIT;
     Store__RoomOccupantRow occupant = STORE__ROOM_OCCUPANT_ROW__INIT;
 
     if (!apply_has_level(a, READ_PEER_ROOM_LEVEL))
         return;
-    const Store__PeerRoomEntryRow *former =
+    Store__PeerRoomEntryRow *row =
         room_entry_find(a, peer, span_text(request->room), request->session_id);
+    if (row && !request->is_joining) /* the host will take it for a change of presence */
+        return;
+    first.room = request->room;
+    first.stamp_us = a->stamp_us;
+    first.position = position;
+    row = row ? row : &first;
     occupant.session_id = request->session_id;
     occupant.address = request->from;
     occupant.nick = request->nick;
-    row.room = request->room;
-    row.occupant = &occupant;
-    row.unanswered = former ? former->unanswered + 1 : 1;
-    row.stamp_us = row.unanswered > 1 ? former->stamp_us : a->stamp_us;
-    apply_put(a, KEYSPACE_MENTIONS, &row.base);
-}
-
-bool apply_room_entry_admitted(struct apply *a, struct span room,
-                               ProtobufCBinaryData session_id)
-{
-    Store__PeerRoomEntryRow *row = room_entry_find(a, a->peer, room, session_id);
-
-    if (!row)
-        return !apply_has_level(a, READ_PEER_ROOM_LEVEL);
-    row->unanswered = 0;
+    row->occupant = &occupant;
+    row->unanswered++;
     apply_put(a, KEYSPACE_MENTIONS, &row->base);
-    return true;
 }
 
-void apply_room_entry_refused(struct apply *a, uint64_t peer, struct span room,
-                              ProtobufCBinaryData session_id)
+enum apply_room_entry_answer apply_room_entry_answered(struct apply *a, uint64_t peer,
+                                                       struct span room,
+                                                       ProtobufCBinaryData session_id,
+                                                       uint64_t position)
 {
     Store__PeerRoomEntryRow *row = room_entry_find(a, peer, room, session_id);
 
-    if (!row || row->unanswered == 0)
-        return;
-    row->unanswered--;
-    apply_put(a, KEYSPACE_MENTIONS, &row->base);
+    if (!row)
+        return APPLY_ROOM_ENTRY_UNASKED;
+    if (position && position < row->position)
+        return APPLY_ROOM_ENTRY_OUTDATED;
+    if (--row->unanswered > 0)
+        apply_put(a, KEYSPACE_MENTIONS, &row->base);
+    else
+        apply_delete(a, KEYSPACE_MENTIONS);
+    return APPLY_ROOM_ENTRY_AWAITED;
 }
 
 static void room_entry_notify(struct apply *a, const Store__PeerRoomEntryRow *row)
@@ -68,11 +68,11 @@ static void room_entry_notify(struct apply *a, const Store__PeerRoomEntryRow *ro
     apply_feed(a, &feed);
 }
 
-void apply_room_entry_expire(struct apply *a, uint64_t peer, uint64_t until_us,
-                             apply_room_entry_fn unanswered)
+void apply_room_entry_fail(struct apply *a, uint64_t peer, struct span room, uint64_t until_us,
+                           size_t max, apply_room_entry_fn failed)
 {
-    read_peer_key(&a->key, READ_PEER_ROOM_ENTRY, peer, SPAN_NONE);
-    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+    read_peer_key(&a->key, READ_PEER_ROOM_ENTRY, peer, room);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, max);
 
     for (size_t i = 0; i < rows.count; i++) {
         const Store__PeerRoomEntryRow *row =
@@ -81,9 +81,8 @@ void apply_room_entry_expire(struct apply *a, uint64_t peer, uint64_t until_us,
         if (!row || (row->stamp_us > until_us && row->stamp_us <= a->stamp_us))
             continue;
         apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
-        if (row->unanswered == 0)
-            continue;
-        unanswered(a, peer, row);
+        if (failed)
+            failed(a, peer, row);
         room_entry_notify(a, row);
     }
 }

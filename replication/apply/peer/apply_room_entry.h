@@ -1,27 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Local sessions that have asked to enter a peer's room. The peer's answer may never come, so
- * the request is recorded, and the leader has it fail after a time. The record outlasts the
- * answer by up to that time, because a client that has asked again gets further answers.
+/* Local sessions that have asked to enter a peer's room. The peer's answer may never come, so a
+ * request is recorded until it does, and the leader has it fail after a time.
  *
  * Below command level 3 nothing is recorded. */
 #pragma once
 
 #include "replication/apply/apply.h"
 
-void apply_room_entry_asked(struct apply *a, uint64_t peer,
-                            const Peering__RoomRequest *request);
+/* position: of the request in the queue. */
+void apply_room_entry_asked(struct apply *a, uint64_t peer, const Peering__RoomRequest *request,
+                            uint64_t position);
 
-/* The peer a->peer has admitted the session. Returns false if it no longer waits for that. */
-bool apply_room_entry_admitted(struct apply *a, struct span room,
-                               ProtobufCBinaryData session_id);
+enum apply_room_entry_answer {
+    APPLY_ROOM_ENTRY_AWAITED,
+    APPLY_ROOM_ENTRY_UNASKED,
+    APPLY_ROOM_ENTRY_OUTDATED, /* for a request that has failed; the session has asked again */
+};
+/* The peer has answered the request with this position (0: not known). */
+enum apply_room_entry_answer apply_room_entry_answered(struct apply *a, uint64_t peer,
+                                                       struct span room,
+                                                       ProtobufCBinaryData session_id,
+                                                       uint64_t position);
 
-/* The peer has refused one request of the session, and the client is told. */
-void apply_room_entry_refused(struct apply *a, uint64_t peer, struct span room,
-                              ProtobufCBinaryData session_id);
-
-/* Removes the records up to that time. Each session without an answer gets an error, and is
- * passed to unanswered(). */
+/* Fails the requests to enter a room (SPAN_NONE: any) up to that time, of at most `max`
+ * records. Each session gets an error, and is passed to failed() unless that is NULL. */
 typedef void (*apply_room_entry_fn)(struct apply *a, uint64_t peer,
                                     const Store__PeerRoomEntryRow *row);
-void apply_room_entry_expire(struct apply *a, uint64_t peer, uint64_t until_us,
-                             apply_room_entry_fn unanswered);
+void apply_room_entry_fail(struct apply *a, uint64_t peer, struct span room, uint64_t until_us,
+                           size_t max, apply_room_entry_fn failed);

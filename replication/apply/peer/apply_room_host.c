@@ -95,8 +95,10 @@ static bool room_host_is_ours(struct apply *a, struct span room)
 /* The answer to an entry is queued whatever the limit, so there must be space before. */
 static bool room_host_is_queue_full(struct apply *a)
 {
-    return a->peer != ROUTING_FEDERATION && apply_has_level(a, READ_PEER_ROOM_LEVEL) &&
-           !apply_outbox_is_open(a, a->peer);
+    const Store__PeerQueueRow *queue = apply_outbox_queue(a, a->peer);
+
+    return a->peer != ROUTING_FEDERATION && apply_has_level(a, READ_PEER_ROOM_LEVEL) && queue &&
+           (queue->bulk_size >= APPLY_OUTBOX_SIZE_MAX || !apply_outbox_is_open(a, a->peer));
 }
 
 void apply_room_host_evict(struct apply *a, struct apply_room_row *room, uint64_t peer)
@@ -194,12 +196,12 @@ static Peering__RoomUpdate room_host_update(struct apply *a, struct span room,
 }
 
 /* Queues an update that the queue's limit must not drop: the answer to an entry, or the news
- * that the peer's occupant is out. */
+ * that the peer's occupant is out. It takes no space from messages. */
 static void room_host_queue_always(struct apply *a, uint64_t peer,
                                    const Peering__RoomUpdate *update)
 {
     if (apply_has_level(a, READ_PEER_ROOM_LEVEL))
-        apply_outbox_add_unlimited(a, peer, update);
+        (void)apply_outbox_add_bulk(a, peer, update);
     else
         (void)apply_outbox_add(a, peer, update);
 }
@@ -214,14 +216,22 @@ static bool room_host_is_about_peer(const Peering__RoomUpdate *update, uint64_t 
              event->cause >= STORE__ROOM_EVENT__CAUSE__LEFT));
 }
 
-/* Numbers a message or an event, and queues it if there is space. */
+/* Numbers a message or an event, and queues it if there is space. A lost chat state does not
+ * matter, and a private message bounces, so those have no number. */
 static void room_host_queue(struct apply *a, uint64_t peer, Peering__RoomUpdate update)
 {
-    update.sequence = apply_room_compare_next(a, peer, span_text(update.room));
-    if (room_host_is_about_peer(&update, peer))
-        room_host_queue_always(a, peer, &update);
-    else
+    const Peering__Stanza *stanza = update.stanza;
+
+    if (!stanza || (stanza->is_archived && !stanza->occupant->only_user[0]))
+        update.sequence = apply_room_compare_next(a, peer, span_text(update.room));
+    if (!room_host_is_about_peer(&update, peer)) {
         (void)apply_outbox_add(a, peer, &update);
+        return;
+    }
+    const Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
+    if (queue && update.sequence && update.event->cause == STORE__ROOM_EVENT__CAUSE__ENTERED)
+        update.request = queue->received;
+    room_host_queue_always(a, peer, &update);
 }
 
 static void room_host_send_history(struct apply *a, const struct apply_room_row *room,

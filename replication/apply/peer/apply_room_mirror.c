@@ -15,6 +15,8 @@
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/read/read_peer_room.h"
 
+enum { MIRROR_EXPIRY_STEP = 4096 }; /* entries */
+
 /* ---- Closing ---------------------------------------------------------------------------- */
 
 /* Removes a local occupant without the host's word. */
@@ -42,27 +44,41 @@ static void mirror_close(struct apply *a, struct apply_room_row *room)
     apply_room_row_delete(a, room);
 }
 
-/* Closes the mirror, if there is one, and has the host remove this cluster's occupants. Without
- * a mirror, an unanswered entry is already the first of the next one. */
-static void mirror_reset(struct apply *a, uint64_t host, struct span name)
+/* Has the host remove this cluster's occupants. */
+static void mirror_ask_for_reset(struct apply *a, uint64_t host, struct span name)
 {
     Peering__RoomRequest request = PEERING__ROOM_REQUEST__INIT;
-    struct apply_room_row room;
 
-    if (apply_room_row_find(a, name, &room) && room.row->host_peer == host)
-        mirror_close(a, &room);
-    else if (read_peer_room_unanswered(a->view, host, name, SPAN_NONE, a->arena))
-        return;
     request.kind = PEERING__ROOM_REQUEST__KIND__RESET;
     request.room = apply_text(a, name);
     apply_outbox_add_unlimited(a, host, &request);
 }
 
-/* Whether a local session is in the mirror, and it has missed no update. */
+/* The same, and closes the mirror. Without one, an unanswered entry already begins the next. */
+static void mirror_reset(struct apply *a, uint64_t host, struct span name)
+{
+    struct apply_room_row room;
+
+    if (apply_room_row_find(a, name, &room) && room.row->host_peer == host) {
+        mirror_close(a, &room);
+        apply_room_entry_fail(a, host, name, UINT64_MAX, SIZE_MAX, NULL);
+    } else if (!apply_outbox_is_open(a, host) ||
+               read_peer_room_unanswered(a->view, host, name, SPAN_NONE, a->arena)) {
+        return;
+    }
+    mirror_ask_for_reset(a, host, name);
+}
+
+static bool mirror_has_gap(struct apply *a, uint64_t host, struct span name)
+{
+    return read_peer_room_sequence(a->view, host, name) & READ_PEER_ROOM_GAP;
+}
+
+/* Whether a local session is in the room or entering it. */
 static bool mirror_is_in_use(struct apply *a, uint64_t host, struct span name)
 {
-    if (read_peer_room_sequence(a->view, host, name) & READ_PEER_ROOM_GAP)
-        return false;
+    if (read_peer_room_unanswered(a->view, host, name, SPAN_NONE, a->arena))
+        return true;
     const struct apply_room_row_list occupants = apply_room_row_occupants(a, name);
     for (size_t i = 0; i < occupants.count; i++)
         if (apply_room_compare_is_live(a, occupants.rows[i]))
@@ -118,12 +134,13 @@ bool apply_room_mirror_enter(struct apply *a, const Store__RoomEnter *c)
     }
     /* After a restore the host may count the mirror as open, and would not send the room. */
     if (is_entry && apply_room_compare_is_used(a, host) && apply_outbox_is_open(a, host) &&
-        !mirror_is_in_use(a, host, span_text(c->room)))
+        (mirror_has_gap(a, host, span_text(c->room)) ||
+         !mirror_is_in_use(a, host, span_text(c->room))))
         mirror_reset(a, host, span_text(c->room));
     if (!apply_outbox_add(a, host, &request))
         apply_refuse(a, "host-unreachable");
     else if (is_entry)
-        apply_room_entry_asked(a, host, &request);
+        apply_room_entry_asked(a, host, &request, apply_outbox_queue(a, host)->last);
     return true;
 }
 
@@ -169,10 +186,10 @@ void apply_room_mirror_entries(struct apply *a, uint64_t host, const Store__Peer
     if (!c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
     else if (c->room[0])
-        apply_room_entry_refused(a, host, span_text(c->room), c->session_id);
+        (void)apply_room_entry_answered(a, host, span_text(c->room), c->session_id, 0);
     else
-        apply_room_entry_expire(a, host, a->stamp_us - c->timeout_ms * UINT64_C(1000),
-                                mirror_withdraw);
+        apply_room_entry_fail(a, host, SPAN_NONE, a->stamp_us - c->timeout_ms * UINT64_C(1000),
+                              MIRROR_EXPIRY_STEP, mirror_withdraw);
 }
 
 bool apply_room_mirror_leave(struct apply *a, struct span room,
@@ -278,32 +295,44 @@ static bool mirror_checks_session(struct apply *a, struct span room,
     const struct span id = span_of(occupant->session_id.data, occupant->session_id.len);
     const struct span user = apply_bare(span_text(occupant->address));
     const Store__SessionRow *session = apply_session_find(a, id);
+    Store__SessionRow gone = STORE__SESSION_ROW__INIT;
 
     if (id.size != KEYSPACE_SESSION_SIZE || (session && !span_is(user, session->user)))
         return false;
     if (occupant->role == STORE__ROOM_ROLE__ROLE_NONE || (session && !session->ended_us) ||
         !apply_is_local(a, user))
         return true;
-    const Peering__RoomRequest request = mirror_leave_of(a, room, occupant);
+    /* A user of a cluster that is not our peer may be in our domain. */
+    if (!session && !apply_has_user(a, user) && apply_has_level(a, READ_PEER_ROOM_LEVEL))
+        return true;
+    gone.session_id = occupant->session_id;
+    gone.user = apply_text(a, user);
+    gone.resource = apply_text(a, span_from(span_text(occupant->address), user.size + 1));
+    const Peering__RoomRequest request =
+        mirror_request(a, PEERING__ROOM_REQUEST__KIND__LEAVE, room, &gone);
     (void)apply_outbox_add(a, a->peer, &request);
     return true;
 }
 
-/* Whether an update concerns a local session that is neither in the room nor waiting to enter.
- * Its entry has failed here, so the host is asked to remove it. */
-static bool mirror_is_unwanted(struct apply *a, struct span room, const Store__RoomEvent *event,
+/* Whether an update concerns a local session that is neither in the room nor waiting for this
+ * answer. Its entry has failed here, and the host is asked to remove it. */
+static bool mirror_is_unwanted(struct apply *a, const Peering__RoomUpdate *update,
                                bool is_occupant)
 {
-    const Store__RoomOccupantRow *occupant = event->occupant;
+    const struct span room = span_text(update->room);
+    const Store__RoomOccupantRow *occupant = update->event->occupant;
 
-    if (!apply_has_level(a, READ_PEER_ROOM_LEVEL) ||
-        !apply_is_local(a, span_text(occupant->address)))
+    if (!apply_has_level(a, READ_PEER_ROOM_LEVEL))
         return false;
-    const bool is_entry = event->cause == STORE__ROOM_EVENT__CAUSE__ENTERED;
-    if ((is_entry && apply_room_entry_admitted(a, room, occupant->session_id)) || is_occupant)
+    const bool is_live = apply_room_compare_is_live(a, occupant);
+    if (update->event->cause != STORE__ROOM_EVENT__CAUSE__ENTERED)
+        return is_live && !is_occupant;
+    const enum apply_room_entry_answer answer =
+        apply_room_entry_answered(a, a->peer, room, occupant->session_id, update->request);
+    if (answer == APPLY_ROOM_ENTRY_AWAITED || is_occupant || !is_live)
         return false;
     const Peering__RoomRequest request = mirror_leave_of(a, room, occupant);
-    if (is_entry)
+    if (answer == APPLY_ROOM_ENTRY_UNASKED)
         (void)apply_outbox_add(a, a->peer, &request);
     return true;
 }
@@ -319,8 +348,10 @@ static void mirror_occupant(struct apply *a, struct apply_room_row *room,
     Store__RoomOccupantRow *former = apply_room_row_occupant(a, room->name, row.session_id);
     const bool is_silent = update->kind == PEERING__ROOM_UPDATE__KIND__PRESENT;
     const bool is_out = !is_silent && event.cause >= STORE__ROOM_EVENT__CAUSE__LEFT;
-    if (!is_silent && mirror_is_unwanted(a, room->name, &event, former))
+    if (!is_silent && mirror_is_unwanted(a, update, former))
         return;
+    event.is_fault = event.cause == STORE__ROOM_EVENT__CAUSE__ENDED &&
+                     mirror_has_gap(a, a->peer, room->name);
     row.changed = a->index;
     row.entered =
         former && event.cause != STORE__ROOM_EVENT__CAUSE__ENTERED ? former->entered : a->index;
@@ -357,15 +388,17 @@ static void mirror_event(struct apply *a, struct apply_room_row *room,
 }
 
 /* After a gap, archived messages are left out. A client resumes its archive query after the
- * last one that it has, and so would never get those before it. */
+ * last one that it has, and so would never get those before it. The host's answer to the reset
+ * follows what it has queued, so an occupant who was banned meanwhile learns that. */
 static void mirror_change(struct apply *a, struct apply_room_row *room,
                           const Peering__RoomUpdate *update)
 {
-    const bool is_complete = apply_room_compare_count(a, room, update->sequence);
     const Store__RoomMessage *about = update->stanza ? update->stanza->occupant : NULL;
 
-    if (about && (is_complete || about->only_user[0] || !update->stanza->is_archived ||
-                  room->row->config->is_passing))
+    if (apply_room_compare_finds_gap(a, room, update->sequence))
+        mirror_ask_for_reset(a, a->peer, room->name);
+    if (about && (update->sequence == 0 || room->row->config->is_passing ||
+                  !mirror_has_gap(a, a->peer, room->name)))
         mirror_message(a, room, update);
     else if (!update->stanza && update->event)
         mirror_event(a, room, update);
@@ -407,7 +440,7 @@ void apply_room_mirror_update(struct apply *a, const Peering__RoomUpdate *update
 
 void apply_room_mirror_forget_peer(struct apply *a, uint64_t peer)
 {
-    apply_room_entry_expire(a, peer, UINT64_MAX, mirror_withdraw);
+    apply_room_entry_fail(a, peer, SPAN_NONE, UINT64_MAX, SIZE_MAX, mirror_withdraw);
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM, SPAN_NONE);
     const size_t offset = a->key.size;
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_ROOMS, SIZE_MAX);

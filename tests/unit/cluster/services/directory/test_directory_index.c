@@ -11,6 +11,7 @@ static struct store store;
 static struct directory_index *directory;
 static size_t read_count;
 static const char *carol_name = "";
+static bool is_remote; /* each user is at a peer of its own */
 
 /* Accounts from the store, with names and numbers from here. */
 static int source_read(const struct statedb_view *view, struct span address,
@@ -18,6 +19,7 @@ static int source_read(const struct statedb_view *view, struct span address,
 {
     *ret_user = (struct directory_index_user){0};
     read_count++;
+    ret_user->peer = is_remote ? (uint8_t)address.ptr[0] : 0;
     const int rc = directory_user_by_address(view, address, arena, &ret_user->entry);
     if (rc == 1 && span_is(address, STORE_ALICE)) {
         ret_user->entry->display_name = store_text(&store, "남궁민수");
@@ -160,6 +162,20 @@ static void pages_keep_the_order(void **state)
     assert_string_equal(page("al", DIRECTORY_INDEX_BY_CLAUSE, UINT64_MAX, 5), "2");
 }
 
+static void users_of_peers_are_sorted_by_term_too(void **state)
+{
+    (void)state;
+    assert_string_equal(found("al"), "2 alice bob");
+    is_remote = true;
+    directory_index_invalidate(directory);
+    assert_string_equal(page("al", DIRECTORY_INDEX_BY_TERM, 0, 5), "2 bob alice");
+    assert_string_equal(page("al", DIRECTORY_INDEX_BY_TERM, 0, 1), "2 bob");
+    assert_string_equal(page("al", DIRECTORY_INDEX_BY_CLAUSE, 1, 1), "2 bob");
+    (void)store_remove(&store, STORE_BOB);
+    assert_string_equal(page("al", DIRECTORY_INDEX_BY_TERM, 0, 5), "1 alice");
+    is_remote = false;
+}
+
 static void only_changed_users_are_read_again(void **state)
 {
     (void)state;
@@ -194,6 +210,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(names_are_found_however_they_are_typed, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(pages_keep_the_order, setup, teardown),
+        cmocka_unit_test_setup_teardown(users_of_peers_are_sorted_by_term_too, setup, teardown),
         cmocka_unit_test_setup_teardown(only_changed_users_are_read_again, setup, teardown),
         cmocka_unit_test_setup_teardown(a_snapshot_replaces_all_users, setup, teardown),
     };

@@ -223,6 +223,69 @@ static void an_entry_that_has_failed_is_not_shown_later(void **state)
     }
 }
 
+static void a_repeated_entry_gets_only_its_own_answer(void **state)
+{
+    (void)state;
+    open_stores(true);
+    enter('a');
+    expire_entries();
+    enter('a');
+    exchange_all();
+    assert_string_equal(events_of('a'), "UE");
+    assert_string_equal(inside(&host), "a=a:np");
+    close_stores();
+}
+
+static void an_entry_leaves_an_opening_mirror_alone(void **state)
+{
+    (void)state;
+    open_stores(true);
+    enter('a');
+    while (carry_one(&mirror, &host))
+        continue;
+    while (!roomcase_inside(&mirror))
+        assert_true(carry_one(&host, &mirror));
+    enter('b');
+    exchange_all();
+    assert_string_equal(events_of('a'), "E");
+    assert_string_equal(events_of('b'), "E");
+    close_stores();
+}
+
+static void an_occupant_of_an_unknown_cluster_is_mirrored(void **state)
+{
+    Peering__DirectoryEntry entry = PEERING__DIRECTORY_ENTRY__INIT, *entries[] = {&entry};
+    Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;
+    Peering__RoomRequest request = PEERING__ROOM_REQUEST__INIT;
+    Peering__Item item = PEERING__ITEM__INIT;
+    (void)state;
+
+    open_stores(true);
+    enter('a');
+    exchange_all();
+    (void)store_peer_add(&host, PEER + 1, "third");
+    entry.address = store_text(&host, "sam@demo.example");
+    page.entries = entries;
+    page.n_entries = 1;
+    item.body_case = PEERING__ITEM__BODY_DIRECTORY;
+    item.directory = &page;
+    item.position = 1;
+    (void)store_peer_receive(&host, PEER + 1, &item, 0);
+    request.room = store_text(&host, ROOMCASE_TEA);
+    request.from = store_text(&host, "sam@demo.example/desk");
+    request.session_id = store_bytes(store_id(&host, 's'));
+    request.nick = store_text(&host, "s");
+    item.body_case = PEERING__ITEM__BODY_ROOM_REQUEST;
+    item.room_request = &request;
+    item.position = 2;
+    (void)store_peer_receive(&host, PEER + 1, &item, 0);
+    (void)store_peer_apply(&host, STORE_PEER_STEP(SYNC, PEER));
+    exchange_all();
+    assert_string_equal(inside(&mirror), "a=a:np s=s:np");
+    assert_string_equal(events_of('a'), "E");
+    close_stores();
+}
+
 static void random_step(void)
 {
     const char session = "abcd"[draw(4)];
@@ -322,6 +385,9 @@ int main(void)
         cmocka_unit_test(no_message_follows_a_gap_and_the_occupant_is_notified),
         cmocka_unit_test(a_comparison_leaves_a_busy_room_alone),
         cmocka_unit_test(an_entry_that_has_failed_is_not_shown_later),
+        cmocka_unit_test(a_repeated_entry_gets_only_its_own_answer),
+        cmocka_unit_test(an_entry_leaves_an_opening_mirror_alone),
+        cmocka_unit_test(an_occupant_of_an_unknown_cluster_is_mirrored),
         cmocka_unit_test(both_sides_and_the_clients_agree_after_any_sequence),
         cmocka_unit_test(a_time_of_sending_is_taken_only_within_bounds),
     };
