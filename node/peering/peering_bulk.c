@@ -5,7 +5,7 @@
 #include "replication/read/read_move.h"
 #include "replication/read/read_peer.h"
 
-enum { BULK_REPEAT_MS = 10000 };
+enum { BULK_REPEAT_MS = 10000, BULK_IDLE_MS = 50 };
 
 struct bulk_choice {
     struct peering_bulk *bulk;
@@ -23,7 +23,7 @@ static bool bulk_next_scan(struct bulk_choice *c)
     return read_peer_can_scan(c->view, c->peer);
 }
 
-/* A restore of the peer may have lost a request that it had acknowledged. */
+/* A restore of the peer may have lost a part that it had acknowledged, or the whole move. */
 static bool bulk_consider_move(struct span user, const Store__PeerMoveRow *row, void *arg)
 {
     const struct bulk_choice *c = arg;
@@ -42,10 +42,13 @@ static bool bulk_next_move(struct bulk_choice *c)
 
     if (c->now_ms < b->moves_resume_ms)
         return false;
-    if (b->user.size > 0)
+    if (b->keeps_turn)
+        c->change->name = arena_text(c->arena, strbuf_span(&b->user));
+    else if (b->user.size > 0)
         read_move_pending(c->view, c->peer->id, strbuf_span(&b->user), bulk_consider_move, c);
+    b->keeps_turn = false;
     if (!c->change->name[0]) {
-        b->is_repeating = c->now_ms >= b->repeat_ms;
+        b->is_repeating = c->now_ms >= b->repeat_ms && !c->peer->silence;
         b->repeat_ms = b->is_repeating ? c->now_ms + BULK_REPEAT_MS : b->repeat_ms;
         read_move_pending(c->view, c->peer->id, SPAN(""), bulk_consider_move, c);
     }
@@ -53,6 +56,8 @@ static bool bulk_next_move(struct bulk_choice *c)
     strbuf_add_text(&b->user, c->change->name);
     c->change->step = STORE__PEER_CHANGE__STEP__MOVE;
     c->change->move_action = STORE__PEER_CHANGE__MOVE_ACTION__CONTINUE;
+    if (b->user.size == 0)
+        b->moves_resume_ms = c->now_ms + BULK_IDLE_MS;
     return b->user.size > 0;
 }
 
@@ -85,8 +90,10 @@ bool peering_bulk_next(struct peering_bulk *b, const struct peering_context *con
 
 void peering_bulk_stepped(struct peering_bulk *b, const Store__Result *result, uint64_t now_ms)
 {
-    if (b->is_move_step)
-        b->moves_resume_ms = now_ms + result->number;
+    if (!b->is_move_step || result->number == 0)
+        return;
+    b->moves_resume_ms = now_ms + result->number;
+    b->keeps_turn = true;
 }
 
 void peering_bulk_done(struct peering_bulk *b)

@@ -14,6 +14,7 @@ struct peering_bulk {
     struct strbuf user; /* whose move had the last step */
     uint64_t moves_resume_ms, repeat_ms;
     bool is_move_step; /* the last step was one of a move */
+    bool keeps_turn;   /* that move goes on after a pause, before its user reconnects */
     bool is_repeating; /* this pass over the moves repeats unanswered requests */
 };
 

@@ -49,6 +49,7 @@ struct peering_link {
     uint64_t authority;      /* read_peer_digest() of the peer's CA when the connection began */
     struct peering_pace pace;
     struct peering_bulk bulk;
+    uint64_t step_us; /* when the last step was proposed */
     struct peer_report_seen report;
     uint64_t bulk_until_ms; /* later on, only a tick looks for bulk data */
     uint64_t acked;         /* last acknowledged position */
@@ -93,16 +94,17 @@ static void peering_link_fail(struct peering_link *l, struct span why)
 
 /* ---- Sending ---------------------------------------------------------------------------- */
 
-static void peering_link_send(struct peering_link *l, Peering__Frame *frame, size_t bulk_size)
+static void peering_link_send(struct peering_link *l, Peering__Frame *frame)
 {
     if (l->pace.sent == l->pace.acked)
         l->progress_ms = peering_link_now(l);
     frame->snapshot = l->snapshot;
-    peering_pace_sent(
-        &l->pace, (struct peering_pace_frame){.items = frame->n_items,
-                                              .size = peering__frame__get_packed_size(frame),
-                                              .bulk_size = bulk_size,
-                                              .sent_us = monoclock_us()});
+    peering_pace_sent(&l->pace, (struct peering_pace_frame){
+                                    .items = frame->n_items,
+                                    .size = peering__frame__get_packed_size(frame),
+                                    .bulk_size = frame->n_items ? l->outbound.bulk_size : 0,
+                                    .has_chat = frame->n_items > l->outbound.bulk_count,
+                                    .sent_us = monoclock_us()});
     metric_add(l->context->sent, (int64_t)frame->n_items);
     rpc_client_send(l->stream, &frame->base);
 }
@@ -123,7 +125,7 @@ static void peering_link_flushed(struct message *m, void *owner)
             peering_link_step(l);
             break;
         }
-        peering_link_send(l, &frame, l->outbound.bulk_size);
+        peering_link_send(l, &frame);
     }
     peering_link_release(l);
 }
@@ -170,7 +172,7 @@ static void peering_link_beat(struct peering_link *l)
         remote_peer_snapshot(l->context->worker, l->outbound.peer) == l->snapshot;
     l->wants_snapshot &= !frame.wants_snapshot;
     l->beat_ms = peering_link_now(l);
-    peering_link_send(l, &frame, 0);
+    peering_link_send(l, &frame);
 }
 
 static void peering_link_begin_snapshot(struct peering_link *l)
@@ -396,6 +398,7 @@ static void peering_link_stepped(int rc, const Store__Result *result, void *arg)
     const bool is_done = rc == 0 && result->outcome == STORE__RESULT__OUTCOME__DONE;
 
     l->is_stepping = false;
+    l->pace.commit_us = monoclock_us() - l->step_us;
     l->bulk_until_ms = is_done ? now_ms + LINK_BULK_WATCH_MS : 0;
     if (is_done)
         peering_bulk_stepped(&l->bulk, result, now_ms);
@@ -418,6 +421,7 @@ static void peering_link_step(struct peering_link *l)
     if (read_node_has_level(l->context->view, LINK_BULK_LEVEL))
         change.bulk_size = budget;
     l->is_stepping = true;
+    l->step_us = monoclock_us();
     peering_link_propose(l, &change, change.step, peering_link_stepped);
 }
 

@@ -297,8 +297,10 @@ static bool outbound_take_durable(const Store__PeerOutboxRow *row, size_t size, 
     if (!f->is_current && !peering_item_downgrade(item))
         item->body_case = PEERING__ITEM__BODY__NOT_SET; /* the peer skips its position */
     if (row->is_bulk ||
-        (item->body_case == PEERING__ITEM__BODY_DIRECTORY && item->directory->is_range))
+        (item->body_case == PEERING__ITEM__BODY_DIRECTORY && item->directory->is_range)) {
         f->outbound->bulk_size += peering__item__get_packed_size(item);
+        f->outbound->bulk_count++;
+    }
     f->frame->items[f->frame->n_items++] = item;
     if (row->to_account[0])
         outbound_add_addressee(f, row);
@@ -313,7 +315,7 @@ void peering_outbound_fill(struct peering_outbound *o, Peering__Frame *frame,
     struct outbound_filling f = {.outbound = o, .frame = frame, .arena = arena};
     const bool has_durable = outbound_queued(o) > o->sent;
 
-    o->bulk_size = 0;
+    o->bulk_size = o->bulk_count = 0;
     if (!has_durable && !o->first)
         return;
     frame->items = arena_zeroed(arena, OUTBOUND_FRAME_ITEMS * sizeof(void *));

@@ -23,7 +23,7 @@ struct peering_outbound {
     uint64_t queued, read_at;
     struct outbound_transient *first, *last;
     size_t size;
-    size_t bulk_size; /* bytes of bulk data in the last frame */
+    size_t bulk_size, bulk_count; /* bytes and items of bulk data in the last frame */
 };
 
 /* Return false if the queue is over its limit. reason: NULL, or why the packet bounces. */

@@ -3,9 +3,10 @@
  * be bulk data, such as directory pages, comparisons and moves.
  *
  * Chat follows the bulk data that was queued before it, so bulk data is queued only as fast as
- * the link carries it. As in LEDBAT (RFC 6817), the bulk window grows while acknowledgements
- * take little longer than on the idle link, and shrinks when they take longer. The idle delay
- * is measured with one small step, when a transfer begins and then every ten seconds.
+ * the link carries it. As in BBR, the link's rate is the highest that recent acknowledgements
+ * have shown, and the bulk window is what it carries in its idle delay and a few milliseconds
+ * more. The idle delay is measured with one small step, when a transfer begins and then every
+ * ten seconds.
  *
  * Pure. Times are monotonic microseconds. A zeroed struct is a new stream. */
 #pragma once
@@ -23,19 +24,20 @@ enum {
 struct peering_pace_frame {
     uint64_t items, size, bulk_size;
     uint64_t sent_us;
+    bool has_chat;         /* any item that is not bulk data */
+    uint64_t unacked_bulk; /* bytes, once it was sent; filled in here */
 };
 
 struct peering_pace {
     uint64_t sent, acked; /* frames */
     /* By frame number. Items and sizes are totals of the stream. */
     struct peering_pace_frame frames[PEERING_PACE_FRAMES_MAX];
-    uint64_t window;          /* bytes of bulk data */
-    uint64_t idle_delay_us;   /* 0: it is being measured */
-    uint64_t measured_us;     /* when it was */
-    uint64_t bulk_acked_us;   /* when bulk data was last acknowledged */
-    uint64_t round_end;       /* the window changes when a later frame is acknowledged */
-    uint64_t round_delay_us;  /* the lowest in this round; 0: none yet */
-    uint64_t round_bulk_size; /* the most that was unacknowledged in this round */
+    uint64_t rates[2], rates_us; /* bytes per second in two periods; when the newer began */
+    uint64_t first_window;       /* bytes; doubles until a queue forms, and is then 0 */
+    uint64_t idle_delay_us;      /* 0: it is being measured */
+    uint64_t measured_us;        /* when it was */
+    uint64_t bulk_acked_us, chat_us;
+    uint64_t commit_us; /* how long the last step took to be queued; set by the caller */
 };
 
 /* frame: its own items and sizes. */

@@ -46,6 +46,7 @@ struct apply_rehomed {
 struct apply_withdrawn {
     struct apply_withdrawn *next;
     uint64_t peer;
+    const char *account;              /* its ID; "": unknown */
     const char *address, *renamed_to; /* renamed_to may be NULL */
     bool is_deleted;
 };

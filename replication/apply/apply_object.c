@@ -5,12 +5,14 @@
 #include "base/util/cursor.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_time.h"
+#include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_rename.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
 #include "replication/read/read_identity.h"
+#include "replication/read/read_move.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_object.h"
 
@@ -205,6 +207,8 @@ static bool object_fits(struct apply *a, const Store__ObjectOp *op, struct span 
         refusal->key = row->references[i]->key;
         return false;
     }
+    const uint64_t moving_to =
+        op->account && read_move_is_sent(a->view, key) ? apply_peer_of(a, key) : 0;
     key = span_text(op->key);
     if (op->account && !apply_serves(a, key)) {
         refusal->reason = STORE__OBJECT_REFUSAL__REASON__WRONG_DOMAIN;
@@ -213,8 +217,8 @@ static bool object_fits(struct apply *a, const Store__ObjectOp *op, struct span 
     }
     const uint64_t home =
         op->account && !op->account->is_im_disabled ? apply_peer_of(a, key) : 0;
-    if (home) {
-        const Store__PeerRow *peer = apply_outbox_peer(a, home);
+    if (home || moving_to) {
+        const Store__PeerRow *peer = apply_outbox_peer(a, home ? home : moving_to);
         refusal->reason = STORE__OBJECT_REFUSAL__REASON__HOMED_AT_PEER;
         refusal->key = peer ? peer->name : refusal->key;
         return false;
@@ -255,6 +259,7 @@ static void object_rename_account(struct apply *a, const Store__ObjectOp *op)
     apply_object_user_removed(a, from);
     apply_users_take_address(a, to);
     apply_rename_account(a, from, to, op->rename->forward_s);
+    apply_move_row_renamed(a, from, to);
     apply_object_user_created(a, to);
     apply_roster_user_created(a, to);
 }

@@ -3,7 +3,9 @@
 
 #include "base/util/cleanup.h"
 #include "replication/read/read.h"
+#include "replication/read/read_identity.h"
 #include "replication/state/keyspace.h"
+#include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
 static void moves_scan(const struct statedb_view *view, enum read_peer_tag tag, uint64_t peer,
@@ -64,23 +66,68 @@ bool read_move_is_pending(const Store__PeerMoveRow *row)
     return moves_awaited(row) != NULL;
 }
 
+char *read_move_find_account(const struct statedb_view *view, uint64_t peer, const char *id,
+                             struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+
+    read_peer_key(&key, READ_PEER_ACCOUNT, peer, span_text(id));
+    return statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value) == 1
+               ? arena_text(arena, strbuf_span(&value))
+               : NULL;
+}
+
+/* With a peer of an earlier release, the address must do in place of the ID. */
+static bool moves_has_home(const struct statedb_view *view, struct span user, const char *id,
+                           struct arena *arena)
+{
+    const struct read_peer_list peers = read_peer_all(view, arena);
+    const uint64_t home = read_peer_home(view, user);
+    char *address = arena_text(arena, user);
+    Store__UserRow *account = NULL;
+
+    for (size_t i = 0; i < peers.count; i++)
+        if (read_move_find_account(view, peers.rows[i]->id, id, arena) ||
+            (peers.rows[i]->id == home && !read_peer_is_current(peers.rows[i])))
+            return true;
+    const bool is_here = read_identity_follow(view, id, arena, &address) == 1 &&
+                         read_user(view, span_text(address), &account) == 1 &&
+                         !account->is_im_disabled;
+    store__user_row__free_unpacked(account, NULL);
+    return is_here;
+}
+
 bool read_move_is_lost(const struct statedb_view *view, struct span user,
                        const Store__PeerMoveRow *row)
 {
-    Store__UserRow *account = NULL;
+    CLEANUP(arena_done) struct arena arena = {0};
 
-    if (row->state != STORE__PEER_MOVE_ROW__STATE__LOST || read_peer_home(view, user))
+    if (!row->account || read_move_is_pending(row) ||
+        read_move_find_account(view, row->peer_id, row->account_id, &arena))
         return false;
-    const bool is_here = read_user(view, user, &account) == 1 && !account->is_im_disabled;
-    store__user_row__free_unpacked(account, NULL);
-    return !is_here;
+    const Store__PeerRow *peer = read_peer(view, row->peer_id, &arena);
+    return peer && !peer->is_removing &&
+           (row->state == STORE__PEER_MOVE_ROW__STATE__LOST ||
+            !read_peer_is_syncing(view, peer)) &&
+           !moves_has_home(view, user, row->account_id, &arena);
+}
+
+bool read_move_is_sent(const struct statedb_view *view, struct span user)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const Store__PeerMoveRow *row = read_peer_move(view, user, &arena);
+
+    return row && row->account && row->state == STORE__PEER_MOVE_ROW__STATE__SENT;
 }
 
 uint64_t read_move_destination(const struct statedb_view *view, struct span user,
                                struct arena *arena)
 {
     const Store__PeerMoveRow *row = read_peer_move(view, user, arena);
-    return row && row->account && read_peer_home(view, user) == row->peer_id ? row->peer_id : 0;
+    return row && row->account && row->state != STORE__PEER_MOVE_ROW__STATE__LOST &&
+                   read_peer_home(view, user) == row->peer_id
+               ? row->peer_id
+               : 0;
 }
 
 char *read_move_waits_for(const struct statedb_view *view, const Store__PeerMoveRow *row,

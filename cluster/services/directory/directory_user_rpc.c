@@ -225,7 +225,11 @@ static bool user_fail_if_remote(struct rpc_call *call, const char *user)
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     const Store__PeerRow *peer =
         read_peer(view, read_peer_home(view, span_text(user)), &call->arena);
-    if (peer)
+    if (peer && read_move_is_sent(view, span_text(user)))
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "run the command there when the move is done",
+                      "%s is on the way to peer cluster %s", user, peer->name);
+    else if (peer)
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "run presencectl user move there",
                       "peer cluster %s is already home to %s", peer->name, user);
     return peer != NULL;
@@ -487,6 +491,9 @@ static void user_removal_finish(struct rpc_call *call, const Store__Result *resu
 static void user_removed(struct rpc_call *call, const Store__Result *result)
 {
     const struct user_removal *removal = call->user;
+    if (strcmp(result->reason, "homed-at-peer") == 0 &&
+        user_fail_if_remote(call, removal->name))
+        return;
     if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
         rpc_call_fail(
             call, RPC_STATUS_FAILED_PRECONDITION,

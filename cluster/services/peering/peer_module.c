@@ -141,6 +141,10 @@ static void peer_answer_move(struct rpc_call *call, const char *user)
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "%s is not being moved", user);
         return;
     }
+    if (answer->notice[0]) {
+        rpc_call_finish(call, &answer->base);
+        return;
+    }
     if (read_move_is_pending(row) && row->state != STORE__PEER_MOVE_ROW__STATE__INCOMING) {
         strbuf_add_text(&notice, peer_mesh_move_warning(view, peer, &call->arena));
         if (directory_user_by_address(view, span_text(user), &call->arena, &entry) == 1 &&
@@ -191,9 +195,16 @@ static void peer_handle_list_moves(struct rpc_call *call, const ProtobufCMessage
 
 static void peer_move_cancelled(struct rpc_call *call, const Store__Result *result)
 {
+    const Admin__CancelMoveRequest *ask = (const void *)call->request;
     const bool is_too_late = strcmp(result->reason, "handed-over") == 0;
+    Admin__UserMove forgotten = ADMIN__USER_MOVE__INIT;
 
-    if (result->outcome == STORE__RESULT__OUTCOME__DONE)
+    forgotten.user = call->user;
+    forgotten.state = UNCONST("done");
+    forgotten.reason = UNCONST("the record of the move is deleted");
+    if (result->outcome == STORE__RESULT__OUTCOME__DONE && ask->forget)
+        rpc_call_finish(call, &forgotten.base);
+    else if (result->outcome == STORE__RESULT__OUTCOME__DONE)
         peer_answer_move(call, call->user);
     else
         rpc_call_fail(
@@ -226,6 +237,8 @@ static void peer_handle_cancel_move(struct rpc_call *call, const ProtobufCMessag
     call->user = change.name = UNCONST(user);
     change.move_action = ask->force ? STORE__PEER_CHANGE__MOVE_ACTION__FORCE_CANCEL
                                     : STORE__PEER_CHANGE__MOVE_ACTION__CANCEL;
+    if (ask->forget)
+        change.move_action = STORE__PEER_CHANGE__MOVE_ACTION__FORGET;
     services_propose(call, &command, peer_move_cancelled);
 }
 
@@ -293,9 +306,11 @@ static const struct rpc_method peer_methods[] = {
                     peer_handle_cancel_move),
 };
 
-static const struct check_report_family peer_checks[] = {{"peers", peer_status_check, true},
-                                                         {"peers", peer_move_check, false},
-                                                         {"users", peer_names_check, false}};
+static const struct check_report_family peer_checks[] = {
+    {"peers", peer_status_check, true},
+    {"peers", peer_move_check, false},
+    {"peers", peer_names_check_accounts, false},
+    {"users", peer_names_check, false}};
 
 const struct services_module peer_module = {SERVICES_METHODS(peer_methods),
                                             SERVICES_CHECKS(peer_checks)};

@@ -24,11 +24,14 @@ const char *peer_move_refusal(const char *reason)
         {"name-taken", "another user of the peer has one of the user's names"},
         {"wrong-domain", "the peer does not serve the user's domain"},
         {"cancelled", "an administrator cancelled the move"},
-        {"recovered", "the peer had lost the user, whose account was created here again"},
-        {"interrupted", "the peer did not get all data, as after a restore of either cluster"},
+        {"recovered", "the peer had lost the user, whose account is here again, without "
+                      "password, archive and PEP items"},
+        {"interrupted", "the peer's copy is not complete or not current, as after a restore or "
+                        "an erasure; move the user again"},
         {"not-moving", "no move is pending, and the user is not lost"},
         {"handed-over", "the account is already on its way"},
-        {"not-recoverable", "another user has one of the names, or the domain is gone"},
+        {"not-recoverable",
+         "another user has the address or one of the names, or the domain is gone"},
     };
     for (size_t i = 0; i < COUNT_OF(texts); i++)
         if (strcmp(reason, texts[i][0]) == 0)
@@ -39,6 +42,7 @@ const char *peer_move_refusal(const char *reason)
 static Admin__UserMove *moves_describe(const struct statedb_view *view, struct span user,
                                        const Store__PeerMoveRow *row, struct arena *arena)
 {
+    CLEANUP(strbuf_done) struct strbuf notice = {0};
     static const char *const states[] = {"offered",  "sent",    "done", "declined",
                                          "incoming", "copying", "done"};
     const Store__PeerRow *peer = read_peer(view, row->peer_id, arena);
@@ -55,7 +59,12 @@ static Admin__UserMove *moves_describe(const struct statedb_view *view, struct s
         move->reason = UNCONST(peer_move_refusal(row->reason));
     else if (is_lost)
         move->reason = UNCONST("the peer no longer has the user, as after a restore");
+    if (row->oversized && row->state != STORE__PEER_MOVE_ROW__STATE__DECLINED)
+        strbuf_printf(&notice,
+                      "%u messages or items are too large for the link, and are left out",
+                      (unsigned)row->oversized);
     move->waits_for = read_move_waits_for(view, row, arena);
+    move->notice = arena_text(arena, strbuf_span(&notice));
     move->started_us = row->started_us;
     move->item_count = row->number;
     return move;
@@ -111,7 +120,7 @@ struct moves_names {
 
 struct moves_check {
     const struct statedb_view *view;
-    struct moves_names lost, stuck, running;
+    struct moves_names lost, unlisted, stuck, running;
 };
 
 static bool moves_note(struct span user, const Store__PeerMoveRow *row, void *arg)
@@ -127,9 +136,9 @@ static bool moves_note(struct span user, const Store__PeerMoveRow *row, void *ar
         return true;
     const bool is_stuck = !peer_mesh_is_up(peer) ||
                           row->started_us + MOVES_SLOW_S * 1000000ULL < monoclock_wall_us();
-    struct moves_names *names = is_lost    ? &check->lost
-                                : is_stuck ? &check->stuck
-                                           : &check->running;
+    struct moves_names *names = is_stuck ? &check->stuck : &check->running;
+    if (is_lost)
+        names = row->move_id ? &check->lost : &check->unlisted;
     if (names->count < MOVES_NAMED)
         strbuf_printf(&names->text, "%s%.*s (%s %s)", names->count ? ", " : "", SPAN_ARG(user),
                       row->state == STORE__PEER_MOVE_ROW__STATE__INCOMING ? "from" : "to",
@@ -142,15 +151,20 @@ static bool moves_note(struct span user, const Store__PeerMoveRow *row, void *ar
 
 void peer_move_check(struct check_report *c)
 {
+    static const char remedy[] =
+        "presencectl peer moves lists all; user cancel-move creates the account here again, "
+        "once no other user has its address; with --forget it drops the record";
     struct moves_check check = {.view = replica_view(c->services->replica)};
 
     read_move_all(check.view, SPAN(""), moves_note, &check);
     if (check.lost.count > 0)
-        check_report_add(
-            c, "peers.lost", CHECK_REPORT_FAIL,
-            "presencectl peer moves lists all; user cancel-move creates an account "
-            "here again",
-            "no cluster has these moved users any more: %s", check.lost.text.data);
+        check_report_add(c, "peers.lost", CHECK_REPORT_FAIL, remedy,
+                         "no cluster has these moved users any more: %s", check.lost.text.data);
+    if (check.unlisted.count > 0)
+        check_report_add(c, "peers.lost", CHECK_REPORT_WARN, remedy,
+                         "a peer of an earlier release has lost these moved users, or has "
+                         "disabled their IM: %s",
+                         check.unlisted.text.data);
     if (check.stuck.count > 0)
         check_report_add(c, "peers.moves", CHECK_REPORT_WARN,
                          "presencectl peer moves says what they wait for; repair the link, or "
@@ -160,6 +174,7 @@ void peer_move_check(struct check_report *c)
         check_report_add(c, "peers.moves", CHECK_REPORT_PASS, NULL, "moves are under way: %s",
                          check.running.text.data);
     strbuf_done(&check.lost.text);
+    strbuf_done(&check.unlisted.text);
     strbuf_done(&check.stuck.text);
     strbuf_done(&check.running.text);
 }

@@ -6,7 +6,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/peering/peer_user.h"
-#include "replication/read/read_peer.h"
+#include "replication/read/read_move.h"
 #include "replication/replica.h"
 
 enum { PEER_NAMES_LISTED = 10 };
@@ -36,6 +36,39 @@ static bool peer_names_visit(const void *object, void *arg)
                              user->directory_uri, user->address, other->address,
                              walk->peers.rows[i]->name);
     return !atomic_cell_get(&walk->report->services->check_cancel);
+}
+
+/* The same address in both is among the duplicates. */
+static bool peer_names_visit_account(const void *object, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct peer_names *walk = arg;
+    const Admin__EndUser *user = object;
+
+    for (size_t i = 0; user->im_enabled && user->home_cluster && i < walk->peers.count; i++) {
+        const Store__PeerRow *peer = walk->peers.rows[i];
+        const char *other = read_move_find_account(walk->view, peer->id, user->uuid, &arena);
+        if (other && strcmp(other, user->address) != 0 && walk->count++ < PEER_NAMES_LISTED)
+            check_report_add(walk->report, "peers.duplicates", CHECK_REPORT_WARN,
+                             "keep one, and remove the other with presencectl user remove",
+                             "one account is %s here, and %s at peer %s", user->address, other,
+                             peer->name);
+    }
+    return !atomic_cell_get(&walk->report->services->check_cancel);
+}
+
+void peer_names_check_accounts(struct check_report *c)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct statedb_view *view = replica_view(c->services->replica);
+    struct peer_names walk = {c, view, read_peer_all(view, &arena), 0};
+
+    if (walk.peers.count > 0)
+        (void)directory_user_list(view, SPAN(""), peer_names_visit_account, &walk);
+    if (walk.count > PEER_NAMES_LISTED)
+        check_report_add(
+            c, "peers.duplicates", CHECK_REPORT_WARN, "correct those above, and check again",
+            "%zu more accounts are in two clusters, ...", walk.count - PEER_NAMES_LISTED);
 }
 
 void peer_names_check(struct check_report *c)

@@ -8,3 +8,6 @@
 struct check_report;
 
 void peer_names_check(struct check_report *c);
+
+/* The accounts that a peer has too, under another address. */
+void peer_names_check_accounts(struct check_report *c);

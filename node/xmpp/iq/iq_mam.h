@@ -2,7 +2,7 @@
 /* Message Archive Management (XEP-0313, urn:xmpp:mam:2 with #extended; XEP-0059) for the user's
  * own archive and for room archives that the user may read (muc_iq.h).
  *
- * A message id is the decimal log index of its commit, the same stanza-id as everywhere else. A
+ * A message id has the log index of its commit (read_archive_id.h), and is its stanza-id too. A
  * client coming from another node may send an id that this node has not applied yet; the page
  * would have a gap, so the request fails with a `wait` error. An id that is not in this archive
  * gives item-not-found.

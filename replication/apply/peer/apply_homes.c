@@ -286,21 +286,28 @@ static void homes_index(struct apply *a, uint64_t peer, const Peering__Directory
                           strbuf_span(&tail), is_added);
 }
 
-/* The entry of a user whose account is on its way to the peer stays. */
+/* Notes that the peer's account at an address ends. Returns false if the entry must stay,
+ * because the account is still on its way there. */
 static bool homes_may_withdraw(struct apply *a, uint64_t peer,
+                               const Peering__DirectoryEntry *former,
                                const Peering__DirectoryEntry *entry)
 {
+    const char *id = apply_homes_account(former);
+
+    if (!entry->is_removed && (!id[0] || strcmp(id, apply_homes_account(entry)) == 0))
+        return true;
     const Store__PeerMoveRow *move =
         read_peer_move(a->view, span_text(entry->address), a->arena);
 
     if (!move || move->peer_id != peer || !move->started_us)
         return true;
     if (move->state == STORE__PEER_MOVE_ROW__STATE__SENT)
-        return false;
+        return !entry->is_removed;
     struct apply_withdrawn *user = arena_zeroed(a->arena, sizeof(*user));
     *user = (struct apply_withdrawn){
         .next = a->withdrawn,
         .peer = peer,
+        .account = id,
         .address = apply_text(a, span_text(entry->address)),
         .renamed_to = read_peer_attribute(entry, APPLY_OWN_ENTRY_RENAMED_TO),
         .is_deleted = read_peer_attribute(entry, APPLY_OWN_ENTRY_DELETED) != NULL};
@@ -319,8 +326,7 @@ void apply_homes_claim(struct apply *a, Store__PeerRow *peer,
         apply_get(a, KEYSPACE_MENTIONS, &peering__directory_entry__descriptor);
     if (!former && (entry->is_removed || *count >= HOMES_ENTRIES_MAX))
         return;
-    if (entry->is_removed && entry->kind == HOMES_USER &&
-        !homes_may_withdraw(a, peer->id, entry))
+    if (former && entry->kind == HOMES_USER && !homes_may_withdraw(a, peer->id, former, entry))
         return;
     read_peer_entry_key(&a->key, peer->id, entry->kind, address);
     if (entry->is_removed)

@@ -4,12 +4,14 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/apply_object.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_move_in.h"
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_move_send.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
@@ -73,6 +75,15 @@ static Store__UserRow *move_kept_account(struct apply *a, const char *user,
                : NULL;
 }
 
+/* The peers' users may have changed subscriptions while the user was not at home here. */
+static void move_compare_all(struct apply *a)
+{
+    const Store__PeerListRow *peers = apply_peers(a);
+
+    for (size_t i = 0; i < peers->n_ids; i++)
+        apply_compare_state_due_after_users(a, peers->ids[i]);
+}
+
 /* Ends an outgoing move, after which the user is at home here. */
 static void move_take_back(struct apply *a, const char *user, Store__PeerMoveRow *row,
                            const char *reason)
@@ -80,6 +91,7 @@ static void move_take_back(struct apply *a, const char *user, Store__PeerMoveRow
     Store__UserRow *account = move_kept_account(a, user, row);
 
     row->account = NULL;
+    row->n_blocked = 0;
     apply_move_row_set(a, user, row, MOVE_STATE(DECLINED), reason);
     if (!account)
         return;
@@ -87,6 +99,7 @@ static void move_take_back(struct apply *a, const char *user, Store__PeerMoveRow
     apply_user_put(a, span_text(user), account);
     move_claim(a, user, row, NULL);
     apply_homes_user_changed(a, span_text(user));
+    move_compare_all(a);
 }
 
 /* The same, and tells the peer. One of an earlier release ends the move only at END. */
@@ -184,10 +197,13 @@ static void move_continue(struct apply_move_send *m, const Store__PeerRow *peer)
 {
     Store__PeerMoveRow *row = m->row;
 
-    if (!row || row->peer_id != peer->id || row->is_incoming || !row->started_us ||
-        !read_move_is_pending(row)) {
+    if (!row || row->peer_id != peer->id || !row->started_us || !read_move_is_pending(row)) {
         read_peer_key(&m->apply->key, READ_PEER_PENDING_MOVE, peer->id, span_text(m->user));
         apply_delete(m->apply, KEYSPACE_MENTIONS);
+    } else if (row->is_incoming && row->move_id && !read_peer_is_current(peer)) {
+        apply_move_in_abandon(m->apply, m->user, row, "interrupted");
+    } else if (row->is_incoming) {
+        apply_move_in_accept(m->apply, m->user, row);
     } else if (row->move_id && !read_peer_is_current(peer)) {
         move_take_back(m->apply, m->user, row, "interrupted");
     } else if (row->state == MOVE_STATE(COPYING)) {
@@ -236,8 +252,11 @@ static void move_mirror_roster(struct apply *a, char *user)
 static void move_recover(struct apply *a, char *user, Store__PeerMoveRow *row)
 {
     Peering__MovePart *part = row->account;
+    Store__BlockSet block = STORE__BLOCK_SET__INIT;
+    const Store__UserRow *other = apply_user(a, span_text(user));
 
-    if (!apply_serves(a, span_text(user)) ||
+    if (!apply_serves(a, span_text(user)) || apply_peer_of(a, span_text(user)) ||
+        (other && !other->is_im_disabled) ||
         apply_object_user_clashes(a, user, part->directory_entry)) {
         apply_refuse(a, "not-recoverable");
         return;
@@ -246,7 +265,13 @@ static void move_recover(struct apply *a, char *user, Store__PeerMoveRow *row)
     a->peer = row->peer_id;
     apply_move_in_account(a, part);
     a->peer = 0;
+    block.user = user;
+    block.add = row->blocked;
+    block.n_add = row->n_blocked;
+    if (block.n_add > 0)
+        apply_block_set(a, &block);
     move_mirror_roster(a, user);
+    move_compare_all(a);
     move_take_back(a, user, row, "recovered");
     apply_outcome(a, STORE__RESULT__OUTCOME__DONE);
 }
@@ -281,6 +306,11 @@ void apply_move_change(struct apply *a, const Store__PeerRow *peer, const Store_
         move_offer(a, peer, c->name);
     else if (c->move_action == STORE__PEER_CHANGE__MOVE_ACTION__CONTINUE)
         move_continue(&m, peer);
+    else if (c->move_action == STORE__PEER_CHANGE__MOVE_ACTION__FORGET && m.row &&
+             read_move_is_pending(m.row))
+        apply_refuse(a, "moving");
+    else if (c->move_action == STORE__PEER_CHANGE__MOVE_ACTION__FORGET)
+        apply_move_row_delete(a, span_text(c->name));
     else
         move_cancel(a, c->name, m.row,
                     c->move_action == STORE__PEER_CHANGE__MOVE_ACTION__FORCE_CANCEL);
@@ -300,7 +330,7 @@ static void move_accepted(struct apply *a, char *user, Store__PeerMoveRow *row)
     apply_move_row_set(a, user, row, MOVE_STATE(COPYING), "");
 }
 
-/* A hold that came after the hand-over keeps the account, without IM. */
+/* A team's hold that came after the hand-over keeps the account, without IM. */
 static void move_confirmed(struct apply *a, char *user, Store__PeerMoveRow *row)
 {
     if (move_kept_account(a, user, row) && !apply_policy_holds(a, span_text(user)))
@@ -323,6 +353,9 @@ static void move_answered(struct apply *a, Store__PeerMoveRow *row,
         move_confirmed(a, part->user, row);
     else if (part->kind == MOVE_PART(DONE) && row->state == MOVE_STATE(LOST))
         apply_move_row_delete(a, span_text(part->user)); /* the user left there on purpose */
+    else if (part->kind == MOVE_PART(ACCEPT) && row->move_id && !is_pending)
+        apply_move_row_signal(a, a->peer, part->user, row->move_id, MOVE_PART(DECLINE),
+                              "interrupted");
 }
 
 void apply_move_receive(struct apply *a, const Peering__MovePart *part)
@@ -374,7 +407,6 @@ static void move_follow_departure(struct apply *a, Store__PeerMoveRow *row,
     const struct span to = span_text(user->renamed_to ? user->renamed_to : "");
     if (read_peer_home(a->view, to) != row->peer_id || apply_move_row_get(a, to))
         return;
-    row->move_id = 0; /* the peer has its row under the former address */
     row->account->directory_entry = NULL;
     row->account->reason = row->account_id;
     apply_move_row_put(a, to, row);
@@ -384,11 +416,12 @@ void apply_move_follow_withdrawn(struct apply *a)
 {
     for (const struct apply_withdrawn *user = STEAL(a->withdrawn); user; user = user->next) {
         Store__PeerMoveRow *row = apply_move_row_get(a, span_text(user->address));
-        if (!row || row->peer_id != user->peer)
+        if (!row || row->peer_id != user->peer || !apply_outbox_peer(a, user->peer))
             continue;
         if (row->state == MOVE_STATE(INCOMING) && row->move_id && !row->has_account)
             apply_move_in_abandon(a, user->address, row, "interrupted");
-        else if (row->account)
+        else if (row->account &&
+                 (!user->account[0] || strcmp(user->account, row->account_id) == 0))
             move_follow_departure(a, row, user);
     }
 }
@@ -403,7 +436,7 @@ void apply_move_forget_peer(struct apply *a, uint64_t peer)
         const char *user = rows.rows[i].key.ptr + offset;
         Store__PeerMoveRow *row =
             apply_unpack(a, &store__peer_move_row__descriptor, rows.rows[i].value);
-        if (!row || row->peer_id != peer)
+        if (!row || row->peer_id != peer || (row->account && !read_move_is_pending(row)))
             continue;
         if (row->is_incoming && read_move_is_pending(row))
             apply_move_in_abandon(a, user, row, "cancelled");

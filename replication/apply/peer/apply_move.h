@@ -32,5 +32,6 @@ bool apply_move_is_under_way(struct apply *a, struct span user);
 /* Acts on the users in a->withdrawn, and empties the list. */
 void apply_move_follow_withdrawn(struct apply *a);
 
-/* Ends and forgets the moves to and from a peer that is removed. */
+/* Ends and forgets the moves to and from a peer that is removed. The records of the users who
+ * have moved there stay, because the peer may be added again without them. */
 void apply_move_forget_peer(struct apply *a, uint64_t peer);

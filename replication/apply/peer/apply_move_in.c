@@ -309,6 +309,9 @@ static void arrival_part(struct apply *a, Store__PeerMoveRow *row,
 static const char *arrival_refusal(struct apply *a, const Store__PeerMoveRow *former,
                                    const Peering__MovePart *offer)
 {
+    if (former && offer->move_id && former->move_id == offer->move_id &&
+        former->state == APPLY_MOVE_ROW_STATE(DECLINED))
+        return former->reason;
     if (!apply_serves(a, span_text(offer->user)))
         return "wrong-domain";
     if (apply_peer_of(a, span_text(offer->user)) != a->peer)
@@ -317,6 +320,14 @@ static const char *arrival_refusal(struct apply *a, const Store__PeerMoveRow *fo
         return "moving";
     return apply_object_user_clashes(a, offer->user, offer->directory_entry) ? "name-taken"
                                                                              : NULL;
+}
+
+void apply_move_in_accept(struct apply *a, const char *user, Store__PeerMoveRow *row)
+{
+    apply_move_row_signal(a, row->peer_id, user, row->move_id, APPLY_MOVE_ROW_PART(ACCEPT), "");
+    apply_move_row_await(a, row);
+    if (row->position)
+        apply_move_row_put(a, span_text(user), row);
 }
 
 static void arrival_consider(struct apply *a, const Store__PeerMoveRow *former,
@@ -339,8 +350,7 @@ static void arrival_consider(struct apply *a, const Store__PeerMoveRow *former,
         row.index = a->index;
     }
     apply_move_row_set(a, offer->user, &row, APPLY_MOVE_ROW_STATE(INCOMING), "");
-    apply_move_row_signal(a, a->peer, offer->user, row.move_id, APPLY_MOVE_ROW_PART(ACCEPT),
-                          "");
+    apply_move_in_accept(a, offer->user, &row);
 }
 
 /* A part of a move that has ended here, or that a restore has removed. END without a number

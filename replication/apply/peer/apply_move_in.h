@@ -11,6 +11,9 @@
 void apply_move_in_receive(struct apply *a, Store__PeerMoveRow *row,
                            const Peering__MovePart *part);
 
+/* Queues ACCEPT. When it is repeated, a peer that has lost the move in a restore ends it. */
+void apply_move_in_accept(struct apply *a, const char *user, Store__PeerMoveRow *row);
+
 /* Ends an incoming move, and tells the peer. */
 void apply_move_in_abandon(struct apply *a, const char *user, Store__PeerMoveRow *row,
                            const char *reason);

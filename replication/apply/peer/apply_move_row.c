@@ -2,7 +2,6 @@
 #include "replication/apply/peer/apply_move_row.h"
 
 #include "replication/apply/peer/apply_outbox.h"
-#include "replication/apply/user/apply_purge.h"
 #include "replication/read/read_move.h"
 #include "replication/read/read_object.h"
 
@@ -30,7 +29,7 @@ void apply_move_row_set(struct apply *a, const char *user, Store__PeerMoveRow *r
     row->state = state;
     row->reason = apply_text(a, span_text(reason));
     apply_move_row_put(a, span_text(user), row);
-    if (row->is_incoming || !row->started_us)
+    if (!row->started_us)
         return;
     read_peer_key(&a->key, READ_PEER_PENDING_MOVE, row->peer_id, span_text(user));
     if (read_move_is_pending(row))
@@ -51,14 +50,34 @@ void apply_move_row_signal(struct apply *a, uint64_t peer, const char *user, uin
     (void)apply_outbox_add(a, peer, &part);
 }
 
-void apply_move_row_address_taken(struct apply *a, struct span user)
+void apply_move_row_renamed(struct apply *a, struct span from, struct span to)
 {
-    if (!apply_has_level(a, APPLY_MOVE_ROW_LEVEL))
+    const Store__PeerMoveRow *row = apply_move_row_get(a, from);
+
+    if (!row || !row->is_incoming || row->state != APPLY_MOVE_ROW_STATE(DONE) ||
+        apply_move_row_get(a, to))
         return;
-    const Store__PeerMoveRow *row = apply_move_row_get(a, user);
-    apply_purge_finish_archive(a, user);
-    if (row && row->state == APPLY_MOVE_ROW_STATE(LOST) && !a->peer)
-        apply_move_row_delete(a, user);
+    apply_move_row_put(a, to, row);
+}
+
+/* Messages that were copied already would outlast the erasure. A gap in the numbers ends the
+ * move. */
+void apply_move_row_erased(struct apply *a, struct span user)
+{
+    read_peer_key(&a->key, READ_PEER_PENDING_MOVE, 0, SPAN_NONE);
+    const size_t offset = a->key.size + sizeof(uint64_t);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const struct span moving = span_text(rows.rows[i].key.ptr + offset);
+        keyspace_mention(&a->key, a->group, user, KEYSPACE_MENTION_ARCHIVE, moving);
+        Store__PeerMoveRow *row =
+            apply_has(a, KEYSPACE_MENTIONS) ? apply_move_row_get(a, moving) : NULL;
+        if (!row || row->state != APPLY_MOVE_ROW_STATE(COPYING) || !row->move_id)
+            continue;
+        row->number++;
+        apply_move_row_put(a, moving, row);
+    }
 }
 
 /* An account without IM takes along the messages that have come so far. The gap in the numbers
@@ -71,6 +90,14 @@ void apply_move_row_account_removed(struct apply *a, struct span user)
         return;
     row->number++;
     apply_move_row_put(a, user, row);
+}
+
+void apply_move_row_await(struct apply *a, Store__PeerMoveRow *row)
+{
+    const Store__PeerQueueRow *queue = apply_outbox_queue(a, row->peer_id);
+
+    if (queue && row->started_us)
+        row->position = queue->last;
 }
 
 Store__ObjectRow *apply_move_row_entry(struct apply *a, const char *user)

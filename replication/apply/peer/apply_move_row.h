@@ -21,8 +21,12 @@ void apply_move_row_set(struct apply *a, const char *user, Store__PeerMoveRow *r
 void apply_move_row_signal(struct apply *a, uint64_t peer, const char *user, uint64_t move_id,
                            Peering__MovePart__Kind kind, const char *reason);
 
-/* Call before an account gets an address, and before one is removed. */
-void apply_move_row_address_taken(struct apply *a, struct span user);
+/* The move waits for the answer to the part that was just queued. The caller stores the row. */
+void apply_move_row_await(struct apply *a, Store__PeerMoveRow *row);
+
+/* Call when an account is renamed, before its messages are erased, and before it is removed. */
+void apply_move_row_renamed(struct apply *a, struct span from, struct span to);
+void apply_move_row_erased(struct apply *a, struct span user);
 void apply_move_row_account_removed(struct apply *a, struct span user);
 
 /* The user's directory entry, or NULL. */

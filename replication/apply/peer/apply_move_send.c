@@ -27,24 +27,23 @@ static Peering__MovePart sending_part(const struct apply_move_send *m,
     return part;
 }
 
-/* A part that is too large leaves a gap in the numbers, so the peer ends the move. */
 static void sending_queue(struct apply_move_send *m, Peering__MovePart *part)
 {
-    if (m->row->started_us)
-        m->row->number++;
     if (m->row->move_id)
-        part->number = m->row->number;
+        part->number = m->row->number + 1;
     m->size += peering__move_part__get_packed_size(part) + SENDING_ENVELOPE_SIZE;
-    (void)apply_outbox_add(m->apply, m->row->peer_id, part);
+    const bool is_queued = apply_outbox_add(m->apply, m->row->peer_id, part);
+    if (m->row->started_us && (is_queued || part->account))
+        m->row->number++;
+    else if (m->row->started_us)
+        m->row->oversized++;
 }
 
 /* Queues a part that the peer answers. */
 static void sending_request(struct apply_move_send *m, const Peering__MovePart *part)
 {
     (void)apply_outbox_add(m->apply, m->row->peer_id, part);
-    const Store__PeerQueueRow *queue = apply_outbox_queue(m->apply, m->row->peer_id);
-    if (queue && m->row->started_us)
-        m->row->position = queue->last;
+    apply_move_row_await(m->apply, m->row);
 }
 
 /* The offer has the keys of the directory entry, so that the peer can decline a taken name. */
@@ -187,12 +186,19 @@ bool apply_move_send_messages(struct apply_move_send *m)
 static void sending_contacts(struct apply_move_send *m, enum keyspace_cf cf)
 {
     const struct apply_list rows = sending_list(m, cf);
+    const bool is_recorded = cf == KEYSPACE_BLOCKS && m->row->started_us;
 
+    if (is_recorded)
+        m->row->blocked = arena_zeroed(m->apply->arena, (rows.count + 1) * sizeof(void *));
     for (size_t i = 0; i < rows.count; i++) {
         Peering__MovePart part =
             sending_part(m, cf == KEYSPACE_ROSTER ? APPLY_MOVE_ROW_PART(CONTACT)
                                                   : APPLY_MOVE_ROW_PART(BLOCKED));
         part.contact = apply_text(m->apply, keyspace_text_at(rows.rows[i].key, 1));
+        if (!part.contact[0]) /* the user's directory groups */
+            continue;
+        if (is_recorded)
+            m->row->blocked[m->row->n_blocked++] = part.contact;
         if (cf == KEYSPACE_ROSTER)
             part.roster =
                 apply_unpack(m->apply, &store__roster_row__descriptor, rows.rows[i].value);
@@ -249,7 +255,8 @@ Peering__MovePart *apply_move_send_account(struct apply_move_send *m,
         sending_queue(m, &prefs);
     }
     apply_member_rows_store(a, user);
-    apply_contact_group_forget(a, user);
+    if (!m->row->started_us) /* otherwise with the account */
+        apply_contact_group_forget(a, user);
     sending_contacts(m, KEYSPACE_ROSTER);
     sending_contacts(m, KEYSPACE_BLOCKS);
     sending_bounces(m, inbox);

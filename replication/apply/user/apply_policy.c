@@ -5,6 +5,7 @@
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/read/policy_precedence.h"
+#include "replication/read/read_move.h"
 
 enum { POLICY_WHOSE_MAX = 1000, POLICY_DAYS_MAX = 36500 };
 
@@ -25,7 +26,8 @@ static bool policy_is_good(const Store__ArchivePolicySet *c)
 static char *policy_missing(struct apply *a, const Store__ArchivePolicySet *c)
 {
     for (size_t i = 0; i < c->n_users; i++)
-        if (!apply_has_user(a, span_text(c->users[i])))
+        if (!apply_has_user(a, span_text(c->users[i])) ||
+            read_move_is_sent(a->view, span_text(c->users[i])))
             return c->users[i];
     for (size_t i = 0; i < c->n_teams; i++)
         if (!apply_team(a, c->teams[i]))

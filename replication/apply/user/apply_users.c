@@ -24,6 +24,7 @@
 #include "replication/apply/user/apply_token.h"
 #include "replication/apply/user/apply_upload.h"
 #include "replication/read/read_identity.h"
+#include "replication/read/read_move.h"
 #include "replication/read/read_object.h"
 
 enum {
@@ -90,7 +91,8 @@ void apply_users_take_address(struct apply *a, struct span user)
     const bool is_same_account =
         a->peer != 0 || (former[0] && strcmp(former, apply_address_account(a, user)) == 0);
 
-    apply_move_row_address_taken(a, user);
+    if (apply_has_level(a, APPLY_MOVE_ROW_LEVEL))
+        apply_purge_finish_archive(a, user);
     if (apply_address_taken(a, user) && !is_same_account)
         apply_users_forget_remote(a, user);
     apply_address_retire(a, user);
@@ -200,6 +202,10 @@ static Store__Result__Outcome directory_put(struct apply *a, const Store__UserPu
         return STORE__RESULT__OUTCOME__REFUSED;
     }
     Store__UserRow *row = apply_user(a, user);
+    if (row && row->is_im_disabled && read_move_is_sent(a->view, user)) {
+        apply_refuse(a, "homed-at-peer");
+        return STORE__RESULT__OUTCOME__REFUSED;
+    }
     if (c->mode == STORE__USER_PUT__MODE__CREATE) {
         if (row || apply_object_user_clashes(a, c->user, NULL))
             return STORE__RESULT__OUTCOME__EXISTS;
@@ -406,6 +412,9 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c)
         return;
     }
     const Store__UserRow *former = apply_user(a, user);
+    if (!c->keeps_history && !(former && apply_policy_holds(a, user)) &&
+        apply_peers(a)->n_ids > 0)
+        apply_move_row_erased(a, user);
     if (!former) {
         const Store__AddressRow *row = apply_address_row(a, user);
         for (size_t i = 0; !c->keeps_history && i < row->n_former; i++)
@@ -414,8 +423,8 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c)
             apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
-    if (apply_policy_holds(a, user)) {
-        apply_refuse(a, "held");
+    if (apply_policy_holds(a, user) || read_move_is_sent(a->view, user)) {
+        apply_refuse(a, apply_policy_holds(a, user) ? "held" : "homed-at-peer");
         return;
     }
     directory_erase(a, c->user, former,

@@ -1,0 +1,382 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Bob moves from east to west. */
+#include "tests/support/store_pair.h"
+
+#include "replication/read/read_archive.h"
+#include "replication/read/read_archive_id.h"
+#include "replication/read/read_identity.h"
+#include "replication/read/read_purge.h"
+
+#define GRACE        "grace@demo.example"
+#define ROBERT       "robert@demo.example"
+#define STATE(name)  STORE__PEER_MOVE_ROW__STATE__##name
+#define ACTION(name) STORE__PEER_CHANGE__MOVE_ACTION__##name
+
+enum { DONE = STORE__RESULT__OUTCOME__DONE, ARCHIVED = 12, STEP_SIZE = 256 };
+
+static Store__Result act(struct cluster *c, const char *user,
+                         Store__PeerChange__MoveAction action)
+{
+    pass_time();
+    return store_peer_move(&c->s, PEER, user, action, STEP_SIZE);
+}
+
+static Store__PeerMoveRow *row_of(struct cluster *c, const char *user)
+{
+    return read_peer_move(view(c), span_text(user), &c->s.arena);
+}
+
+static bool is_lost(const char *user)
+{
+    const Store__PeerMoveRow *row = row_of(&east, user);
+    return row && read_move_is_lost(view(&east), span_text(user), row);
+}
+
+static bool is_home(struct cluster *c, const char *user)
+{
+    Store__UserRow *row = NULL;
+    const bool is_enabled =
+        read_user(view(c), span_text(user), &row) == 1 && !row->is_im_disabled;
+    store__user_row__free_unpacked(row, NULL);
+    return is_enabled;
+}
+
+static char *id_of(struct cluster *c)
+{
+    char *id = NULL;
+    (void)read_identity(view(c), SPAN(STORE_BOB), &c->s.arena, &id);
+    return id;
+}
+
+static uint64_t archived(struct cluster *c, const char *user)
+{
+    const struct read_archive_query all = {.with = SPAN_NONE};
+    uint64_t count = 0;
+    assert_int_equal(read_archive_count(view(c), span_text(user), &all, UINT64_MAX, &count), 0);
+    return count;
+}
+
+static size_t waiting(struct cluster *c, const char *user)
+{
+    const char *indexes = store_inbox(&c->s, user);
+    size_t count = indexes[0] != '\0';
+    for (; *indexes; indexes++)
+        count += *indexes == ' ';
+    return count;
+}
+
+static Store__Result write_to(struct cluster *c, const char *from, const char *to)
+{
+    pass_time();
+    return store_message(&c->s, (struct store_message){.from = from, .to = to});
+}
+
+/* One step of whatever the links would do. */
+static bool step(void)
+{
+    return carry_one(&east) || carry_one(&west) || scan(&east, 0) || scan(&west, 0) ||
+           store_peer_continue_move(&east.s, PEER, STEP_SIZE);
+}
+
+/* Also repeats the requests that have no answer. */
+static void settle(void)
+{
+    for (int round = 0; round < 2; round++) {
+        for (size_t steps = 0; step(); steps++)
+            assert_true(steps < 10000);
+        (void)act(&east, STORE_BOB, ACTION(CONTINUE));
+        (void)act(&west, STORE_BOB, ACTION(CONTINUE));
+    }
+    exchange_all();
+}
+
+static void run_until(Store__PeerMoveRow__State state, uint64_t number)
+{
+    assert_int_equal(act(&east, STORE_BOB, ACTION(OFFER)).outcome, DONE);
+    while (row_of(&east, STORE_BOB)->state != state ||
+           row_of(&east, STORE_BOB)->number < number)
+        assert_true(step());
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    for (struct cluster *c = &east; c; c = c == &east ? &west : NULL) {
+        empty(c);
+        (void)store_init(&c->s);
+        (void)store_upgrade(&c->s);
+        add_peer(c);
+    }
+    (void)store_user(&east.s, STORE_ALICE);
+    (void)store_user(&east.s, STORE_BOB);
+    (void)store_user(&west.s, GRACE);
+    for (size_t i = 0; i < ARCHIVED; i++)
+        (void)write_to(&east, STORE_BOB, STORE_ALICE);
+    exchange_all();
+    return 0;
+}
+
+static void assert_only_at(struct cluster *c, uint64_t messages)
+{
+    assert_true(is_home(c, STORE_BOB));
+    assert_false(is_home(c->other, STORE_BOB));
+    assert_int_equal(read_peer_home(view(c->other), SPAN(STORE_BOB)), PEER);
+    assert_int_equal(archived(c, STORE_BOB), messages);
+    assert_int_equal(archived(c->other, STORE_BOB), 0);
+    assert_int_equal(waiting(c->other, STORE_BOB), 0);
+}
+
+static void steps_are_small_and_take_no_room_in_the_queue(void **state)
+{
+    (void)state;
+    const char *id = id_of(&east);
+    limit_queue(&east, 1);
+    run_until(STATE(COPYING), 0);
+    for (int i = 1; i <= 2; i++) {
+        (void)act(&east, STORE_BOB, ACTION(CONTINUE));
+        assert_in_range(queue_of(&east)->count, i, 3 * i);
+    }
+    assert_int_equal(write_to(&east, STORE_ALICE, GRACE).outcome, DONE);
+    assert_string_equal(write_to(&east, STORE_ALICE, GRACE).reason, "queue-full");
+    settle();
+    assert_only_at(&west, ARCHIVED);
+    assert_string_equal(id_of(&west), id);
+    assert_int_equal(archived(&east, STORE_ALICE), ARCHIVED + 1);
+    assert_int_equal(queue_of(&east)->bulk_count + queue_of(&east)->bulk_size, 0);
+    assert_int_not_equal(read_archive_id_tag(view(&west), SPAN(STORE_BOB)), 0);
+}
+
+static void a_message_that_was_delivered_after_its_copy_waits_no_more(void **state)
+{
+    Store__SessionProgress one = STORE__SESSION_PROGRESS__INIT, *all = &one;
+    Store__Progress progress = STORE__PROGRESS__INIT;
+    (void)state;
+
+    uint64_t delivered = write_to(&east, STORE_ALICE, STORE_BOB).index;
+    for (size_t i = 0; i < ARCHIVED; i++)
+        (void)write_to(&east, STORE_ALICE, STORE_BOB);
+    (void)store_bind(&east.s, 'b', STORE_BOB, "desk", false);
+    run_until(STATE(COPYING), ARCHIVED + 1);
+    one.session_id = store_bytes(store_id(&east.s, 'b'));
+    one.epoch = 1;
+    one.delivered = &delivered;
+    one.n_delivered = progress.n_sessions = 1;
+    progress.sessions = &all;
+    (void)store_apply(&east.s, STORE_COMMAND(PROGRESS, progress, &progress));
+    assert_int_equal(waiting(&east, STORE_BOB), ARCHIVED);
+    settle();
+    assert_only_at(&west, 2 * ARCHIVED + 1);
+    assert_int_equal(waiting(&west, STORE_BOB), ARCHIVED);
+}
+
+static void an_archive_under_former_addresses_moves_too(void **state)
+{
+    (void)state;
+    (void)store_rename_with_id(&east.s, STORE_BOB, ROBERT, false, id_of(&east));
+    (void)write_to(&east, STORE_ALICE, ROBERT);
+    (void)store_rename(&east.s, ROBERT, STORE_BOB);
+    (void)write_to(&east, STORE_BOB, STORE_ALICE);
+    exchange_all();
+    run_until(STATE(DONE), 0);
+    assert_only_at(&west, ARCHIVED + 2);
+    assert_int_equal(waiting(&west, STORE_BOB), 1);
+}
+
+static void the_account_stays_unchanged_until_the_peer_confirms(void **state)
+{
+    (void)state;
+    run_until(STATE(SENT), 0);
+    assert_int_equal(archived(&east, STORE_BOB), ARCHIVED);
+    assert_string_equal(act(&east, STORE_BOB, ACTION(CANCEL)).reason, "handed-over");
+    assert_string_equal(store_remove(&east.s, STORE_BOB).reason, "homed-at-peer");
+    (void)store_rename(&east.s, STORE_BOB, ROBERT);
+    assert_false(is_home(&east, ROBERT));
+    store_peer_remove(&east.s, PEER);
+    assert_true(is_home(&east, STORE_BOB));
+    assert_int_equal(archived(&east, STORE_BOB), ARCHIVED);
+}
+
+static void an_error_follows_its_sender(void **state)
+{
+    (void)state;
+    run_until(STATE(COPYING), ARCHIVED - 3);
+    (void)store_remove(&west.s, GRACE);
+    (void)write_to(&east, STORE_BOB, GRACE);
+    while (row_of(&east, STORE_BOB)->state != STATE(SENT))
+        (void)act(&east, STORE_BOB, ACTION(CONTINUE));
+    settle();
+    assert_int_equal(waiting(&west, STORE_BOB), 1);
+}
+
+static void either_side_can_cancel_the_copy(void **state)
+{
+    (void)state;
+    for (struct cluster *c = &east; c; c = c == &east ? &west : NULL) {
+        run_until(STATE(COPYING), ARCHIVED / 2);
+        assert_int_equal(act(c, STORE_BOB, ACTION(CANCEL)).outcome, DONE);
+        settle();
+        assert_only_at(&east, ARCHIVED);
+    }
+}
+
+static void an_erasure_ends_the_copy(void **state)
+{
+    (void)state;
+    run_until(STATE(COPYING), ARCHIVED / 2);
+    (void)store_remove(&east.s, STORE_ALICE);
+    settle();
+    assert_only_at(&east, 0);
+}
+
+static void a_message_that_is_too_large_is_counted(void **state)
+{
+    enum { SIZE = 950 << 10 };
+    Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
+    (void)state;
+
+    put.from = store_text(&east.s, STORE_ALICE);
+    put.to = store_text(&east.s, STORE_BOB);
+    put.class_ = STORE__MESSAGE_CLASS__KEEP;
+    put.body = (ProtobufCBinaryData){SIZE, arena_zeroed(&east.s.arena, SIZE)};
+    (void)store_apply(&east.s, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
+    run_until(STATE(DONE), 0);
+    assert_int_equal(row_of(&east, STORE_BOB)->oversized, 1);
+    assert_only_at(&west, ARCHIVED);
+}
+
+static void lose_bob(void)
+{
+    back_up(&west, &saved);
+    run_until(STATE(DONE), 0);
+    restore(&west, &saved);
+    settle();
+    assert_true(is_lost(STORE_BOB));
+}
+
+static void a_lost_user_returns_with_the_same_id_and_blocks(void **state)
+{
+    (void)state;
+    const char *id = id_of(&east);
+    (void)store_block(&east.s, STORE_BOB, GRACE);
+    lose_bob();
+    assert_int_equal(act(&east, STORE_BOB, ACTION(CANCEL)).outcome, DONE);
+    settle();
+    assert_only_at(&east, 0);
+    assert_string_equal(id_of(&east), id);
+    assert_string_equal(write_to(&east, STORE_BOB, GRACE).reason, "blocked-by-sender");
+}
+
+static void a_namesake_does_not_hide_a_lost_user(void **state)
+{
+    (void)state;
+    lose_bob();
+    (void)store_user(&west.s, STORE_BOB);
+    store_peer_remove(&east.s, PEER);
+    add_peer(&east);
+    settle();
+    assert_string_equal(act(&east, STORE_BOB, ACTION(CANCEL)).reason, "not-recoverable");
+    (void)store_remove(&west.s, STORE_BOB);
+    settle();
+    assert_true(is_lost(STORE_BOB));
+    (void)act(&east, STORE_BOB, ACTION(FORGET));
+    assert_false(is_lost(STORE_BOB));
+}
+
+static void a_user_who_left_the_peer_on_purpose_is_not_lost(void **state)
+{
+    (void)state;
+    run_until(STATE(DONE), 0);
+    const char *id = id_of(&west);
+    back_up(&west, &saved);
+    (void)store_rename_with_id(&west.s, STORE_BOB, ROBERT, false, id);
+    settle();
+    restore(&west, &saved);
+    settle();
+    assert_false(is_lost(STORE_BOB) || is_lost(ROBERT));
+    (void)store_rename_with_id(&west.s, STORE_BOB, ROBERT, false, id);
+    settle();
+    (void)store_remove(&west.s, ROBERT);
+    settle();
+    assert_false(is_lost(STORE_BOB) || is_lost(ROBERT));
+}
+
+static void restore_during_move(struct cluster *c, int backup_at, int restore_at)
+{
+    (void)set_up(NULL);
+    back_up(c, &saved);
+    (void)act(&east, STORE_BOB, ACTION(OFFER));
+    for (int i = 1; i <= restore_at; i++) {
+        (void)step();
+        if (i == backup_at)
+            back_up(c, &saved);
+    }
+    const bool was_confirmed = row_of(&east, STORE_BOB)->state == STATE(DONE);
+    restore(c, &saved);
+    settle();
+    bool is_whole = false;
+    for (struct cluster *side = &east; side; side = side == &east ? &west : NULL) {
+        const Store__PeerMoveRow *row = row_of(side, STORE_BOB);
+        const uint64_t count = archived(side, STORE_BOB);
+        if ((row && read_move_is_pending(row)) ||
+            count != (is_home(side, STORE_BOB) ? ARCHIVED : 0))
+            fail_msg("steps %d and %d: a move is pending, or a copy is wrong", backup_at,
+                     restore_at);
+        is_whole |= count > 0;
+    }
+    if (!is_whole && !(c == &west && was_confirmed && is_lost(STORE_BOB)))
+        fail_msg("steps %d and %d: the user is lost", backup_at, restore_at);
+}
+
+/* Only a restore of the destination after its confirmation loses the user, who is then named.
+ */
+static void a_restore_at_any_step_loses_nothing_in_silence(void **state)
+{
+    enum { STEPS = 30 };
+    (void)state;
+    for (struct cluster *c = &east; c; c = c == &east ? &west : NULL)
+        for (int restore_at = 0; restore_at <= STEPS; restore_at++)
+            for (int backup_at = restore_at % 3; backup_at <= restore_at; backup_at += 3)
+                restore_during_move(c, backup_at, restore_at);
+    assert_int_equal(row_of(&east, STORE_BOB)->state, STATE(DONE));
+}
+
+static void a_return_does_not_double_an_archive_that_is_still_being_deleted(void **state)
+{
+    enum { MANY = 400 };
+    struct strbuf user = {0};
+    (void)state;
+
+    for (size_t i = ARCHIVED; i < MANY; i++)
+        (void)write_to(&east, STORE_BOB, STORE_ALICE);
+    run_until(STATE(DONE), 0);
+    assert_int_equal(read_purge_pending(view(&east), &user), 1);
+    strbuf_done(&user);
+    exchange_all();
+    (void)act(&west, STORE_BOB, ACTION(OFFER));
+    while (step() || store_peer_continue_move(&west.s, PEER, 0))
+        continue;
+    assert_true(is_home(&east, STORE_BOB));
+    assert_int_equal(archived(&east, STORE_BOB), MANY);
+}
+
+#define TEST(name) cmocka_unit_test_setup(name, set_up)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(steps_are_small_and_take_no_room_in_the_queue),
+        TEST(a_message_that_was_delivered_after_its_copy_waits_no_more),
+        TEST(an_archive_under_former_addresses_moves_too),
+        TEST(the_account_stays_unchanged_until_the_peer_confirms),
+        TEST(an_error_follows_its_sender),
+        TEST(either_side_can_cancel_the_copy),
+        TEST(an_erasure_ends_the_copy),
+        TEST(a_message_that_is_too_large_is_counted),
+        TEST(a_lost_user_returns_with_the_same_id_and_blocks),
+        TEST(a_namesake_does_not_hide_a_lost_user),
+        TEST(a_user_who_left_the_peer_on_purpose_is_not_lost),
+        TEST(a_restore_at_any_step_loses_nothing_in_silence),
+        TEST(a_return_does_not_double_an_archive_that_is_still_being_deleted),
+    };
+    return cmocka_run_group_tests(tests, open_stores, close_stores);
+}
