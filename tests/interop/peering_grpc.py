@@ -188,7 +188,7 @@ def a_bad_comparison_changes_nothing_and_is_reported():
     alice = signed_in(node(), "alice")
     expect(roster(alice) == {} and peers_of(node())["stock"]["userCount"] == 2)
     alice.leave()
-    expect("peers.items" in node().ctl("check", "peers", may_fail=True).stdout)
+    expect(fault in node().ctl("check", "peers", may_fail=True).stdout)
 
 
 @case

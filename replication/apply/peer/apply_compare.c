@@ -171,6 +171,37 @@ static size_t compare_send_repairs(struct apply *a, uint64_t peer, size_t size)
     return size - MIN(used, size);
 }
 
+/* Advances to the range above `last`. */
+static void compare_advance(Store__PeerComparisonRow *c, ProtobufCBinaryData last,
+                            Peering__Comparison__Step step)
+{
+    c->wanted_kind = c->kind;
+    c->after = last;
+    c->step = last.len > 0 ? step : COMPARE_STEP(DIGEST);
+    if (last.len == 0 && c->kind + 1U < COUNT_OF(compare_kinds))
+        c->kind++;
+    else if (last.len == 0)
+        c->step = COMPARE_STEP(END);
+}
+
+/* The holder has none of the remaining items, so the next ones are wanted without asking. */
+static void compare_want_next(struct apply *a, uint64_t peer, Store__PeerComparisonRow *c)
+{
+    struct apply_compare_range range = {.peer = peer,
+                                        .after = apply_compare_range_span(c->after),
+                                        .count_max = COMPARE_LIST_ITEMS,
+                                        .size_max = COMPARE_LIST_SIZE_MAX,
+                                        .visits_max = COMPARE_VISITS};
+
+    compare_kinds[c->kind].list_owned(a, &range);
+    for (size_t i = 0; i < range.count; i++)
+        range.items[i]->hash = 0;
+    c->wanted = range.items;
+    c->n_wanted = range.count;
+    compare_advance(c, apply_compare_range_bytes(range.last), COMPARE_STEP(REPAIR));
+    apply_compare_state_put(a, peer, c);
+}
+
 static void compare_send_range(struct apply *a, uint64_t peer, size_t size, bool is_first)
 {
     Store__PeerComparisonRow *c = apply_compare_state_get(a, peer);
@@ -211,8 +242,11 @@ void apply_compare_step(struct apply *a, const Store__PeerRow *peer, size_t size
         compare_begin(c, MAX(a->stamp_us, c->run + 1));
         apply_compare_state_put(a, peer->id, c);
     }
+    if (c->step == COMPARE_STEP(REPAIR) && c->n_wanted == 0)
+        compare_want_next(a, peer->id, c);
     const size_t left = c->n_wanted > 0 ? compare_send_repairs(a, peer->id, given) : given;
-    if (left == 0 || c->n_wanted > COMPARE_LIST_ITEMS || !read_peer_can_scan(a->view, peer))
+    if (left == 0 || c->n_wanted > COMPARE_LIST_ITEMS || c->step == COMPARE_STEP(REPAIR) ||
+        !read_peer_can_scan(a->view, peer))
         return;
     if (c->kind != COMPARE_KIND(SUBSCRIPTIONS) || apply_peer_accounts_sweep(a, peer->id))
         compare_send_range(a, peer->id, left, is_first);
@@ -244,16 +278,11 @@ static void compare_next_range(Store__PeerComparisonRow *c, const Peering__Compa
 
     c->wanted = answer->compared;
     c->n_wanted = is_want ? answer->n_compared : 0;
-    c->wanted_kind = c->kind;
     c->shortened += is_shortened;
-    c->after = is_shortened ? answer->last : c->last;
     /* After many differences, the next digest would differ too. */
-    c->step = c->after.len > 0 && c->n_wanted >= COMPARE_LIST_ITEMS / 10 ? COMPARE_STEP(LIST)
-                                                                         : COMPARE_STEP(DIGEST);
-    if (c->after.len == 0 && c->kind + 1U < COUNT_OF(compare_kinds))
-        c->kind++;
-    else if (c->after.len == 0)
-        c->step = COMPARE_STEP(END);
+    compare_advance(c, is_shortened ? answer->last : c->last,
+                    c->n_wanted >= COMPARE_LIST_ITEMS / 10 ? COMPARE_STEP(LIST)
+                                                           : COMPARE_STEP(DIGEST));
 }
 
 /* Returns false if the answer does not fit the question. */
@@ -275,7 +304,7 @@ static bool compare_take_answer(struct apply *a, Store__PeerComparisonRow *c,
         return true;
     }
     if (answer->step == COMPARE_STEP(DIFFERENT))
-        c->step = COMPARE_STEP(LIST);
+        c->step = answer->is_empty ? COMPARE_STEP(REPAIR) : COMPARE_STEP(LIST);
     else
         compare_next_range(c, answer);
     apply_compare_state_put(a, a->peer, c);
@@ -315,6 +344,18 @@ static void compare_differences(struct apply *a, const Peering__Comparison *list
         want->last = apply_compare_range_bytes(held->last);
 }
 
+static bool compare_holds_nothing(struct apply *a, const Peering__Comparison *message)
+{
+    struct apply_compare_range rest = {.peer = a->peer,
+                                       .after = apply_compare_range_span(message->after),
+                                       .count_max = 1,
+                                       .size_max = COMPARE_SIZE,
+                                       .visits_max = COMPARE_VISITS};
+
+    compare_kinds[message->kind].list_held(a, &rest);
+    return rest.count == 0 && !rest.is_shortened;
+}
+
 static void compare_answer_range(struct apply *a, const Peering__Comparison *message)
 {
     const struct apply_compare_range_kind *kind = &compare_kinds[message->kind];
@@ -334,6 +375,8 @@ static void compare_answer_range(struct apply *a, const Peering__Comparison *mes
                                                                    held.items, held.count)
                           ? COMPARE_STEP(EQUAL)
                           : COMPARE_STEP(DIFFERENT);
+        answer.is_empty = answer.step == COMPARE_STEP(DIFFERENT) && kind->accept &&
+                          compare_holds_nothing(a, message);
     } else if (message->n_compared > COMPARE_LIST_ITEMS ||
                !apply_compare_range_has(&held, kind->addresses, message)) {
         apply_compare_state_fault(a, a->peer, "a list that is too long, unsorted or malformed");

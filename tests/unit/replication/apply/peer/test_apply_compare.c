@@ -366,6 +366,7 @@ static void add_many(struct cluster *c, int count)
 static void many_users_take_several_ranges(void **state)
 {
     enum { COUNT = 2100 };
+    struct backup full_copy = {0};
     (void)state;
 
     back_up(&west, &saved);
@@ -378,10 +379,22 @@ static void many_users_take_several_ranges(void **state)
     const size_t full = west.carried;
     assert_nothing_differs();
     assert_true(west.carried - full < full / 100);
+    back_up(&east, &full_copy);
+    for (int i = 0; i < COUNT; i += 7) {
+        char address[32];
+        (void)snprintf(address, sizeof(address), "u%04d@demo.example", i);
+        (void)store_remove(&west.s, address);
+    }
+    exchange_all();
+    restore(&east, &full_copy);
+    exchange_all();
+    assert_int_equal(corrected(comparison(&east)->reported_here, KIND(USERS)), COUNT / 7);
+    strbuf_done(&full_copy.log);
     restore(&west, &saved); /* the holder now has far more than the owner */
     exchange_all();
     assert_int_equal(read_peer(view(&east), PEER, &east.s.arena)->user_count, 0);
-    assert_int_equal(corrected(comparison(&west)->reported_there, KIND(USERS)), COUNT);
+    assert_int_equal(corrected(comparison(&west)->reported_there, KIND(USERS)),
+                     COUNT - COUNT / 7);
 }
 
 /* East receives a message of a new comparison, after its first digest. */
