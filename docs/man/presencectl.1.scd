@@ -363,6 +363,9 @@ and *update*.
 *peer list*, *peer show*|*sync*|*remove* _PEER_, *peer duplicates*
 	Peer clusters with their state and queue; addresses that several clusters claim.
 
+*peer sync* _PEER_ *--wait*
+	Compare all that is shared with a peer, and print what was corrected.
+
 *user move* _USER_ _PEER_
 	Move a user, with roster and archive, to a peer cluster.
 

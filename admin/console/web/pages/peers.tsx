@@ -34,7 +34,7 @@ export function Peers() {
         empty={t("There is none. Create a peering token in one central cluster, and choose Add in the other.")}
         actions={({ name }) => (
           <>
-            <Action id="PeerService_Sync" name={t("Sync")} subject={name} values={{ name }} text={t("Both clusters send their whole directories again.")} />
+            <Action id="PeerService_Sync" name={t("Sync")} subject={name} values={{ name }} text={t("Both clusters compare all that they share, and correct what differs.")} />
             <Action id="PeerService_Remove" name={t("Remove")} subject={name} values={{ name }} look="danger" confirm={name}
                     text={t("Its users and rooms can no longer be reached, and queued messages return to their senders. Remove this cluster there too.")} />
           </>
