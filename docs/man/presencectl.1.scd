@@ -367,7 +367,11 @@ and *update*.
 	Compare all that is shared with a peer, and print what was corrected.
 
 *user move* _USER_ _PEER_
-	Move a user, with roster and archive, to a peer cluster.
+	Move a user, with roster and archive, to a peer cluster. After --timeout the move continues.
+
+*peer moves*, *user cancel-move* _USER_ [--force|--forget]
+	List the pending moves and the moved users that no cluster has; cancel such a move, or
+	recover such a user.
 
 *ils status*, *ils sync*, *ils remove* _CLUSTER_
 	On a telephony cluster: show the Intercluster Lookup Service (ILS) network (exit status 4 if
