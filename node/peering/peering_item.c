@@ -179,8 +179,7 @@ static bool item_has_shape(const Peering__Item *item)
                item_has_short_report(item->comparison);
     case PEERING__ITEM__BODY_ROOM_REQUEST:
         return is_durable &&
-               (item->room_request->kind == PEERING__ROOM_REQUEST__KIND__RESET ||
-                strchr(item->room_request->from, '/')) &&
+               (item->room_request->is_reset || strchr(item->room_request->from, '/')) &&
                item_is_kind(item->room_request->stanza, PACKET_FAULT);
     case PEERING__ITEM__BODY_ROOM_UPDATE:
         return is_durable && item_is_kind(item->room_update->stanza, PACKET_FAULT);
@@ -236,14 +235,14 @@ static bool item_needs_level_3(Peering__Item *item)
 bool peering_item_downgrade(Peering__Item *item)
 {
     if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST)
-        return item->room_request->kind != PEERING__ROOM_REQUEST__KIND__RESET;
+        return !item->room_request->is_reset;
     if (item->body_case != PEERING__ITEM__BODY_ROOM_UPDATE)
         return !item->position || !item_needs_level_3(item);
     Peering__RoomUpdate *update = item->room_update;
-    update->sequence = update->digest = update->sent_us = update->request = 0;
+    update->sequence = update->sent_us = update->request = 0;
     if (update->event)
         update->event->is_fault = false;
-    return update->kind != PEERING__ROOM_UPDATE__KIND__VERIFY;
+    return update->digest == 0;
 }
 
 /* The message of a stanza, a room request or a room update, or NULL. */

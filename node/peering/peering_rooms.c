@@ -17,7 +17,7 @@ static void peering_rooms_propose(struct peering_context *c, uint64_t peer,
 {
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
 
-    change.step = STORE__PEER_CHANGE__STEP__ROOM_ENTRIES;
+    change.step = STORE__PEER_CHANGE__STEP__LINK;
     change.peer_id = peer;
     change.room_entries = entries;
     peering_context_hold(c);

@@ -58,6 +58,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_change__descriptor, "room_entries", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__room_update__descriptor, "sequence", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__room_update__descriptor, "digest", 3},
+    {STORE__COMMAND__BODY_PEER_CHANGE, &peering__room_request__descriptor, "is_reset", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__room_update__descriptor, "request", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__room_update__descriptor, "sent_us", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__room_event__descriptor, "is_fault", 3},

@@ -103,7 +103,7 @@ static void inbound_room_request(struct apply *a, const Peering__RoomRequest *re
             ? apply_room_row_occupant(a, span_text(request->room), request->session_id)
             : NULL;
 
-    if (request->kind == PEERING__ROOM_REQUEST__KIND__RESET) {
+    if (request->is_reset) {
         apply_room_host_reset(a, span_text(request->room));
     } else if ((leaving && leaving->peer == a->peer) || inbound_is_home_to(a, request->from)) {
         apply_room_host_request(a, request, limits);

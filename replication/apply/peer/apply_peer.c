@@ -269,6 +269,10 @@ static void peer_step_describe(struct apply *a, Store__PeerRow *row, const Store
 
 static void peer_step_link(struct apply *a, Store__PeerRow *row, const Store__PeerChange *c)
 {
+    if (c->room_entries) {
+        apply_room_mirror_entries(a, row->id, c->room_entries);
+        return;
+    }
     if (row->is_up != !c->error[0])
         row->changed_us = a->stamp_us;
     row->is_up = !c->error[0];
@@ -331,9 +335,6 @@ static void peer_step_known(struct apply *a, const Store__PeerChange *c)
         }
         apply_homes_scan(a, row, c->bulk_size);
         apply_outbox_peer_put(a, row);
-        break;
-    case STORE__PEER_CHANGE__STEP__ROOM_ENTRIES:
-        apply_room_mirror_entries(a, row->id, c->room_entries);
         break;
     case STORE__PEER_CHANGE__STEP__MOVE:
         apply_move_change(a, row, c);

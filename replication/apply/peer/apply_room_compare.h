@@ -7,7 +7,7 @@
  * affiliations of others.
  *
  * Digests of the two sides may differ only because updates are on their way. So a repair sends
- * the host's digest through the queue (RoomUpdate.VERIFY), and a mirror that differs at that
+ * the host's digest through the queue (RoomUpdate.digest), and a mirror that differs at that
  * point is closed: its local occupants are told, and the host removes them. */
 #pragma once
 

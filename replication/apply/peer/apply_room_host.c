@@ -374,8 +374,7 @@ void apply_room_host_repair(struct apply *a, uint64_t peer, struct span name)
         room_host_remove_strays(a, peer, &room);
         update.digest = apply_room_compare_digest(a, peer, &room);
     }
-    update.kind =
-        update.digest ? PEERING__ROOM_UPDATE__KIND__VERIFY : PEERING__ROOM_UPDATE__KIND__CLOSE;
+    update.kind = PEERING__ROOM_UPDATE__KIND__CLOSE;
     update.room = apply_text(a, name);
     apply_outbox_add_unlimited(a, peer, &update);
 }

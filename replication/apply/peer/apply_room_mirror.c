@@ -49,7 +49,8 @@ static void mirror_ask_for_reset(struct apply *a, uint64_t host, struct span nam
 {
     Peering__RoomRequest request = PEERING__ROOM_REQUEST__INIT;
 
-    request.kind = PEERING__ROOM_REQUEST__KIND__RESET;
+    request.kind = PEERING__ROOM_REQUEST__KIND__LEAVE;
+    request.is_reset = true;
     request.room = apply_text(a, name);
     apply_outbox_add_unlimited(a, host, &request);
 }
@@ -183,9 +184,7 @@ static void mirror_withdraw(struct apply *a, uint64_t host, const Store__PeerRoo
 
 void apply_room_mirror_entries(struct apply *a, uint64_t host, const Store__PeerRoomEntries *c)
 {
-    if (!c)
-        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
-    else if (c->room[0])
+    if (c->room[0])
         (void)apply_room_entry_answered(a, host, span_text(c->room), c->session_id, 0);
     else
         apply_room_entry_fail(a, host, SPAN_NONE, a->stamp_us - c->timeout_ms * UINT64_C(1000),
@@ -424,7 +423,7 @@ void apply_room_mirror_update(struct apply *a, const Peering__RoomUpdate *update
     struct apply_room_row room;
     const bool is_room = apply_occupant_is_room(a, name);
 
-    if (is_room && update->kind == PEERING__ROOM_UPDATE__KIND__VERIFY)
+    if (is_room && update->digest)
         mirror_verify(a, name, update->digest); /* also if another cluster has the name now */
     else if (!is_room || mirror_host(a, name) != a->peer)
         apply_refuse(a, APPLY_INBOUND_NOT_HOME);

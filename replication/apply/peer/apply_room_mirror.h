@@ -16,7 +16,7 @@ bool apply_room_mirror_leave(struct apply *a, struct span room,
                              const Store__SessionRow *session, ProtobufCBinaryData body);
 bool apply_room_mirror_send(struct apply *a, const Store__MessagePut *c);
 
-/* PeerChange.ROOM_ENTRIES (apply_room_entry.h). */
+/* PeerChange.room_entries (apply_room_entry.h). */
 void apply_room_mirror_entries(struct apply *a, uint64_t host, const Store__PeerRoomEntries *c);
 
 /* An update from the peer a->peer. */

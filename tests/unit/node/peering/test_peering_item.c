@@ -55,10 +55,10 @@ static void an_earlier_release_gets_no_new_room_field(void **state)
 
     item.body_case = PEERING__ITEM__BODY_ROOM_UPDATE;
     item.room_update = &update;
-    update.sequence = update.digest = update.sent_us = update.request = 1;
+    update.sequence = update.sent_us = update.request = 1;
     assert_true(peering_item_downgrade(&item));
     assert_int_equal(peering__room_update__get_packed_size(&update), 0);
-    update.kind = PEERING__ROOM_UPDATE__KIND__VERIFY;
+    update.digest = 1;
     assert_false(peering_item_downgrade(&item));
 }
 

@@ -67,7 +67,7 @@ static void expire_messages(struct store *s)
 static void expire_entries(void)
 {
     Store__PeerRoomEntries entries = STORE__PEER_ROOM_ENTRIES__INIT;
-    Store__PeerChange c = STORE_PEER_STEP(ROOM_ENTRIES, PEER);
+    Store__PeerChange c = STORE_PEER_STEP(LINK, PEER);
 
     c.room_entries = &entries;
     (void)store_peer_apply(&mirror, c);
