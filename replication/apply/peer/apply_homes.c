@@ -153,6 +153,15 @@ static void homes_moved(struct apply *a, struct span address, uint64_t home,
         apply_compare_state_due_after_users(a, home);
 }
 
+static void homes_set_duplicate(struct apply *a, struct span address, bool was, bool is)
+{
+    read_peer_key(&a->key, READ_PEER_DUPLICATE, 0, address);
+    if (is && !(was && apply_has_level(a, APPLY_COMPARE_STATE_LEVEL)))
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    else if (was && !is)
+        apply_delete(a, KEYSPACE_MENTIONS);
+}
+
 /* Decides the home of an address after a claim has changed. changed: that claim's peer, or 0.
  * ended: the claim, if it has ended. */
 static void homes_settle_claim(struct apply *a, struct span address, uint64_t changed,
@@ -188,12 +197,7 @@ static void homes_settle_claim(struct apply *a, struct span address, uint64_t ch
             apply_address_lost(a, address, former, id);
         homes_moved(a, address, home, id, was_duplicate);
     }
-    read_peer_key(&a->key, READ_PEER_DUPLICATE, 0, address);
-    const bool is_duplicate = claims > 1 && !is_domain;
-    if (is_duplicate && !(was_duplicate && apply_has_level(a, APPLY_COMPARE_STATE_LEVEL)))
-        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
-    else if (was_duplicate && !is_duplicate)
-        apply_delete(a, KEYSPACE_MENTIONS);
+    homes_set_duplicate(a, address, was_duplicate, claims > 1 && !is_domain);
 }
 
 static void homes_settle(struct apply *a, struct span address, uint64_t changed)

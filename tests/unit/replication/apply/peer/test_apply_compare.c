@@ -19,73 +19,6 @@ enum { SOUTH = 8, ASK = STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK };
 enum { GRANT = STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT };
 enum { DENY = STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY };
 
-/* ---- Users and their grants ------------------------------------------------------------- */
-
-static char *holder(struct cluster *c, const char *address)
-{
-    char *id = NULL;
-
-    (void)read_identity_of_holder(view(c), span_text(address), &c->s.arena, &id);
-    return id;
-}
-
-static bool is_local(struct cluster *c, const char *address)
-{
-    return holder(c, address)[0] && !read_peer_home(view(c), span_text(address));
-}
-
-static void add_user(struct cluster *c, const char *address)
-{
-    pass_time();
-    (void)store_user(&c->s, address);
-}
-
-static void rename_user(struct cluster *c, const char *from, const char *to)
-{
-    (void)store_rename_with_id(&c->s, from, to, false, holder(c, from));
-}
-
-static void set_im(struct cluster *c, const char *address, bool is_enabled)
-{
-    Store__ObjectRow row = STORE__OBJECT_ROW__INIT;
-    Store__ObjectAccount account = STORE__OBJECT_ACCOUNT__INIT;
-    Store__ObjectOp op = STORE__OBJECT_OP__INIT, *ops = &op;
-    Store__ObjectChange change = STORE__OBJECT_CHANGE__INIT;
-
-    (void)read_identity(view(c), span_text(address), &c->s.arena, &row.uuid);
-    account.is_im_disabled = !is_enabled;
-    op.mode = STORE__OBJECT_OP__MODE__PUT;
-    op.kind = READ_OBJECT_USER;
-    op.key = row.name = UNCONST(address);
-    op.row = &row;
-    op.account = &account;
-    change.ops = &ops;
-    change.n_ops = 1;
-    (void)store_apply(&c->s, STORE_COMMAND(OBJECT_CHANGE, object_change, &change));
-}
-
-/* The letters of a roster item: t(o), f(rom), o(ut), i(n); "-" if there is no item. */
-static const char *item(struct cluster *c, const char *user, const char *contact)
-{
-    Store__RosterRow *row = NULL;
-    char *text = arena_zeroed(&c->s.arena, 8);
-
-    if (read_roster_stored_item(view(c), span_text(user), span_text(contact), &row) != 1)
-        return "-";
-    (void)snprintf(text, 8, "%s%s%s%s", row->is_to ? "t" : "", row->is_from ? "f" : "",
-                   row->is_pending_out ? "o" : "", row->is_pending_in ? "i" : "");
-    store__roster_row__free_unpacked(row, NULL);
-    return text;
-}
-
-static void subscribe(struct cluster *c, const char *subscriber, const char *grantor)
-{
-    (void)store_subscribe(&c->s, subscriber, grantor, ASK);
-    exchange_all();
-    (void)store_subscribe(&c->other->s, grantor, subscriber, GRANT);
-    exchange_all();
-}
-
 static void affiliate(const char *address, const char *letter)
 {
     (void)roomcase_do(
@@ -124,26 +57,6 @@ static uint32_t contacts_of_alice(void)
     assert_int_equal(read_roster_count(view(&east), SPAN(STORE_ALICE), row, &count), 0);
     store__user_row__free_unpacked(row, NULL);
     return count;
-}
-
-static uint32_t corrected(const Peering__ComparisonReport *report,
-                          Peering__Comparison__Kind kind)
-{
-    for (size_t i = 0; report && i < report->n_corrections; i++)
-        if (report->corrections[i]->kind == kind)
-            return report->corrections[i]->count;
-    return 0;
-}
-
-static void assert_nothing_differs(void)
-{
-    const uint64_t reported_us = comparison(&east)->reported_us;
-
-    (void)store_peer_apply(&east.s, STORE_PEER_STEP(SYNC, PEER));
-    exchange_all();
-    assert_int_equal(comparison(&east)->reported_us, reported_us);
-    assert_string_equal(comparison(&east)->fault, "");
-    assert_string_equal(comparison(&west)->fault, "");
 }
 
 static int set_up(void **state)
