@@ -169,7 +169,7 @@ static void service_watch_silence(struct peering_service *s, const Store__PeerRo
     silence.noticed_us = is_silent ? monoclock_wall_us() : 0;
     change.peer_id = row->id;
     change.silence = &silence;
-    if (!service_propose(s, &change, STORE__PEER_CHANGE__STEP__SILENCE))
+    if (!service_propose(s, &change, STORE__PEER_CHANGE__STEP__LINK))
         return;
     if (is_silent)
         log_warn("peering: nothing arrives from the peer", LOG_STR("peer", row->name));

@@ -273,10 +273,14 @@ static void peer_step_link(struct apply *a, Store__PeerRow *row, const Store__Pe
         apply_room_mirror_entries(a, row->id, c->room_entries);
         return;
     }
-    if (row->is_up != !c->error[0])
-        row->changed_us = a->stamp_us;
-    row->is_up = !c->error[0];
-    row->error = c->error;
+    if (c->silence) {
+        row->silence = c->silence->noticed_us ? c->silence : NULL;
+    } else {
+        if (row->is_up != !c->error[0])
+            row->changed_us = a->stamp_us;
+        row->is_up = !c->error[0];
+        row->error = c->error;
+    }
     apply_outbox_peer_put(a, row);
 }
 
@@ -317,10 +321,6 @@ static void peer_step_known(struct apply *a, const Store__PeerChange *c)
         break;
     case STORE__PEER_CHANGE__STEP__LINK:
         peer_step_link(a, row, c);
-        break;
-    case STORE__PEER_CHANGE__STEP__SILENCE:
-        row->silence = c->silence && c->silence->noticed_us ? c->silence : NULL;
-        apply_outbox_peer_put(a, row);
         break;
     case STORE__PEER_CHANGE__STEP__TRIM:
         apply_outbox_trim(a, c);
