@@ -135,11 +135,15 @@ bool read_peer_can_scan(const struct statedb_view *view, const Store__PeerRow *r
             c->kind < PEERING__COMPARISON__KIND__SUBSCRIPTIONS);
 }
 
+const Store__PeerListRow *read_peer_ids(const struct statedb_view *view, struct arena *arena)
+{
+    return peer_row_get(view, READ_PEER_LIST, 0, &store__peer_list_row__descriptor, arena);
+}
+
 struct read_peer_list read_peer_all(const struct statedb_view *view, struct arena *arena)
 {
     struct read_peer_list all = {0};
-    const Store__PeerListRow *list =
-        peer_row_get(view, READ_PEER_LIST, 0, &store__peer_list_row__descriptor, arena);
+    const Store__PeerListRow *list = read_peer_ids(view, arena);
 
     for (size_t i = 0; list && i < list->n_ids && i < READ_PEER_COUNT_MAX; i++) {
         all.rows[all.count] = read_peer(view, list->ids[i], arena);

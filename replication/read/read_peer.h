@@ -100,6 +100,8 @@ bool read_peer_trusts(const Store__PeerRow *row, uint64_t digest);
 /* The CA that the peer has announced as its next one, or "". */
 const char *read_peer_next_authority(const Store__PeerRow *row);
 
+/* NULL if there is no peer. */
+const Store__PeerListRow *read_peer_ids(const struct statedb_view *view, struct arena *arena);
 struct read_peer_list {
     Store__PeerRow *rows[READ_PEER_COUNT_MAX];
     size_t count;

@@ -24,7 +24,7 @@ from server import DOMAIN, ROOT, Server
 from wire import Wire, show, signed_in
 
 SIZE_MAX_MB, GROWTH_MAX = 500, 2
-PAGE, WINDOW, SEARCHES, LIMIT_S = 200, 8, 100, 600
+PAGE, WINDOW, ROUNDS, SEARCHES, LIMIT_S = 200, 8, 7, 50, 600
 SYLLABLES = [
     c + v for c in "bdfghjklmnprstvw" for v in ("a", "e", "i", "o", "an", "er", "il")
 ]
@@ -132,40 +132,48 @@ def xmpp_search(wire: Wire, text: str) -> int:
     return len(list(answer.iter("{jabber:x:data}item")))
 
 
-def search_us(node: Server, users: int) -> dict[str, float]:
-    """The median of three rounds for each kind of search."""
-    wire = signed_in(node, "alice")
-    with web_session(node) as session:
+def searches(
+    node: Server, stack: contextlib.ExitStack
+) -> dict[str, Callable[[int], int]]:
+    """Each kind of search takes a user's number, and returns how many it has found."""
+    wire, session = signed_in(node, "alice"), stack.enter_context(web_session(node))
+    stack.callback(wire.leave)
 
-        def uds(query: str) -> int:
-            return len(get_xml(session, uds_url(node, f"users?{query}")))
+    def uds(query: str) -> int:
+        return len(get_xml(session, uds_url(node, f"users?{query}")))
 
-        def full_name(n: int) -> str:
-            return " ".join(names_of(n)[:2])
+    return {
+        "user ID": lambda n: uds(f"username={names_of(n)[2]}"),
+        "full name": lambda n: uds("name={} {}&max=1".format(*names_of(n)[:2])),
+        "mail": lambda n: uds("email={}.{}.{}@".format(*names_of(n)[:2], n)),
+        "number": lambda n: uds(f"number=1555{n:07}"),
+        "common name": lambda n: uds(f"name={FIRST[n % 10]}"),
+        "two letters": lambda n: uds(f"name={names_of(n)[1][:2]}"),
+        "everybody": lambda n: uds(f"start={n % 64}"),
+        "XEP-0055 user ID": lambda n: xmpp_search(wire, names_of(n)[2]),
+        "XEP-0055 common name": lambda n: xmpp_search(wire, FIRST[n % 10]),
+    }
 
-        kinds: dict[str, Callable[[int], int]] = {
-            "user ID": lambda n: uds(f"username={names_of(n)[2]}"),
-            "full name": lambda n: uds(f"name={full_name(n)}&max=1"),
-            "mail": lambda n: uds("email={}.{}.{}@".format(*names_of(n)[:2], n)),
-            "number": lambda n: uds(f"number=1555{n:07}"),
-            "common name": lambda n: uds(f"name={FIRST[n % 10]}"),
-            "two letters": lambda n: uds(f"name={names_of(n)[1][:2]}"),
-            "everybody": lambda n: uds(f"start={n % 64}"),
-            "XEP-0055 user ID": lambda n: xmpp_search(wire, names_of(n)[2]),
-            "XEP-0055 common name": lambda n: xmpp_search(wire, FIRST[n % 10]),
-        }
-        rounds: dict[str, list[float]] = {kind: [] for kind in kinds}
-        for turn, kind in enumerate(list(kinds) * 3):
-            before = cpu_us(node)
-            for i in range(SEARCHES):
-                expect(
-                    kinds[kind]((turn * SEARCHES + i) * 7919 % users) > 0,
-                    kind,
-                    "found nobody",
-                )
-            rounds[kind].append((cpu_us(node) - before) / SEARCHES)
-    wire.leave()
-    return {kind: statistics.median(values) for kind, values in rounds.items()}
+
+def search_us(nodes: dict[int, Server]) -> dict[str, dict[int, float]]:
+    """The median of the rounds, by kind and number of users. The nodes take turns, so that other
+    load affects both alike."""
+    rounds: dict[str, dict[int, list[float]]] = {}
+    with contextlib.ExitStack() as stack:
+        kinds = {users: searches(node, stack) for users, node in nodes.items()}
+        for turn, kind in enumerate(list(kinds[min(nodes)]) * ROUNDS):
+            for users, node in nodes.items():
+                before = cpu_us(node)
+                for n in range(turn * SEARCHES, (turn + 1) * SEARCHES):
+                    expect(
+                        kinds[users][kind](n * 7919 % users) > 0, kind, "found nobody"
+                    )
+                took_us = (cpu_us(node) - before) / SEARCHES
+                rounds.setdefault(kind, {}).setdefault(users, []).append(took_us)
+    return {
+        kind: {users: statistics.median(values) for users, values in sides.items()}
+        for kind, sides in rounds.items()
+    }
 
 
 def wait_indexed(node: Server, users: int) -> None:
@@ -192,20 +200,25 @@ def disk_mb(node: Server) -> dict[str, float]:
     }
 
 
-def measure(node: Server, small: int, large: int) -> list[tuple[str, float, float]]:
+def populate(node: Server, users: int, per_peer: int) -> None:
+    node.start().ctl("setting", "set", "auth.trusted_networks", "127.0.0.0/8")
+    node.ctl("setting", "set", "xmpp.work", "1000")
+    node.add_users("alice")
+    began = time.monotonic()
+    for at in range(0, users, per_peer):
+        add_peer(node, range(at, min(at + per_peer, users)))
+    wait_indexed(node, users)
+    took = time.monotonic() - began
+    print(f"# {users} users after {took:.0f} s, {memory_mb(node):.0f} MB", flush=True)
+
+
+def measure(nodes: dict[int, Server]) -> list[tuple[str, float, float]]:
     """Each figure with its name and limit."""
-    cost = {}
-    for first, users in ((0, small), (small, large)):
-        began = time.monotonic()
-        for at in range(first, users, small):
-            add_peer(node, range(at, min(at + small, users)))
-        wait_indexed(node, users)
-        print(
-            f"# {users} users after {time.monotonic() - began:.0f} s, {memory_mb(node):.0f} MB"
-        )
-        cost[users] = search_us(node, users)
-        figures = ", ".join(f"{kind} {us:.0f}" for kind, us in cost[users].items())
-        print(f"# µs of CPU: {figures}", flush=True)
+    small, large = sorted(nodes)
+    for users, node in nodes.items():
+        populate(node, users, small)
+    cost = search_us(nodes)
+    node = nodes[large]
     memory, disk = memory_mb(node), disk_mb(node)
     print(
         "# MB on disk:",
@@ -217,18 +230,14 @@ def measure(node: Server, small: int, large: int) -> list[tuple[str, float, floa
     print(
         f"# indexed {time.monotonic() - began:.0f} s after a start, {memory_mb(node):.0f} MB"
     )
-    return [
+    figures = [
         ("MB of memory", max(memory, memory_mb(node)), SIZE_MAX_MB),
         ("MB of state on disk", disk["statedb"], SIZE_MAX_MB),
-        *(
-            (
-                f"times the cost of a search with {small} users: {kind}",
-                us / cost[small][kind],
-                GROWTH_MAX,
-            )
-            for kind, us in cost[large].items()
-        ),
     ]
+    for kind, us in cost.items():
+        name = f"times the {us[small]:.0f} µs of CPU with {small} users: {kind}"
+        figures.append((name, us[large] / us[small], GROWTH_MAX))
+    return figures
 
 
 def main() -> int:
@@ -241,11 +250,11 @@ def main() -> int:
         print("peer_directory")
         return 0
     os.environ["PRESENCED_BUILD"] = str(arguments.build)
-    with contextlib.closing(Server()) as node:
-        node.start().ctl("setting", "set", "auth.trusted_networks", "127.0.0.0/8")
-        node.ctl("setting", "set", "xmpp.work", "1000")
-        node.add_users("alice")
-        figures = measure(node, arguments.users * 75 // 1000, arguments.users)
+    with contextlib.ExitStack() as stack:
+        sizes = (arguments.users * 75 // 1000, arguments.users)
+        figures = measure(
+            {n: stack.enter_context(contextlib.closing(Server())) for n in sizes}
+        )
     for number, (name, value, limit) in enumerate(figures, 1):
         print(
             f"{'not ok' if value > limit else 'ok'} {number} - {value:.3g} {name}, at most {limit}"

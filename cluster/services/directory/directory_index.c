@@ -319,7 +319,7 @@ struct index_search {
     const struct directory_index_query *query;
     const struct statedb_view *view;
     struct arena *arena;
-    struct read_peer_list peers; /* if the order is by clause */
+    const Store__PeerListRow *peers; /* if the order is by clause */
     struct index_hit *hits;
     size_t count, wanted, capacity;
     uint64_t total, passed;
@@ -403,7 +403,7 @@ static bool index_offer_remote(size_t clause, const char *term,
     struct index_search *s = arg;
     struct index_hit hit = {.address = user->address, .term = "", .rank = 2 * clause + 1};
 
-    while (hit.peer < s->peers.count && s->peers.rows[hit.peer]->id != user->peer)
+    while (s->peers && hit.peer < s->peers->n_ids && s->peers->ids[hit.peer] != user->peer)
         hit.peer++;
     if (s->query->order == DIRECTORY_INDEX_BY_TERM) {
         hit.term = arena_text(s->arena, span_text(term));
@@ -523,7 +523,7 @@ int directory_index_search(const struct statedb_view *view,
     if (!index)
         return ERR_CLOSED;
     if (query->order == DIRECTORY_INDEX_BY_CLAUSE)
-        s.peers = read_peer_all(view, arena);
+        s.peers = read_peer_ids(view, arena);
     const uint64_t began_us = monoclock_us();
     rwlock_write(&index->lock);
     const int rc = index_catch_up(index);

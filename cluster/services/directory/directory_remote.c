@@ -166,9 +166,10 @@ void directory_remote_done(struct directory_remote *r)
 struct remote_search {
     const struct directory_remote_query *query;
     const struct term_segment *segment;
-    size_t clause, word_count, offered;
-    struct term_segment_set left; /* may be found, and meet no earlier clause */
-    struct term_segment_set matches, found;
+    size_t clause, offered;
+    struct term_segment_set *matches; /* one of `sets` */
+    struct term_segment_set sets[2];
+    struct term_segment_set earlier; /* meet an earlier clause */
 };
 
 static bool remote_is_for_anyone(const struct directory_terms_condition *c)
@@ -190,27 +191,31 @@ static bool remote_may_meet(const struct term_segment *s,
     return may_meet;
 }
 
-/* Moves the users who meet the clause from `left` to `matches`, and returns their number. */
+/* Finds the users who meet the clause and no earlier one, and returns their number. */
 static uint64_t remote_match(struct remote_search *s,
-                             const struct directory_terms_clause *clause)
+                             const struct directory_terms_clause *clause, size_t word_count)
 {
+    const struct term_segment_set *among = &s->segment->live;
+    const uint64_t hidden = s->query->has_login ? 0 : UINT64_MAX;
     uint64_t count = 0;
 
-    memcpy(s->matches.words, s->left.words, s->word_count * sizeof(uint64_t));
     for (const struct directory_terms_condition *c = clause->first; c; c = c->next) {
+        s->matches = &s->sets[among == &s->sets[0]];
         if (remote_is_for_anyone(c))
-            continue;
-        memset(s->found.words, 0, s->word_count * sizeof(uint64_t));
+            memcpy(s->matches->words, among->words, word_count * sizeof(uint64_t));
+        else
+            memset(s->matches->words, 0, word_count * sizeof(uint64_t));
         for (size_t i = 0; i < c->count; i++)
-            term_segment_collect(s->segment, &c->probes[i], &s->found);
-        for (size_t i = 0; i < s->word_count; i++)
-            s->matches.words[i] &= s->found.words[i];
+            term_segment_collect(s->segment, &c->probes[i], among, s->matches);
+        among = s->matches;
     }
-    for (size_t i = 0; i < s->word_count; i++) {
-        if (s->matches.words[i] == 0)
+    uint64_t *words = s->matches->words;
+    for (size_t i = 0; i < word_count; i++) {
+        if (words[i] == 0)
             continue;
-        s->left.words[i] &= ~s->matches.words[i];
-        count += (uint64_t)__builtin_popcountll(s->matches.words[i]);
+        words[i] &= ~(s->earlier.words[i] | (s->segment->needs_login.words[i] & hidden));
+        s->earlier.words[i] |= words[i];
+        count += (uint64_t)__builtin_popcountll(words[i]);
     }
     return count;
 }
@@ -228,7 +233,7 @@ static void remote_offer_run(struct remote_search *s, const struct term_segment_
 {
     s->offered = 0;
     for (uint32_t user = run->first; user < run->end; user++) {
-        const uint64_t rest = s->matches.words[user / 64] >> user % 64;
+        const uint64_t rest = s->matches->words[user / 64] >> user % 64;
         if (rest == 0)
             user |= 63;
         else if (rest & 1U && !remote_offer(user, "", s))
@@ -243,7 +248,7 @@ static void remote_offer_matches(struct remote_search *s,
 
     for (size_t i = 0; is_by_term && i < first->count; i++) {
         s->offered = 0;
-        term_segment_take(s->segment, &first->probes[i], &s->matches, remote_offer, s);
+        term_segment_take(s->segment, &first->probes[i], s->matches, remote_offer, s);
     }
     for (size_t i = 0; !is_by_term && i < s->segment->run_count; i++)
         remote_offer_run(s, &s->segment->runs[i]);
@@ -252,20 +257,16 @@ static void remote_offer_matches(struct remote_search *s,
 static uint64_t remote_search_segment(struct remote_search *s)
 {
     const struct term_segment *segment = s->segment;
-    const uint64_t hidden = s->query->has_login ? 0 : UINT64_MAX;
+    const size_t word_count = (segment->count + 63) / 64;
     uint64_t total = 0;
 
-    s->word_count = 0;
     for (s->clause = 0; s->clause < s->query->clause_count; s->clause++) {
         const struct directory_terms_clause *clause = &s->query->clauses[s->clause];
         if (!remote_may_meet(segment, clause))
             continue;
-        const size_t word_count = (segment->count + 63) / 64;
-        for (size_t i = s->word_count; i < word_count; i++) /* for the first such clause */
-            s->left.words[i] =
-                segment->live.words[i] & ~(segment->needs_login.words[i] & hidden);
-        s->word_count = word_count;
-        const uint64_t count = remote_match(s, clause);
+        if (total == 0)
+            memset(s->earlier.words, 0, word_count * sizeof(uint64_t));
+        const uint64_t count = remote_match(s, clause, word_count);
         if (count > 0 && s->query->wanted > 0)
             remote_offer_matches(s, clause->first);
         total += count;

@@ -19,8 +19,18 @@ struct segment_user {
 };
 
 struct segment_restart {
+    uint64_t head; /* segment_head() of its text, which saves most cache misses of a search */
     uint32_t at, posting;
 };
+
+/* The first bytes as a number with the order of the texts. */
+static uint64_t segment_head(const char *text)
+{
+    uint64_t head = 0;
+    for (unsigned shift = 64; *text && shift > 0; text++)
+        head |= (uint64_t)(uint8_t)*text << (shift -= 8);
+    return head;
+}
 
 static const void *segment_array(const struct strbuf *b)
 {
@@ -106,31 +116,35 @@ static void segment_next(struct segment_cursor *c)
     c->next_at += SEGMENT_ENTRY_HEAD + size;
 }
 
-static int segment_order(const char *text, const struct directory_terms_probe *probe)
-{
-    return strncmp(text, probe->text, strlen(probe->text) + probe->is_exact);
-}
-
 /* To the first entry that matches the probe or follows its matches; with is_after, the latter.
- */
-static void segment_seek(const struct term_segment *s,
+ * Returns whether that entry matches. */
+static bool segment_seek(const struct term_segment *s,
                          const struct directory_terms_probe *probe, bool is_after,
                          struct segment_cursor *c)
 {
     const struct segment_restart *restarts = segment_array(&s->restarts);
+    const size_t size = strlen(probe->text) + probe->is_exact;
+    const uint64_t mask = size < sizeof(mask) ? ~(UINT64_MAX >> 8 * size) : UINT64_MAX;
+    const uint64_t head = segment_head(probe->text);
     size_t low = 0, high = s->restarts.size / sizeof(*restarts);
 
     while (low + 1 < high) {
         const size_t middle = (low + high) / 2;
+        const uint64_t other = restarts[middle].head & mask;
         const char *text = s->terms.data + restarts[middle].at + SEGMENT_ENTRY_HEAD;
-        *(segment_order(text, probe) < is_after ? &low : &high) = middle;
+        const bool is_below =
+            other != head ? other < head : strncmp(text, probe->text, size) < is_after;
+        *(is_below ? &low : &high) = middle;
     }
     c->segment = s;
     c->next_at = high ? restarts[low].at : 0;
     c->end = high ? restarts[low].posting : 0;
-    do
-        segment_next(c);
-    while (c->posting < c->end && segment_order(c->text, probe) < is_after);
+    for (segment_next(c); c->posting < c->end; segment_next(c)) {
+        const int order = strncmp(c->text, probe->text, size);
+        if (order >= is_after)
+            return order == 0;
+    }
+    return false;
 }
 
 static struct term_segment_posting segment_posting(const struct term_segment *s, uint32_t at)
@@ -145,22 +159,23 @@ static struct term_segment_posting segment_posting(const struct term_segment *s,
 bool term_segment_has(const struct term_segment *s, const struct directory_terms_probe *probe)
 {
     struct segment_cursor c;
-
-    segment_seek(s, probe, false, &c);
-    return c.posting < c.end && segment_order(c.text, probe) == 0;
+    return segment_seek(s, probe, false, &c);
 }
 
 void term_segment_collect(const struct term_segment *s,
                           const struct directory_terms_probe *probe,
-                          struct term_segment_set *set)
+                          const struct term_segment_set *among, struct term_segment_set *set)
 {
+    const uint32_t fields = probe->fields;
     struct segment_cursor from, to;
 
-    segment_seek(s, probe, false, &from);
-    segment_seek(s, probe, true, &to);
+    if (!segment_seek(s, probe, false, &from))
+        return;
+    (void)segment_seek(s, probe, true, &to);
     for (uint32_t at = from.posting; at < to.posting; at++) {
         const struct term_segment_posting p = segment_posting(s, at);
-        set->words[p.user / 64] |= (uint64_t)((p.fields & probe->fields) != 0) << p.user % 64;
+        if (p.fields & fields && segment_set_has(among, p.user))
+            set->words[p.user / 64] |= UINT64_C(1) << p.user % 64;
     }
 }
 
@@ -170,8 +185,9 @@ void term_segment_take(const struct term_segment *s, const struct directory_term
     struct segment_cursor c, to;
     bool wants_more = true;
 
-    segment_seek(s, probe, false, &c);
-    segment_seek(s, probe, true, &to);
+    if (!segment_seek(s, probe, false, &c))
+        return;
+    (void)segment_seek(s, probe, true, &to);
     for (uint32_t at = c.posting; at < to.posting; at++) {
         const struct term_segment_posting p = segment_posting(s, at);
         if (!(p.fields & probe->fields) || !segment_set_has(set, p.user))
@@ -220,7 +236,7 @@ static uint32_t segment_add_user(struct term_segment *s, struct term_segment_use
 static void segment_add_entry(struct segment_writer *w, const char *text)
 {
     struct term_segment *s = w->segment;
-    const struct segment_restart restart = {(uint32_t)s->terms.size,
+    const struct segment_restart restart = {segment_head(text), (uint32_t)s->terms.size,
                                             (uint32_t)(s->postings.size / sizeof(uint32_t))};
     const bool is_restart = w->entry_count++ % SEGMENT_RESTART_EVERY == 0;
     size_t shared = 0;

@@ -66,10 +66,10 @@ void term_segment_remove(struct term_segment *s, uint32_t user);
 
 /* False if no term matches the probe's text. */
 bool term_segment_has(const struct term_segment *s, const struct directory_terms_probe *probe);
-/* Adds the users that the probe finds to a set, removed ones too. */
+/* Adds the users of `among` that the probe finds to another set. */
 void term_segment_collect(const struct term_segment *s,
                           const struct directory_terms_probe *probe,
-                          struct term_segment_set *set);
+                          const struct term_segment_set *among, struct term_segment_set *set);
 /* Takes the users that the probe finds out of a set, and passes them on in the order of their
  * terms until each() returns false. */
 typedef bool (*term_segment_fn)(uint32_t user, const char *term, void *arg);
