@@ -70,6 +70,7 @@ void apply_move_row_erased(struct apply *a, struct span user)
 
     for (size_t i = 0; i < rows.count; i++) {
         const struct span moving = span_text(rows.rows[i].key.ptr + offset);
+        /* NOLINTNEXTLINE(readability-suspicious-call-argument): the moving user's archive */
         keyspace_mention(&a->key, a->group, user, KEYSPACE_MENTION_ARCHIVE, moving);
         Store__PeerMoveRow *row =
             apply_has(a, KEYSPACE_MENTIONS) ? apply_move_row_get(a, moving) : NULL;

@@ -19,6 +19,20 @@ export function Federation() {
   );
 }
 
+function Moves() {
+  return (
+    <Section title={t("Pending moves")} command="peer moves">
+      <ListTable id="PeerService_ListMoves" list="moves" topics={[POLL]} rowKey={(move) => move.user}
+        columns={["user", "peer", "state", "itemCount", "waitsFor"]} empty={t("No user is being moved.")}
+        actions={({ user, state }) => state === "lost"
+          ? <Action id="PeerService_CancelMove" name={t("Recover the user")} subject={user} values={{ user }}
+                    text={t("The account is created here again, without its password and archive.")} />
+          : <Action id="PeerService_CancelMove" name={t("Cancel the move")} subject={user} values={{ user }}
+                    text={t("The user stays in the former cluster, and the copy is discarded.")} />} />
+    </Section>
+  );
+}
+
 export function Peers() {
   const tools = (
     <>
@@ -40,6 +54,7 @@ export function Peers() {
           </>
         )} />
       <Mesh />
+      <Moves />
     </Section>
   );
 }

@@ -79,7 +79,7 @@ static bool step(void)
 }
 
 /* Also repeats the requests that have no answer. */
-static void settle(void)
+static void run_to_end(void)
 {
     for (int round = 0; round < 2; round++) {
         for (size_t steps = 0; step(); steps++)
@@ -138,7 +138,7 @@ static void steps_are_small_and_take_no_room_in_the_queue(void **state)
     }
     assert_int_equal(write_to(&east, STORE_ALICE, GRACE).outcome, DONE);
     assert_string_equal(write_to(&east, STORE_ALICE, GRACE).reason, "queue-full");
-    settle();
+    run_to_end();
     assert_only_at(&west, ARCHIVED);
     assert_string_equal(id_of(&west), id);
     assert_int_equal(archived(&east, STORE_ALICE), ARCHIVED + 1);
@@ -164,7 +164,7 @@ static void a_message_that_was_delivered_after_its_copy_waits_no_more(void **sta
     progress.sessions = &all;
     (void)store_apply(&east.s, STORE_COMMAND(PROGRESS, progress, &progress));
     assert_int_equal(waiting(&east, STORE_BOB), ARCHIVED);
-    settle();
+    run_to_end();
     assert_only_at(&west, 2 * ARCHIVED + 1);
     assert_int_equal(waiting(&west, STORE_BOB), ARCHIVED);
 }
@@ -204,7 +204,7 @@ static void an_error_follows_its_sender(void **state)
     (void)write_to(&east, STORE_BOB, GRACE);
     while (row_of(&east, STORE_BOB)->state != STATE(SENT))
         (void)act(&east, STORE_BOB, ACTION(CONTINUE));
-    settle();
+    run_to_end();
     assert_int_equal(waiting(&west, STORE_BOB), 1);
 }
 
@@ -214,7 +214,7 @@ static void either_side_can_cancel_the_copy(void **state)
     for (struct cluster *c = &east; c; c = c == &east ? &west : NULL) {
         run_until(STATE(COPYING), ARCHIVED / 2);
         assert_int_equal(act(c, STORE_BOB, ACTION(CANCEL)).outcome, DONE);
-        settle();
+        run_to_end();
         assert_only_at(&east, ARCHIVED);
     }
 }
@@ -224,7 +224,7 @@ static void an_erasure_ends_the_copy(void **state)
     (void)state;
     run_until(STATE(COPYING), ARCHIVED / 2);
     (void)store_remove(&east.s, STORE_ALICE);
-    settle();
+    run_to_end();
     assert_only_at(&east, 0);
 }
 
@@ -249,7 +249,7 @@ static void lose_bob(void)
     back_up(&west, &saved);
     run_until(STATE(DONE), 0);
     restore(&west, &saved);
-    settle();
+    run_to_end();
     assert_true(is_lost(STORE_BOB));
 }
 
@@ -260,7 +260,7 @@ static void a_lost_user_returns_with_the_same_id_and_blocks(void **state)
     (void)store_block(&east.s, STORE_BOB, GRACE);
     lose_bob();
     assert_int_equal(act(&east, STORE_BOB, ACTION(CANCEL)).outcome, DONE);
-    settle();
+    run_to_end();
     assert_only_at(&east, 0);
     assert_string_equal(id_of(&east), id);
     assert_string_equal(write_to(&east, STORE_BOB, GRACE).reason, "blocked-by-sender");
@@ -273,10 +273,10 @@ static void a_namesake_does_not_hide_a_lost_user(void **state)
     (void)store_user(&west.s, STORE_BOB);
     store_peer_remove(&east.s, PEER);
     add_peer(&east);
-    settle();
+    run_to_end();
     assert_string_equal(act(&east, STORE_BOB, ACTION(CANCEL)).reason, "not-recoverable");
     (void)store_remove(&west.s, STORE_BOB);
-    settle();
+    run_to_end();
     assert_true(is_lost(STORE_BOB));
     (void)act(&east, STORE_BOB, ACTION(FORGET));
     assert_false(is_lost(STORE_BOB));
@@ -286,17 +286,17 @@ static void a_user_who_left_the_peer_on_purpose_is_not_lost(void **state)
 {
     (void)state;
     run_until(STATE(DONE), 0);
-    const char *id = id_of(&west);
+    const char *id = store_text(&east.s, id_of(&west)); /* outlasts the restore */
     back_up(&west, &saved);
     (void)store_rename_with_id(&west.s, STORE_BOB, ROBERT, false, id);
-    settle();
+    run_to_end();
     restore(&west, &saved);
-    settle();
+    run_to_end();
     assert_false(is_lost(STORE_BOB) || is_lost(ROBERT));
     (void)store_rename_with_id(&west.s, STORE_BOB, ROBERT, false, id);
-    settle();
+    run_to_end();
     (void)store_remove(&west.s, ROBERT);
-    settle();
+    run_to_end();
     assert_false(is_lost(STORE_BOB) || is_lost(ROBERT));
 }
 
@@ -312,7 +312,7 @@ static void restore_during_move(struct cluster *c, int backup_at, int restore_at
     }
     const bool was_confirmed = row_of(&east, STORE_BOB)->state == STATE(DONE);
     restore(c, &saved);
-    settle();
+    run_to_end();
     bool is_whole = false;
     for (struct cluster *side = &east; side; side = side == &east ? &west : NULL) {
         const Store__PeerMoveRow *row = row_of(side, STORE_BOB);
