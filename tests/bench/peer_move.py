@@ -127,7 +127,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--messages", type=int, default=1000000)
     parser.add_argument("--users", type=int, default=20000)
-    parser.add_argument("--seconds", type=int, default=12, help="of each window")
+    parser.add_argument("--seconds", type=int, default=8, help="of each window")
     parser.add_argument("--baseline", type=Path, help="a folder with the release's programs")
     parser.add_argument("--sides", default="current,baseline")
     parser.add_argument("--list", action="store_true")
