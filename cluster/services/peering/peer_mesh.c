@@ -100,8 +100,8 @@ static bool mesh_is_cluster(const struct mesh_cluster *cluster, const Peering__M
     return false;
 }
 
-static const Peering__MeshPeer *mesh_find(const Peering__Mesh *list,
-                                          const struct mesh_cluster *cluster)
+static const Peering__MeshPeer *mesh_find_peer(const Peering__Mesh *list,
+                                               const struct mesh_cluster *cluster)
 {
     for (size_t i = 0; list && i < list->n_peers; i++)
         if (mesh_is_cluster(cluster, list->peers[i]))
@@ -147,8 +147,8 @@ static void mesh_add_unknown(struct mesh_builder *b, const Peering__Mesh *list)
 static const char *mesh_link_state(const struct mesh_cluster *one,
                                    const struct mesh_cluster *other)
 {
-    const Peering__MeshPeer *there = mesh_find(one->list, other);
-    const Peering__MeshPeer *back = mesh_find(other->list, one);
+    const Peering__MeshPeer *there = mesh_find_peer(one->list, other);
+    const Peering__MeshPeer *back = mesh_find_peer(other->list, one);
 
     if ((one->list && !there) || (other->list && !back))
         return "missing";
@@ -192,7 +192,7 @@ Admin__PeerMesh *peer_mesh_of(const Store__PeeringRow *identity, const char *nam
             continue;
         const Peering__Mesh *list = peers[i]->silence ? NULL : peers[i]->mesh;
         mesh_add_cluster(&b, own->peers[b.mesh->n_clusters - 1], list);
-        named = named ? named : mesh_find(peers[i]->mesh, &b.clusters[0]);
+        named = named ? named : mesh_find_peer(peers[i]->mesh, &b.clusters[0]);
     }
     const size_t near_count = b.mesh->n_clusters;
     b.mesh->clusters[0] =
@@ -228,7 +228,7 @@ char *peer_mesh_move_warning(const struct statedb_view *view, const Store__PeerR
         const struct mesh_cluster other = {{mesh_digest(row->cluster->authority),
                                             mesh_digest(read_peer_next_authority(row)), 0},
                                            NULL};
-        if (row->id != to->id && !row->is_removing && !mesh_find(to->mesh, &other))
+        if (row->id != to->id && !row->is_removing && !mesh_find_peer(to->mesh, &other))
             strbuf_printf(&names, "%s%s", names.size ? ", " : "", row->name);
     }
     if (names.size > 0)
