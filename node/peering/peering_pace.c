@@ -11,7 +11,7 @@ enum {
     PACE_STEPS = 4, /* per window */
     PACE_SECOND_US = 1000000,
     PACE_QUEUEING_US = 5000, /* what bulk data may add, besides a quarter of the idle delay */
-    PACE_QUIET_QUEUEING_US = 50000, /* the same on a link without chat */
+    PACE_QUIET_QUEUEING_US = 50000, /* without chat, and then the idle delay too */
     PACE_QUIET_US = 10 * PACE_SECOND_US,
     PACE_MEASURE_US = 10 * PACE_SECOND_US, /* how long a measured idle delay is valid */
     PACE_PAUSE_US = PACE_SECOND_US,        /* after such a pause, a transfer begins anew */
@@ -43,8 +43,9 @@ void peering_pace_sent(struct peering_pace *p, struct peering_pace_frame frame)
 
 static uint64_t pace_queueing_us(const struct peering_pace *p, uint64_t now_us)
 {
-    return p->idle_delay_us / 4 +
-           (now_us - p->chat_us < PACE_QUIET_US ? PACE_QUEUEING_US : PACE_QUIET_QUEUEING_US);
+    return p->idle_delay_us / 4 + (now_us - p->chat_us < PACE_QUIET_US
+                                       ? PACE_QUEUEING_US
+                                       : PACE_QUIET_QUEUEING_US + p->idle_delay_us);
 }
 
 /* The frame and those before it have crossed the link within its delay. A busy node makes some

@@ -115,7 +115,9 @@ def measure_sync(build: Path | None, users: int, seconds: int) -> Figures:
 
         wait_for("first users", lambda: known(east) and known(west), 60)
         chat = Chat(signed_in(east, "alice"), signed_in(west, "grace"))
-        figures = chat.measure("slow_sync", lambda s: s > seconds)
+        # Without chat the link queues more bulk data, which the first messages wait for.
+        figures = chat.measure("first_second", lambda s: s > 1)
+        figures |= chat.measure("slow_sync", lambda s: s > seconds)
         link(east, west).rate = 0
         begun = time.monotonic()
         wait_for("all users", lambda: known(west) == users + 2, 300)
