@@ -5,6 +5,7 @@
 import functools
 import json
 import pathlib
+import shutil
 import sys
 import uuid
 
@@ -201,6 +202,26 @@ def online_clients_get_the_presence_that_a_full_queue_has_lost():
     states = {jid: item.get("subscription") for jid, item in roster(grace).items()}
     expect(states == {bare(names[0]): "from", bare(names[1]): "to"}, states)
     expect(("subscriptions", False) in corrections(peers_of(west)["east"]))
+
+
+@case
+def an_older_data_directory_is_noticed_by_its_position():
+    east, west = pair()
+    settle()
+    west.stop()
+    shutil.copytree(west.folder / "data", west.folder / "older")
+    west.start()
+    name = add_user(west)
+    settle()
+    west.stop()
+    shutil.rmtree(west.folder / "data")
+    (west.folder / "older").rename(west.folder / "data")
+    west.start()
+    wait_for(
+        "the lost user in the report",
+        lambda: corrections(peers_of(east)["west"]).get(("users", False)) == [bare(name)],
+        LIMIT_S,
+    )
 
 
 def insert_users(node, prefix, count):
