@@ -66,6 +66,7 @@ class Site(contextlib.ExitStack):
         self.lasting = set()  # (watcher, owner) and (member, room) that nothing may end
         self.restored = []  # since the last check
         self.has_removed_peer = False
+        self.numbers = itertools.count()
 
     def start(self):
         for name in ("east", "west", "south"):
@@ -214,6 +215,10 @@ class Site(contextlib.ExitStack):
         for node in self.nodes:
             for move in ctl_json(node, "peer", "moves")["moves"]:
                 print(f"#   {node.name} recovers {move['user']}", flush=True)
+                for holder, address in [a for p in self.people for a in p.accounts]:
+                    if address == move["user"]:
+                        holder.ctl("user", "rename", address, f"spare{next(self.numbers)}")
+                        return True
                 node.ctl("user", "cancel-move", move["user"])
                 self.find_people()
                 person = next(p for p in self.people if (node, move["user"]) in p.accounts)

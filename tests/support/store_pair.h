@@ -4,6 +4,7 @@
 #pragma once
 
 #include "replication/read/read_identity.h"
+#include "tests/support/roomcase.h"
 #include "tests/support/store_peer.h"
 #include "tests/support/unit.h"
 
@@ -281,4 +282,17 @@ static inline void assert_nothing_differs(void)
     assert_int_equal(comparison(&east)->reported_us, reported_us);
     assert_string_equal(comparison(&east)->fault, "");
     assert_string_equal(comparison(&west)->fault, "");
+}
+
+static inline void affiliate(const char *address, const char *letter)
+{
+    (void)roomcase_do(
+        &east.s,
+        &(struct roomcase){.verb = ROOMCASE_AFFILIATE, .what = address, .value = letter});
+}
+
+static inline char affiliation(const char *address)
+{
+    return roomcase_affiliations[read_room_affiliation(view(&east), SPAN(ROOMCASE_TEA),
+                                                       span_text(address))];
 }

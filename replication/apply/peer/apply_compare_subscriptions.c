@@ -228,3 +228,44 @@ void apply_compare_subscriptions_accept(struct apply *a, const Peering__Comparis
         apply_compare_state_corrected(a, a->peer, repair->kind, strbuf_span(&name));
     }
 }
+
+/* ---- Both in one cluster ---------------------------------------------------------------- */
+
+static void grants_align(struct apply *a, struct grants_pair pair)
+{
+    struct roster_side grantor = roster_side_load(a, pair.grantor, pair.subscriber);
+    struct roster_side subscriber = roster_side_load(a, pair.subscriber, pair.grantor);
+    const uint64_t granted = grants_of_grantor(&grantor.row);
+    const uint64_t wanted = grants_of_subscriber(&subscriber.row);
+
+    if (granted == wanted || (wanted != GRANTS_NONE && grants_set(a, &subscriber, granted, 0)))
+        return;
+    grantor.row.is_from = grantor.row.is_pending_in = false;
+    roster_side_save(a, &grantor);
+}
+
+/* For the contacts that end the keys with the prefix a->key. */
+static void grants_align_listed(struct apply *a, enum keyspace_cf cf, struct span user)
+{
+    const size_t offset = a->key.size;
+    const struct apply_list rows = apply_list_prefix(a, cf, ROSTER_ITEMS_MAX);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const struct span key = span_from(rows.rows[i].key, offset);
+        const struct span contact = span_first(key, span_index(key, '\0'));
+        if (contact.size == 0 || span_equal(contact, user) ||
+            !grants_is_shared(a, 0, contact, contact))
+            continue;
+        grants_align(a, (struct grants_pair){user, contact});
+        grants_align(a, (struct grants_pair){contact, user});
+    }
+}
+
+void apply_compare_subscriptions_align(struct apply *a, struct span user)
+{
+    keyspace_text(&a->key, a->group, user);
+    grants_align_listed(a, KEYSPACE_ROSTER, user);
+    keyspace_text(&a->key, a->group, user);
+    strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROSTER);
+    grants_align_listed(a, KEYSPACE_MENTIONS, user);
+}

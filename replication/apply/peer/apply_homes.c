@@ -119,12 +119,6 @@ void apply_homes_im_changed(struct apply *a, struct span user, bool is_enabled)
         apply_address_lost(a, user, 0, apply_address_account(a, user));
 }
 
-void apply_homes_missed_sender(struct apply *a, struct span user)
-{
-    if (apply_has_level(a, APPLY_COMPARE_STATE_LEVEL) && apply_homes_is_duplicate(a, user))
-        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN("refused"));
-}
-
 void apply_homes_missed_recipient(struct apply *a, struct span user)
 {
     Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;
@@ -144,11 +138,10 @@ static void homes_moved(struct apply *a, struct span address, uint64_t home,
         apply_homes_account(was_duplicate ? homes_user_at(a, home, address) : NULL);
 
     homes_note_holder(a, address);
-    read_peer_key(&a->key, READ_PEER_DUPLICATE, 0, address);
     /* What the new holder has sent so far was refused, and nothing went to a user without a
      * home. */
-    const bool was_refused = id[0] && (strcmp(id, former_id) != 0 ||
-                                       (apply_has(a, KEYSPACE_MENTIONS) && a->value.size > 0));
+    const bool was_refused =
+        id[0] && (strcmp(id, former_id) != 0 || apply_address_is_mentioned(a, address));
     if (was_refused || (home && !was_duplicate && apply_address_row(a, address)->lost_peer))
         apply_compare_state_due_after_users(a, home);
 }
@@ -156,7 +149,7 @@ static void homes_moved(struct apply *a, struct span address, uint64_t home,
 static void homes_set_duplicate(struct apply *a, struct span address, bool was, bool is)
 {
     read_peer_key(&a->key, READ_PEER_DUPLICATE, 0, address);
-    if (is && !(was && apply_has_level(a, APPLY_COMPARE_STATE_LEVEL)))
+    if (is)
         apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
     else if (was && !is)
         apply_delete(a, KEYSPACE_MENTIONS);

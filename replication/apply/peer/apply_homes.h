@@ -36,10 +36,8 @@ void apply_homes_introduce(struct apply *a, uint64_t peer, struct span user);
 /* Whether several clusters claim the address. */
 bool apply_homes_is_duplicate(struct apply *a, struct span address);
 
-/* A subscription stanza of a->peer has crossed a user's move, and was refused. These request a
- * comparison between the sender's and the user's clusters. The first is for a sender whose
- * former home has not withdrawn it yet, and the second for a recipient who has left. */
-void apply_homes_missed_sender(struct apply *a, struct span user);
+/* A subscription stanza of a->peer was refused, because its recipient has moved away. Requests
+ * a comparison between the sender's and the recipient's clusters. */
 void apply_homes_missed_recipient(struct apply *a, struct span user);
 
 /* Whether a peer claims a local user's address, and may do so for the same account. */

@@ -82,10 +82,8 @@ static void inbound_subscription(struct apply *a, const Peering__Subscription *s
     subscribe.items_max = limits->roster_max;
     subscribe.is_approved = limits->is_approved;
     subscribe.is_denial_omitted = true;
-    if (!inbound_is_home_to(a, subscribe.from)) {
-        apply_homes_missed_sender(a, span_text(subscribe.from));
+    if (!inbound_is_home_to(a, subscribe.from))
         return;
-    }
     apply_roster_subscribe(a, &subscribe);
     if (a->peer != ROUTING_FEDERATION && !apply_is_local(a, span_text(subscribe.to)) &&
         read_move_destination(a->view, span_text(subscribe.to), a->arena))

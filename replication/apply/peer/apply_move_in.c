@@ -7,6 +7,7 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_retraction.h"
 #include "replication/apply/compliance/apply_compliance.h"
+#include "replication/apply/peer/apply_compare_subscriptions.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/peer/apply_move_row.h"
@@ -291,6 +292,8 @@ static void arrival_part(struct apply *a, Store__PeerMoveRow *row,
     }
     if (is_end) {
         apply_move_row_set(a, part->user, row, APPLY_MOVE_ROW_STATE(DONE), "");
+        if (row->is_incoming && apply_has_user(a, user) && apply_is_local(a, user))
+            apply_compare_subscriptions_align(a, user);
         apply_move_row_signal(a, a->peer, part->user, row->move_id, APPLY_MOVE_ROW_PART(DONE),
                               "");
     } else if (part->account && !arrival_account(a, row, part)) {

@@ -166,6 +166,29 @@ void apply_peer_accounts_vacate(struct apply *a)
             accounts_vacate(a, change);
 }
 
+/* peer: the account's last cluster. */
+static void accounts_bring(struct apply *a, struct span from, struct span to, uint64_t peer)
+{
+    const uint64_t home = read_peer_home(a->view, to);
+
+    if (home == peer || (home && !apply_address_is_mentioned(a, to))) {
+        accounts_rename(a, from, to);
+    } else {
+        apply_rename_rows_about(a, from, to);
+        (void)apply_address_taken(a, from);
+    }
+    if (home)
+        apply_compare_state_due_after_users(a, home);
+}
+
+void apply_peer_accounts_renamed(struct apply *a, struct span from, struct span to)
+{
+    const char *id = accounts_holder_of(a, to).id;
+
+    if (id && strcmp(id, apply_address_row(a, from)->lost_account) == 0)
+        accounts_bring(a, from, to, a->peer);
+}
+
 /* Brings the waiting rows of an account to its present address. */
 static void accounts_reunite(struct apply *a, const char *id)
 {
@@ -176,16 +199,8 @@ static void accounts_reunite(struct apply *a, const char *id)
         return;
     const uint64_t peer = apply_address_row(a, from)->lost_peer;
     const struct span to = accounts_address_of(a, id, peer);
-    if (span_is_none(to) || span_equal(from, to))
-        return;
-    const uint64_t home = read_peer_home(a->view, to);
-    if (home == peer || !apply_address_is_mentioned(a, to)) {
-        accounts_rename(a, from, to);
-    } else {
-        apply_rename_rows_about(a, from, to);
-        (void)apply_address_taken(a, from);
-    }
-    apply_compare_state_due_after_users(a, home);
+    if (!span_is_none(to) && !span_equal(from, to))
+        accounts_bring(a, from, to, peer);
 }
 
 void apply_peer_accounts_follow(struct apply *a)

@@ -17,6 +17,10 @@
 void apply_peer_accounts_vacate(struct apply *a);
 void apply_peer_accounts_follow(struct apply *a);
 
+/* a->peer has renamed an account to an address that another cluster claimed first. If that is
+ * the same account, it has moved there, and the rows follow. Otherwise they wait. */
+void apply_peer_accounts_renamed(struct apply *a, struct span from, struct span to);
+
 /* The rows about an address end with the next sweep, unless its account turns up before. */
 void apply_peer_accounts_give_up(struct apply *a, uint64_t peer, struct span address);
 /* One step of that sweep. Returns whether nothing was left to do. */

@@ -57,6 +57,9 @@ static void follow_departure(struct apply *a, const Peering__DirectoryEntry *ent
              apply_address_may_rename(a, address))
         apply_rename_references(a, address, span_text(to),
                                 forward_s ? strtoull(forward_s, NULL, 10) : 0);
+    else if (to && strchr(to, '@') && read_peer_home(a->view, span_text(to)) != a->peer &&
+             apply_address_row(a, address)->lost_account[0])
+        apply_peer_accounts_renamed(a, address, span_text(to));
     else
         apply_users_forget_remote(a, address);
 }

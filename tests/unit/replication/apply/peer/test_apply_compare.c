@@ -19,19 +19,6 @@ enum { SOUTH = 8, ASK = STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK };
 enum { GRANT = STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT };
 enum { DENY = STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY };
 
-static void affiliate(const char *address, const char *letter)
-{
-    (void)roomcase_do(
-        &east.s,
-        &(struct roomcase){.verb = ROOMCASE_AFFILIATE, .what = address, .value = letter});
-}
-
-static char affiliation(const char *address)
-{
-    return roomcase_affiliations[read_room_affiliation(view(&east), SPAN(ROOMCASE_TEA),
-                                                       span_text(address))];
-}
-
 /* The user of west sees Alice, and is a member of her room. */
 static void grant_all(const char *user)
 {
@@ -407,31 +394,32 @@ static void another_peer_gets_nothing_with_a_copied_id(void **state)
     assert_string_equal(item(&east, STORE_ALICE, KIM), "f");
 }
 
-static void a_request_that_crosses_a_move_starts_a_comparison(void **state)
+static void a_move_may_overtake_the_rename_before_it(void **state)
 {
-    Peering__Subscription request = PEERING__SUBSCRIPTION__INIT;
-    Peering__Item sent = PEERING__ITEM__INIT;
     (void)state;
+    add_user(&west, KIM);
+    grant_all(KIM);
+    south_lists(LEE, false);
+    rename_user(&west, KIM, LEE);
+    exchange_all();
+    assert_has_nothing(KIM);
+    assert_int_equal(affiliation(LEE), 'm');
+    assert_string_equal(item(&east, STORE_ALICE, LEE), "f");
+}
 
-    request.from = UNCONST(KIM);
-    request.to = UNCONST(STORE_ALICE);
-    request.kind = STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL;
-    sent.body_case = PEERING__ITEM__BODY_SUBSCRIPTION;
-    sent.subscription = &request;
-    for (int is_crossing = 0; is_crossing < 2; is_crossing++) {
-        (void)set_up(NULL);
-        add_user(&west, KIM);
-        grant_all(KIM);
-        south_lists(KIM, false);
-        if (is_crossing)
-            receive_from(SOUTH, sent);
-        set_im(&west, KIM, false);
-        exchange_all();
-        assert_int_equal(read_peer_home(view(&east), SPAN(KIM)), SOUTH);
-        assert_int_equal(affiliation(KIM), 'm');
-        assert_int_equal(read_peer_comparison(view(&east), SOUTH, &east.s.arena)->is_due,
-                         is_crossing);
-    }
+/* Until then, this cluster has refused the user's stanzas from the new home. */
+static void a_late_withdrawal_after_a_move_starts_a_comparison(void **state)
+{
+    (void)state;
+    add_user(&west, KIM);
+    grant_all(KIM);
+    south_lists(KIM, false);
+    assert_false(read_peer_comparison(view(&east), SOUTH, &east.s.arena)->is_due);
+    set_im(&west, KIM, false);
+    exchange_all();
+    assert_int_equal(read_peer_home(view(&east), SPAN(KIM)), SOUTH);
+    assert_int_equal(affiliation(KIM), 'm');
+    assert_true(read_peer_comparison(view(&east), SOUTH, &east.s.arena)->is_due);
 }
 
 /* ---- Random sequences ------------------------------------------------------------------- */
@@ -588,7 +576,8 @@ int main(void)
         TEST(many_users_take_several_ranges),
         TEST(a_bad_message_changes_nothing_and_is_reported),
         TEST(another_peer_gets_nothing_with_a_copied_id),
-        TEST(a_request_that_crosses_a_move_starts_a_comparison),
+        TEST(a_move_may_overtake_the_rename_before_it),
+        TEST(a_late_withdrawal_after_a_move_starts_a_comparison),
         TEST(random_sequences_end_in_agreement),
     };
     return cmocka_run_group_tests(tests, open_stores, close_stores);

@@ -359,6 +359,27 @@ static void a_return_does_not_double_an_archive_that_is_still_being_deleted(void
     assert_int_equal(archived(&east, STORE_BOB), MANY);
 }
 
+static void a_subscription_change_that_crosses_the_move_takes_effect(void **state)
+{
+    static const struct {
+        Store__SubscribeKind kind;
+        const char *of_bob, *of_grace;
+    } cases[] = {{STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY, "f", "t"},
+                 {STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL, "t", "f"}};
+    (void)state;
+
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        (void)set_up(NULL);
+        subscribe(&east, STORE_BOB, GRACE);
+        subscribe(&west, GRACE, STORE_BOB);
+        run_until(STATE(SENT), 0);
+        (void)store_subscribe(&west.s, GRACE, STORE_BOB, cases[i].kind);
+        run_to_end();
+        assert_string_equal(item(&west, STORE_BOB, GRACE), cases[i].of_bob);
+        assert_string_equal(item(&west, GRACE, STORE_BOB), cases[i].of_grace);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
 
 int main(void)
@@ -369,6 +390,7 @@ int main(void)
         TEST(an_archive_under_former_addresses_moves_too),
         TEST(the_account_stays_unchanged_until_the_peer_confirms),
         TEST(an_error_follows_its_sender),
+        TEST(a_subscription_change_that_crosses_the_move_takes_effect),
         TEST(either_side_can_cancel_the_copy),
         TEST(an_erasure_ends_the_copy),
         TEST(a_message_that_is_too_large_is_counted),
