@@ -339,8 +339,10 @@ def an_account_in_two_clusters_is_named_also_after_a_rename():
     restore_in_place(east, backup)
 
     def named():
-        checked = ctl_json(east, "check", "peers")["findings"]
-        text = " ".join(f["seen"] for f in checked if f["id"] == "peers.duplicates")
+        checked = ctl_json(east, "check", "peers", "users")["findings"]
+        text = " ".join(
+            f["seen"] for f in checked if f["id"] in ("peers.duplicates", "users.peers")
+        )
         return [name for name in (same, renamed) if bare(name) in text]
 
     wait_for("both duplicates", lambda: named() == [same, renamed], LIMIT_S)

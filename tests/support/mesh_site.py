@@ -226,9 +226,9 @@ class Site(contextlib.ExitStack):
                 self.lasting.clear()
                 return True
         accounts = [(p, node, address) for p in self.people for node, address in p.accounts]
-        for (one, node, address), (other, _, second) in itertools.combinations(accounts, 2):
+        for (one, node, address), (other, home, second) in itertools.combinations(accounts, 2):
             if one is other or address == second:
-                text = node.ctl("check", "peers", may_fail=True).stdout
+                text = node.ctl("check", "peers", "users", may_fail=True).stdout
                 expect(
                     address in text or ", ..." in text,
                     "check omits",
@@ -239,6 +239,8 @@ class Site(contextlib.ExitStack):
                 print(f"#   {node.name} removes the duplicate {one} {address}", flush=True)
                 node.ctl("user", "remove", address, "--yes")
                 one.may_be_gone |= one is not other
+                if one is other:  # no cluster has the record of a move any more
+                    one.first_home, one.added = home, self.step
                 self.lasting.clear()
                 return True
         return False

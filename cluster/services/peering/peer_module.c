@@ -306,11 +306,9 @@ static const struct rpc_method peer_methods[] = {
                     peer_handle_cancel_move),
 };
 
-static const struct check_report_family peer_checks[] = {
-    {"peers", peer_status_check, true},
-    {"peers", peer_move_check, false},
-    {"peers", peer_names_check_accounts, false},
-    {"users", peer_names_check, false}};
+static const struct check_report_family peer_checks[] = {{"peers", peer_status_check, true},
+                                                         {"peers", peer_move_check, false},
+                                                         {"users", peer_names_check, false}};
 
 const struct services_module peer_module = {SERVICES_METHODS(peer_methods),
                                             SERVICES_CHECKS(peer_checks)};

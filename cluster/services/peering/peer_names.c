@@ -18,15 +18,12 @@ struct peer_names {
     size_t count;
 };
 
-static bool peer_names_visit(const void *object, void *arg)
+static void peer_names_check_uri(struct peer_names *walk, const Admin__EndUser *user)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    struct peer_names *walk = arg;
-    const Admin__EndUser *user = object;
     Admin__EndUser *other = NULL;
-    const uint64_t peer = user->im_enabled && user->directory_uri[0]
-                              ? peer_user_with_uri(walk->view, user, &arena, &other)
-                              : 0;
+    const uint64_t peer =
+        user->directory_uri[0] ? peer_user_with_uri(walk->view, user, &arena, &other) : 0;
 
     for (size_t i = 0; peer && i < walk->peers.count; i++)
         if (walk->peers.rows[i]->id == peer && walk->count++ < PEER_NAMES_LISTED)
@@ -35,40 +32,34 @@ static bool peer_names_visit(const void *object, void *arg)
                              "the directory URI %s names %s here, and %s at peer %s",
                              user->directory_uri, user->address, other->address,
                              walk->peers.rows[i]->name);
-    return !atomic_cell_get(&walk->report->services->check_cancel);
 }
 
 /* The same address in both is among the duplicates. */
-static bool peer_names_visit_account(const void *object, void *arg)
+static void peer_names_check_account(struct peer_names *walk, const Admin__EndUser *user)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    struct peer_names *walk = arg;
-    const Admin__EndUser *user = object;
 
-    for (size_t i = 0; user->im_enabled && user->home_cluster && i < walk->peers.count; i++) {
+    for (size_t i = 0; user->home_cluster && i < walk->peers.count; i++) {
         const Store__PeerRow *peer = walk->peers.rows[i];
         const char *other = read_move_find_account(walk->view, peer->id, user->uuid, &arena);
         if (other && strcmp(other, user->address) != 0 && walk->count++ < PEER_NAMES_LISTED)
-            check_report_add(walk->report, "peers.duplicates", CHECK_REPORT_WARN,
+            check_report_add(walk->report, "users.peers", CHECK_REPORT_WARN,
                              "keep one, and remove the other with presencectl user remove",
                              "one account is %s here, and %s at peer %s", user->address, other,
                              peer->name);
     }
-    return !atomic_cell_get(&walk->report->services->check_cancel);
 }
 
-void peer_names_check_accounts(struct check_report *c)
+static bool peer_names_visit(const void *object, void *arg)
 {
-    CLEANUP(arena_done) struct arena arena = {0};
-    const struct statedb_view *view = replica_view(c->services->replica);
-    struct peer_names walk = {c, view, read_peer_all(view, &arena), 0};
+    struct peer_names *walk = arg;
+    const Admin__EndUser *user = object;
 
-    if (walk.peers.count > 0)
-        (void)directory_user_list(view, SPAN(""), peer_names_visit_account, &walk);
-    if (walk.count > PEER_NAMES_LISTED)
-        check_report_add(
-            c, "peers.duplicates", CHECK_REPORT_WARN, "correct those above, and check again",
-            "%zu more accounts are in two clusters, ...", walk.count - PEER_NAMES_LISTED);
+    if (user->im_enabled) {
+        peer_names_check_uri(walk, user);
+        peer_names_check_account(walk, user);
+    }
+    return !atomic_cell_get(&walk->report->services->check_cancel);
 }
 
 void peer_names_check(struct check_report *c)
@@ -82,10 +73,11 @@ void peer_names_check(struct check_report *c)
     if (directory_user_list(view, SPAN(""), peer_names_visit, &walk) < 0)
         check_report_add(c, "users.peers", CHECK_REPORT_FAIL, NULL, "the users cannot be read");
     else if (walk.count > PEER_NAMES_LISTED)
-        check_report_add(
-            c, "users.peers", CHECK_REPORT_WARN, "correct those above, and check again",
-            "%zu more directory URIs name two users", walk.count - PEER_NAMES_LISTED);
+        check_report_add(c, "users.peers", CHECK_REPORT_WARN,
+                         "correct those above, and check again",
+                         "%zu more users share a directory URI or an account with a peer",
+                         walk.count - PEER_NAMES_LISTED);
     else if (walk.count == 0)
         check_report_add(c, "users.peers", CHECK_REPORT_PASS, NULL,
-                         "no directory URI also names a user of a peer");
+                         "no peer has the directory URI or the account of a local user");
 }

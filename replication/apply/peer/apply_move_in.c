@@ -12,6 +12,7 @@
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/peer/apply_peer_accounts.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_item.h"
@@ -178,7 +179,13 @@ static void arrival_contact(struct apply *a, const Peering__MovePart *part)
     Store__RosterPut put = STORE__ROSTER_PUT__INIT;
     Store__BlockSet block = STORE__BLOCK_SET__INIT;
     char *contact = part->contact;
+    const char *id =
+        apply_has_level(a, READ_IDENTITY_LEVEL) && read_identity_is_valid(part->reason)
+            ? part->reason
+            : "";
 
+    if (!apply_peer_accounts_find(a, id, &contact))
+        return;
     put.user = block.user = part->user;
     put.contact = contact;
     put.row = part->roster;
@@ -188,6 +195,7 @@ static void arrival_contact(struct apply *a, const Peering__MovePart *part)
         apply_roster_put(a, &put);
     else
         apply_block_set(a, &block);
+    apply_peer_accounts_await(a, id, span_text(contact));
 }
 
 /* Stores a message that comes before the account, and notifies nobody. */

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/peer/apply_peer_accounts.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_item.h"
@@ -202,6 +203,8 @@ static void sending_contacts(struct apply_move_send *m, enum keyspace_cf cf)
         if (cf == KEYSPACE_ROSTER)
             part.roster =
                 apply_unpack(m->apply, &store__roster_row__descriptor, rows.rows[i].value);
+        if (m->row->started_us)
+            part.reason = UNCONST(apply_peer_accounts_meant(m->apply, span_text(part.contact)));
         sending_queue(m, &part);
     }
 }

@@ -118,13 +118,14 @@ static void accounts_set_aside(struct apply *a, struct span address,
     apply_compare_state_due_after_users(a, former->lost_peer);
 }
 
-/* A user who moves here is the same. So is one with the same ID, unless the former cluster
- * still lists that ID: IDs that are derived from the address are not unique. */
+/* The same ID is the same user, unless the former cluster still lists it: IDs that are derived
+ * from the address are not unique. A user who moves here replaces a local account without IM.
+ */
 static bool accounts_is_same(struct apply *a, const Store__AddressRow *former,
                              struct accounts_holder holder)
 {
     if (!holder.peer && a->peer)
-        return true;
+        return !former->lost_peer || strcmp(holder.id, former->lost_account) == 0;
     return strcmp(holder.id, former->lost_account) == 0 &&
            (!former->lost_peer || former->lost_peer == holder.peer ||
             span_is_none(accounts_address_at(a, former->lost_peer, holder.id)));
@@ -227,4 +228,40 @@ bool apply_peer_accounts_sweep(struct apply *a, uint64_t peer)
             accounts_forget(a, address);
     }
     return rows.count == 0;
+}
+
+/* ---- The contacts of a user who moves ---------------------------------------------------- */
+
+const char *apply_peer_accounts_meant(struct apply *a, struct span address)
+{
+    const char *id = accounts_holder_of(a, address).id;
+    return id ? id : apply_address_row(a, address)->lost_account;
+}
+
+bool apply_peer_accounts_find(struct apply *a, const char *id, char **address)
+{
+    const Store__PeerListRow *peers = apply_peers(a);
+    const char *meant = apply_peer_accounts_meant(a, span_text(*address));
+    char *local = *address;
+
+    if (!id[0] || strcmp(id, meant) == 0)
+        return true;
+    for (size_t i = 0; i < peers->n_ids; i++) {
+        const struct span found = accounts_address_at(a, peers->ids[i], id);
+        if (!span_is_none(found)) {
+            *address = apply_text(a, found);
+            return true;
+        }
+    }
+    if (!apply_address_follow(a, id, &local))
+        return !meant[0];
+    *address = local;
+    return true;
+}
+
+void apply_peer_accounts_await(struct apply *a, const char *id, struct span address)
+{
+    if (id[0] && !accounts_holder_of(a, address).id &&
+        !apply_address_row(a, address)->lost_account[0])
+        apply_address_lost(a, address, a->peer, id);
 }

@@ -25,3 +25,12 @@ void apply_peer_accounts_renamed(struct apply *a, struct span from, struct span 
 void apply_peer_accounts_give_up(struct apply *a, uint64_t peer, struct span address);
 /* One step of that sweep. Returns whether nothing was left to do. */
 bool apply_peer_accounts_sweep(struct apply *a, uint64_t peer);
+
+/* A moved contact list names each contact's account, because the clusters may disagree about
+ * the address. meant() is the ID to which the rows about an address belong here; "": unknown.
+ * find() changes the address to that account's; false: it is gone, and the address is
+ * another's. await() follows the new row, so that it ends if another account gets a vacant
+ * address. */
+const char *apply_peer_accounts_meant(struct apply *a, struct span address);
+bool apply_peer_accounts_find(struct apply *a, const char *id, char **address);
+void apply_peer_accounts_await(struct apply *a, const char *id, struct span address);

@@ -380,6 +380,31 @@ static void a_subscription_change_that_crosses_the_move_takes_effect(void **stat
     }
 }
 
+/* West has lost Robert in a restore. His namesake is added before or after Bob's arrival. */
+static void a_moved_contact_list_grants_nothing_to_a_namesake(void **state)
+{
+    (void)state;
+    for (int is_after = 0; is_after < 2; is_after++) {
+        (void)set_up(NULL);
+        back_up(&west, &saved);
+        add_user(&west, ROBERT);
+        exchange_all();
+        subscribe(&west, ROBERT, STORE_BOB);
+        restore(&west, &saved);
+        exchange_all();
+        run_until(STATE(SENT), 0);
+        assert_string_equal(item(&east, STORE_BOB, ROBERT), "f");
+        if (is_after)
+            run_to_end();
+        add_user(&west, ROBERT);
+        while (row_of(&west, STORE_BOB)->state != STATE(DONE)) {
+            assert_true(step());
+            assert_string_equal(item(&west, STORE_BOB, ROBERT), "-");
+        }
+        assert_string_equal(item(&west, STORE_BOB, ROBERT), "-");
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
 
 int main(void)
@@ -391,6 +416,7 @@ int main(void)
         TEST(the_account_stays_unchanged_until_the_peer_confirms),
         TEST(an_error_follows_its_sender),
         TEST(a_subscription_change_that_crosses_the_move_takes_effect),
+        TEST(a_moved_contact_list_grants_nothing_to_a_namesake),
         TEST(either_side_can_cancel_the_copy),
         TEST(an_erasure_ends_the_copy),
         TEST(a_message_that_is_too_large_is_counted),
