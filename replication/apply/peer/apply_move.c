@@ -403,9 +403,13 @@ static void move_follow_departure(struct apply *a, Store__PeerMoveRow *row,
                                   "");
         return;
     }
-    apply_move_row_delete(a, span_text(user->address));
     const struct span to = span_text(user->renamed_to ? user->renamed_to : "");
-    if (read_peer_home(a->view, to) != row->peer_id || apply_move_row_get(a, to))
+    const Store__PeerMoveRow *other = to.size > 0 ? apply_move_row_get(a, to) : NULL;
+    if (to.size > 0 && (read_peer_home(a->view, to) != row->peer_id ||
+                        (other && (other->account || read_move_is_pending(other)))))
+        return; /* it stays at the former address, and names the account by its ID */
+    apply_move_row_delete(a, span_text(user->address));
+    if (to.size == 0)
         return;
     row->account->directory_entry = NULL;
     row->account->reason = row->account_id;

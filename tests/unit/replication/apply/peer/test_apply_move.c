@@ -405,6 +405,24 @@ static void a_moved_contact_list_grants_nothing_to_a_namesake(void **state)
     }
 }
 
+static void the_record_follows_a_rename_to_the_address_of_a_cancelled_move(void **state)
+{
+    (void)state;
+    add_user(&east, ROBERT);
+    (void)act(&east, ROBERT, ACTION(OFFER));
+    (void)act(&east, ROBERT, ACTION(CANCEL));
+    (void)store_remove(&east.s, ROBERT);
+    run_to_end();
+    back_up(&west, &saved);
+    run_until(STATE(DONE), 0);
+    rename_user(&west, STORE_BOB, ROBERT);
+    run_to_end();
+    assert_false(is_lost(ROBERT));
+    restore(&west, &saved);
+    run_to_end();
+    assert_true(is_lost(ROBERT));
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
 
 int main(void)
@@ -417,6 +435,7 @@ int main(void)
         TEST(an_error_follows_its_sender),
         TEST(a_subscription_change_that_crosses_the_move_takes_effect),
         TEST(a_moved_contact_list_grants_nothing_to_a_namesake),
+        TEST(the_record_follows_a_rename_to_the_address_of_a_cancelled_move),
         TEST(either_side_can_cancel_the_copy),
         TEST(an_erasure_ends_the_copy),
         TEST(a_message_that_is_too_large_is_counted),
