@@ -19,7 +19,7 @@ import cases
 import damage
 from cases import case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, Writer, says
-from disk_faults import damage_log
+from disk_faults import damage_log, damage_write
 from machine_faults import resize_disk
 from server import DOMAIN, Cluster
 from wire import CLIENT, Ended, signed_in
@@ -309,8 +309,8 @@ def a_salvage_that_lacks_entries_fails():
             Writer(node, "alice", 1200, to="bob").finish(LIMIT_S)
             time.sleep(2.2)  # the Raft log is compacted after a flush of the state
         node.kill()
-        damage.flip_bit(max(node.folder.glob("data/statedb/*.log"),
-                            key=lambda path: path.stat().st_size), 0.1)
+        logs = node.folder.glob("data/statedb/*.log")
+        damage_write(max(logs, key=lambda path: path.stat().st_size), 0.1)
         node.spawn()
         node.process.expect_end(3, LIMIT_S)
         says(offline(node, "--salvage", node.config), 3,

@@ -40,6 +40,7 @@ from uploads import upload
 from wire import CLIENT, signed_in
 
 LIMIT_S = 120
+USES_MAX = 6  # of a row: two in each attempt
 started = contextlib.ExitStack()
 numbers = itertools.count()
 
@@ -80,38 +81,36 @@ def secret_file(text):
 
 
 def ldap_unit(name, count):
+    """Has `count` new users for each use, because a successful bind is remembered."""
     node()
     relay = relay_to(ldap_site.slapd().address, slapd.TLS_PORT)
-    users = [f"{name}{n}" for n in range(count)]
+    users = [f"{name}{n}" for n in range(count * USES_MAX)]
     unit = ldap_site.Unit(
         name, users, servers=[f"ldaps://{relay.address}:{relay.port}"]
     )
-    return relay, unit, users
+    return relay, unit, iter(users)
 
 
 def ldap_login():
-    relay, unit, users = ldap_unit("login", 8)
+    relay, unit, users = ldap_unit("login", 9)
     unit.sync()
     node().ctl("ldapauth", "update", "--enabled")
 
     def use():
-        expect(all(map(ldap_site.logs_in, users)), "a login failed")
-        with concurrent.futures.ThreadPoolExecutor(
-            len(users)
-        ) as threads:  # fills the pool
-            expect(
-                all(threads.map(ldap_site.logs_in, users)), "a concurrent login failed"
-            )
+        expect(ldap_site.logs_in(next(users)), "a login failed")
+        with concurrent.futures.ThreadPoolExecutor(8) as threads:  # fills the pool
+            outcomes = threads.map(ldap_site.logs_in, itertools.islice(users, 8))
+            expect(all(outcomes), "a concurrent login failed")
 
     return relay, use
 
 
 def ldap_bind():
     """Only the connection for binds goes silent, which a login uses last."""
-    relay, unit, (user,) = ldap_unit("bind", 1)
+    relay, unit, users = ldap_unit("bind", 1)
     unit.sync()
     relay.silence = lambda _: relay.silent.update(relay.latest)
-    return relay, lambda: expect(ldap_site.logs_in(user), "the login failed")
+    return relay, lambda: expect(ldap_site.logs_in(next(users)), "the login failed")
 
 
 def ldap_sync():
@@ -480,7 +479,7 @@ ROWS = [
 
 def recovers(name, relay, use, limit_s, after_bytes):
     # The silence may miss: the client has changed its connection, or a check has come in between.
-    for _ in range(3):
+    for _ in range(USES_MAX // 2):
         use()
         time.sleep(1)  # for the last response, which use() may not await
         if after_bytes:

@@ -61,15 +61,25 @@ def writes_in(log):
     return offsets
 
 
-def damage_log(node):
-    """Flips a bit among the synced entries of a node that does not run. It spares the last write,
-    which may be most of the file, because damage there counts as a torn write."""
-    log = max((node.folder / "data/raftdb").glob("*.log"), key=lambda path: int(path.stem))
-    if len(writes := writes_in(log)) > 3:
-        offset = writes[len(writes) // 2 - 1]
-    else:  # an idle node writes its entries to a table
-        log = max(log.parent.glob("*.sst"), key=lambda path: path.stat().st_size)
-        offset = log.stat().st_size // 2
-    data = bytearray(log.read_bytes())
+def flip(path, offset):
+    data = bytearray(path.read_bytes())
     data[offset] ^= 0x40
-    log.write_bytes(data)
+    path.write_bytes(data)
+
+
+def damage_write(log, place):
+    """Damages the start of a write, at a place from 0 to 1 among them. It spares the last, which
+    may be most of the file, because damage there counts as a torn write. After damage to a later
+    fragment of a write, RocksDB sometimes refuses the whole file."""
+    writes = writes_in(log)[:-1]
+    flip(log, writes[int((len(writes) - 1) * place)])
+
+
+def damage_log(node):
+    """Flips a bit among the synced entries of a node that does not run."""
+    log = max((node.folder / "data/raftdb").glob("*.log"), key=lambda path: int(path.stem))
+    if len(writes_in(log)) > 3:
+        damage_write(log, 0.5)
+    else:  # an idle node writes its entries to a table
+        table = max(log.parent.glob("*.sst"), key=lambda path: path.stat().st_size)
+        flip(table, table.stat().st_size // 2)
