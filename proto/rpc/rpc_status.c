@@ -93,7 +93,8 @@ void rpc_status_escape(struct strbuf *out, struct span text)
 {
     for (size_t i = 0; i < text.size; i++) {
         const uint8_t c = (uint8_t)text.ptr[i];
-        if (c < ' ' || c > '~' || c == '%')
+        const bool is_at_edge = i == 0 || i + 1 == text.size; /* RFC 9113, 8.2.1 */
+        if (c < ' ' || c > '~' || c == '%' || (c == ' ' && is_at_edge))
             strbuf_printf(out, "%%%02X", (unsigned)c);
         else
             strbuf_add_byte(out, (char)c);

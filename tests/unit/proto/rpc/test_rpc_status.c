@@ -55,11 +55,8 @@ static void messages_escape_and_come_back(void **state)
     (void)state;
     static const struct {
         const char *plain, *escaped;
-    } rows[] = {{"", ""},
-                {"plain", "plain"},
-                {"100%", "100%25"},
-                {"a\nb", "a%0Ab"},
-                {"\xc3\xa9", "%C3%A9"}};
+    } rows[] = {{"", ""},           {"plain", "plain"}, {" a b ", "%20a b%20"},
+                {"100%", "100%25"}, {"a\nb", "a%0Ab"},  {"\xc3\xa9", "%C3%A9"}};
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         struct strbuf there = {0}, back = {0};
         rpc_status_escape(&there, span_text(rows[i].plain));
