@@ -68,6 +68,7 @@ struct peering_inbound {
     uint64_t snapshot, heard_ms;
     int64_t behind_us; /* how far the peer's clock is behind ours */
     uint32_t busy[INBOUND_SLOTS], deferred[INBOUND_SLOTS];
+    struct strbuf early;  /* the last description, packed, if it came below level 3 */
     struct strbuf spread; /* concatenated packed frames of presence and events */
     Peering__Ack ack;
     bool has_version, is_input_over;
@@ -282,6 +283,7 @@ static void inbound_advance(struct peering_inbound *s)
         inbound_complete(s);
     struct peering_context *context = s->context;
     strbuf_done(&s->spread);
+    strbuf_done(&s->early);
     free(s);
     peering_context_release(context);
 }
@@ -371,6 +373,28 @@ static void inbound_resume(struct peering_inbound *s, const Peering__Frame *fram
     peering_context_propose(s->context, &change, inbound_described, s);
 }
 
+/* What this cluster could not store below level 3 must precede the first item that needs it. */
+static void inbound_follow_description(struct peering_inbound *s, const Peering__Frame *frame,
+                                       struct span packed)
+{
+    if (!frame->cluster && s->early.size == 0)
+        return;
+    CLEANUP(arena_done) struct arena arena = {0};
+    const bool has_level = read_node_has_level(s->context->view, PEER_INFO_AUTHORITIES_LEVEL);
+    ProtobufCMessage *early = NULL;
+
+    if (frame->cluster)
+        inbound_describe(s, frame);
+    else if (!has_level)
+        return;
+    else if (rpc_message_unpack(&peering__frame__descriptor, strbuf_span(&s->early), &arena,
+                                &early) == 0)
+        inbound_describe(s, (const Peering__Frame *)early);
+    strbuf_clear(&s->early);
+    if (!has_level && frame->authorities)
+        strbuf_add(&s->early, packed);
+}
+
 /* Ends the stream and returns NULL if the frame is rejected. */
 static const Peering__Frame *inbound_unpack(struct peering_inbound *s, struct span packed,
                                             struct arena *arena)
@@ -429,8 +453,7 @@ static void inbound_take_frame(struct peering_inbound *s, struct span packed)
     s->is_recording = read_compliance_is_on(s->context->view);
     s->size += frame->size = packed.size;
     s->snapshot = frame->frame->snapshot;
-    if (frame->frame->cluster)
-        inbound_describe(s, frame->frame);
+    inbound_follow_description(s, frame->frame, packed);
     metric_add(s->context->received, (int64_t)frame->frame->n_items);
     Peering__Addressee *const *to = frame->frame->addressees;
     size_t left = frame->frame->n_addressees;

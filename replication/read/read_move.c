@@ -77,10 +77,11 @@ char *read_move_find_account(const struct statedb_view *view, uint64_t peer, con
                : NULL;
 }
 
-/* With a peer of an earlier release, the address must do in place of the ID. */
-static bool moves_has_home(const struct statedb_view *view, struct span user, const char *id,
-                           struct arena *arena)
+/* If the peer has or had an earlier release, the address must do in place of the ID. */
+static bool moves_has_home(const struct statedb_view *view, struct span user,
+                           const Store__PeerMoveRow *row, struct arena *arena)
 {
+    const char *id = row->account_id;
     const struct read_peer_list peers = read_peer_all(view, arena);
     const uint64_t home = read_peer_home(view, user);
     char *address = arena_text(arena, user);
@@ -88,7 +89,8 @@ static bool moves_has_home(const struct statedb_view *view, struct span user, co
 
     for (size_t i = 0; i < peers.count; i++)
         if (read_move_find_account(view, peers.rows[i]->id, id, arena) ||
-            (peers.rows[i]->id == home && !read_peer_is_current(peers.rows[i])))
+            (peers.rows[i]->id == home &&
+             (!row->move_id || !read_peer_is_current(peers.rows[i]))))
             return true;
     const bool is_here = read_identity_follow(view, id, arena, &address) == 1 &&
                          read_user(view, span_text(address), &account) == 1 &&
@@ -109,7 +111,7 @@ bool read_move_is_lost(const struct statedb_view *view, struct span user,
     return peer && !peer->is_removing &&
            (row->state == STORE__PEER_MOVE_ROW__STATE__LOST ||
             !read_peer_is_syncing(view, peer)) &&
-           !moves_has_home(view, user, row->account_id, &arena);
+           !moves_has_home(view, user, row, &arena);
 }
 
 bool read_move_is_sent(const struct statedb_view *view, struct span user)

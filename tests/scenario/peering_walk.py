@@ -22,7 +22,7 @@ from mesh_site import Message, Site, bare
 from occupant import MUC
 from peers import back_up, link, peers_of, restore_in_place
 
-SHORT_FORM, LONG_COUNT, ROUND_STEPS = (1, 3), 25, 40
+SHORT_FORM, LONG_COUNT, ROUND_STEPS = (40, 3), 25, 40
 NAMES = (
     "ann",
     "ben",

@@ -106,7 +106,8 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
     if (!user)
         return;
     const char *version = read_peer_attribute(entry, APPLY_OWN_ENTRY_VERSION);
-    entry->attributes = arena_zeroed(arena, (SHARED_COUNT + 2) * sizeof(void *));
+    const char *moved = read_peer_attribute(entry, APPLY_OWN_ENTRY_MOVED);
+    entry->attributes = arena_zeroed(arena, (SHARED_COUNT + 3) * sizeof(void *));
     entry->n_attributes = 0;
     entry->keys = arena_zeroed(arena, SHARED_COUNT * sizeof(void *));
     for (size_t i = 0; i < SHARED_COUNT; i++) {
@@ -121,6 +122,8 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
     }
     if (version)
         shared_add(entry, APPLY_OWN_ENTRY_VERSION, version, arena);
+    if (moved)
+        shared_add(entry, APPLY_OWN_ENTRY_MOVED, moved, arena);
     const unsigned policy = peer_user_policy(view);
     if (policy & (PEER_USER_HIDDEN | PEER_USER_NEEDS_LOGIN))
         shared_add(entry,

@@ -18,6 +18,6 @@ size_t apply_compare_subscriptions_repair(struct apply *a, uint64_t peer,
 void apply_compare_subscriptions_accept(struct apply *a, const Peering__Comparison *repair,
                                         const Store__PeerLimits *limits);
 
-/* A user has moved here. The subscriptions with local users will not be compared again, so this
- * corrects them by the same rules. */
+/* A user has moved here, or was taken back. The subscriptions with local users will not be
+ * compared again, so this corrects them by the same rules. */
 void apply_compare_subscriptions_align(struct apply *a, struct span user);

@@ -89,13 +89,13 @@ bool apply_homes_is_at_peer(struct apply *a, struct span user)
     if (!apply_homes_is_duplicate(a, user))
         return false;
     const char *own = apply_address_account(a, user);
-    /* An ID that is derived from the address is the same for a namesake. */
-    if (strcmp(own, read_identity_make(user, a->arena)) == 0)
-        return false;
+    /* An ID that is derived from the address is the same for a namesake, who has not moved. */
+    const bool is_derived = strcmp(own, read_identity_make(user, a->arena)) == 0;
     for (size_t i = 0; own[0] && i < peers->n_ids; i++) {
         const Peering__DirectoryEntry *entry = homes_user_at(a, peers->ids[i], user);
         const char *id = read_identity_of_entry(entry);
-        if (entry && (!id[0] || strcmp(id, own) == 0))
+        if (entry && (!id[0] || strcmp(id, own) == 0) &&
+            (!is_derived || read_peer_attribute(entry, APPLY_OWN_ENTRY_MOVED)))
             return true;
     }
     return !own[0];

@@ -5,11 +5,13 @@
 #include "replication/apply/apply_object.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/peer/apply_compare_state.h"
+#include "replication/apply/peer/apply_compare_subscriptions.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_move_in.h"
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_move_send.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/peer/apply_peer_accounts.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_policy.h"
@@ -91,7 +93,7 @@ static void move_take_back(struct apply *a, const char *user, Store__PeerMoveRow
     Store__UserRow *account = move_kept_account(a, user, row);
 
     row->account = NULL;
-    row->n_blocked = 0;
+    row->n_blocked = row->n_blocked_accounts = 0;
     apply_move_row_set(a, user, row, MOVE_STATE(DECLINED), reason);
     if (!account)
         return;
@@ -99,6 +101,7 @@ static void move_take_back(struct apply *a, const char *user, Store__PeerMoveRow
     apply_user_put(a, span_text(user), account);
     move_claim(a, user, row, NULL);
     apply_homes_user_changed(a, span_text(user));
+    apply_compare_subscriptions_align(a, span_text(user));
     move_compare_all(a);
 }
 
@@ -249,27 +252,40 @@ static void move_mirror_roster(struct apply *a, char *user)
     }
 }
 
+static void move_restore_blocks(struct apply *a, char *user, const Store__PeerMoveRow *row)
+{
+    Store__BlockSet block = STORE__BLOCK_SET__INIT;
+
+    block.user = user;
+    block.add = arena_zeroed(a->arena, (row->n_blocked + 1) * sizeof(void *));
+    for (size_t i = 0; i < row->n_blocked; i++) {
+        block.add[block.n_add] = row->blocked[i];
+        block.n_add += apply_peer_accounts_find(
+            a, i < row->n_blocked_accounts ? row->blocked_accounts[i] : "",
+            &block.add[block.n_add]);
+    }
+    if (block.n_add > 0)
+        apply_block_set(a, &block);
+}
+
 static void move_recover(struct apply *a, char *user, Store__PeerMoveRow *row)
 {
     Peering__MovePart *part = row->account;
-    Store__BlockSet block = STORE__BLOCK_SET__INIT;
     const Store__UserRow *other = apply_user(a, span_text(user));
 
     if (!apply_serves(a, span_text(user)) || apply_peer_of(a, span_text(user)) ||
-        (other && !other->is_im_disabled) ||
+        (other && (!other->is_im_disabled ||
+                   strcmp(apply_address_account(a, span_text(user)), row->account_id) != 0)) ||
         apply_object_user_clashes(a, user, part->directory_entry)) {
         apply_refuse(a, "not-recoverable");
         return;
     }
+    apply_peer_accounts_reserve(a, row->account_id, span_text(user));
     part->user = user;
     a->peer = row->peer_id;
     apply_move_in_account(a, part);
     a->peer = 0;
-    block.user = user;
-    block.add = row->blocked;
-    block.n_add = row->n_blocked;
-    if (block.n_add > 0)
-        apply_block_set(a, &block);
+    move_restore_blocks(a, user, row);
     move_mirror_roster(a, user);
     move_compare_all(a);
     move_take_back(a, user, row, "recovered");
@@ -424,8 +440,8 @@ void apply_move_follow_withdrawn(struct apply *a)
             continue;
         if (row->state == MOVE_STATE(INCOMING) && row->move_id && !row->has_account)
             apply_move_in_abandon(a, user->address, row, "interrupted");
-        else if (row->account &&
-                 (!user->account[0] || strcmp(user->account, row->account_id) == 0))
+        else if (row->account && (!row->move_id || !user->account[0] ||
+                                  strcmp(user->account, row->account_id) == 0))
             move_follow_departure(a, row, user);
     }
 }

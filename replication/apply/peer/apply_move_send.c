@@ -189,8 +189,11 @@ static void sending_contacts(struct apply_move_send *m, enum keyspace_cf cf)
     const struct apply_list rows = sending_list(m, cf);
     const bool is_recorded = cf == KEYSPACE_BLOCKS && m->row->started_us;
 
-    if (is_recorded)
+    if (is_recorded) {
         m->row->blocked = arena_zeroed(m->apply->arena, (rows.count + 1) * sizeof(void *));
+        m->row->blocked_accounts =
+            arena_zeroed(m->apply->arena, (rows.count + 1) * sizeof(void *));
+    }
     for (size_t i = 0; i < rows.count; i++) {
         Peering__MovePart part =
             sending_part(m, cf == KEYSPACE_ROSTER ? APPLY_MOVE_ROW_PART(CONTACT)
@@ -198,13 +201,15 @@ static void sending_contacts(struct apply_move_send *m, enum keyspace_cf cf)
         part.contact = apply_text(m->apply, keyspace_text_at(rows.rows[i].key, 1));
         if (!part.contact[0]) /* the user's directory groups */
             continue;
-        if (is_recorded)
-            m->row->blocked[m->row->n_blocked++] = part.contact;
         if (cf == KEYSPACE_ROSTER)
             part.roster =
                 apply_unpack(m->apply, &store__roster_row__descriptor, rows.rows[i].value);
         if (m->row->started_us)
             part.reason = UNCONST(apply_peer_accounts_meant(m->apply, span_text(part.contact)));
+        if (is_recorded) {
+            m->row->blocked[m->row->n_blocked++] = part.contact;
+            m->row->blocked_accounts[m->row->n_blocked_accounts++] = part.reason;
+        }
         sending_queue(m, &part);
     }
 }

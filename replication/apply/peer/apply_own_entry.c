@@ -11,7 +11,7 @@
 #include "replication/read/read_peer.h"
 
 enum {
-    OWN_ENTRY_ATTRIBUTES_MAX = 2,
+    OWN_ENTRY_ATTRIBUTES_MAX = 3,
     OWN_ENTRY_HIDDEN_ROOM_VERSION = 3, /* 1 stands for an entry without a version */
 };
 
@@ -99,6 +99,8 @@ Peering__DirectoryEntry *apply_own_entry_user(struct apply *a, struct span user,
     own_entry_add_version(
         a, entry,
         apply_own_entry_user_version(a, user, row, apply_own_entry_policy_version(a)));
+    if (row->arrived_us)
+        apply_own_entry_add(a, entry, APPLY_OWN_ENTRY_MOVED, SPAN("true"));
     return entry;
 }
 

@@ -24,6 +24,9 @@ void apply_own_entry_add(struct apply *a, Peering__DirectoryEntry *entry, const 
 /* The user had moved when a subscription stanza came, so its sender must compare. */
 #define APPLY_OWN_ENTRY_MISSED "missed"
 
+/* The account has moved to this cluster, so another with its ID is no namesake. */
+#define APPLY_OWN_ENTRY_MOVED "moved"
+
 /* In a repair: the cluster knows of no user at the address, here or elsewhere. */
 #define APPLY_OWN_ENTRY_ABSENT "absent"
 

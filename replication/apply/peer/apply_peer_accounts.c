@@ -214,6 +214,14 @@ void apply_peer_accounts_follow(struct apply *a)
     }
 }
 
+void apply_peer_accounts_reserve(struct apply *a, const char *id, struct span address)
+{
+    const char *former = apply_address_row(a, address)->lost_account;
+
+    if (former[0] && strcmp(former, id) != 0)
+        accounts_forget(a, address);
+}
+
 bool apply_peer_accounts_sweep(struct apply *a, uint64_t peer)
 {
     read_peer_key(&a->key, READ_PEER_UNCLAIMED, peer, SPAN_NONE);

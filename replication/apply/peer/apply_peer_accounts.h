@@ -21,6 +21,9 @@ void apply_peer_accounts_follow(struct apply *a);
  * the same account, it has moved there, and the rows follow. Otherwise they wait. */
 void apply_peer_accounts_renamed(struct apply *a, struct span from, struct span to);
 
+/* The account is about to get a vacant address. Ends the rows that wait there for another. */
+void apply_peer_accounts_reserve(struct apply *a, const char *id, struct span address);
+
 /* The rows about an address end with the next sweep, unless its account turns up before. */
 void apply_peer_accounts_give_up(struct apply *a, uint64_t peer, struct span address);
 /* One step of that sweep. Returns whether nothing was left to do. */

@@ -259,11 +259,13 @@ static void a_lost_user_returns_with_the_same_id_and_blocks(void **state)
     const char *id = id_of(&east);
     (void)store_block(&east.s, STORE_BOB, GRACE);
     lose_bob();
+    rename_user(&west, GRACE, ROBERT);
+    exchange_all();
     assert_int_equal(act(&east, STORE_BOB, ACTION(CANCEL)).outcome, DONE);
     run_to_end();
     assert_only_at(&east, 0);
     assert_string_equal(id_of(&east), id);
-    assert_string_equal(write_to(&east, STORE_BOB, GRACE).reason, "blocked-by-sender");
+    assert_string_equal(write_to(&east, STORE_BOB, ROBERT).reason, "blocked-by-sender");
 }
 
 static void a_namesake_does_not_hide_a_lost_user(void **state)
@@ -423,6 +425,72 @@ static void the_record_follows_a_rename_to_the_address_of_a_cancelled_move(void 
     assert_true(is_lost(ROBERT));
 }
 
+static void a_recovered_user_inherits_nothing_from_a_namesake_without_im(void **state)
+{
+    (void)state;
+    lose_bob();
+    add_user(&west, STORE_BOB);
+    exchange_all();
+    subscribe(&west, STORE_BOB, STORE_ALICE);
+    set_im(&west, STORE_BOB, false);
+    exchange_all();
+    assert_string_equal(item(&east, STORE_ALICE, STORE_BOB), "f");
+    assert_int_equal(act(&east, STORE_BOB, ACTION(CANCEL)).outcome, DONE);
+    assert_string_equal(item(&east, STORE_ALICE, STORE_BOB), "-");
+
+    (void)set_up(NULL);
+    lose_bob();
+    add_user(&east, STORE_BOB);
+    set_im(&east, STORE_BOB, false);
+    assert_string_equal(act(&east, STORE_BOB, ACTION(CANCEL)).reason, "not-recoverable");
+}
+
+static void a_user_who_is_taken_back_loses_what_was_revoked_meanwhile(void **state)
+{
+    (void)state;
+    (void)store_subscribe(&east.s, STORE_BOB, STORE_ALICE,
+                          STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK);
+    (void)store_subscribe(&east.s, STORE_ALICE, STORE_BOB,
+                          STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT);
+    run_until(STATE(SENT), 0);
+    (void)store_subscribe(&east.s, STORE_ALICE, STORE_BOB,
+                          STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY);
+    store_peer_remove(&east.s, PEER);
+    assert_true(is_home(&east, STORE_BOB));
+    assert_string_equal(item(&east, STORE_BOB, STORE_ALICE), "");
+}
+
+/* Bob is from before level 3, so his ID is derived from his address. */
+static void removing_the_restored_copy_keeps_the_contacts(void **state)
+{
+    (void)state;
+    empty(&west);
+    (void)store_init(&west.s);
+    (void)store_upgrade(&west.s);
+    add_peer(&west);
+    empty(&east);
+    (void)store_init(&east.s);
+    (void)store_user(&east.s, STORE_ALICE);
+    (void)store_user(&east.s, STORE_BOB);
+    (void)store_upgrade(&east.s);
+    add_peer(&east);
+    assert_string_equal(id_of(&east), read_identity_make(SPAN(STORE_BOB), &east.s.arena));
+    (void)store_subscribe(&east.s, STORE_BOB, STORE_ALICE,
+                          STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK);
+    (void)store_subscribe(&east.s, STORE_ALICE, STORE_BOB,
+                          STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT);
+    exchange_all();
+    back_up(&east, &saved);
+    run_until(STATE(DONE), 0);
+    run_to_end();
+    restore(&east, &saved);
+    run_to_end();
+    (void)store_remove(&east.s, STORE_BOB);
+    run_to_end();
+    assert_string_equal(item(&east, STORE_ALICE, STORE_BOB), "f");
+    assert_string_equal(item(&west, STORE_BOB, STORE_ALICE), "t");
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
 
 int main(void)
@@ -436,6 +504,9 @@ int main(void)
         TEST(a_subscription_change_that_crosses_the_move_takes_effect),
         TEST(a_moved_contact_list_grants_nothing_to_a_namesake),
         TEST(the_record_follows_a_rename_to_the_address_of_a_cancelled_move),
+        TEST(a_recovered_user_inherits_nothing_from_a_namesake_without_im),
+        TEST(a_user_who_is_taken_back_loses_what_was_revoked_meanwhile),
+        TEST(removing_the_restored_copy_keeps_the_contacts),
         TEST(either_side_can_cancel_the_copy),
         TEST(an_erasure_ends_the_copy),
         TEST(a_message_that_is_too_large_is_counted),
