@@ -102,6 +102,7 @@ def a_directory_uri_of_two_clusters_is_found():
 def every_cluster_names_a_missing_link():
     east, west, south = nodes = hub_and_spokes()
     for node in nodes:
+        node.ctl("setting", "set", "peering.outage_after", "--default")
         wait_link(node, "west", "south", "missing")
         text = wait_finding(node, "peers", "peers.mesh")
         expect("west" in text and "south" in text, text)
