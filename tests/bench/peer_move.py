@@ -152,7 +152,9 @@ def main() -> int:
     limit_ms = P99_FACTOR * (current.get("quiet_p99_ms") or 0)
     names = ("slow_move", "slow_sync") if current else ()
     print(f"1..{len(names)}")
-    missed = [n for n in names if (current[f"{n}_p99_ms"] or 0) > limit_ms or current[f"{n}_missing"]]
+    missed = [
+        n for n in names if (current[f"{n}_p99_ms"] or 0) > limit_ms or current[f"{n}_missing"]
+    ]
     for number, name in enumerate(names, 1):
         print(f"{'not ok' if name in missed else 'ok'} {number} - {name}: p99 <= {limit_ms:.1f} ms")
     return 1 if missed else 0

@@ -68,8 +68,10 @@ def restore(node, backup):
     for one, two in ((node, other), (other, node)):
         wait_for(
             f"a comparison at {one.name}",
-            lambda one=one, two=two: int(peers_of(one)[two.name].get("comparedUs", 0)) > before
-            and peers_of(one)[two.name]["state"] == "up",
+            lambda one=one, two=two: (
+                int(peers_of(one)[two.name].get("comparedUs", 0)) > before
+                and peers_of(one)[two.name]["state"] == "up"
+            ),
             LIMIT_S,
         )
     other.ctl("setting", "set", "peering.outage_after", "--default")
@@ -174,7 +176,9 @@ def online_clients_get_the_presence_that_a_full_queue_has_lost():
     east, west = pair()
     names = [add_user(east), add_user(east), add_user(west)]
     settle()
-    alice, bob, grace = (signed_in(*two, "desk") for two in zip((east, east, west), names))
+    alice, bob, grace = (
+        signed_in(*two, "desk") for two in zip((east, east, west), names, strict=True)
+    )
     roster(grace)
     subscribe(alice, grace)
     grace.send(f"<presence to='{bare(names[1])}' type='subscribe'/>")

@@ -135,7 +135,8 @@ def tap(part, script, cases, limit_s, arguments, again, omitted=None, env=None):
         name = f"{script.stem}.{found.group(2)}"
         state = "failed" if found.group(1) else "passed" if found.group(3) is None else "skipped"
         failed += state == "failed"
-        errors = re.findall(r"(?m)^# (\w*(?:Error|Exception|Expired|Ended)\b.*)", text[:found.start()])
+        before = text[:found.start()]
+        errors = re.findall(r"(?m)^# ([\w.]*(?:Error|Exception|Expired|Ended)\b.*)", before)
         why = errors[-1][:300] if state == "failed" and errors else found.group(3) or ""
         if found.group(3) != IN_FIRST_LEVEL:
             yield Result(f"{part}.{name}", state, why, log, f"{again} {name}")

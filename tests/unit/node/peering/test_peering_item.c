@@ -12,7 +12,7 @@
 
 static void the_peers_clock_does_not_change_the_wait(void **state)
 {
-    static const int64_t behind_s[] = {0, 3600, -3600, 400 * 86400};
+    static const int64_t behind_s[] = {0, 3600, -3600, INT64_C(400) * 86400};
     Peering__Stanza stanza = PEERING__STANZA__INIT;
     Peering__Item item = PEERING__ITEM__INIT;
     (void)state;

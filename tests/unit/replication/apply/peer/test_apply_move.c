@@ -364,7 +364,7 @@ static void a_return_does_not_double_an_archive_that_is_still_being_deleted(void
 static void a_subscription_change_that_crosses_the_move_takes_effect(void **state)
 {
     static const struct {
-        Store__SubscribeKind kind;
+        int kind;
         const char *of_bob, *of_grace;
     } cases[] = {{STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY, "f", "t"},
                  {STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL, "t", "f"}};
