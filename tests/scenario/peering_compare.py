@@ -209,6 +209,22 @@ def online_clients_get_the_presence_that_a_full_queue_has_lost():
 
 
 @case
+def a_login_whose_probe_was_lost_gets_the_presence_later():
+    east, west = pair()
+    names = [add_user(east), add_user(west)]
+    settle()
+    alice, grace = signed_in(east, names[0], "desk"), signed_in(west, names[1], "desk")
+    subscribe(alice, grace)
+    settle()
+    link(east, west).cut()
+    wait_state(east, "west", "down")
+    phone = signed_in(east, names[0], "phone")
+    roster(phone)
+    link(east, west).heal()
+    presence_of(phone, grace.jid, None, LIMIT_S)
+
+
+@case
 def an_older_data_directory_is_noticed_by_its_position():
     east, west = pair()
     settle()

@@ -52,6 +52,7 @@ struct user {
     struct user *evict_next; /* in the worker's cache eviction list */
     bool is_reaping, is_loaded, is_evicting;
     uint64_t changed_index; /* log index of the last roster or block list change seen here */
+    uint64_t probed_ms;     /* when a session here last probed the contacts */
 };
 
 struct user *user_find(struct im_worker *w, struct span name);

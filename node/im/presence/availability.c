@@ -238,6 +238,7 @@ static void availability_arrived(struct session *s)
          other = other->next)
         if (other != &s->live && other->shown && !availability_has_successor(s->user, other))
             session_output_presence(s, other->shown);
+    s->user->probed_ms = im_worker_now_ms(s->worker);
     actor_msg_fan_open(&arrival.probes);
     read_roster_subscriptions(im_view(s->worker->im), s->live.bare, availability_arrive,
                               &arrival);

@@ -17,7 +17,7 @@
 
 /* An available remote resource that a local user was shown. */
 struct remote_shown {
-    uint64_t stamp_us;
+    uint64_t stamp_us, shown_ms;
     uint64_t snapshot; /* 0: directed presence, which no snapshot repeats */
 };
 
@@ -87,7 +87,9 @@ static bool remote_peer_note(struct remote_peer *peer, struct user *u, const str
         return true;
     }
     struct remote_shown *shown = hashmap_find(&peer->shown, strbuf_span(&key));
-    const bool is_known = shown && p->stamp_us && shown->stamp_us == p->stamp_us;
+    /* A later session has not seen it, if its probe was lost. */
+    const bool is_known = shown && p->stamp_us && shown->stamp_us == p->stamp_us &&
+                          (!u || shown->shown_ms >= u->probed_ms);
     if (!shown && hashmap_count(&peer->shown) >= REMOTE_PEER_SHOWN_MAX)
         return true;
     if (!shown) {
@@ -95,6 +97,7 @@ static bool remote_peer_note(struct remote_peer *peer, struct user *u, const str
         (void)hashmap_set(&peer->shown, strbuf_span(&key), shown);
     }
     shown->stamp_us = p->stamp_us;
+    shown->shown_ms = u ? im_worker_now_ms(u->worker) : 0;
     shown->snapshot =
         is_watched || user_contact(u, im_bare(p->from)).is_to ? peer->snapshot : 0;
     return !is_known || !span_is_none(im_resource(p->to));
