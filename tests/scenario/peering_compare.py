@@ -94,13 +94,13 @@ def closed_room(owner, member):
     return room
 
 
-def expect_no_access(stranger, owner, room):
-    expect(occupant.enter(stranger, room, "Stranger").error == "registration-required")
-    archive = stranger.ask("<query xmlns='urn:xmpp:mam:2'/>", "set", room)
+def expect_no_access(namesake, owner, room):
+    expect(occupant.enter(namesake, room, "Namesake").error == "registration-required")
+    archive = namesake.ask("<query xmlns='urn:xmpp:mam:2'/>", "set", room)
     expect(condition(archive) == "forbidden", condition(archive))
     expect(roster(owner) == {}, roster(owner))
     owner.send("<presence><show>away</show></presence>")
-    expect(not presences(settled(owner, stranger), owner.jid.partition("/")[0]))
+    expect(not presences(settled(owner, namesake), owner.jid.partition("/")[0]))
 
 
 @case

@@ -6,10 +6,10 @@
  *            the user goes on working here. When they have caught up, the sessions end.
  *   SENT     One entry has queued the account, roster and block list, and made the peer the
  *            user's home, so later messages follow them. Further steps queue the PEP items.
- *            The account stays here, without IM, and returns if the peer declines or is
- * removed. DONE     The peer has confirmed all parts, and the user's rows are deleted here. The
- * move's row keeps what is needed to create the account again. LOST     The peer has withdrawn
- * the user without a reason, as after a restore.
+ *            The account stays here without IM. It returns if the peer declines or is removed.
+ *   DONE     The peer has confirmed all parts, and the user's rows are deleted here. The move's
+ *            row keeps what is needed to create the account again.
+ *   LOST     The peer has withdrawn the user without a reason, as after a restore.
  *
  * Parts are numbered, so the peer notices when a restore of either side has left a gap. A peer
  * of an earlier release needs the account first, and gets all data in one entry. Below command
