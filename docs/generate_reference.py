@@ -28,9 +28,11 @@ MAN_PAGE = ROOT / "docs/man/presenced.yaml.5.scd"
 MAN_BEGIN, MAN_END = f"; BEGIN {NOTICE}\n", "; END\n"
 LIMIT_S = 60
 C_STRING = r'"(?:\\.|[^"\\])*"'
-# Parsed outside the table, because it is the only list.
+# Parsed outside the table, because they are lists.
 ADDRESSES_HELP = ("IP addresses or host names of this node. Listeners use the first by default. "
                   "Required.")
+SEEDS_HELP = ("HOST[:PORT] of the cluster's nodes, at most 32; the default port is that of this "
+              "node's link listener.")
 
 
 class NodeKey(NamedTuple):
@@ -65,10 +67,10 @@ def page(title: str, *parts: str) -> str:
 
 
 def node_keys() -> list[NodeKey]:
-    source = next((ROOT / "cluster").rglob("node_config.c")).read_text()
+    source = next((ROOT / "cluster").rglob("node_keys.c")).read_text()
     # Without the includes, the file's own macros expand and the SETTINGS_* rows stay.
     text = run("cpp", "-P", stdin=re.sub(r"(?m)^#include.*", "", source))
-    keys = [NodeKey("addresses", "list", "", ADDRESSES_HELP)]
+    keys = [NodeKey("addresses", "list", "", ADDRESSES_HELP), NodeKey("seeds", "list", "", SEEDS_HELP)]
     for kind, body in re.findall(rf'SETTINGS_(\w+)\(((?:{C_STRING}|[^")])*)\)', text):
         name, default, *bounds, help_text = (
             ast.literal_eval(f"({literals})")

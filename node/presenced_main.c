@@ -19,6 +19,7 @@
 #include "base/util/err.h"
 #include "base/util/macros.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/config/node_keys.h"
 #include "node/node_preflight.h"
 #include "node/node_recovery.h"
 #include "node/node_salvage.h"
@@ -99,7 +100,7 @@ static int read_and_run(enum main_verb verb, const char *file, const char *confi
     if (verb == MAIN_CHECK)
         return main_check(config);
     if (verb == MAIN_PRINT) {
-        node_config_print(config, &text);
+        node_keys_print(config, &text);
         (void)fputs(strbuf_span(&text).ptr, stdout);
         return PRESENCE_NODE_EXIT_STOPPED;
     }

@@ -31,6 +31,7 @@
 #include "base/util/strbuf.h"
 #include "cluster/cluster.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/config/node_keys.h"
 #include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_module.h"
@@ -82,8 +83,8 @@ static void check_config(struct check_report *c)
     } else {
         CLEANUP(strbuf_done) struct strbuf then = {0};
         CLEANUP(strbuf_done) struct strbuf now = {0};
-        node_config_print(node, &then);
-        node_config_print(fresh, &now);
+        node_keys_print(node, &then);
+        node_keys_print(fresh, &now);
         if (span_equal(strbuf_span(&then), strbuf_span(&now)))
             check_report_add(c, "config.file", PASS, NULL,
                              "%s matches the running configuration", node->file);

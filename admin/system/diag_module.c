@@ -12,6 +12,7 @@
 #include "base/util/container_of.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/config/node_keys.h"
 #include "cluster/services/core/services_context.h"
 
 enum {
@@ -188,7 +189,7 @@ static Admin__NodeDiagnostics *diag_describe_self(struct rpc_call *call)
     CLEANUP(strbuf_done) struct strbuf file = {0}, metrics = {0};
     Admin__NodeDiagnostics *self = arena_zeroed(&call->arena, sizeof(*self));
 
-    node_config_print(services_context_of(call)->node, &file);
+    node_keys_print(services_context_of(call)->node, &file);
     metric_render(&metrics, false);
     admin__node_diagnostics__init(self);
     self->node = diag_node_name(call);

@@ -4,6 +4,7 @@
 #include <stdint.h>
 
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/config/node_keys.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
@@ -13,9 +14,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     struct strbuf faults = {0}, first = {0}, second = {0};
     const struct span in = span_of(bytes, size);
     if (node_config_parse("f", in, &config, &faults) == 0) {
-        node_config_print(config, &first);
+        node_keys_print(config, &first);
         assert(node_config_parse("f", strbuf_span(&first), &again, &faults) == 0);
-        node_config_print(again, &second);
+        node_keys_print(again, &second);
         assert(span_equal(strbuf_span(&first), strbuf_span(&second)));
     } else {
         assert(faults.size > 0);

@@ -14,109 +14,9 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/host_port.h"
+#include "cluster/services/config/node_keys.h"
 #include "cluster/services/config/node_yaml.h"
 #include "proto/auth/address.h"
-
-static const char *const kinds[] = {"central", "telephony", NULL};
-static const char *const roles[] = {"full", "witness", NULL};
-static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
-static const char *const formats[] = {"auto", "logfmt", "json", NULL};
-
-/* Help texts for the default listen addresses, which config_complete() assigns. */
-#define LISTENER_FIRST "the first IPv4 and IPv6 entries of addresses"
-#define LISTENER_XMPP  "the first of the xmpp listener"
-#define LISTENER_HERE  "127.0.0.1"
-
-#define LISTENER_KEYS(which, enabled, port_, what, home)                                       \
-    SETTINGS_BOOL(struct node_config, listeners.which.is_enabled,                              \
-                  "listeners." #which ".enabled", enabled,                                     \
-                  "Enable the listener for " what "."),                                        \
-        SETTINGS_TEXT(struct node_config, listeners.which.address,                             \
-                      "listeners." #which ".address", "",                                      \
-                      "Listen address for " what "; default " home "."),                       \
-        SETTINGS_U32(struct node_config, listeners.which.port, "listeners." #which ".port",    \
-                     port_, "0", "65535",                                                      \
-                     "Listen port for " what "; 0 lets the kernel choose.")
-
-static const struct settings_key node_keys[] = {
-    SETTINGS_TEXT(struct node_config, name, "name", "",
-                  "Name of this node, unique in the cluster; of a host name, the first label "
-                  "counts; required."),
-    SETTINGS_CHOICE(struct node_config, kind, "kind", "central", kinds,
-                    "Kind of cluster that this node belongs to. A telephony node opens no "
-                    "xmpp, xmpps, web or component listener."),
-    SETTINGS_CHOICE(struct node_config, role, "role", "full", roles,
-                    "Whether this node serves clients or only votes."),
-    SETTINGS_TEXT(struct node_config, domain, "domain", "",
-                  "Domain of the cluster; cluster init must name the same."),
-    SETTINGS_TEXT(struct node_config, data_dir, "data_dir", "",
-                  "Directory of the store; default /var/lib/presenced/NAME."),
-    SETTINGS_TEXT(struct node_config, run_dir, "run_dir", "",
-                  "Directory of admin.sock; default /run/presenced/NAME."),
-    SETTINGS_TEXT(struct node_config, tls.cert, "tls.cert", "",
-                  "PEM file of the certificate presented to clients, with its chain; required, "
-                  "on a witness for its admin listener."),
-    SETTINGS_TEXT(struct node_config, tls.key, "tls.key", "",
-                  "PEM file of the certificate's private key; required."),
-    SETTINGS_TEXT(struct node_config, tls.sni_dir, "tls.sni_dir", "",
-                  "Directory of further certificates, NAME.pem with NAME.key, chosen by SNI."),
-    SETTINGS_TEXT(struct node_config, tls.client_ca, "tls.client_ca", "",
-                  "PEM file of the CA that signs users' certificates (SASL EXTERNAL)."),
-    SETTINGS_TEXT(struct node_config, tls.admin_ca, "tls.admin_ca", "",
-                  "PEM file of the CA that signs administrators' certificates."),
-    SETTINGS_DURATION(struct node_config, tls.hsts_ms, "tls.hsts", "365d", "0s", "730d",
-                      "How long browsers use only HTTPS for this node's host names, on any "
-                      "port (Strict-Transport-Security); 0s omits the header."),
-    LISTENER_KEYS(xmpp, "true", "5222", "XMPP with STARTTLS", LISTENER_FIRST),
-    LISTENER_KEYS(xmpps, "true", "5223", "XMPP with direct TLS", LISTENER_FIRST),
-    LISTENER_KEYS(web, "true", "5443", "HTTPS: WebSocket, BOSH, uploaded files",
-                  LISTENER_FIRST),
-    LISTENER_KEYS(component, "true", "5275", "external components (no TLS)", LISTENER_HERE),
-    LISTENER_KEYS(admin, "true", "9443", "administration, metrics and health", LISTENER_HERE),
-    LISTENER_KEYS(link, "true", "7500", "links between nodes", "the first entry of addresses"),
-    LISTENER_KEYS(services, "true", "8443", "HTTPS: AXL, UDS, OAuth, EPASSoap", LISTENER_FIRST),
-    LISTENER_KEYS(profiles, "true", "6972", "service profiles over HTTPS", LISTENER_FIRST),
-    LISTENER_KEYS(profiles_http, "false", "6970", "service profiles over plain HTTP",
-                  LISTENER_FIRST),
-    LISTENER_KEYS(pws, "true", "8083", "the Presence Web Service over HTTPS", LISTENER_FIRST),
-    LISTENER_KEYS(pws_http, "false", "8082", "the Presence Web Service over plain HTTP",
-                  LISTENER_FIRST),
-    LISTENER_KEYS(sip, "true", "5060", "SIP over UDP and TCP", LISTENER_XMPP),
-    LISTENER_KEYS(sips, "true", "5061", "SIP over TLS", LISTENER_XMPP),
-    LISTENER_KEYS(sip_wss, "true", "5063", "SIP over secure WebSocket",
-                  "that of the sips listener"),
-    LISTENER_KEYS(peering, "true", "7400", "peer clusters or ILS, once set up", LISTENER_FIRST),
-    LISTENER_KEYS(federation, "true", "5269", "XMPP servers, while federation is enabled",
-                  LISTENER_FIRST),
-    LISTENER_KEYS(federation_tls, "true", "5270",
-                  "XMPP servers with direct TLS, while federation is enabled", LISTENER_FIRST),
-    SETTINGS_TEXT(struct node_config, peering.advertise, "peering.advertise", "",
-                  "HOST[:PORT] at which peer clusters reach this node, if that is not the "
-                  "listener's address."),
-    SETTINGS_CHOICE(struct node_config, log.level, "log.level", "info", levels,
-                    "Minimum log level."),
-    SETTINGS_CHOICE(struct node_config, log.format, "log.format", "auto", formats,
-                    "auto: logfmt on a terminal, else JSON."),
-    SETTINGS_U32(struct node_config, limits.workers, "limits.workers", "0", "0", "256",
-                 "Worker threads; 0: one per core."),
-    SETTINGS_U32(struct node_config, limits.connections_max, "limits.connections_max", "100000",
-                 "1", "10000000", "Maximum concurrent client connections."),
-    SETTINGS_U32(struct node_config, limits.connections_per_address_max,
-                 "limits.connections_per_address_max", "1000", "0", "10000000",
-                 "Maximum concurrent client connections per IP address; 0: no limit."),
-    SETTINGS_U32(struct node_config, limits.header_seconds, "limits.header_seconds", "60", "5",
-                 "600", "Seconds that a new connection has to complete its login."),
-    SETTINGS_U32(struct node_config, limits.log_entries, "limits.log_entries", "100000", "1000",
-                 "100000000",
-                 "Raft log entries that are always kept; see also replication.log_retention."),
-    SETTINGS_BOOL(struct node_config, probe.is_enabled, "probe.enabled", "false",
-                  "Whether anyone who can reach the admin listener may write test rows to the "
-                  "store; for benchmarks and tests."),
-};
-static const struct settings_table node_table = {
-    .keys = node_keys,
-    .key_count = COUNT_OF(node_keys),
-};
 
 /* ---- Validation and defaults beyond the key table ---------------------------------------- */
 
@@ -127,6 +27,12 @@ static bool is_node_name(const char *name)
     return label > 0 && strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.") == size &&
            name[0] != '-' && name[label - 1] != '-' &&
            (label == size || strspn(name, "0123456789.") < size);
+}
+
+static bool is_site_name(const char *name)
+{
+    return strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.") ==
+           strlen(name);
 }
 
 static bool is_ip_address(const char *text)
@@ -196,6 +102,25 @@ static const char *config_add_entry(void *arg, struct span text)
     return reader->resolve(copy, config);
 }
 
+/* Adds one entry of `seeds`. Its port is 0 if it names none, until config_complete(). */
+static const char *config_add_seed(void *arg, struct span text)
+{
+    struct node_config *config = arg;
+    CLEANUP(arena_done) struct arena arena = {0};
+    const char *copy = arena_text(&arena, text);
+    const Peering__Endpoint *endpoint = host_port_parse(copy, &arena);
+    if (!endpoint || strlen(copy) != text.size || is_any_address(endpoint->host) ||
+        !(is_ip_address(endpoint->host) || is_host_name(endpoint->host)))
+        return "is not HOST, HOST:PORT or [IPV6]:PORT";
+    if (config->seed_count == NODE_CONFIG_SEEDS_MAX)
+        return "exceeds the limit of 32 seeds";
+    struct node_config_seed *seed = &config->seeds[config->seed_count++];
+    const bool has_port = strcmp(copy, endpoint->host) != 0 && copy[text.size - 1] != ']';
+    (void)snprintf(seed->host, sizeof(seed->host), "%s", endpoint->host);
+    seed->port = has_port ? (uint16_t)endpoint->port : 0;
+    return NULL;
+}
+
 #define CONFIG_TRY_AGAIN "cannot be resolved now: the name server does not answer"
 
 /* IPv4 comes first, so that the node's first address does not depend on the resolver's order.
@@ -231,6 +156,8 @@ static const char *config_judge(void *arg, const char *key, const char *value)
     struct span domain;
     if (strcmp(key, "name") == 0 && !is_node_name(value))
         return "is not a valid node name: use up to 63 of a-z, 0-9 and '-'";
+    if (strcmp(key, "site") == 0 && !is_site_name(value))
+        return "is not a valid site name: use up to 63 of a-z, A-Z, 0-9, '-', '_' and '.'";
     if (strcmp(key, "domain") == 0 && address_domain(span_text(value), &part, &domain) < 0)
         return "is not a domain";
     CLEANUP(arena_done) struct arena arena = {0};
@@ -306,6 +233,10 @@ static void config_complete(struct node_config *config, const char *wildcard)
     const char *first = wildcard[0] ? wildcard : config->addresses[0];
     config->name[strcspn(config->name, ".")] = '\0';
     config_apply_kind(config);
+    const uint32_t link_port = config->listeners.link.port;
+    for (size_t i = 0; i < config->seed_count; i++)
+        if (config->seeds[i].port == 0)
+            config->seeds[i].port = (uint16_t)(link_port ? link_port : 7500);
     config_default_path(config->data_dir, "/var/lib/presenced", config->name);
     config_default_path(config->run_dir, "/run/presenced", config->name);
     for (size_t i = 0; i < COUNT_OF(public); i++)
@@ -335,16 +266,17 @@ static void config_release(struct node_config **config)
 int node_config_parse(const char *file, struct span text, struct node_config **ret_config,
                       struct strbuf *ret_faults)
 {
-    return node_config_parse_with(file, text, NULL, ret_config, ret_faults);
+    return node_config_parse_with(file, text, NULL, NULL, ret_config, ret_faults);
 }
 
 int node_config_parse_with(const char *file, struct span text, node_config_resolve_fn resolve,
-                           struct node_config **ret_config, struct strbuf *ret_faults)
+                           char *const *environment, struct node_config **ret_config,
+                           struct strbuf *ret_faults)
 {
     struct config_reader *reader = mem_zeroed(1, sizeof(*reader));
     CLEANUP(config_release) struct node_config *config = &reader->config;
     reader->resolve = resolve;
-    settings_reset(&node_table, config);
+    settings_reset(&node_keys_table, config);
     (void)snprintf(config->file, sizeof(config->file), "%s", file);
     /* These listeners are optional unless node.yaml configures them, so that the node still
      * starts if their ports are in use. */
@@ -354,10 +286,10 @@ int node_config_parse_with(const char *file, struct span text, node_config_resol
 
     static const char *const required[] = {"name", "addresses", "tls.cert", "tls.key", NULL};
     const struct node_yaml schema = {
-        .table = &node_table,
+        .table = &node_keys_table,
         .values = config,
-        .list_key = "addresses",
-        .add_item = config_add_entry,
+        .lists = {{"addresses", config_add_entry}, {"seeds", config_add_seed}},
+        .environment = environment,
         .judge = config_judge,
         .required = required,
         .faults_max = NODE_CONFIG_FAULTS_MAX,
@@ -374,6 +306,13 @@ int node_config_parse_with(const char *file, struct span text, node_config_resol
         strbuf_printf(ret_faults,
                       "%s: addresses: other nodes and clients cannot reach a wildcard "
                       "address; list this machine's IP address or host name\n",
+                      file);
+        return ERR_INVALID;
+    }
+    if (config->formation.secret_file[0] && (config->seed_count == 0 || !config->domain[0])) {
+        strbuf_printf(ret_faults,
+                      "%s: formation.secret_file needs domain, and seeds that list every node "
+                      "of the new cluster\n",
                       file);
         return ERR_INVALID;
     }
@@ -412,92 +351,14 @@ int node_config_read(const char *file, struct node_config **ret_config,
             return ERR_TOO_BIG;
         }
     }
-    const int rc = node_config_parse_with(file, strbuf_span(&text), config_resolve, ret_config,
-                                          ret_faults);
+    const int rc = node_config_parse_with(file, strbuf_span(&text), config_resolve, environ,
+                                          ret_config, ret_faults);
     return rc < 0 && strstr(strbuf_span(ret_faults).ptr, CONFIG_TRY_AGAIN) ? ERR_TIMEOUT : rc;
 }
 
 void node_config_free(struct node_config *config)
 {
     free(CONTAINER_OF_OR_NULL(config, struct config_reader, config));
-}
-
-/* ---- Printing ------------------------------------------------------------------------- */
-
-static void print_text(struct strbuf *out, const char *text)
-{
-    strbuf_add_byte(out, '"');
-    for (; *text; text++) {
-        if (*text == '"' || *text == '\\')
-            strbuf_add_byte(out, '\\');
-        strbuf_add_byte(out, *text);
-    }
-    strbuf_add_byte(out, '"');
-}
-
-/* Prints the YAML sections that enclose a key and returns the key's last component. The table
- * keeps the keys of a section together. */
-static const char *print_sections(struct strbuf *out, const char *former, const char *name,
-                                  int *ret_depth)
-{
-    int depth = 0;
-    bool is_same = true;
-    const char *dot;
-    while ((dot = strchr(name, '.'))) {
-        const size_t size = (size_t)(dot - name) + 1;
-        is_same = is_same && strncmp(former, name, size) == 0;
-        if (is_same)
-            former += size;
-        else
-            strbuf_printf(out, "%*s%.*s:\n", depth * 2, "", (int)size - 1, name);
-        name += size;
-        depth++;
-    }
-    *ret_depth = depth;
-    return name;
-}
-
-/* Whether the key is the address of a dual-stack listener. Printing it would bind the listener
- * to one IP family only. */
-static bool print_is_dual_stack(const struct node_config *config,
-                                const struct settings_key *key)
-{
-    const char *dot = strrchr(key->name, '.');
-    if (!dot || strcmp(dot, ".address") != 0)
-        return false;
-    const char *address = (const char *)config + key->offset;
-    return strchr(CONTAINER_OF(address, struct node_config_listener, address[0])->bind, ' ') !=
-           NULL;
-}
-
-void node_config_print(const struct node_config *config, struct strbuf *out)
-{
-    const char *former = "";
-    for (size_t i = 0; i < node_table.key_count; i++) {
-        const struct settings_key *key = &node_keys[i];
-        CLEANUP(strbuf_done) struct strbuf value = {0};
-        settings_get_text(key, config, &value);
-        if (value.size == 0 || print_is_dual_stack(config, key))
-            continue;
-        int depth;
-        const char *word = print_sections(out, former, key->name, &depth);
-        former = key->name;
-        strbuf_printf(out, "%*s%s: ", depth * 2, "", word);
-        if (key->type == SETTINGS_TYPE_TEXT)
-            print_text(out, value.data);
-        else
-            strbuf_add(out, strbuf_span(&value));
-        strbuf_add_byte(out, '\n');
-    }
-    strbuf_add_text(out, "addresses: [");
-    if (config->host[0])
-        print_text(out, config->host);
-    for (size_t i = 0; i < config->address_count; i++) {
-        if (i > 0 || config->host[0])
-            strbuf_add_text(out, ", ");
-        print_text(out, config->addresses[i]);
-    }
-    strbuf_add_text(out, "]\n");
 }
 
 size_t node_config_link_addresses(const struct node_config *config,
@@ -559,34 +420,10 @@ void node_config_console_url(const struct node_config *config, char *ret_url, si
 
 const char *node_config_kind_name(const struct node_config *config)
 {
-    return kinds[config->kind];
+    return config->kind == NODE_CONFIG_TELEPHONY ? "telephony" : "central";
 }
 
 void node_config_socket(const struct node_config *config, struct strbuf *out)
 {
     strbuf_printf(out, "%s/admin.sock", config->run_dir);
-}
-
-void node_config_manual(struct strbuf *out)
-{
-    strbuf_add_text(
-        out,
-        "*addresses* (list)\n\tIP addresses or host names of this node; clients connect to "
-        "the first; required.\n\n");
-    for (size_t i = 0; i < node_table.key_count; i++) {
-        const struct settings_key *key = &node_keys[i];
-        strbuf_printf(out, "*%s* (%s)\n\t%s", key->name, settings_type_name(key->type),
-                      key->help);
-        if (key->choices) {
-            strbuf_add_text(out, " One of");
-            for (size_t k = 0; key->choices[k]; k++)
-                strbuf_printf(out, " %s", key->choices[k]);
-            strbuf_add_byte(out, '.');
-        }
-        if (key->min)
-            strbuf_printf(out, " From %s to %s.", key->min, key->max);
-        if (key->standard[0])
-            strbuf_printf(out, " Default: %s.", key->standard);
-        strbuf_add_text(out, "\n\n");
-    }
 }

@@ -2,7 +2,7 @@
 /* Node configuration: node.yaml holds the minimum that a node needs to start. Everything else
  * is replicated and changed at run time (cluster_settings.h).
  *
- * One table of keys drives the parser, the defaults, --print-config and the manual page. The
+ * One table (node_keys.h) drives the parser, the defaults, --print-config and the manual. The
  * parser reports all errors in a file at once, each as
  *
  *   FILE:LINE:COLUMN: what is wrong
@@ -10,7 +10,7 @@
  *       ^~~~~ default is …, or: did you mean …
  *
  * Unknown and duplicate keys, aliases, an empty file, a second document and numbers that YAML
- * would read as octal are errors.
+ * would read as octal are errors. The environment overrides the file (node_yaml.h).
  *
  * Threads: blocking; the main thread, at start and on reload. */
 #pragma once
@@ -31,6 +31,7 @@ enum {
     NODE_CONFIG_ADDRESS_SIZE = 46, /* INET6_ADDRSTRLEN */
     NODE_CONFIG_PATH_SIZE = 1024,
     NODE_CONFIG_ADDRESSES_MAX = 16, /* addresses per node */
+    NODE_CONFIG_SEEDS_MAX = 32,
     /* Bytes of node.yaml; typical files need less than 2 KiB. */
     NODE_CONFIG_FILE_MAX = 256 << 10,
     NODE_CONFIG_FAULTS_MAX = 50 /* errors reported per file */
@@ -45,16 +46,28 @@ struct node_config_listener {
     char bind[2 * NODE_CONFIG_ADDRESS_SIZE];
 };
 
+/* Where a node of the cluster may listen for links. Not resolved. */
+struct node_config_seed {
+    char host[NODE_CONFIG_DOMAIN_SIZE]; /* a host name or an IP address */
+    uint16_t port;
+};
+
 /* Plain data. Optional strings are empty if unset. */
 struct node_config {
     char file[NODE_CONFIG_PATH_SIZE]; /* path of the source file */
     char name[NODE_CONFIG_NAME_SIZE];
     uint32_t kind;                        /* enum node_config_kind */
     uint32_t role;                        /* enum node_config_role */
+    char site[NODE_CONFIG_NAME_SIZE];     /* optional */
     char domain[NODE_CONFIG_DOMAIN_SIZE]; /* optional: cluster init must match it */
     char addresses[NODE_CONFIG_ADDRESSES_MAX][NODE_CONFIG_ADDRESS_SIZE];
     size_t address_count; /* >= 1 once read; IP addresses, with host names resolved */
-    char host[NODE_CONFIG_DOMAIN_SIZE];   /* the first entry of addresses, if it is a name */
+    char host[NODE_CONFIG_DOMAIN_SIZE]; /* the first entry of addresses, if it is a name */
+    struct node_config_seed seeds[NODE_CONFIG_SEEDS_MAX]; /* may include this node */
+    size_t seed_count;
+    struct {
+        char secret_file[NODE_CONFIG_PATH_SIZE]; /* optional: form the cluster unattended */
+    } formation;
     char data_dir[NODE_CONFIG_PATH_SIZE]; /* default /var/lib/presenced/NAME */
     char run_dir[NODE_CONFIG_PATH_SIZE];  /* default /run/presenced/NAME; for admin.sock */
     struct {
@@ -115,17 +128,15 @@ typedef const char *(*node_config_resolve_fn)(const char *host, struct node_conf
 const char *node_config_add_address(struct node_config *config, const char *address);
 
 /* The same from memory. file is the name used in error messages. With resolve NULL, host names
- * are errors. */
+ * are errors. environment is like environ, or NULL. */
 int node_config_parse_with(const char *file, struct span text, node_config_resolve_fn resolve,
-                           struct node_config **ret_config, struct strbuf *ret_faults);
+                           char *const *environment, struct node_config **ret_config,
+                           struct strbuf *ret_faults);
 int node_config_parse(const char *file, struct span text, struct node_config **ret_config,
                       struct strbuf *ret_faults);
 
 /* Accepts NULL. */
 void node_config_free(struct node_config *config);
-
-/* Prints the effective configuration as YAML that parses back to the same values. */
-void node_config_print(const struct node_config *config, struct strbuf *out);
 
 /* The addresses at which other nodes reach this one, with the link listener's first unless it
  * is a wildcard. Returns their count; the strings are borrowed. */
@@ -152,6 +163,3 @@ const char *node_config_kind_name(const struct node_config *config);
 
 /* Appends the path of the admin socket. */
 void node_config_socket(const struct node_config *config, struct strbuf *out);
-
-/* Writes the key table for the manual page, one scdoc paragraph per key. */
-void node_config_manual(struct strbuf *out);

@@ -2,6 +2,7 @@
 #include "cluster/services/config/node_yaml.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <stdarg.h>
 #include <yaml.h>
 
@@ -15,8 +16,10 @@ struct yaml_reader {
     yaml_parser_t parser;
     struct strbuf *faults;
     size_t fault_count;
-    bool is_broken;                       /* after a syntax error; parsing stops */
-    bool is_seen[NODE_YAML_KEYS_MAX + 1]; /* the last entry is for the list key */
+    bool is_broken; /* after a syntax error; parsing stops */
+    /* By key_index(): set in the file, and in the environment. */
+    bool is_seen[NODE_YAML_KEYS_MAX + NODE_YAML_LISTS];
+    bool is_overridden[NODE_YAML_KEYS_MAX + NODE_YAML_LISTS];
     char sections[NODE_YAML_KEYS_MAX][NODE_YAML_NAME_MAX];
     size_t section_count;
 };
@@ -117,6 +120,33 @@ static struct span scalar_text(const yaml_event_t *e)
 
 /* ---- Keys ----------------------------------------------------------------------------- */
 
+/* The table's keys come first, then the lists. */
+static size_t key_count(const struct yaml_reader *r)
+{
+    return r->schema->table->key_count + NODE_YAML_LISTS;
+}
+
+static const struct node_yaml_list *key_list(const struct yaml_reader *r, size_t index)
+{
+    const size_t scalars = r->schema->table->key_count;
+    return index >= scalars && index < key_count(r) ? &r->schema->lists[index - scalars] : NULL;
+}
+
+static const char *key_name(const struct yaml_reader *r, size_t index)
+{
+    const struct node_yaml_list *list = key_list(r, index);
+    return list ? list->key : r->schema->table->keys[index].name;
+}
+
+/* Returns key_count() for an unknown name. */
+static size_t key_index(const struct yaml_reader *r, const char *name)
+{
+    size_t index = 0;
+    while (index < key_count(r) && strcmp(key_name(r, index), name) != 0)
+        index++;
+    return index;
+}
+
 /* Whether some key of the table lies within this section. */
 static bool is_section(const struct yaml_reader *r, const char *path)
 {
@@ -132,12 +162,12 @@ static bool is_section(const struct yaml_reader *r, const char *path)
 static void report_unknown(struct yaml_reader *r, const char *prefix, const yaml_event_t *key)
 {
     /* Candidates for a suggestion: the name components that can follow the prefix. */
-    char words[NODE_YAML_KEYS_MAX + 1][NODE_YAML_NAME_MAX];
-    const char *candidates[NODE_YAML_KEYS_MAX + 2];
+    char words[NODE_YAML_KEYS_MAX + NODE_YAML_LISTS][NODE_YAML_NAME_MAX];
+    const char *candidates[NODE_YAML_KEYS_MAX + NODE_YAML_LISTS + 1];
     size_t count = 0;
     const size_t size = strlen(prefix);
-    for (size_t i = 0; i < r->schema->table->key_count; i++) {
-        const char *name = r->schema->table->keys[i].name;
+    for (size_t i = 0; i < key_count(r); i++) {
+        const char *name = key_name(r, i);
         if (strncmp(name, prefix, size) != 0)
             continue;
         (void)snprintf(words[count], NODE_YAML_NAME_MAX, "%.*s", (int)strcspn(name + size, "."),
@@ -145,8 +175,6 @@ static void report_unknown(struct yaml_reader *r, const char *prefix, const yaml
         candidates[count] = words[count];
         count++;
     }
-    if (size == 0)
-        candidates[count++] = r->schema->list_key;
     candidates[count] = NULL;
     const struct span word = scalar_text(key);
     const char *meant = settings_nearest(word, candidates);
@@ -189,6 +217,28 @@ static bool is_number_with_leading_zero(const struct settings_key *key, struct s
            text.ptr[1] >= '0' && text.ptr[1] <= '9';
 }
 
+/* Sets and validates a value. Returns false with the reason. */
+static bool value_set(struct yaml_reader *r, const struct settings_key *key, struct span text,
+                      struct strbuf *ret_why)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    if (settings_set(r->schema->table, r->schema->values, span_text(key->name), text, &why) <
+        0) {
+        const char *reason = why.data ? why.data : "is not allowed";
+        const size_t named = strlen(key->name);
+        if (strncmp(reason, key->name, named) == 0 && strncmp(reason + named, ": ", 2) == 0)
+            reason += named + 2; /* do not repeat the key's name */
+        strbuf_add_text(ret_why, reason);
+        return false;
+    }
+    char copy[4096];
+    (void)snprintf(copy, sizeof(copy), "%.*s", SPAN_ARG(text));
+    const char *wrong = r->schema->judge(r->schema->values, key->name, copy);
+    if (wrong)
+        strbuf_printf(ret_why, "\"%s\" %s", copy, wrong);
+    return !wrong;
+}
+
 static void read_scalar(struct yaml_reader *r, const struct settings_key *key,
                         const yaml_event_t *e)
 {
@@ -208,24 +258,11 @@ static void read_scalar(struct yaml_reader *r, const struct settings_key *key,
         fault_at(r, e->start_mark, 1, hint, "%s: a value is missing", key->name);
         return;
     }
-    if (settings_set(r->schema->table, r->schema->values, span_text(key->name), text, &why) <
-        0) {
-        const char *reason = why.data ? why.data : "is not allowed";
-        const size_t named = strlen(key->name);
-        if (strncmp(reason, key->name, named) == 0 && strncmp(reason + named, ": ", 2) == 0)
-            reason += named + 2; /* do not repeat the key's name */
-        fault_at(r, e->start_mark, event_width(e), hint, "%s: %s", key->name, reason);
-        return;
-    }
-    char copy[4096];
-    (void)snprintf(copy, sizeof(copy), "%.*s", SPAN_ARG(text));
-    const char *wrong = r->schema->judge(r->schema->values, key->name, copy);
-    if (wrong)
-        fault_at(r, e->start_mark, event_width(e), hint, "%s: \"%s\" %s", key->name, copy,
-                 wrong);
+    if (!value_set(r, key, text, &why))
+        fault_at(r, e->start_mark, event_width(e), hint, "%s: %s", key->name, why.data);
 }
 
-static void read_list(struct yaml_reader *r)
+static void read_list(struct yaml_reader *r, const struct node_yaml_list *list)
 {
     size_t count = 0;
     yaml_mark_t at = {0};
@@ -236,14 +273,14 @@ static void read_list(struct yaml_reader *r)
         const yaml_event_type_t type = e.type;
         at = e.start_mark;
         if (type == YAML_SCALAR_EVENT) {
-            const char *wrong = r->schema->add_item(r->schema->values, scalar_text(&e));
+            const char *wrong = list->add_item(r->schema->values, scalar_text(&e));
             if (wrong)
-                fault_at(r, e.start_mark, event_width(&e), NULL, "%s: \"%.*s\" %s",
-                         r->schema->list_key, SPAN_ARG(scalar_text(&e)), wrong);
+                fault_at(r, e.start_mark, event_width(&e), NULL, "%s: \"%.*s\" %s", list->key,
+                         SPAN_ARG(scalar_text(&e)), wrong);
             count++;
         } else if (type != YAML_SEQUENCE_END_EVENT) {
             fault_at(r, e.start_mark, event_width(&e), NULL, "%s: expected a list of scalars",
-                     r->schema->list_key);
+                     list->key);
             reader_skip(r, &e);
         }
         yaml_event_delete(&e);
@@ -251,7 +288,7 @@ static void read_list(struct yaml_reader *r)
             break;
     }
     if (count == 0)
-        fault_at(r, at, 1, NULL, "%s: at least one value is required", r->schema->list_key);
+        fault_at(r, at, 1, NULL, "%s: at least one value is required", list->key);
 }
 
 static void read_mapping(struct yaml_reader *r, const char *prefix, int depth);
@@ -262,33 +299,34 @@ static void read_value(struct yaml_reader *r, const char *prefix, const yaml_eve
 {
     char path[NODE_YAML_NAME_MAX];
     (void)snprintf(path, sizeof(path), "%s%.*s", prefix, SPAN_ARG(scalar_text(key)));
-    const struct settings_key *known = settings_find(r->schema->table, span_text(path));
-    const bool is_list = strcmp(path, r->schema->list_key) == 0;
+    const size_t index = key_index(r, path);
+    const struct node_yaml_list *list = key_list(r, index);
     char below[NODE_YAML_NAME_MAX + 1];
 
     if (e->type == YAML_ALIAS_EVENT) {
         fault_at(r, e->start_mark, event_width(e), NULL, "aliases are not allowed");
     } else if (e->type == YAML_SCALAR_EVENT && e->data.scalar.tag) {
         fault_at(r, e->start_mark, event_width(e), NULL, "tags are not allowed");
-    } else if (is_list) {
-        bool *is_seen = &r->is_seen[NODE_YAML_KEYS_MAX];
-        if (!note_seen(r, is_seen, key)) {
+    } else if (index < key_count(r) && r->is_overridden[index]) {
+        (void)note_seen(r, &r->is_seen[index], key);
+        reader_skip(r, e);
+    } else if (list) {
+        if (!note_seen(r, &r->is_seen[index], key)) {
             reader_skip(r, e);
         } else if (e->type == YAML_SEQUENCE_START_EVENT) {
-            read_list(r);
+            read_list(r, list);
         } else {
             fault_at(r, e->start_mark, event_width(e), "write it as [ … ]",
                      "%s: expected a list", path);
             reader_skip(r, e);
         }
-    } else if (known) {
-        const size_t index = (size_t)(known - r->schema->table->keys);
+    } else if (index < key_count(r)) {
         if (!note_seen(r, &r->is_seen[index], key) || e->type != YAML_SCALAR_EVENT) {
             if (e->type != YAML_SCALAR_EVENT)
                 fault_at(r, e->start_mark, 1, NULL, "%s: expected a single value", path);
             reader_skip(r, e);
         } else {
-            read_scalar(r, known, e);
+            read_scalar(r, &r->schema->table->keys[index], e);
         }
     } else if (!is_section(r, path)) {
         report_unknown(r, prefix, key);
@@ -358,14 +396,62 @@ static void read_document(struct yaml_reader *r)
     }
 }
 
+/* ---- The environment ------------------------------------------------------------------- */
+
+#define VARIABLE_PREFIX "PRESENCED_NODE_"
+
+static bool variable_is_for(struct span name, const char *key)
+{
+    if (name.size != strlen(key))
+        return false;
+    for (size_t i = 0; i < name.size; i++)
+        if (name.ptr[i] != (key[i] == '.' ? '_' : toupper((unsigned char)key[i])))
+            return false;
+    return true;
+}
+
+static void variable_add_items(struct yaml_reader *r, const struct node_yaml_list *list,
+                               const char *value, struct strbuf *ret_why)
+{
+    for (value += strspn(value, ", "); *value; value += strspn(value, ", ")) {
+        const struct span item = span_of(value, strcspn(value, ", "));
+        const char *wrong = list->add_item(r->schema->values, item);
+        if (wrong && ret_why->size == 0)
+            strbuf_printf(ret_why, "\"%.*s\" %s", SPAN_ARG(item), wrong);
+        value += item.size;
+    }
+}
+
+static void read_variable(struct yaml_reader *r, const char *entry)
+{
+    const char *equals = strchr(entry, '=');
+    if (!span_has_prefix(span_text(entry), SPAN(VARIABLE_PREFIX)) || !equals || !equals[1])
+        return;
+    const struct span variable = span_of(entry, (size_t)(equals - entry));
+    const struct span name = span_from(variable, strlen(VARIABLE_PREFIX));
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    size_t index = 0;
+    while (index < key_count(r) && !variable_is_for(name, key_name(r, index)))
+        index++;
+    if (index == key_count(r))
+        strbuf_add_text(&why, "the node file has no such key");
+    else if (key_list(r, index))
+        variable_add_items(r, key_list(r, index), equals + 1, &why);
+    else
+        (void)value_set(r, &r->schema->table->keys[index], span_text(equals + 1), &why);
+    if (index < key_count(r))
+        r->is_overridden[index] = true;
+    if (why.size > 0 && r->fault_count++ < r->schema->faults_max)
+        strbuf_printf(r->faults, "environment: %.*s: %s\n", SPAN_ARG(variable), why.data);
+}
+
 static void report_missing(struct yaml_reader *r)
 {
     for (size_t i = 0; r->schema->required[i]; i++) {
         const char *name = r->schema->required[i];
-        const struct settings_key *key = settings_find(r->schema->table, span_text(name));
-        const size_t index =
-            key ? (size_t)(key - r->schema->table->keys) : (size_t)NODE_YAML_KEYS_MAX;
-        if (r->is_seen[index] || r->fault_count++ >= r->schema->faults_max)
+        const size_t index = key_index(r, name);
+        if (r->is_seen[index] || r->is_overridden[index] ||
+            r->fault_count++ >= r->schema->faults_max)
             continue;
         strbuf_printf(r->faults, "%s:1:1: the key \"%s\" is missing\n", r->file, name);
     }
@@ -379,6 +465,8 @@ int node_yaml_read(const struct node_yaml *schema, const char *file, struct span
     if (!yaml_parser_initialize(&r.parser))
         abort(); /* out of memory */
     yaml_parser_set_input_string(&r.parser, (const uint8_t *)text.ptr, text.size);
+    for (char *const *entry = schema->environment; entry && *entry; entry++)
+        read_variable(&r, *entry);
     read_document(&r);
     yaml_parser_delete(&r.parser);
     if (!r.is_broken)

@@ -4,6 +4,7 @@
 
 #include "base/util/err.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/config/node_keys.h"
 
 #define BASE "name: n1\naddresses: [127.0.0.1]\ntls: {cert: c, key: k}\n"
 
@@ -31,6 +32,14 @@ static const struct config_case cases[] = {
     {"second document",
      BASE "---\nname: n2\n",
      {"f:4:1: the file must contain only one YAML document"}},
+    {"seeds", BASE "seeds: [n1.example, 'n2.example:7501', '::1', '[::1]:1']\n", {NULL}},
+    {"bad seeds",
+     BASE "seeds: ['a:0', 0.0.0.0, 10.0.0]\n",
+     {"seeds: \"a:0\" is not HOST", "\"0.0.0.0\" is not HOST", "\"10.0.0\" is not HOST"}},
+    {"a bad site", BASE "site: a b\n", {"is not a valid site name"}},
+    {"formation without seeds",
+     BASE "formation: {secret_file: s}\n",
+     {"needs domain, and seeds"}},
     {"key twice", BASE "name: n2\n", {"f:4:1: duplicate key \"name\""}},
     {"section twice",
      BASE "log: {level: info}\nlog: {level: warn}\n",
@@ -194,9 +203,9 @@ static void the_printed_config_reads_back(void **state)
                                                  "listeners: {xmpps: {enabled: false}}\n"),
                                        &c, &faults),
                      0);
-    node_config_print(c, &first);
+    node_keys_print(c, &first);
     assert_int_equal(node_config_parse("f", strbuf_span(&first), &again, &faults), 0);
-    node_config_print(again, &second);
+    node_keys_print(again, &second);
     assert_string_equal(first.data, second.data);
     assert_string_equal(again->data_dir, "/a \"b\\");
     assert_false(again->listeners.xmpps.is_enabled);
@@ -205,6 +214,38 @@ static void the_printed_config_reads_back(void **state)
     strbuf_done(&faults);
     strbuf_done(&first);
     strbuf_done(&second);
+}
+
+static void the_environment_overrides_the_file(void **state)
+{
+    (void)state;
+    char *const environment[] = {UNCONST("PRESENCED_NODE_NAME=im-2.example"),
+                                 UNCONST("PRESENCED_NODE_ADDRESSES=10.0.0.2, fd00::2"),
+                                 UNCONST("PRESENCED_NODE_SEEDS=a.example b.example:7400"),
+                                 UNCONST("PRESENCED_NODE_LISTENERS_LINK_PORT=7600"),
+                                 UNCONST("PRESENCED_NODE_TLS_CERT="),
+                                 UNCONST("PRESENCED_OTHER=x"),
+                                 NULL};
+    struct node_config *c = NULL;
+    struct strbuf faults = {0};
+    const struct span text = SPAN("addresses: [127.0.0.1]\ntls: {cert: c, key: k}\n");
+    assert_int_equal(node_config_parse_with("f", text, NULL, environment, &c, &faults), 0);
+    assert_string_equal(c->data_dir, "/var/lib/presenced/im-2");
+    assert_int_equal(c->address_count, 2);
+    assert_string_equal(c->addresses[0], "10.0.0.2");
+    assert_int_equal(c->seeds[0].port, 7600);
+    assert_int_equal(c->seeds[1].port, 7400);
+    assert_string_equal(c->tls.cert, "c");
+    node_config_free(c);
+
+    char *const wrong[] = {UNCONST("PRESENCED_NODE_NMAE=a"), UNCONST("PRESENCED_NODE_NAME=A_"),
+                           UNCONST("PRESENCED_NODE_SEEDS=a:b"), NULL};
+    assert_int_equal(node_config_parse_with("f", text, NULL, wrong, &c, &faults), ERR_INVALID);
+    assert_non_null(strstr(faults.data, "PRESENCED_NODE_NMAE: the node file has no such key"));
+    assert_non_null(
+        strstr(faults.data, "PRESENCED_NODE_NAME: \"A_\" is not a valid node name"));
+    assert_non_null(strstr(faults.data, "PRESENCED_NODE_SEEDS: \"a:b\" is not HOST"));
+    strbuf_done(&faults);
 }
 
 static void a_missing_file_is_reported(void **state)
@@ -221,7 +262,7 @@ static void the_manual_names_every_key(void **state)
 {
     (void)state;
     struct strbuf out = {0};
-    node_config_manual(&out);
+    node_keys_manual(&out);
     assert_non_null(strstr(out.data, "*listeners.xmpp.port*"));
     assert_non_null(strstr(out.data, "Default: 5222."));
     strbuf_done(&out);
@@ -229,7 +270,7 @@ static void the_manual_names_every_key(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(cases) + 7];
+    struct CMUnitTest tests[COUNT_OF(cases) + 8];
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = config_case_holds,
@@ -240,6 +281,7 @@ int main(void)
         cmocka_unit_test(sip_over_websocket_follows_sips),
         cmocka_unit_test(the_link_address_is_advertised_first),
         cmocka_unit_test(the_printed_config_reads_back),
+        cmocka_unit_test(the_environment_overrides_the_file),
         cmocka_unit_test(a_missing_file_is_reported),
         cmocka_unit_test(the_manual_names_every_key),
     };
