@@ -10,9 +10,10 @@
 int node_ports_probe(const struct node_config *config, struct strbuf *why)
 {
     const struct node_config_listener *listeners[] = {
-        &config->listeners.admin, &config->listeners.link, &config->listeners.xmpp,
-        &config->listeners.xmpps, &config->listeners.web,  &config->listeners.component};
-    const size_t count = config->role == NODE_CONFIG_WITNESS ? 2 : 6;
+        &config->listeners.admin,     &config->listeners.link, &config->listeners.xmpp,
+        &config->listeners.xmpps,     &config->listeners.web,  &config->listeners.component,
+        &config->listeners.public_web};
+    const size_t count = config->role == NODE_CONFIG_WITNESS ? 2 : COUNT_OF(listeners);
     for (size_t i = 0; i < count; i++) {
         const struct node_config_listener *l = listeners[i];
         const int rc = l->is_enabled ? listener_probe(l->bind, (uint16_t)l->port) : 0;

@@ -102,7 +102,8 @@ static bool preflight_listeners(const struct node_config *config, bool is_runnin
                PREFLIGHT_LISTENER(services),      PREFLIGHT_LISTENER(profiles),
                PREFLIGHT_LISTENER(profiles_http), PREFLIGHT_LISTENER(sip),
                PREFLIGHT_LISTENER(sips),          PREFLIGHT_LISTENER(pws),
-               PREFLIGHT_LISTENER(pws_http),      PREFLIGHT_LISTENER(sip_wss)};
+               PREFLIGHT_LISTENER(pws_http),      PREFLIGHT_LISTENER(sip_wss),
+               PREFLIGHT_LISTENER(public_web)};
     const size_t count = config->role == NODE_CONFIG_WITNESS ? 2 : COUNT_OF(all);
     bool is_good = true;
     for (size_t i = 0; i < count; i++) {

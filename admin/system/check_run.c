@@ -141,6 +141,8 @@ static void check_ports(struct check_report *c)
                    (uint16_t)node->listeners.xmpps.port);
         check_port(c, "ports.web", "XMPP over WebSocket and BOSH", &node->listeners.web,
                    (uint16_t)node->listeners.web.port);
+        check_port(c, "ports.public_web", "the listener of the public URL",
+                   &node->listeners.public_web, (uint16_t)node->listeners.public_web.port);
     }
     check_port(c, "ports.admin", "administration", &node->listeners.admin,
                c->services->admin_port);

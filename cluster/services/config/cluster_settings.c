@@ -175,7 +175,7 @@ static const struct settings_key keys[] = {
                  "36500", "Days an uploaded file is kept; 0 keeps it forever."),
     SETTINGS_TEXT(struct cluster_settings, upload_url, "upload.url", "",
                   "Base URL of a reverse proxy that forwards /upload/, if clients do not use "
-                  "https://upload.DOMAIN:5443."),
+                  "web.public_url or https://upload.DOMAIN:5443."),
     SETTINGS_U32(struct cluster_settings, archive_days, "archive.days", "0", "0", "36500",
                  "Days an archived message is kept; 0 keeps it forever."),
     SETTINGS_BOOL(
@@ -311,6 +311,9 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(struct cluster_settings, uds_requires_authentication,
                   "uds.require_authentication", "false",
                   "Whether the UDS user search needs a login."),
+    SETTINGS_TEXT(struct cluster_settings, public_url, "web.public_url", "",
+                  "https://HOST[:PORT] at which browsers reach the web client, its login, "
+                  "WebSocket, BOSH and files, directly or through a load balancer."),
     SETTINGS_BOOL(struct cluster_settings, has_web_chat, "webchat.enabled", "true",
                   "Whether central nodes serve the web client at /chat/ on port 5443."),
     SETTINGS_DURATION(struct cluster_settings, peering_outage_ms, "peering.outage_after", "15s",

@@ -18,6 +18,7 @@ enum {
     CLUSTER_SETTINGS_NETWORKS_SIZE = 2048,
     CLUSTER_SETTINGS_RESERVED_SIZE = 1024,
     CLUSTER_SETTINGS_URL_SIZE = 256,
+    CLUSTER_SETTINGS_ORIGIN_SIZE = 272, /* https://, a DNS name and a port */
     CLUSTER_SETTINGS_CONTACT_SIZE = 256,
     CLUSTER_SETTINGS_SERVICES_SIZE = 1024,
     CLUSTER_SETTINGS_SECRET_SIZE = 128,
@@ -187,6 +188,7 @@ struct cluster_settings {
     bool overrides_vcard;     /* directory.override_vcard */
     uint32_t sender_rate;     /* messages.sender_per_minute; 0: no limit */
     bool has_web_chat;
+    char public_url[CLUSTER_SETTINGS_ORIGIN_SIZE]; /* as written; see public_url.h */
     uint64_t peering_outage_ms, peering_expiry_ms;
     uint32_t peering_queue_max;
     bool peering_has_full_mesh;

@@ -223,13 +223,18 @@ static void config_default_listener(struct node_config_listener *l, const char *
 
 static void config_complete(struct node_config *config, const char *wildcard)
 {
-    struct node_config_listener *public[] = {
-        &config->listeners.xmpp,          &config->listeners.xmpps,
-        &config->listeners.web,           &config->listeners.services,
-        &config->listeners.profiles,      &config->listeners.profiles_http,
-        &config->listeners.pws,           &config->listeners.pws_http,
-        &config->listeners.peering,       &config->listeners.federation,
-        &config->listeners.federation_tls};
+    struct node_config_listener *public[] = {&config->listeners.xmpp,
+                                             &config->listeners.xmpps,
+                                             &config->listeners.web,
+                                             &config->listeners.services,
+                                             &config->listeners.profiles,
+                                             &config->listeners.profiles_http,
+                                             &config->listeners.pws,
+                                             &config->listeners.pws_http,
+                                             &config->listeners.peering,
+                                             &config->listeners.federation,
+                                             &config->listeners.federation_tls,
+                                             &config->listeners.public_web};
     const char *first = wildcard[0] ? wildcard : config->addresses[0];
     config->name[strcspn(config->name, ".")] = '\0';
     config_apply_kind(config);

@@ -86,6 +86,7 @@ struct node_config {
          * loopback address, otherwise 127.0.0.1. */
         struct node_config_listener admin;
         struct node_config_listener link;          /* other nodes, 7500; first of addresses */
+        struct node_config_listener public_web;    /* the public URL: 443; off */
         struct node_config_listener services;      /* AXL, UDS, OAuth, EPASSoap: 8443 */
         struct node_config_listener profiles;      /* service profile files, HTTPS: 6972 */
         struct node_config_listener profiles_http; /* the same without TLS: 6970; off */

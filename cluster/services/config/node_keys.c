@@ -66,6 +66,8 @@ static const struct settings_key node_keys[] = {
     LISTENER_KEYS(xmpps, "true", "5223", "XMPP with direct TLS", LISTENER_FIRST),
     LISTENER_KEYS(web, "true", "5443", "HTTPS: WebSocket, BOSH, uploaded files",
                   LISTENER_FIRST),
+    LISTENER_KEYS(public_web, "false", "443", "the public URL (web.public_url)",
+                  LISTENER_FIRST),
     LISTENER_KEYS(component, "true", "5275", "external components (no TLS)", LISTENER_HERE),
     LISTENER_KEYS(admin, "true", "9443", "administration, metrics and health", LISTENER_HERE),
     LISTENER_KEYS(link, "true", "7500", "links between nodes", "the first entry of addresses"),

@@ -105,6 +105,7 @@ static const struct object_field edge_fields[] = {
      .choices = "all|xmpp|none", .fallback = "all"},
     {"forwarded_for", "Whether proxies set X-Forwarded-For where they send no PROXY header.",
      .fallback = "false"},
+    {"forwarded", "The same with the header Forwarded (RFC 7239).", .fallback = "false"},
     {"authentication_path", "saml refuses every password from outside.",
      .choices = "ldap|saml|both", .fallback = "ldap", .section = "Login"},
     {"oauth_refresh", "Authorize by OAuth token with refresh.", .fallback = "true"},

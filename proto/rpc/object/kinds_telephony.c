@@ -165,6 +165,8 @@ static const struct object_field cluster_fields[] = {
      .flags = OBJECT_READ_ONLY | OBJECT_TIME, .option = "last-sync"},
     {"cluster_id", "Its cluster ID.", .flags = OBJECT_READ_ONLY},
     {"remote_version", "The version that it runs.", .flags = OBJECT_READ_ONLY},
+    {"servers", "The addresses of its nodes.", .flags = OBJECT_READ_ONLY},
+    {"public_url", "Its public URL.", .flags = OBJECT_READ_ONLY},
     {"gets_profile", "Whether it is given this cluster's default profile.",
      .flags = OBJECT_READ_ONLY},
     {"ils_role", "Its role in an ILS network.", .flags = OBJECT_READ_ONLY},
