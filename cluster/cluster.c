@@ -422,6 +422,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
                                         .data_dir = config->data_dir,
                                         .node_id = config->node_id,
                                         .node_name = config->node_name,
+                                        .site = config->site,
                                         .addresses = config->addresses,
                                         .address_count = config->address_count,
                                         .port = c->port,
@@ -430,6 +431,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
                                         .kind = config->kind,
                                         .version = config->version};
     c->view.self = config->node_id;
+    c->voters.leader_site = c->service.limits.leader_site;
     c->pull = (struct checkpoint_pull){
         .loop = c->loop, .links = &c->links, .replica = replica, .view = &c->view};
     c->pull.is_witness = config->is_witness;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/node_cluster.h"
 
+#include <stdio.h>
+
 #include "cluster/cluster.h"
 #include "cluster/services/config/node_config.h"
 
@@ -17,7 +19,7 @@ int node_cluster_new(const struct node_config *node, uint64_t node_id, const cha
     *ret_cluster = NULL;
     if (!listener->is_enabled)
         return 0;
-    const struct cluster_config config = {
+    struct cluster_config config = {
         .data_dir = node->data_dir,
         .node_id = node_id,
         .node_name = node->name,
@@ -35,5 +37,6 @@ int node_cluster_new(const struct node_config *node, uint64_t node_id, const cha
         .replaced = events->replaced,
         .closed = events->closed,
         .arg = events->arg};
+    (void)snprintf(config.site, sizeof(config.site), "%s", node->site);
     return cluster_new(&config, ret_cluster);
 }

@@ -352,6 +352,8 @@ static void node_read_limits(struct cluster_limits *ret_limits, void *arg)
     cluster_settings_get(&settings, replica_view(node->replica));
     *ret_limits = (struct cluster_limits){.copy_rate = settings.copy_rate,
                                           .log_retention_ms = settings.log_retention_ms};
+    (void)snprintf(ret_limits->leader_site, sizeof(ret_limits->leader_site), "%s",
+                   settings.leader_site);
 }
 
 static void node_log_lost(const char *why, void *arg)

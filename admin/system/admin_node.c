@@ -264,10 +264,14 @@ static bool node_list_add(const Store__NodeRow *row, void *arg)
             node_list_copy(list, row->addresses[node->n_addresses]);
     node->port = row->port;
     node->version = node_list_copy(list, row->version);
+    node->site = node_list_copy(list, row->site);
     node->joined_us = row->joined_us;
     node->epoch = row->epoch;
     const struct cluster_node *observed = observed_state_find(list->observed, row->node_id);
     node->is_down = observed ? observed->is_down : row->is_down;
+    for (size_t i = 0; list->observed && i < list->observed->count; i++)
+        if (list->observed->nodes[i].id == row->node_id)
+            node->vote = UNCONST(cluster_health_vote(&list->observed->nodes[i]));
     node->down_us = row->down_us;
     node->up_us = row->up_us;
     list->nodes[list->count++] = node;

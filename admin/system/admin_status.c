@@ -249,6 +249,7 @@ static void status_fill_node(const struct cluster_node *from,
     node->role = status_text(from->is_witness ? "witness" : "full");
     node->vote = status_text(cluster_health_vote(from));
     node->group = status_text(from->group);
+    node->site = status_text(from->site);
     node->is_leader = from->id == leader_id;
     node->term = report->term;
     node->commit_index = report->commit_index;

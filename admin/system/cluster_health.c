@@ -247,8 +247,9 @@ static void judge_build(const struct cluster_node *nodes, size_t count,
     for (size_t i = 0; i < count && h->note_count < CLUSTER_HEALTH_NOTES_MAX; i++)
         if (nodes[i].is_witness) {
             struct cluster_health_word *note = &h->notes[h->note_count++];
-            word_set(note->text, "%s is a witness: it votes but serves no clients",
-                     nodes[i].name);
+            word_set(note->text, "%s is a witness: it %s", nodes[i].name,
+                     nodes[i].is_voter ? "votes but serves no clients"
+                                       : "serves no clients, and does not vote at present");
             return;
         }
 }

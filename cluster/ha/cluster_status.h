@@ -62,6 +62,7 @@ struct cluster_node {
     char address[CLUSTER_ADDRESS_SIZE]; /* its first address */
     char host[CLUSTER_ADDRESS_SIZE];    /* where clients reach it; "": nowhere */
     char group[CLUSTER_GROUP_SIZE];
+    char site[CLUSTER_SITE_SIZE]; /* "": none */
     bool is_witness, is_self;
     bool is_removed;           /* removed from the table, but still in the Raft group */
     bool is_member, is_voter;  /* of the Raft group, as this node knows it */

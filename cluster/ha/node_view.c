@@ -227,6 +227,20 @@ size_t node_view_reached(const struct node_view *v, uint64_t ret_ids[CLUSTER_NOD
     return count;
 }
 
+/* Whether the node could lead: it has nothing to report, keeps up with the log and the time,
+ * and reaches as many nodes as this one. */
+static bool node_view_is_healthy(const struct node_view *v, const Store__NodeRow *row)
+{
+    const struct node_view_sighting *seen = node_view_sighting(v, row->node_id);
+    const struct node_view_sighting *own = node_view_sighting(v, v->self);
+    return seen && own && !row->is_down &&
+           !failover_is_taken_out((enum failover_state)row->condition) &&
+           seen->report.is_ready && !seen->report.is_leaving && !seen->report.trouble[0] &&
+           seen->report.behind <= VOTERS_BEHIND_MAX &&
+           llabs(seen->clock_ahead_ms) < VOTERS_SETTLE_MS &&
+           seen->report.reached_count >= own->report.reached_count;
+}
+
 size_t node_view_voters(const struct node_view *v,
                         struct voters_node ret_nodes[CLUSTER_NODES_MAX])
 {
@@ -236,6 +250,8 @@ size_t node_view_voters(const struct node_view *v,
         ret_nodes[i] =
             (struct voters_node){.id = row->node_id,
                                  .group = node_view_group_name(v, row),
+                                 .site = row->site,
+                                 .is_healthy = node_view_is_healthy(v, row),
                                  .is_witness = row->role == STORE__NODE_ROLE__NODE_WITNESS,
                                  .is_removed = row->is_removed,
                                  .is_alive = row->node_id == v->self || (seen && seen->is_up)};
@@ -283,6 +299,7 @@ static void node_view_describe(const struct node_view *v, const Store__NodeRow *
                                  .silent_ms = UINT64_MAX};
     (void)snprintf(ret->name, sizeof(ret->name), "%.63s", row->name);
     (void)snprintf(ret->group, sizeof(ret->group), "%s", node_view_group_name(v, row));
+    (void)snprintf(ret->site, sizeof(ret->site), "%s", row->site);
     (void)snprintf(ret->address, sizeof(ret->address), "%.45s",
                    row->n_addresses ? row->addresses[0] : "");
     (void)snprintf(ret->host, sizeof(ret->host), "%.45s", row->client_address);

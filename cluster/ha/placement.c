@@ -28,6 +28,7 @@ static bool placement_take_node(const Store__NodeRow *row, void *arg)
             .id = row->node_id,
             .first_id = row->first_id,
             .name = placement_hash(span_text(row->name), 0),
+            .site = placement_hash(span_text(row->site), 0),
             .state = row->is_down ? FAILOVER_DOWN : (enum failover_state)row->condition};
     return p->count < PLACEMENT_NODES_MAX;
 }
@@ -70,18 +71,22 @@ static uint64_t placement_key(const struct placement_node *node)
 }
 
 /* Rendezvous hashing: the node with the highest hash of user and node id wins, so removing a
- * node moves only its own users. An active node always wins over its standby. */
+ * node moves only its own users. An active node always wins over its standby. With a home, this
+ * finds its backup, preferably in another site. */
 static const struct placement_node *placement_best(const struct placement *p, struct span user,
-                                                   uint64_t group, uint64_t other_than)
+                                                   uint64_t group,
+                                                   const struct placement_node *home)
 {
     const struct placement_node *best = NULL;
     uint64_t best_hash = 0;
     for (size_t i = 0; i < p->count; i++) {
         const struct placement_node *node = &p->nodes[i];
-        const uint64_t hash = node->is_active_standby && node->is_first
-                                  ? UINT64_MAX
-                                  : placement_hash(user, placement_key(node)) >> 1;
-        if (node->group == group && node->id != other_than && (!best || hash > best_hash)) {
+        uint64_t hash = node->is_active_standby && node->is_first
+                            ? UINT64_MAX
+                            : placement_hash(user, placement_key(node)) >> 1;
+        if (home && home->site != node->site)
+            hash |= UINT64_C(1) << 63;
+        if (node->group == group && node != home && (!best || hash > best_hash)) {
             best = node;
             best_hash = hash;
         }
@@ -119,12 +124,12 @@ placement_home_node(const struct placement *p, struct span user, const char *ass
         return NULL;
     bool is_found = false;
     const uint64_t group = placement_group(p, user, &is_found);
-    return is_found ? placement_best(p, user, group, 0) : NULL;
+    return is_found ? placement_best(p, user, group, NULL) : NULL;
 }
 
 uint64_t placement_in_group(const struct placement *p, struct span user, uint64_t group)
 {
-    const struct placement_node *node = placement_best(p, user, group, 0);
+    const struct placement_node *node = placement_best(p, user, group, NULL);
     return node ? node->id : 0;
 }
 
@@ -133,7 +138,7 @@ struct placement_home placement_find_assigned(const struct placement *p, struct 
 {
     const struct placement_node *home = placement_home_node(p, user, assignment);
     const struct placement_node *backup =
-        home ? placement_best(p, user, home->group, home->id) : NULL;
+        home ? placement_best(p, user, home->group, home) : NULL;
     struct placement_home found = {.home = home ? home->id : 0,
                                    .backup = backup ? backup->id : 0};
     if (home && failover_is_serving(home->state))

@@ -4,7 +4,8 @@
  * moves only its own users.
  *
  * A hash selects the user's redundancy group, and the group's assignment mode selects the node.
- * Without groups, all full nodes form one.
+ * Without groups, all full nodes form one. The backup is in another site than the home node if
+ * the group has one.
  *
  * An administrator may assign a user to a node instead (EndUser.presence_server). */
 #pragma once
@@ -26,6 +27,7 @@ struct placement_node {
     uint64_t id;
     uint64_t first_id; /* its id before it joined again, which is the one hashed; or 0 */
     uint64_t name;     /* hash of the node's name */
+    uint64_t site;     /* hash of its site's name */
     enum failover_state state;
     uint64_t group;         /* hash of its name; 0: in none */
     bool is_first;          /* first in its group: the active node */

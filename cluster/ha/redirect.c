@@ -62,6 +62,14 @@ static const struct redirect_node *redirect_other(const struct redirect *s, uint
     return is_good ? node : NULL;
 }
 
+/* Whether a result of redirect_other() is in this node's site, and so may fail with it. */
+static bool redirect_is_local(const struct redirect *s, const struct redirect_node *node)
+{
+    const struct placement_node *self = redirect_find_node(s, s->self);
+    const struct placement_node *other = redirect_find_node(s, node->id);
+    return self && other && self->site == other->site;
+}
+
 /* Any other serving node. A hash of the key spreads the users over them. */
 static const struct redirect_node *redirect_any(const struct redirect *s, struct span key,
                                                 bool is_direct_tls)
@@ -102,8 +110,9 @@ const struct redirect_node *redirect_failover_target(const struct redirect *s, s
 {
     const struct placement_home home = placement_find(&s->placement, user);
     const struct redirect_node *node = redirect_other(s, home.home, is_direct_tls);
-    if (!node)
-        node = redirect_other(s, home.backup, is_direct_tls);
+    const struct redirect_node *backup = redirect_other(s, home.backup, is_direct_tls);
+    if (!node || (backup && redirect_is_local(s, node) && !redirect_is_local(s, backup)))
+        node = backup;
     return node ? node : redirect_any(s, user, is_direct_tls);
 }
 

@@ -56,6 +56,64 @@ static bool voter_plan_is_sound(const struct voter_plan *p, const struct voter_p
            (node->since_ms == 0 || p->now_ms - node->since_ms >= p->settle_ms);
 }
 
+/* ---- Sites ------------------------------------------------------------------------------- */
+
+static bool voter_plan_is_in(const struct voter_plan_node *node, const char *site)
+{
+    return strcmp(node->site ? node->site : "", site ? site : "") == 0;
+}
+
+static bool voter_plan_is_preferred(const struct voter_plan *p,
+                                    const struct voter_plan_node *node)
+{
+    return p->leader_site && p->leader_site[0] && voter_plan_is_in(node, p->leader_site);
+}
+
+/* The nodes in this node's site. */
+static uint32_t voter_plan_site(const struct voter_plan *p, const struct voter_plan_node *node)
+{
+    uint32_t set = 0;
+
+    for (size_t i = 0; i < p->node_count; i++)
+        set |= (uint32_t)voter_plan_is_in(&p->nodes[i], node->site) << i;
+    return set;
+}
+
+static bool voter_plan_has_sites(const struct voter_plan *p)
+{
+    const struct voter_plan_node *first = NULL;
+
+    for (size_t i = 0; i < p->node_count; i++) {
+        if (p->nodes[i].is_removed)
+            continue;
+        if (first && !voter_plan_is_in(&p->nodes[i], first->site))
+            return true;
+        first = &p->nodes[i];
+    }
+    return false;
+}
+
+static size_t voter_plan_size(uint32_t set)
+{
+    return (size_t)__builtin_popcount(set);
+}
+
+/* The number of sites without which the nodes of `up` are no majority of the voters. */
+static size_t voter_plan_count_indispensable(const struct voter_plan *p, uint32_t voters,
+                                             uint32_t up)
+{
+    uint32_t seen = 0;
+    size_t count = 0;
+
+    for (size_t i = 0; i < p->node_count; i++) {
+        const uint32_t site = voter_plan_site(p, &p->nodes[i]);
+        count += !(seen & site) &&
+                 voter_plan_size(voters & up & ~site) <= voter_plan_size(voters) / 2;
+        seen |= site;
+    }
+    return count;
+}
+
 /* ---- Choosing the voters ----------------------------------------------------------------- */
 
 static bool voter_plan_is_candidate(const struct voter_plan *p,
@@ -63,11 +121,6 @@ static bool voter_plan_is_candidate(const struct voter_plan *p,
 {
     return !node->is_removed &&
            (voter_plan_is_voter(p, node->id) || voter_plan_is_sound(p, node));
-}
-
-static size_t voter_plan_size(uint32_t set)
-{
-    return (size_t)__builtin_popcount(set);
 }
 
 /* How many nodes of the set are in this node's redundancy group; 0 if it has none. */
@@ -90,11 +143,16 @@ static size_t voter_plan_count_sound(const struct voter_plan *p, uint32_t set)
     return count;
 }
 
-/* Higher is better. In order of importance: reliable, a full node, already a voter, the
- * leader. */
-static unsigned voter_plan_rank(const struct voter_plan *p, const struct voter_plan_node *node)
+/* Higher is better. In order of importance: reliable, in the site with the fewest chosen nodes,
+ * a full node, in the preferred site, already a voter, the leader. */
+static unsigned voter_plan_rank(const struct voter_plan *p, uint32_t chosen,
+                                const struct voter_plan_node *node)
 {
-    return (unsigned)voter_plan_is_sound(p, node) << 3 | (unsigned)!node->is_witness << 2 |
+    const size_t neighbours =
+        voter_plan_has_sites(p) ? voter_plan_size(chosen & voter_plan_site(p, node)) : 0;
+    return (unsigned)voter_plan_is_sound(p, node) << 8 |
+           (unsigned)(VOTER_PLAN_VOTERS_MAX - neighbours) << 4 |
+           (unsigned)!node->is_witness << 3 | (unsigned)voter_plan_is_preferred(p, node) << 2 |
            (unsigned)voter_plan_is_voter(p, node->id) << 1 | (node->id == p->leader);
 }
 
@@ -102,7 +160,8 @@ static bool voter_plan_is_better(const struct voter_plan *p, uint32_t chosen,
                                  const struct voter_plan_node *a,
                                  const struct voter_plan_node *b)
 {
-    const unsigned rank_a = voter_plan_rank(p, a), rank_b = voter_plan_rank(p, b);
+    const unsigned rank_a = voter_plan_rank(p, chosen, a),
+                   rank_b = voter_plan_rank(p, chosen, b);
     if (rank_a != rank_b)
         return rank_a > rank_b;
     const size_t group_a = voter_plan_count_group(p, chosen, a);
@@ -146,6 +205,20 @@ static uint32_t voter_plan_spread(const struct voter_plan *p, uint32_t unspread)
     return 0;
 }
 
+/* Reduces five voters to three if only three are reliable, or survive the loss of any site. */
+static uint32_t voter_plan_over_sites(const struct voter_plan *p, uint32_t best)
+{
+    const uint32_t three = voter_plan_choose(p, 3, SIZE_MAX);
+
+    if (voter_plan_size(best) <= 3 || voter_plan_count_sound(p, three) < 3)
+        return best;
+    return voter_plan_count_sound(p, best) < voter_plan_size(best) ||
+                   (voter_plan_count_indispensable(p, best, best) > 0 &&
+                    voter_plan_count_indispensable(p, three, three) == 0)
+               ? three
+               : best;
+}
+
 static uint32_t voter_plan_goal(const struct voter_plan *p)
 {
     size_t nodes = 0, count = 0;
@@ -159,6 +232,8 @@ static uint32_t voter_plan_goal(const struct voter_plan *p)
     if (count > 2 && count % 2 == 0)
         count--;
     const uint32_t best = voter_plan_choose(p, count, SIZE_MAX);
+    if (voter_plan_has_sites(p))
+        return voter_plan_over_sites(p, best);
     const uint32_t spread = nodes >= VOTER_PLAN_SPREAD_FROM ? voter_plan_spread(p, best) : best;
     return spread ? spread : best;
 }
@@ -213,7 +288,8 @@ static const struct voter_plan_node *voter_plan_successor(const struct voter_pla
 
     for (size_t i = 0; i < p->node_count; i++) {
         const struct voter_plan_node *node = &p->nodes[i];
-        const unsigned rank = 1 + (unsigned)node->is_caught_up * 2 + (goal >> i & 1);
+        const unsigned rank = 1 + (unsigned)node->is_caught_up * 4 + (goal >> i & 1) * 2 +
+                              voter_plan_is_preferred(p, node);
         if (node->id != p->leader && !node->is_removed && voter_plan_is_voter(p, node->id) &&
             voter_plan_is_copy(p, node->id) && rank > successor_rank) {
             successor = node;
@@ -255,6 +331,13 @@ static const struct voter_plan_node *voter_plan_choose_promotee(const struct vot
     return promotee;
 }
 
+static struct voter_plan_step voter_plan_dismiss(const struct voter_plan *p, uint64_t id)
+{
+    const struct voter_plan_node *node = voter_plan_find(p, id);
+    const bool is_ours = node && !node->is_removed;
+    return (struct voter_plan_step){is_ours ? VOTER_PLAN_DEMOTE : VOTER_PLAN_REMOVE, id};
+}
+
 /* Demotes or removes a voter that is not in the goal set, dead ones first. If the quorum
  * depends on all of those, it demotes a dead voter of the goal set instead. */
 static struct voter_plan_step voter_plan_drop(const struct voter_plan *p, uint32_t goal)
@@ -276,11 +359,68 @@ static struct voter_plan_step voter_plan_drop(const struct voter_plan *p, uint32
     }
     if (leaving == 0)
         leaving = is_blocked ? dead : 0;
-    if (leaving == 0)
-        return voter_plan_nothing;
-    const struct voter_plan_node *node = voter_plan_find(p, leaving);
-    const bool is_ours = node && !node->is_removed;
-    return (struct voter_plan_step){is_ours ? VOTER_PLAN_DEMOTE : VOTER_PLAN_REMOVE, leaving};
+    return leaving ? voter_plan_dismiss(p, leaving) : voter_plan_nothing;
+}
+
+/* Replaces a step by another one towards the goal, if that leaves fewer sites indispensable.
+ * The new voters first catch up, so that the steps follow each other quickly. */
+static struct voter_plan_step voter_plan_safest(const struct voter_plan *p, uint32_t goal,
+                                                struct voter_plan_step step)
+{
+    uint32_t voters = 0, up = 0;
+    size_t best = SIZE_MAX;
+
+    for (size_t i = 0; i < p->node_count; i++) {
+        voters |= (uint32_t)voter_plan_is_voter(p, p->nodes[i].id) << i;
+        up |= (uint32_t)voter_plan_is_alive(p, p->nodes[i].id) << i;
+    }
+    const uint64_t usual = step.node;
+    for (size_t i = 0; i < p->node_count; i++) {
+        const struct voter_plan_node *node = &p->nodes[i];
+        const uint32_t bit = (uint32_t)1 << i;
+        if (!((voters ^ goal) & bit) || (voters & bit && !voter_plan_can_leave(p, node->id)))
+            continue;
+        if (goal & bit && !node->is_caught_up)
+            return (struct voter_plan_step){VOTER_PLAN_CATCH_UP, node->id};
+        const size_t risk =
+            voter_plan_count_indispensable(p, voters ^ bit, up) * 2 + (node->id != usual);
+        if (risk >= best)
+            continue;
+        best = risk;
+        step = goal & bit ? (struct voter_plan_step){VOTER_PLAN_PROMOTE, node->id}
+                          : voter_plan_dismiss(p, node->id);
+    }
+    return step;
+}
+
+static struct voter_plan_step voter_plan_change(const struct voter_plan *p, uint32_t goal)
+{
+    const struct voter_plan_node *promotee = voter_plan_choose_promotee(p, goal);
+    if (promotee && !promotee->is_caught_up)
+        return (struct voter_plan_step){VOTER_PLAN_CATCH_UP, promotee->id};
+    /* To move a vote, demote first and then promote. The voter count is even in between, but
+     * only briefly, because the new voter has already caught up. */
+    if (!promotee || membership_voter_count(p->members) >= voter_plan_size(goal)) {
+        const struct voter_plan_step step = voter_plan_drop(p, goal);
+        if (step.action != VOTER_PLAN_NOTHING)
+            return step;
+    }
+    return promotee ? (struct voter_plan_step){VOTER_PLAN_PROMOTE, promotee->id}
+                    : voter_plan_nothing;
+}
+
+/* Hands over to the preferred site. */
+static struct voter_plan_step voter_plan_prefer(const struct voter_plan *p,
+                                                const struct voter_plan_node *leader)
+{
+    for (size_t i = 0; leader && !voter_plan_is_preferred(p, leader) && i < p->node_count;
+         i++) {
+        const struct voter_plan_node *node = &p->nodes[i];
+        if (voter_plan_is_preferred(p, node) && node->is_steady && !node->is_removed &&
+            voter_plan_is_voter(p, node->id) && voter_plan_is_copy(p, node->id))
+            return (struct voter_plan_step){VOTER_PLAN_TRANSFER, node->id};
+    }
+    return voter_plan_nothing;
 }
 
 struct voter_plan_step voter_plan_next(const struct voter_plan *p)
@@ -301,17 +441,8 @@ struct voter_plan_step voter_plan_next(const struct voter_plan *p)
     struct voter_plan_step step = voter_plan_tidy(p);
     if (step.action != VOTER_PLAN_NOTHING)
         return step;
-
-    const struct voter_plan_node *promotee = voter_plan_choose_promotee(p, goal);
-    if (promotee && !promotee->is_caught_up)
-        return (struct voter_plan_step){VOTER_PLAN_CATCH_UP, promotee->id};
-    /* To move a vote, demote first and then promote. The voter count is even in between, but
-     * only briefly, because the new voter has already caught up. */
-    if (!promotee || membership_voter_count(p->members) >= voter_plan_size(goal)) {
-        step = voter_plan_drop(p, goal);
-        if (step.action != VOTER_PLAN_NOTHING)
-            return step;
-    }
-    return promotee ? (struct voter_plan_step){VOTER_PLAN_PROMOTE, promotee->id}
-                    : voter_plan_nothing;
+    step = voter_plan_change(p, goal);
+    if (step.action == VOTER_PLAN_NOTHING)
+        return voter_plan_prefer(p, leader);
+    return voter_plan_has_sites(p) ? voter_plan_safest(p, goal, step) : step;
 }

@@ -18,6 +18,18 @@
  *   leads only until a full voter has caught up, and the last live full voter is kept.
  * - No step takes the majority away from the live voters. Without a quorum there is no step.
  *
+ * With nodes in several sites, the sites take the place of the groups. Nodes that name no site
+ * count as one.
+ *
+ * - The votes go to the sites in turn, so a witness in a third site votes. Full nodes come
+ *   first in each round, and among them the preferred site.
+ * - There are three voters instead of five if only that survives the loss of any site.
+ * - After grace_ms the votes of a lost site go to the others, if three nodes remain: the
+ *   cluster then survives one more failure. They return with the site.
+ * - All new voters catch up before the first change. Of the possible steps, the next is the one
+ *   after which the fewest sites are indispensable.
+ * - The leader hands over to a voter of the preferred site that is_steady.
+ *
  * The leader calls this after each change of the table, the group or liveness, and when a timer
  * expires. It executes the step as one event of replication/raft/consensus.h and calls again
  * when that is committed. Repeated calls are harmless. Pure; threads: any.
@@ -38,12 +50,14 @@ enum { VOTER_PLAN_NODES_MAX = 32 };
 struct voter_plan_node {
     uint64_t id;
     const char *group; /* redundancy group; "": none */
+    const char *site;  /* "" or NULL: none */
     uint64_t since_ms; /* when it went down or came back; 0: neither was seen */
     bool is_witness;
     bool is_removed; /* needed here only while it is a member */
     bool is_alive;
     /* Standby: CONSENSUS_CATCH_UP has finished. Voter: it has all entries of the leader. */
     bool is_caught_up;
+    bool is_steady; /* healthy and up to date for settle_ms */
 };
 
 struct voter_plan {
@@ -51,6 +65,7 @@ struct voter_plan {
     size_t node_count;
     const struct membership *members; /* of the Raft group; one without a node counts as down */
     uint64_t leader;                  /* the caller */
+    const char *leader_site;          /* preferred; "" or NULL: none */
     bool is_changing;                 /* a change, a transfer or a catch-up is under way */
     uint64_t now_ms, grace_ms, settle_ms;
 };

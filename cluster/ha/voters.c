@@ -28,7 +28,7 @@ static struct voters_sighting *voters_see(struct voters *v, uint64_t id, bool is
             seen = &v->sightings[i];
     if (!seen) {
         seen = &v->sightings[v->count++]; /* one entry per row, so it fits */
-        *seen = (struct voters_sighting){.id = id, .since_ms = now_ms};
+        *seen = (struct voters_sighting){.id = id, .since_ms = now_ms, .unhealthy_ms = now_ms};
     }
     if (seen->is_alive != is_alive) {
         seen->is_alive = is_alive;
@@ -49,15 +49,19 @@ struct voter_plan_step voters_next(struct voters *v, const struct voters_node *n
     voters_forget(v, nodes, count);
     for (size_t i = 0; i < count; i++) {
         const struct replica_member *m = replica_group_member(group, nodes[i].id);
-        const struct voters_sighting *seen =
-            voters_see(v, nodes[i].id, nodes[i].is_alive, now_ms);
+        struct voters_sighting *seen = voters_see(v, nodes[i].id, nodes[i].is_alive, now_ms);
+        if (!nodes[i].is_alive || !nodes[i].is_healthy)
+            seen->unhealthy_ms = now_ms;
         rows[i] = (struct voter_plan_node){.id = nodes[i].id,
                                            .group = nodes[i].group,
+                                           .site = nodes[i].site,
                                            .is_witness = nodes[i].is_witness,
                                            .is_removed = nodes[i].is_removed,
                                            .is_alive = nodes[i].is_alive,
                                            .since_ms = seen->since_ms,
                                            .is_caught_up = m && m->is_caught_up};
+        rows[i].is_steady =
+            now_ms - seen->unhealthy_ms >= VOTERS_SETTLE_MS && now_ms >= v->handover_ms;
     }
     for (size_t i = 0; i < group->member_count; i++)
         (void)membership_set(&members, group->members[i].id, group->members[i].role);
@@ -65,13 +69,17 @@ struct voter_plan_step voters_next(struct voters *v, const struct voters_node *n
                                     .node_count = count,
                                     .members = &members,
                                     .leader = self,
+                                    .leader_site = v->leader_site,
                                     .is_changing = group->is_changing,
                                     .now_ms = now_ms,
                                     .grace_ms = VOTERS_GRACE_MS,
                                     .settle_ms = VOTERS_SETTLE_MS};
     if (!group->is_leader)
         return (struct voter_plan_step){.action = VOTER_PLAN_NOTHING};
-    return voter_plan_next(&plan);
+    const struct voter_plan_step step = voter_plan_next(&plan);
+    if (step.action == VOTER_PLAN_TRANSFER)
+        v->handover_ms = now_ms + VOTERS_HANDOVER_MS;
+    return step;
 }
 
 /* name: the node's name, for the log message. */

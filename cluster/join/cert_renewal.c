@@ -18,7 +18,8 @@
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
-enum { CERT_RENEWAL_RETRY_S = 60 }; /* after failing to create or save a certificate */
+enum { CERT_RENEWAL_RETRY_S = 60 };   /* after failing to create or save a certificate */
+enum { CERT_RENEWAL_SITE_LEVEL = 3 }; /* the command level that stores a site */
 
 static int64_t cert_renewal_now_s(void)
 {
@@ -228,6 +229,14 @@ static void cert_renewal_take_step(struct cert_renewal *i, const Store__Authorit
     explicit_bzero(secrets, sizeof(secrets));
 }
 
+static const char *cert_renewal_site(const struct cert_renewal *i)
+{
+    const bool is_stored =
+        i->self->site && i->self->site[0] &&
+        read_node_has_level(replica_view(i->replica), CERT_RENEWAL_SITE_LEVEL);
+    return is_stored ? i->self->site : "";
+}
+
 static bool cert_renewal_is_reported(const struct join_client_self *self,
                                      const Store__NodeRow *row)
 {
@@ -253,6 +262,7 @@ static void cert_renewal_report(struct cert_renewal *i, const Store__NodeRow *ro
     data.port = i->self->port;
     data.version = UNCONST(i->self->version);
     data.group = row->group;
+    data.site = UNCONST(cert_renewal_site(i));
     data.client_address = UNCONST(i->self->clients.address);
     data.xmpp_port = i->self->clients.xmpp_port;
     data.xmpps_port = i->self->clients.xmpps_port;
@@ -324,7 +334,8 @@ void cert_renewal_look(struct cert_renewal *i, const Store__NodeRow *row, uint64
         return;
     if (!authority && is_leader)
         cert_renewal_make_authority(i);
-    else if (authority && !cert_renewal_is_reported(i->self, row))
+    else if (authority && (!cert_renewal_is_reported(i->self, row) ||
+                           strcmp(row->site, cert_renewal_site(i)) != 0))
         cert_renewal_report(i, row);
     else if (authority && is_leader && MIN(known_index, i->authority_index) >= authority->index)
         cert_renewal_take_step(i, authority);

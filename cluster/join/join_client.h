@@ -14,6 +14,7 @@ struct join_client_self {
     const char *data_dir;
     uint64_t node_id;
     const char *node_name;
+    const char *site; /* "": none */
     const char *const *addresses;
     size_t address_count;
     uint16_t port;

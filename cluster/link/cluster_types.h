@@ -21,6 +21,7 @@ enum {
     CLUSTER_NODES_MAX = 64, /* including removed nodes */
     CLUSTER_NAME_SIZE = 64,
     CLUSTER_GROUP_SIZE = 129,
+    CLUSTER_SITE_SIZE = 64,
     CLUSTER_ADDRESS_SIZE = 46,
     CLUSTER_ADDRESSES_MAX = 8,
     CLUSTER_TEXT_SIZE = 160,
@@ -37,14 +38,16 @@ struct cluster_clients {
 
 /* The cluster settings that this layer needs. */
 struct cluster_limits {
-    uint64_t copy_rate;        /* of snapshots, bytes per second; 0: the default */
-    uint64_t log_retention_ms; /* how long the log is kept for an absent node */
+    uint64_t copy_rate;                  /* of snapshots, bytes per second; 0: the default */
+    uint64_t log_retention_ms;           /* how long the log is kept for an absent node */
+    char leader_site[CLUSTER_SITE_SIZE]; /* preferred for the leader; "": none */
 };
 
 struct cluster_config {
     const char *data_dir; /* holds cluster/, with the node's key and certificate */
     uint64_t node_id;
     const char *node_name;
+    char site[CLUSTER_SITE_SIZE]; /* "": none */
     const char *address;          /* to listen on; NULL: the first of `addresses` */
     const char *const *addresses; /* where other nodes reach this one */
     size_t address_count;

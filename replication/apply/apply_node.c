@@ -85,7 +85,7 @@ static bool node_is_good_data(const Store__NodeData *data)
 {
     if (!data || data->n_addresses == 0 || data->n_addresses > NODE_ADDRESSES_MAX ||
         data->port > NODE_PORT_MAX || strlen(data->version) > NODE_VERSION_MAX ||
-        strlen(data->group) > NODE_NAME_MAX ||
+        strlen(data->group) > NODE_NAME_MAX || strlen(data->site) > NODE_NAME_MAX ||
         strlen(data->client_address) > NODE_ADDRESS_MAX || data->xmpp_port > NODE_PORT_MAX ||
         data->xmpps_port > NODE_PORT_MAX)
         return false;
@@ -104,6 +104,7 @@ static void node_fill(Store__NodeRow *row, const Store__NodeData *data)
     row->port = data->port;
     row->version = data->version;
     row->group = data->group;
+    row->site = data->site;
     row->client_address = data->client_address;
     row->xmpp_port = data->xmpp_port;
     row->xmpps_port = data->xmpps_port;
@@ -420,6 +421,7 @@ static void node_rejoin(struct apply *a, const Store__NodeJoin *c)
     row.order_by = former->order_by;
     node_fill(&row, c->node);
     row.group = former->group;
+    row.site = former->site;
     former->is_removed = true;
     former->replaced_by = c->node_id;
     apply_node_change(a, former);

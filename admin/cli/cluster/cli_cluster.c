@@ -35,7 +35,9 @@ static const char *status_role(const Admin__NodeStatus *node)
 {
     if (node->is_leader)
         return "leader";
-    return strcmp(node->role, "witness") == 0 ? node->role : node->vote;
+    if (strcmp(node->role, "witness") != 0)
+        return node->vote;
+    return strcmp(node->vote, "standby") == 0 ? "witness (standby)" : node->role;
 }
 
 /* Time since the last contact with a node, by the clock of the reporting node. */

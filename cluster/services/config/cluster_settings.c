@@ -103,6 +103,8 @@ static const struct settings_key keys[] = {
                       "48h", "0s", "30d",
                       "How long the Raft log is kept for an absent node, so that it needs no "
                       "copy of the store."),
+    SETTINGS_TEXT(struct cluster_settings, leader_site, "replication.leader_site", "",
+                  "The site that has the leader while a voter there is healthy; empty: any."),
     SETTINGS_SIZE(struct cluster_settings, disk_reserve, "replication.disk_reserve", "0", "0",
                   "1024GiB",
                   "Free disk space below which a node refuses messages, at least 256MiB; 0 is "

@@ -131,6 +131,7 @@ struct cluster_settings {
     uint64_t disk_reserve;     /* replication.disk_reserve, bytes; 0: by the size of the disk */
     uint64_t scrub_rate;       /* replication.scrub_rate, bytes per second */
     uint64_t log_retention_ms; /* replication.log_retention */
+    char leader_site[64];      /* replication.leader_site */
     uint64_t unreached_ms;     /* delay before a message counts as unreached */
     uint32_t item_nodes_max;   /* PEP nodes per user */
     uint32_t items_max;        /* items per PEP node */
