@@ -421,6 +421,7 @@ static int node_make_workers(struct presence_node *node)
                                              .credentials = node->credentials,
                                              .pool = node->pool,
                                              .admin = node->admin,
+                                             .relay = web_server_relay(node->web),
                                              .replica = node->replica,
                                              .cluster = node->cluster,
                                              .opened = node_workers_opened,
@@ -512,9 +513,9 @@ static int node_open(struct presence_node *node, struct strbuf *why)
     if (rc == 0)
         rc = node_open_admin(node, why);
     if (rc == 0)
-        rc = node_make_workers(node);
-    if (rc == 0)
         rc = node_open_web(node, why);
+    if (rc == 0)
+        rc = node_make_workers(node);
     if (rc == 0)
         rc = node_open_sip(node, why);
     if (rc == 0)
@@ -573,7 +574,6 @@ int presence_node_run(const struct node_config *config, const char *version)
     node.hooks = node_hooks_make(&node);
     node.hooks.cluster_initialised = node_cluster_initialised;
     CLEANUP(strbuf_done) struct strbuf why = {0};
-
     node.session_teardown_end =
         (struct wheel_timer){.expired = node_teardown_overdue, .arg = &node};
     node.debug_end = (struct wheel_timer){.expired = node_reload_log_level, .arg = &node};

@@ -26,22 +26,24 @@ int web_listener_open(const struct web_listener *shared, const char *key,
                       struct httpd **ret_port)
 {
     const struct node_config *node = shared->context->node;
-    const struct httpd_config config = {.loop = shared->context->loop,
-                                        .address = listener->bind,
-                                        .port = (uint16_t)listener->port,
-                                        .tls = tls,
-                                        .hsts_s = (uint32_t)(node->tls.hsts_ms / 1000),
-                                        .mounts = shared->mounts,
-                                        .mount_count = shared->mount_count,
-                                        .connections_max = node->limits.connections_max,
-                                        .connections_per_address_max =
-                                            node->limits.connections_per_address_max,
-                                        .request_ms = node->limits.header_seconds * 1000,
-                                        .idle_ms = WEB_LISTENER_IDLE_MS,
-                                        .unavailable = shared->unavailable,
-                                        .arg = shared->arg,
-                                        .proxy = &edge_service_hooks,
-                                        .proxy_arg = shared->context};
+    const struct httpd_config config = {
+        .loop = shared->context->loop,
+        .address = listener ? listener->bind : NULL,
+        .port = listener ? (uint16_t)listener->port : 0,
+        .tls = tls,
+        .hsts_s = (uint32_t)(node->tls.hsts_ms / 1000),
+        .mounts = shared->mounts,
+        .mount_count = shared->mount_count,
+        .connections_max = node->limits.connections_max,
+        .connections_per_address_max = node->limits.connections_per_address_max,
+        .request_ms = node->limits.header_seconds * 1000,
+        .idle_ms = WEB_LISTENER_IDLE_MS,
+        .unavailable = shared->unavailable,
+        .arg = shared->arg,
+        .proxy = shared->is_public ? &edge_service_public_hooks : &edge_service_hooks,
+        .proxy_arg = shared->context};
+    if (!listener)
+        return httpd_open(&config, ret_port);
     if (!listener->is_enabled)
         return 0;
     int rc = listener_probe(config.address, config.port);

@@ -13,6 +13,7 @@ struct web_listener {
     size_t mount_count;
     const char *(*unavailable)(void *arg); /* see httpd_config */
     void *arg;
+    bool is_public;         /* serves the public URL */
     struct strbuf *warning; /* gets a message if an optional port is in use */
     struct strbuf *why;     /* gets a message on failure */
 };
@@ -21,7 +22,8 @@ int web_listener_new_tls(const struct node_config *node, struct tls_context **re
                          struct strbuf *why);
 
 /* key: the listener's name in the node file. tls NULL: plain HTTP. Returns 0 and leaves
- * *ret_port alone if the listener is disabled, or optional and its port is taken. */
+ * *ret_port alone if the listener is disabled, or optional and its port is taken. listener
+ * NULL: a server without a port, for httpd_relay.h. */
 int web_listener_open(const struct web_listener *shared, const char *key,
                       const struct node_config_listener *listener, struct tls_context *tls,
                       struct httpd **ret_port);

@@ -8,6 +8,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/http/httpd_relay.h"
 #include "node/auth/auth_service.h"
 #include "node/loop_call.h"
 #include "node/node_monitor.h"
@@ -61,6 +62,7 @@ struct web_server {
     struct tls_context *tls;
     struct web_thread threads[WEB_THREADS];
     size_t thread_count, closing_count;
+    struct httpd_relay relay; /* to the first thread */
     struct strbuf warning;
     struct atomic_cell is_available; /* set by any thread, and never cleared */
     bool is_closing;
@@ -136,6 +138,39 @@ static int web_listen(struct web_thread *thread, const char *key,
     return rc;
 }
 
+/* The public URL has the services of both threads, on the first. A central node's workers have
+ * its connections, and relay the requests. A telephony node listens here. */
+static int web_open_public(struct web_thread *thread, struct strbuf *why)
+{
+    const struct web_service *const more[] = {&edge_service_health, &profile_file_service};
+    const struct node_config *node = thread->context.node;
+    const bool is_relayed = node->kind == NODE_CONFIG_CENTRAL;
+    struct web_server *server = thread->server;
+    struct httpd_mount mounts[WEB_SERVICES_MAX + COUNT_OF(more)];
+    struct httpd *port = NULL;
+    size_t count = thread->service_count;
+    memcpy(mounts, thread->mounts, count * sizeof(*mounts));
+    for (size_t i = 0; i < COUNT_OF(more); i++)
+        mounts[count++] =
+            (struct httpd_mount){more[i]->name, more[i]->routes, &thread->context};
+    const struct web_listener shared = {.context = &thread->context,
+                                        .mounts = mounts,
+                                        .mount_count = count,
+                                        .unavailable = web_unavailable,
+                                        .arg = thread,
+                                        .is_public = true,
+                                        .warning = &server->warning,
+                                        .why = why};
+    const int rc =
+        web_listener_open(&shared, "public_web",
+                          is_relayed ? NULL : &node->listeners.public_web, server->tls, &port);
+    if (port)
+        thread->ports[thread->port_count++] = port;
+    server->relay.loop = thread->context.loop;
+    server->relay.server = port;
+    return rc;
+}
+
 int web_server_open(const struct web_context *context, struct web_server **ret_server,
                     struct strbuf *why)
 {
@@ -153,6 +188,8 @@ int web_server_open(const struct web_context *context, struct web_server **ret_s
     if (rc == 0)
         rc = web_listen(services, "services", &node->listeners.services, server->tls, why);
     if (rc == 0)
+        rc = web_open_public(services, why);
+    if (rc == 0)
         rc = web_listen(profiles, "profiles", &node->listeners.profiles, server->tls, why);
     if (rc == 0)
         rc = web_listen(profiles, "profiles_http", &node->listeners.profiles_http, NULL, why);
@@ -161,6 +198,11 @@ int web_server_open(const struct web_context *context, struct web_server **ret_s
         server->threads[i].is_started = rc == 0;
     }
     return rc;
+}
+
+struct httpd_relay *web_server_relay(struct web_server *server)
+{
+    return &server->relay;
 }
 
 void web_server_set_available(struct web_server *server)
@@ -219,6 +261,8 @@ static void web_port_closed(void *arg)
 static void web_close_ports(void *arg)
 {
     struct web_thread *thread = arg;
+    if (thread == &thread->server->threads[0])
+        thread->server->relay.server = NULL;
     thread->closing_count = thread->port_count + 1;
     for (size_t i = 0; i < thread->port_count; i++)
         httpd_close(thread->ports[i], web_port_closed, thread);

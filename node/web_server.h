@@ -7,6 +7,7 @@
 
 #include "node/web/web_context.h"
 
+struct httpd_relay;
 struct node_monitor;
 struct web_server;
 
@@ -15,6 +16,9 @@ struct web_server;
  * appended to `why`, and *ret_server must still be halted and freed. */
 int web_server_open(const struct web_context *context, struct web_server **ret_server,
                     struct strbuf *why);
+
+/* Takes the workers' requests for the web services at the public URL. Valid until the free. */
+struct httpd_relay *web_server_relay(struct web_server *server);
 
 /* The node has caught up with its cluster. Until then requests may get a 503. Any thread. */
 void web_server_set_available(struct web_server *server);

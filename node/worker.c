@@ -60,9 +60,10 @@ struct worker {
     bool has_released;          /* its connections, since redirect.is_releasing was set */
     struct proxy_reader proxy_headers;
     struct worker_port ports[C2S_LISTENER_COUNT + 1]; /* the last is for components */
-    struct hashmap admissions; /* address bytes -> struct worker_admission */
-    enum log_level level;      /* the cluster's log level, as last read */
-    unsigned parts;            /* parts that are still closing */
+    struct worker_port public_port; /* a second port of the web listener's kind */
+    struct hashmap admissions;      /* address bytes -> struct worker_admission */
+    enum log_level level;           /* the cluster's log level, as last read */
+    unsigned parts;                 /* parts that are still closing */
 };
 
 /* One admitted client, or the counter for all clients of one IP address. */
@@ -278,7 +279,7 @@ void worker_refresh(struct worker *w)
 
 static int worker_listen(struct worker *w, struct worker_port *port,
                          const struct node_config_listener *where,
-                         enum c2s_listener_kind listener_kind)
+                         enum c2s_listener_kind listener_kind, struct strbuf *why)
 {
     *port = (struct worker_port){.worker = w, .listener_kind = listener_kind};
     if (!where->is_enabled)
@@ -286,15 +287,19 @@ static int worker_listen(struct worker *w, struct worker_port *port,
     const unsigned workers = w->config.count;
     const struct listener_limits limits = {
         .connections_max = w->config.node->limits.connections_max / workers + 1};
-    return listener_open(w->config.loop, where->bind, (uint16_t)where->port, &limits,
-                         worker_accepted, port, &port->listener);
+    const int rc = listener_open(w->config.loop, where->bind, (uint16_t)where->port, &limits,
+                                 worker_accepted, port, &port->listener);
+    if (rc < 0)
+        strbuf_printf(why, "cannot listen on %s port %u", where->address,
+                      (unsigned)where->port);
+    return rc;
 }
 
 static void worker_opened(void *arg)
 {
     struct worker *w = arg;
     const struct node_config *node = w->config.node;
-    char why[128] = "";
+    CLEANUP(strbuf_done) struct strbuf why = {0};
 
     struct cluster_settings settings;
     cluster_settings_get(&settings, replica_view(w->config.replica));
@@ -317,6 +322,7 @@ static void worker_opened(void *arg)
         .admit_arg = w,
         .web_port = (uint16_t)node->listeners.web.port,
         .services_port = (uint16_t)node->listeners.services.port,
+        .relay = w->config.relay,
         .hsts_s = (uint32_t)(node->tls.hsts_ms / 1000),
         .sign_in = {.loop = w->config.loop,
                     .replica = w->config.replica,
@@ -349,13 +355,12 @@ static void worker_opened(void *arg)
         [C2S_LISTENER_TLS] = &node->listeners.xmpps,
         [C2S_LISTENER_WEB] = &node->listeners.web,
         [C2S_LISTENER_COUNT] = &node->listeners.component};
-    for (int i = 0; i <= C2S_LISTENER_COUNT && rc == 0; i++) {
-        rc = worker_listen(w, &w->ports[i], wheres[i], (enum c2s_listener_kind)i);
-        if (rc < 0)
-            (void)snprintf(why, sizeof(why), "cannot listen on %s port %u", wheres[i]->address,
-                           (unsigned)wheres[i]->port);
-    }
-    w->config.opened(w, rc, why, w->config.arg);
+    for (int i = 0; i <= C2S_LISTENER_COUNT && rc == 0; i++)
+        rc = worker_listen(w, &w->ports[i], wheres[i], (enum c2s_listener_kind)i, &why);
+    if (rc == 0 && node->kind == NODE_CONFIG_CENTRAL)
+        rc = worker_listen(w, &w->public_port, &node->listeners.public_web, C2S_LISTENER_WEB,
+                           &why);
+    w->config.opened(w, rc, strbuf_span(&why).ptr, w->config.arg);
 }
 
 static void worker_ask_peers(struct message *ask, void *owner)
@@ -418,6 +423,7 @@ static void worker_closing(void *arg)
     proxy_reader_cancel(&w->proxy_headers);
     for (int i = 0; i <= C2S_LISTENER_COUNT; i++)
         listener_close(w->ports[i].listener);
+    listener_close(w->public_port.listener);
     im_lifecycle_close_worker(w->config.im, w->config.index, worker_part_closed, w);
     c2s_service_close(w->c2s, worker_connections_closed, w);
     component_service_close(w->components, worker_part_closed, w);

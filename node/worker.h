@@ -15,6 +15,7 @@ struct admin_server;
 struct bosh_shared;
 struct cluster;
 struct credentials;
+struct httpd_relay;
 struct redirect_guard;
 struct register_limit;
 struct im;
@@ -39,6 +40,7 @@ struct worker_config {     /* all borrowed for the worker's lifetime */
     const struct xmpp_metrics *metrics;
     struct pool *pool;
     struct admin_server *admin;
+    struct httpd_relay *relay;
     struct redirect_guard *redirect_guard; /* shared by the node's workers */
     struct register_limit *register_limit; /* shared by the node's workers */
     const struct upload_config *uploads;   /* NULL disables uploads */

@@ -188,6 +188,7 @@ static int worker_set_start_worker(struct worker_set *workers, unsigned index)
         .metrics = &workers->metrics,
         .pool = workers->config.pool,
         .admin = workers->config.admin,
+        .relay = workers->config.relay,
         .redirect_guard = &workers->redirect_guard,
         .register_limit = &workers->register_limit,
         .uploads = workers->uploads.web_port ? &workers->uploads : NULL,
@@ -276,6 +277,8 @@ int worker_set_open(struct worker_set *workers, const char *domain, struct strbu
         .post = workers->config.cluster ? worker_set_post : NULL,
         .arg = workers};
     const struct node_config_listener *web = &workers->config.node->listeners.web;
+    if (!web->is_enabled)
+        web = &workers->config.node->listeners.public_web;
     workers->uploads = (struct upload_config){
         .data_dir = workers->config.node->data_dir,
         .domain = workers->domain,

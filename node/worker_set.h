@@ -13,6 +13,7 @@ struct admin_hooks_ask;
 struct admin_hooks_trace;
 struct admin_server;
 struct credentials;
+struct httpd_relay;
 struct im;
 struct spool;
 struct worker_set;
@@ -32,6 +33,7 @@ struct worker_set_config { /* borrowed for the lifetime of the worker set */
     struct credentials *credentials;
     struct pool *pool;
     struct admin_server *admin; /* runs ad-hoc admin commands from clients */
+    struct httpd_relay *relay;  /* to the web services */
     struct replica *replica;
     struct cluster *cluster; /* NULL if there are never other nodes */
     /* Called once: rc 0 if all workers are serving, otherwise the error of one that failed. */

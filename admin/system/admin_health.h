@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Health checks behind /livez, /readyz and grpc.health.v1. Readiness ignores failures caused by
- * other machines. Threads: the admin loop only. */
+ * other machines. Threads: admin_health_ready() any; the rest the admin loop. */
 #pragma once
 
 #include <stdbool.h>

@@ -16,6 +16,7 @@
 #include "proto/auth/address.h"
 #include "proto/auth/turn_server.h"
 #include "proto/auth/verifier_record.h"
+#include "proto/http/url_place.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
@@ -219,6 +220,13 @@ static const struct setting_list {
 static bool setting_is_meant(const struct settings_key *key, const char *value,
                              struct strbuf *why)
 {
+    if (strcmp(key->name, "web.public_url") == 0) {
+        CLEANUP(strbuf_done) struct strbuf origin = {0};
+        const char *fault = url_place_origin(span_text(value), &origin);
+        if (fault)
+            strbuf_printf(why, "\"%.80s\" is not a valid public URL: %s", value, fault);
+        return !fault;
+    }
     for (size_t i = 0; i < COUNT_OF(setting_lists); i++) {
         const struct setting_list *kind = &setting_lists[i];
         struct span list = span_text(value);

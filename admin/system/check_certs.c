@@ -12,8 +12,11 @@
 #include "cluster/ha/redirect.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/config/public_url.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/edge/edge_policy.h"
+#include "proto/http/url_place.h"
 #include "replication/read/read_room.h"
 #include "replication/replica.h"
 
@@ -136,7 +139,28 @@ static void check_certs_hosts(struct check_report *c, const struct certs_served 
         check_certs_host(c, served, host.data, "for WebSocket and BOSH, and in SRV records");
 }
 
-/* With the setting upload.url, a proxy with its own certificate may serve the files. */
+/* A proxy that sets a forwarding header ends TLS. The family "endpoints" looks at its
+ * certificate. */
+static void check_certs_public_url(struct check_report *c, const struct certs_served *served)
+{
+    const struct statedb_view *view = replica_view(c->services->replica);
+    const Admin__RemoteAccess *edge = edge_policy_read(view, &c->arena);
+    const char *url = public_url_read(view, &c->arena);
+    struct url_place place;
+
+    if (!url_place_parse(span_text(url), 0, &place) ||
+        ((edge->forwarded || edge->forwarded_for) && strcmp(edge->proxy_protocol, "all") != 0))
+        return;
+    const bool is_covered = check_certs_covers(served, arena_text(&c->arena, place.host));
+    check_report_add(
+        c, "certs.public_url", is_covered ? CHECK_REPORT_PASS : CHECK_REPORT_WARN,
+        is_covered ? NULL
+                   : "add its host to the certificate's subjectAltName; if a load balancer "
+                     "ends TLS: presencectl edge update --proxy-protocol xmpp --forwarded-for",
+        "%s certificate covers the public URL %s", is_covered ? "a" : "no", url);
+}
+
+/* With upload.url or web.public_url, a proxy with its own certificate may serve the files. */
 static void check_certs_upload(struct check_report *c, const struct certs_served *served,
                                const char *domain)
 {
@@ -146,7 +170,7 @@ static void check_certs_upload(struct check_report *c, const struct certs_served
 
     cluster_settings_get(&settings, replica_view(services->replica));
     if (!services->node->listeners.web.is_enabled || settings.upload_url[0] ||
-        settings.upload_max == 0 || settings.upload_day_max == 0)
+        settings.public_url[0] || settings.upload_max == 0 || settings.upload_day_max == 0)
         return;
     strbuf_printf(&host, "upload.%s", domain);
     if (check_certs_covers(served, host.data))
@@ -229,6 +253,7 @@ void check_certs_run(struct check_report *c)
     const struct directory_domain_list domains =
         directory_domain_all(replica_view(c->services->replica), &c->arena);
     check_certs_hosts(c, &served, domains.count ? domains.names[0] : NULL);
+    check_certs_public_url(c, &served);
     if (node->kind == NODE_CONFIG_CENTRAL)
         check_certs_domains(c, &served, domains);
 }

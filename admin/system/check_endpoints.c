@@ -100,7 +100,8 @@ static void endpoints_of_nodes(struct endpoints *e)
         endpoints_add(e, "service profile files", address,
                       endpoints_port(&node->listeners.profiles));
     }
-    if (!web_port || e->settings.upload_max == 0 || e->settings.upload_day_max == 0)
+    if (!web_port || e->settings.upload_max == 0 || e->settings.upload_day_max == 0 ||
+        (e->settings.public_url[0] && !e->settings.upload_url[0]))
         return;
     CLEANUP(strbuf_done) struct strbuf upload = {0};
     strbuf_printf(&upload, "upload.%s", e->domains.names[0]);
@@ -176,6 +177,11 @@ static void endpoints_of_settings(struct endpoints *e)
     const Admin__RemoteAccess *edge = edge_policy_read(e->view, e->arena);
     const struct admin_dns_uds uds = admin_dns_uds_hosts(e->report->services, e->arena);
 
+    endpoints_begin(e, "endpoints.public_url",
+                    "start the load balancer or enable listeners.public_web; if only clients "
+                    "reach the URL, add its host to the setting check.ignored_hosts");
+    e->next.transport = CHECK_REPORT_TLS;
+    endpoints_add_url(e, "the public URL", e->settings.public_url, 0);
     endpoints_begin(e, "endpoints.uds", "presencectl telephony list");
     for (size_t i = 0; uds.is_remote && i < uds.count; i++)
         endpoints_add(e, "UDS of a telephony cluster", uds.hosts[i], UDS_SRV_CHECK_PORT);

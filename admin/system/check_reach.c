@@ -74,14 +74,24 @@ static void reach_addresses(const struct reach_batch *b, const struct check_repo
             r->is_tried = false;
             return;
         }
-        const int rc = (e->transport == CHECK_REPORT_STUN ? reach_stun : reach_tcp)(
-            address, e->port, PROBE_CONNECT_MS);
+        const int rc = e->transport == CHECK_REPORT_TLS
+                           ? reach_tls(address, e->port, e->host, PROBE_CONNECT_MS)
+                           : (e->transport == CHECK_REPORT_STUN ? reach_stun : reach_tcp)(
+                                 address, e->port, PROBE_CONNECT_MS);
         const bool is_name = strcmp(address, e->host) != 0;
         r->is_tried = true;
         r->is_reached |= rc == 0;
-        if (rc < 0)
+        if (rc == ERR_DENIED || rc == ERR_INVALID) {
+            (void)snprintf(r->problem, sizeof(r->problem),
+                           "presents a certificate at %s that %s", address,
+                           rc == ERR_DENIED ? "does not cover the name" : "has expired");
+            r->fix = "give the server that ends TLS a valid certificate with the name in its "
+                     "subjectAltName";
+        } else if (rc < 0) {
             (void)snprintf(r->problem, sizeof(r->problem), "does not answer%s%s: %s",
-                           is_name ? " at " : "", is_name ? address : "", uv_strerror(rc));
+                           is_name ? " at " : "", is_name ? address : "",
+                           rc == ERR_TLS ? "the TLS handshake failed" : uv_strerror(rc));
+        }
     }
 }
 

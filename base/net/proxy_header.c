@@ -3,7 +3,9 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <strings.h>
 
+#include "base/net/cidr.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"
 
@@ -127,6 +129,38 @@ static int proxy_parse_binary(struct span bytes, struct sockaddr_storage *peer)
     proxy_store(peer, protocol == PROXY_V2_TCP4 ? AF_INET : AF_INET6, head + PROXY_V2_FIXED,
                 port);
     return (int)size;
+}
+
+/* Where the last parameter begins: after the last ',' or ';' outside of quotes. */
+static size_t proxy_last_parameter(struct span list)
+{
+    bool is_quoted = false;
+    size_t at = list.size;
+    for (; at > 0; at--) {
+        const char c = list.ptr[at - 1];
+        if (!is_quoted && (c == ',' || c == ';'))
+            break;
+        if (c == '"')
+            is_quoted = !is_quoted || (at > 1 && list.ptr[at - 2] == '\\');
+    }
+    return at;
+}
+
+struct span proxy_header_take_forwarded(struct span *list)
+{
+    struct span node = SPAN("");
+    for (bool is_first = false; !is_first;) {
+        const size_t at = proxy_last_parameter(*list);
+        struct span rest = span_from(*list, at);
+        const struct span pair = cidr_next(&rest); /* without the white space around it */
+        if (pair.size > 4 && strncasecmp(pair.ptr, "for=", 4) == 0)
+            node = span_from(pair, 4);
+        is_first = at == 0 || list->ptr[at - 1] == ',';
+        list->size = at > 0 ? at - 1 : 0;
+    }
+    const bool is_quoted =
+        node.size > 1 && node.ptr[0] == '"' && node.ptr[node.size - 1] == '"';
+    return is_quoted ? span_of(node.ptr + 1, node.size - 2) : node;
 }
 
 int proxy_header_parse(struct span bytes, struct sockaddr_storage *peer)

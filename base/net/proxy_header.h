@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A client's address as a proxy reports it: the PROXY protocol, versions 1 and 2
- * (haproxy.org/download/2.6/doc/proxy-protocol.txt), and the items of X-Forwarded-For. Pure. */
+ * (haproxy.org/download/2.6/doc/proxy-protocol.txt), and the items of X-Forwarded-For and of
+ * Forwarded (RFC 7239). Pure. */
 #pragma once
 
 #include <stdint.h>
@@ -19,9 +20,14 @@ int proxy_header_parse(struct span bytes, struct sockaddr_storage *peer);
  * "[2001:db8::1]:80". Returns 0 or ERR_INVALID. */
 int proxy_header_parse_address(struct span text, struct sockaddr_storage *peer);
 
+/* Removes the last element from a value of Forwarded, and returns its `for` parameter without
+ * quotes, or an empty span. It reads backwards, so what the client sent before a proxy's
+ * element cannot change the result. */
+struct span proxy_header_take_forwarded(struct span *list);
+
 /* Flags that describe how a client connected; upper layers define them. They are stored in the
  * last byte of the sockaddr_storage, which no address uses, so they are copied with the
- * address. Both functions above preserve them, and they are 0 after accept(). */
+ * address. The parsers above preserve them, and they are 0 after accept(). */
 static inline uint8_t proxy_header_flags(const struct sockaddr_storage *peer)
 {
     return ((const uint8_t *)peer)[sizeof(*peer) - 1];

@@ -3,6 +3,9 @@
 
 #include <errno.h>
 #include <netdb.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,6 +13,9 @@
 #include <unistd.h>
 
 #include "base/sys/entropy.h"
+#include "base/sys/monoclock.h"
+#include "base/util/err.h"
+#include "base/util/macros.h"
 
 enum {
     REACH_STUN_SIZE = 20,
@@ -64,6 +70,49 @@ int reach_tcp(const char *address, uint16_t port, int wait_ms)
         return fd;
     (void)close(fd);
     return 0;
+}
+
+static int reach_handshake(SSL *tls, int fd, uint64_t deadline_ms)
+{
+    for (int rc = SSL_connect(tls); rc != 1; rc = SSL_connect(tls)) {
+        const int error = SSL_get_error(tls, rc);
+        const uint64_t now_ms = monoclock_ms();
+        struct pollfd wait = {.fd = fd,
+                              .events = error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT};
+        if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE)
+            return ERR_TLS;
+        if (now_ms >= deadline_ms || poll(&wait, 1, (int)(deadline_ms - now_ms)) == 0)
+            return -ETIMEDOUT;
+    }
+    return 0;
+}
+
+int reach_tls(const char *address, uint16_t port, const char *host, int wait_ms)
+{
+    const uint64_t deadline_ms = monoclock_ms() + (uint64_t)wait_ms;
+    const bool is_name = strcmp(host, address) != 0;
+    const int fd = reach_connect(address, port, wait_ms);
+    if (fd < 0)
+        return fd;
+    SSL_CTX *context = SSL_CTX_new(TLS_client_method());
+    SSL *tls = context ? SSL_new(context) : NULL;
+    int rc = tls && SSL_set_fd(tls, fd) == 1 &&
+                     (!is_name || SSL_set_tlsext_host_name(tls, UNCONST(host)) == 1)
+                 ? reach_handshake(tls, fd, deadline_ms)
+                 : ERR_TLS;
+    X509 *leaf = rc == 0 ? SSL_get0_peer_certificate(tls) : NULL;
+    if (rc == 0 &&
+        (!leaf ||
+         (is_name ? X509_check_host(leaf, host, 0, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, NULL)
+                  : X509_check_ip_asc(leaf, host, 0)) != 1))
+        rc = ERR_DENIED;
+    else if (rc == 0 && X509_cmp_current_time(X509_get0_notAfter(leaf)) < 0)
+        rc = ERR_INVALID;
+    SSL_free(tls);
+    SSL_CTX_free(context);
+    ERR_clear_error();
+    (void)close(fd);
+    return rc;
 }
 
 int reach_stun(const char *address, uint16_t port, int wait_ms)

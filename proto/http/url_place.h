@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "base/util/span.h"
+#include "base/util/strbuf.h"
 
 /* Borrowed from the text. */
 struct url_place {
@@ -17,3 +17,7 @@ struct url_place {
 /* port: for a text with neither scheme nor port. A bare IPv6 address is a host. Returns false
  * for user information, a bad port, no host, or bytes outside of printable ASCII. */
 bool url_place_parse(struct span text, uint16_t port, struct url_place *ret_place);
+
+/* Appends "https://HOST[:PORT]" as browsers serialize an origin (RFC 6454, 6.2): in lower case,
+ * and without port 443 or a final '/'. For any other text, returns what is wrong with it. */
+const char *url_place_origin(struct span text, struct strbuf *out);

@@ -19,7 +19,12 @@ struct services_context;
 /* Above either limit, a warning says that the rest was left out. */
 enum { CHECK_REPORT_FINDINGS_MAX = 512, CHECK_REPORT_ENDPOINTS_MAX = 256 };
 
-enum check_report_transport { CHECK_REPORT_TCP, CHECK_REPORT_STUN, CHECK_REPORT_UDP };
+enum check_report_transport {
+    CHECK_REPORT_TCP,
+    CHECK_REPORT_STUN,
+    CHECK_REPORT_UDP,
+    CHECK_REPORT_TLS /* its certificate must cover the host */
+};
 
 /* A server that clients are given. */
 struct check_report_endpoint {

@@ -35,6 +35,11 @@ static bool edge_stage(struct object_edit *edit)
             &edit->error, RPC_STATUS_FAILED_PRECONDITION,
             "presencectl edge update --host NAME --proxy ADDRESS --enabled",
             "remote access needs the edge proxy's host name and address");
+    if (c && c->forwarded && c->forwarded_for)
+        return object_value_fail(
+            &edit->error, RPC_STATUS_INVALID_ARGUMENT,
+            "turn off the one that the proxies do not set",
+            "with both forwarded and forwarded_for, clients could forge one of the headers");
     return (!c || (edge_check_networks(edit, c->proxies, c->n_proxies) &&
                    edge_check_networks(edit, c->load_balancers, c->n_load_balancers))) &&
            object_edit_put(edit);
@@ -75,7 +80,7 @@ static void edge_check_run(struct check_report *check)
          "the check of internal authentication has no effect without OAuth",
          "presencectl edge update --check-internal-authentication no"},
         {strcmp(c->proxy_protocol, "all") != 0 &&
-             (!c->forwarded_for || strcmp(c->proxy_protocol, "none") == 0),
+             (!(c->forwarded_for || c->forwarded) || strcmp(c->proxy_protocol, "none") == 0),
          "edge.addresses", "clients outside share the proxy's address for login throttling",
          "presencectl edge update --proxy-protocol all"},
         {!strchr(c->host, '.') || proxy_header_parse_address(span_text(c->host), &literal) == 0,

@@ -7,6 +7,7 @@
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "cluster/services/config/public_url.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/http/http_msg.h"
 #include "proto/rpc/object/kinds_sso.h"
@@ -57,7 +58,8 @@ bool edge_policy_accept(const struct statedb_view *view, bool is_http,
         return false;
     const bool has_header = strcmp(config->proxy_protocol, "all") == 0 ||
                             (strcmp(config->proxy_protocol, "xmpp") == 0 && !is_http);
-    const bool forwards = is_http && !has_header && config->forwarded_for;
+    const bool forwards =
+        is_http && !has_header && (config->forwarded_for || config->forwarded);
     proxy_header_set_flags(peer, (is_edge ? edge_outside_flags(config) : 0U) |
                                      (forwards ? EDGE_FORWARDS : 0U));
     return has_header;
@@ -72,21 +74,29 @@ void edge_policy_log_failure(int rc, const struct sockaddr_storage *proxy)
                  LOG_STR("proxy", address), LOG_RC(rc));
 }
 
-/* Each proxy appends its own peer to X-Forwarded-For, so the list is read backwards up to the
+static struct span edge_take_forwarded_for(struct span *list)
+{
+    const char *comma = memrchr(list->ptr, ',', list->size);
+    const size_t before = comma ? (size_t)(comma - list->ptr) : 0;
+    struct span item = span_from(*list, before);
+    list->size = before;
+    return cidr_next(&item);
+}
+
+/* Each proxy appends its own peer to the header, so the list is read backwards up to the
  * first address that is not a proxy. Earlier entries come from the client and are not trusted.
  * Returns whether the request passed through an edge proxy. */
 static bool edge_follow_forwarded(const edge_config *config, const struct http_msg *request,
                                   struct sockaddr_storage *peer)
 {
+    const char *name = config->forwarded ? "forwarded" : "x-forwarded-for";
     bool has_edge = false;
     for (size_t i = request->field_count; i-- > 0;) {
         struct span list = request->fields[i].value;
-        while (span_is(request->fields[i].name, "x-forwarded-for") && list.size > 0) {
-            const char *comma = memrchr(list.ptr, ',', list.size);
-            const size_t before = comma ? (size_t)(comma - list.ptr) : 0;
-            struct span item = span_from(list, before);
-            list.size = before;
-            if (proxy_header_parse_address(cidr_next(&item), peer) < 0)
+        while (span_is(request->fields[i].name, name) && list.size > 0) {
+            const struct span item = config->forwarded ? proxy_header_take_forwarded(&list)
+                                                       : edge_take_forwarded_for(&list);
+            if (proxy_header_parse_address(item, peer) < 0)
                 return has_edge;
             const bool is_edge = edge_is_listed(config->proxies, config->n_proxies, peer);
             if (!is_edge &&
@@ -109,4 +119,28 @@ void edge_policy_apply(const struct statedb_view *view, const struct http_msg *r
         edge_policy_has(peer, EDGE_FORWARDS) && edge_follow_forwarded(config, request, peer);
     const bool is_outside = has_edge || has_prefix || edge_policy_has(peer, EDGE_OUTSIDE);
     proxy_header_set_flags(peer, is_outside ? edge_outside_flags(config) : 0U);
+}
+
+const char *edge_policy_mark_public(const struct statedb_view *view, struct http_msg *request,
+                                    struct sockaddr_storage *peer)
+{
+    const char *url = public_url_match(view, request->authority, &request->arena);
+    if (url)
+        proxy_header_set_flags(peer, proxy_header_flags(peer) | (unsigned)EDGE_PUBLIC);
+    return url;
+}
+
+/* An allow-list, so that AXL and any future service are unreachable there. */
+bool edge_policy_is_public_service(const struct sockaddr_storage *peer, struct span path)
+{
+    static const char *const allowed[] = {
+        "/cucm-uds/",        "/SP",
+        "/jabber-config",    "/ssosp/oauth/",
+        "/ssosp/saml/",      "/ssosp/oidc/",
+        "/ssosp/ws/public/", "/.well-known/oauth-authorization-server",
+    };
+    for (size_t i = 0; edge_policy_has(peer, EDGE_PUBLIC) && i < COUNT_OF(allowed); i++)
+        if (span_has_prefix(path, span_text(allowed[i])))
+            return true;
+    return span_is(path, EDGE_POLICY_HEALTH_PATH);
 }

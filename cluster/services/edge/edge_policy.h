@@ -17,12 +17,13 @@ struct statedb_view;
 
 enum edge_flag {
     EDGE_OUTSIDE = 1,     /* through an edge proxy */
-    EDGE_FORWARDS = 2,    /* from a proxy whose X-Forwarded-For is trusted */
-    EDGE_DISABLED = 4,    /* this and the following: only together with EDGE_OUTSIDE */
+    EDGE_FORWARDS = 2,    /* from a proxy whose forwarding header is trusted */
+    EDGE_DISABLED = 4,    /* this and the next four: only together with EDGE_OUTSIDE */
     EDGE_NO_PASSWORD = 8, /* on UDS, SOAP and XMPP */
     EDGE_NO_FORM = 16,    /* no password at the OAuth authorization endpoint */
     EDGE_NO_TOKEN = 32,   /* no OAuth at all */
     EDGE_NO_REFRESH = 64,
+    EDGE_PUBLIC = 128, /* it asked for the public URL, and may reach nothing else */
 };
 
 static inline bool edge_policy_has(const struct sockaddr_storage *peer, enum edge_flag flag)
@@ -41,8 +42,19 @@ bool edge_policy_accept(const struct statedb_view *view, bool is_http,
 /* Logs why a proxy's connection ended before its header did (proxy_reader.h). */
 void edge_policy_log_failure(int rc, const struct sockaddr_storage *proxy);
 
-/* Call for each HTTP request: takes the address from X-Forwarded-For if that is trusted, and
+/* Call for each HTTP request: takes the address from a trusted forwarding header, and
  * updates the flags. peer must be a copy of the connection's address, unless this is its last
  * request. A request with a path prefix counts as outside, whatever its source. */
 void edge_policy_apply(const struct statedb_view *view, const struct http_msg *request,
                        bool has_prefix, struct sockaddr_storage *peer);
+
+/* Call after edge_policy_apply() on the listeners that serve the public URL. If the request
+ * names that URL, sets EDGE_PUBLIC and returns it, in the request's arena; otherwise NULL. */
+const char *edge_policy_mark_public(const struct statedb_view *view, struct http_msg *request,
+                                    struct sockaddr_storage *peer);
+
+#define EDGE_POLICY_HEALTH_PATH "/readyz"
+
+/* Whether those listeners pass a request to the web services: the health check for any host,
+ * and at the public URL what a browser's login needs. */
+bool edge_policy_is_public_service(const struct sockaddr_storage *peer, struct span path);

@@ -54,7 +54,6 @@ struct httpd_connection {
     LIST_ENTRY(httpd_connection) entry;
     struct bytestream *stream;
     struct http1 *http;
-    struct http_exchange *exchange; /* valid while there is a call */
     struct httpd_call *call;
     struct wheel_timer deadline;
     struct httpd_request origin; /* only the addresses are set */
@@ -68,7 +67,8 @@ enum httpd_call_state { HTTPD_RECEIVING, HTTPD_COMPLETE, HTTPD_HANDLING };
 struct httpd_call {
     struct httpd_request request;
     struct httpd *server;
-    struct httpd_connection *connection; /* NULL once the client is gone */
+    struct httpd_connection *connection; /* NULL once the client is gone, and if relayed */
+    struct http_exchange *exchange;      /* NULL once the client is gone */
     const struct httpd_service *service;
     enum httpd_call_state state;
     int refusal; /* the status that the server answers with itself, or 0 */
@@ -151,23 +151,30 @@ static void httpd_call_free(struct httpd_call *call)
 }
 
 /* Moves the request head out of the exchange, which may end before the handler does. */
-static struct httpd_call *httpd_call_new(struct httpd_connection *c, struct http_exchange *x)
+static struct httpd_call *httpd_call_take(struct httpd *server,
+                                          const struct httpd_request *origin,
+                                          struct http_exchange *x)
 {
     struct httpd_call *call = mem_zeroed(1, sizeof(*call));
-    call->request = c->origin;
+    call->request = *origin;
     call->request.message = x->request;
     x->request = (struct http_msg){.method = x->request.method};
-    call->server = c->server;
-    call->connection = c;
+    call->server = server;
+    call->exchange = x;
     call->began_us = monoclock_us();
-    c->server->call_count++;
-    c->call = call;
-    c->exchange = x;
+    server->call_count++;
     struct span *path = &call->request.message.path;
-    call->request.prefix = c->server->config.proxy ? edge_prefix_find(*path) : SPAN("");
+    call->request.prefix = server->config.proxy ? edge_prefix_find(*path) : SPAN("");
     *path = span_from(*path, call->request.prefix.size);
     httpd_find_route(call);
     return call;
+}
+
+static struct httpd_call *httpd_call_new(struct httpd_connection *c, struct http_exchange *x)
+{
+    c->call = httpd_call_take(c->server, &c->origin, x);
+    c->call->connection = c;
+    return c->call;
 }
 
 static size_t httpd_body_limit(const struct httpd_call *call)
@@ -222,6 +229,7 @@ static void httpd_on_cancel(struct http_exchange *x, void *arg)
 {
     struct httpd_connection *c = arg;
     (void)x;
+    c->call->exchange = NULL;
     if (c->call->state != HTTPD_HANDLING)
         httpd_call_free(c->call);
     else
@@ -245,6 +253,26 @@ static void httpd_flush(void *arg)
     }
 }
 
+static void httpd_dispatch(struct httpd_call *call)
+{
+    const struct httpd_route *route = call->request.route;
+    const struct httpd_config *config = &call->server->config;
+    const char *reason = config->unavailable ? config->unavailable(config->arg) : NULL;
+    const char *denial = !reason && config->proxy
+                             ? config->proxy->screen(&call->request, config->proxy_arg)
+                             : NULL;
+    if (reason)
+        httpd_reply_text(&call->request, 503, reason);
+    else if (denial)
+        httpd_reply_text(&call->request, 403, denial);
+    else if (!call->refusal)
+        route->handle(&call->request);
+    else if (call->refusal == 413 && route->too_large)
+        route->too_large(&call->request);
+    else
+        httpd_reply_text(&call->request, call->refusal, http_msg_reason(call->refusal));
+}
+
 /* Runs the next request once the previous reply has left, so a client that pipelines requests
  * without reading holds one reply at most. */
 static void httpd_advance(struct httpd_connection *c)
@@ -260,22 +288,19 @@ static void httpd_advance(struct httpd_connection *c)
         return;
     call->state = HTTPD_HANDLING;
     wheel_cancel(loop_wheel(c->server->config.loop), &c->deadline);
-    const struct httpd_route *route = call->request.route;
-    const struct httpd_config *config = &c->server->config;
-    const char *reason = config->unavailable ? config->unavailable(config->arg) : NULL;
-    const char *denial = !reason && config->proxy
-                             ? config->proxy->screen(&call->request, config->proxy_arg)
-                             : NULL;
-    if (reason)
-        httpd_reply_text(&call->request, 503, reason);
-    else if (denial)
-        httpd_reply_text(&call->request, 403, denial);
-    else if (!call->refusal)
-        route->handle(&call->request);
-    else if (call->refusal == 413 && route->too_large)
-        route->too_large(&call->request);
-    else
-        httpd_reply_text(&call->request, call->refusal, http_msg_reason(call->refusal));
+    httpd_dispatch(call);
+}
+
+void httpd_serve(struct httpd *server, struct http_exchange *x,
+                 const struct sockaddr_storage *peer)
+{
+    const struct httpd_request origin = {.peer = *peer, .is_tls = true};
+    struct httpd_call *call = httpd_call_take(server, &origin, x);
+    if (!call->refusal && call->request.message.body.size > httpd_body_limit(call)) {
+        call->refusal = 413;
+        httpd_drop_body(call);
+    }
+    httpd_dispatch(call);
 }
 
 /* ---- Replies ---------------------------------------------------------------------------- */
@@ -305,12 +330,14 @@ static void httpd_send(struct httpd_call *call, int status, const char *type, st
             (struct http_msg_field){SPAN("content-length"), decimal_write(body.size, digits)};
     h[count++] = (struct http_msg_field){SPAN("cache-control"), SPAN("no-store")};
     h[count++] = (struct http_msg_field){SPAN("x-content-type-options"), SPAN("nosniff")};
-    c->call = NULL;
-    httpd_set_deadline(c, c->server->config.request_ms);
-    c->is_idle = true;
-    http_msg_head(c->exchange, status, h, count);
-    http_msg_body(c->exchange, body);
-    http_msg_end(c->exchange, NULL, 0);
+    if (c) {
+        c->call = NULL;
+        httpd_set_deadline(c, c->server->config.request_ms);
+        c->is_idle = true;
+    }
+    http_msg_head(call->exchange, status, h, count);
+    http_msg_body(call->exchange, body);
+    http_msg_end(call->exchange, NULL, 0);
 }
 
 void httpd_reply(struct httpd_request *request, int status, const char *content_type,
@@ -334,7 +361,7 @@ void httpd_reply(struct httpd_request *request, int status, const char *content_
                                                       : 3],
                1);
     metric_observe(call->service->seconds, (double)(monoclock_us() - call->began_us) / 1e6);
-    if (call->connection)
+    if (call->exchange)
         httpd_send(call, status, content_type, body);
     httpd_call_free(call);
     httpd_finish_closing(server);
@@ -525,12 +552,14 @@ int httpd_open(const struct httpd_config *config, struct httpd **ret_server)
     static const struct httpd_mount unknown = {.name = "none"};
     const struct listener_limits limits = {.connections_max = config->connections_max};
     CLEANUP(mem_release) struct httpd *server = mem_zeroed(1, sizeof(*server));
-    const int rc = listener_open(config->loop, config->address, config->port, &limits,
-                                 httpd_on_accept, server, &server->listener);
+    const int rc = !config->address
+                       ? 0
+                       : listener_open(config->loop, config->address, config->port, &limits,
+                                       httpd_on_accept, server, &server->listener);
     if (rc < 0)
         return rc;
     server->config = *config;
-    server->config.port = listener_port(server->listener);
+    server->config.port = server->listener ? listener_port(server->listener) : 0;
     server->services = mem_zeroed(config->mount_count + 1, sizeof(*server->services));
     for (size_t i = 0; i <= config->mount_count; i++)
         httpd_service_init(&server->services[i],

@@ -56,6 +56,7 @@ struct httpd_request {
     char local_address[HTTPD_ADDRESS_SIZE]; /* the IP address that the client connected to */
     uint16_t local_port;
     bool is_tls;
+    const char *public_url; /* set by the screen hook if the request is for it; else NULL */
 };
 
 enum httpd_proxy {
@@ -76,7 +77,7 @@ struct httpd_proxy_hooks {
 
 struct httpd_config {
     struct loop *loop;
-    const char *address;
+    const char *address;              /* NULL: no listener; only httpd_serve() */
     uint16_t port;                    /* 0: chosen by the kernel */
     struct tls_context *tls;          /* borrowed; NULL: plain HTTP */
     const struct httpd_mount *mounts; /* copied; the route tables are borrowed */
@@ -97,6 +98,11 @@ struct httpd_config {
 int httpd_open(const struct httpd_config *config, struct httpd **ret_server);
 
 uint16_t httpd_port(const struct httpd *server);
+
+/* Serves a complete request that arrived elsewhere over TLS (httpd_relay.h). Takes x->request,
+ * and ends the exchange when the handler replies. */
+void httpd_serve(struct httpd *server, struct http_exchange *x,
+                 const struct sockaddr_storage *peer);
 
 /* Stops listening and drops all connections. When the last open request has been replied to,
  * frees the server and calls closed, possibly from inside this call. */

@@ -3,6 +3,7 @@
 
 #include "base/util/utf8.h"
 #include "cluster/link/node_call.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/peering/peer_info.h"
 #include "proto/rpc/rpc_message.h"
 
@@ -51,6 +52,8 @@ static const char *ils_message_member_fault(Peering__IlsMember *member)
     if (!member->instance[0] || !ils_message_clean(member->instance) ||
         !ils_message_clean(member->software) || strlen(member->keys) > ILS_MESSAGE_KEYS_MAX)
         return "a text is missing or too long";
+    if (strlen(member->public_url) >= CLUSTER_SETTINGS_ORIGIN_SIZE)
+        return "the public URL is too long";
     if ((member->n_digests != 0 && member->n_digests != ILS_STORE_PAGES) ||
         member->n_endpoints > ILS_ENDPOINTS_MAX)
         return "there are more than 64 endpoints, or not 256 digests";

@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/public_url.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/topology.h"
@@ -155,6 +156,7 @@ static void ils_publisher_stage_own(const struct ils_publisher *p,
 
     ils_publisher_list_nodes(view, row->member, &batch->arena);
     row->member->software = arena_text(&batch->arena, span_text(p->services->version));
+    row->member->public_url = public_url_read(view, &batch->arena);
     const bool has_keys =
         oauth_keys_export(view, &keys) >= 0 && keys.size <= ILS_MESSAGE_KEYS_MAX;
     if (has_keys)

@@ -6,6 +6,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/config/public_url.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/topology.h"
 #include "cluster/services/ldap/ldap_auth.h"
@@ -98,11 +99,14 @@ int sso_site_read(const struct statedb_view *view, const struct node_config *nod
     ret_site->entity_id =
         settings->entity_id[0] ? settings->entity_id : arena_text(arena, strbuf_span(&urn));
     ret_site->urls =
-        arena_zeroed(arena, (settings->n_base_urls + 3 * topology.count + 1) * sizeof(char *));
+        arena_zeroed(arena, (settings->n_base_urls + 3 * topology.count + 2) * sizeof(char *));
     for (size_t i = 0; i < settings->n_base_urls; i++)
         (void)site_add_url(ret_site, settings->base_urls[i], "", arena);
     ret_site->own_url = ret_site->urls[0];
     site_add_nodes(ret_site, node, &topology, cluster->domain, edge, arena);
+    const char *public_url = public_url_read(view, arena);
+    if (public_url[0])
+        (void)site_add_url(ret_site, public_url, "", arena);
     store__cluster_row__free_unpacked(cluster, NULL);
     return ret_site->own_url ? 0 : ERR_NOT_FOUND;
 }

@@ -22,7 +22,7 @@ struct sso_site {
     const Admin__SamlKey *key; /* NULL: there is none yet */
     const char *entity_id;
     /* Without a final '/'. The first inside_count are for browsers on the internal network; the
-     * rest lead through the edge proxy. */
+     * rest lead through the edge proxy, or are the public URL. */
     char **urls;
     size_t url_count, inside_count;
     const char *own_url;      /* where to send an administrator's browser */

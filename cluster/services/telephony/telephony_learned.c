@@ -4,6 +4,9 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
+#include "cluster/services/config/host_port.h"
+#include "cluster/services/config/public_url.h"
+#include "cluster/services/directory/topology.h"
 #include "cluster/services/ils/ils_directory.h"
 #include "cluster/services/ils/ils_message.h"
 #include "cluster/services/ils/ils_status.h"
@@ -13,12 +16,20 @@
 #include "proto/rpc/object/object_rules.h"
 
 enum { LEARNED_OPS_FULL = 400 }; /* a further cluster may bring 500 revocations */
+enum { LEARNED_SERVERS_MAX = 16 };
 
 void telephony_learned_export(const struct statedb_view *view, Admin__TokenKeyExport *answer,
                               struct arena *arena)
 {
     const struct ils_network network = ils_store_read(view, arena);
+    struct topology topology;
 
+    answer->public_url = public_url_read(view, arena);
+    if (topology_read(view, arena, &topology) < 0)
+        topology.count = 0;
+    answer->servers = arena_zeroed(arena, (topology.count + 1) * sizeof(char *));
+    for (size_t i = 0; i < topology.count; i++)
+        answer->servers[answer->n_servers++] = UNCONST(topology.nodes[i].address);
     answer->ils_role = network.config->role;
     if (!network.own || !ils_store_is_hub(network.own->member))
         return;
@@ -35,12 +46,31 @@ void telephony_learned_export(const struct statedb_view *view, Admin__TokenKeyEx
         one->port = server->services_port;
         one->version = member->software;
         one->keys = member->keys;
+        one->public_url = public_url_clean(member->public_url, arena);
+        one->servers = arena_zeroed(arena, member->n_endpoints * sizeof(char *));
+        for (size_t k = 0; k < member->n_endpoints; k++)
+            one->servers[one->n_servers++] = member->endpoints[k]->client_host;
         one->reason = ils_status_describe(&network, network.rows[i], arena)->reason;
         answer->ils_clusters[answer->n_ils_clusters++] = one;
     }
 }
 
 /* ---- On the central cluster ------------------------------------------------------------- */
+
+void telephony_learned_read_servers(const struct xml_node *element,
+                                    Admin__TelephonyCluster *cluster, struct arena *arena)
+{
+    cluster->public_url = public_url_clean(telephony_remote_text(element, "publicUrl"), arena);
+    cluster->servers = arena_zeroed(arena, LEARNED_SERVERS_MAX * sizeof(char *));
+    cluster->n_servers = 0;
+    for (const struct xml_node *e = xml_node_child(element, "server", NULL);
+         e && cluster->n_servers < LEARNED_SERVERS_MAX; e = xml_node_next(e, "server", NULL)) {
+        const struct span text = xml_node_first_text(e);
+        char *host = text.size > 0 ? arena_text(arena, text) : NULL;
+        if (host && host_port_is_host(host))
+            cluster->servers[cluster->n_servers++] = host;
+    }
+}
 
 struct learned_sync {
     const struct statedb_view *view;
@@ -112,6 +142,7 @@ static Admin__TelephonyCluster *learned_entry(const struct learned_sync *s,
         !object_rules_check(&kinds_telephony_cluster, entry, arena, &error))
         return NULL;
     entry->axl_user = entry->axl_password = arena_text(arena, SPAN(""));
+    telephony_learned_read_servers(element, entry, arena);
     for (size_t i = 0; i < s->count; i++)
         if (s->all[i] != stored && (ils_store_is_same(s->all[i]->name, entry->name) ||
                                     ils_store_is_same(s->all[i]->address, entry->address)))

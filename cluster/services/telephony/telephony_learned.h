@@ -24,6 +24,12 @@ Admin__TelephonyCluster *telephony_learned_hub(const struct statedb_view *view,
                                                const Admin__TelephonyCluster *cluster,
                                                struct arena *arena);
 
-/* On a telephony cluster: adds its ILS role and, on a hub, the other clusters. Threads: any. */
+/* Takes a cluster's nodes and public URL from its element in such a response. Malformed ones
+ * are left out. Threads: any. */
+void telephony_learned_read_servers(const struct xml_node *element,
+                                    Admin__TelephonyCluster *cluster, struct arena *arena);
+
+/* On a telephony cluster: adds its nodes, public URL and ILS role and, on a hub, the other
+ * clusters. Threads: any. */
 void telephony_learned_export(const struct statedb_view *view, Admin__TokenKeyExport *answer,
                               struct arena *arena);

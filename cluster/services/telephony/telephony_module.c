@@ -70,6 +70,10 @@ static bool telephony_stage_cluster(struct object_edit *edit)
     cluster->learned_from = arena_text(edit->arena, SPAN("")); /* it has credentials now */
     if (cluster->uds_tokens)
         cluster->key_count = 0;
+    if (former && strcmp(former->address, cluster->address) != 0) { /* maybe another cluster */
+        cluster->n_servers = 0;
+        cluster->public_url = arena_text(edit->arena, SPAN(""));
+    }
     cluster->status = arena_text(
         edit->arena, span_text(telephony_remote_status_name(TELEPHONY_REMOTE_UNSUPPORTED)));
     cluster->reason = arena_text(edit->arena, SPAN("the first sync has not finished"));

@@ -151,6 +151,7 @@ static enum telephony_remote_status keysync_take_keys(const struct statedb_view 
     cluster->cluster_id = utf8_printable(telephony_remote_text(result, "clusterId"), arena);
     cluster->remote_version = utf8_printable(telephony_remote_text(result, "version"), arena);
     cluster->ils_role = utf8_printable(telephony_remote_text(result, "ilsRole"), arena);
+    telephony_learned_read_servers(result, cluster, arena);
     if (cluster->uds_tokens) {
         const struct xml_node *component = xml_node_child(result, "componentVersion", NULL);
         cluster->remote_version =
@@ -212,7 +213,12 @@ static bool keysync_is_news(const Admin__TelephonyCluster *old,
                             const Admin__TelephonyCluster *now,
                             enum telephony_remote_status status)
 {
-    return strcmp(old->status, now->status) != 0 || old->gets_profile != now->gets_profile ||
+    bool has_moved =
+        old->n_servers != now->n_servers || strcmp(old->public_url, now->public_url) != 0;
+    for (size_t i = 0; !has_moved && i < now->n_servers; i++)
+        has_moved = strcmp(old->servers[i], now->servers[i]) != 0;
+    return has_moved || strcmp(old->status, now->status) != 0 ||
+           old->gets_profile != now->gets_profile ||
            (status != TELEPHONY_REMOTE_UNREACHABLE && strcmp(old->reason, now->reason) != 0) ||
            strcmp(old->cluster_id, now->cluster_id) != 0 ||
            strcmp(old->ils_role, now->ils_role) != 0 ||

@@ -127,6 +127,14 @@ static void axl_get_sync_status(struct axl_call *call)
 
 /* ---- Key sync --------------------------------------------------------------------------- */
 
+static void axl_write_servers(struct axl_call *call, char *const *servers, size_t count,
+                              const char *public_url)
+{
+    for (size_t i = 0; i < count; i++)
+        xml_builder_leaf(&call->out, "server", servers[i]);
+    xml_builder_leaf(&call->out, "publicUrl", public_url);
+}
+
 static void axl_got_token_keys(struct axl_call *call, const void *reply)
 {
     const Admin__TokenKeyExport *export = reply;
@@ -138,6 +146,7 @@ static void axl_got_token_keys(struct axl_call *call, const void *reply)
     xml_builder_leaf(&call->out, "keys", export->keys);
     xml_builder_leaf_bool(&call->out, "writable", *(const bool *)call->state);
     xml_builder_leaf(&call->out, "ilsRole", export->ils_role);
+    axl_write_servers(call, export->servers, export->n_servers, export->public_url);
     for (size_t i = 0; i < export->n_ils_clusters; i++) {
         const Admin__IlsKeyExport *one = export->ils_clusters[i];
         xml_builder_open(&call->out, "ilsCluster");
@@ -148,6 +157,7 @@ static void axl_got_token_keys(struct axl_call *call, const void *reply)
         xml_builder_leaf(&call->out, "version", one->version);
         xml_builder_leaf(&call->out, "keys", one->keys);
         xml_builder_leaf(&call->out, "reason", one->reason);
+        axl_write_servers(call, one->servers, one->n_servers, one->public_url);
         xml_builder_close(&call->out);
     }
     axl_call_finish(call);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/web/edge/edge_service.h"
 
+#include "admin/admin_server.h"
+#include "admin/system/admin_health.h"
 #include "base/event/loop.h"
 #include "base/net/cidr.h"
 #include "base/sys/token_bucket.h"
@@ -15,6 +17,8 @@
 #include "proto/http/http_params.h"
 #include "proto/xml/xml_builder.h"
 #include "replication/replica.h"
+
+#define EDGE_DISABLED_TEXT "Remote access is disabled: presencectl edge update --enabled"
 
 enum {
     EDGE_BUCKETS = 1024, /* addresses share them by hash */
@@ -52,7 +56,7 @@ static const char *edge_on_request(struct httpd_request *request, void *arg)
     if (!edge_policy_has(&request->peer, EDGE_OUTSIDE))
         return NULL;
     if (edge_policy_has(&request->peer, EDGE_DISABLED))
-        return "Remote access is disabled: presencectl edge update --enabled";
+        return EDGE_DISABLED_TEXT;
     for (size_t i = 0; i < COUNT_OF(allowed); i++)
         if (span_has_prefix(request->message.path, span_text(allowed[i])))
             return NULL;
@@ -62,6 +66,44 @@ static const char *edge_on_request(struct httpd_request *request, void *arg)
 const struct httpd_proxy_hooks edge_service_hooks = {
     .accepted = edge_on_accept, .failed = edge_policy_log_failure, .screen = edge_on_request};
 
+/* ---- Requests for the public URL -------------------------------------------------------- */
+
+static const char *edge_on_public_request(struct httpd_request *request, void *arg)
+{
+    const struct statedb_view *view = replica_view(((struct web_context *)arg)->replica);
+    edge_policy_apply(view, &request->message, false, &request->peer);
+    request->public_url = edge_policy_mark_public(view, &request->message, &request->peer);
+    if (edge_policy_has(&request->peer, EDGE_DISABLED))
+        return EDGE_DISABLED_TEXT;
+    if (!request->prefix.size &&
+        edge_policy_is_public_service(&request->peer, request->message.path))
+        return NULL;
+    return request->public_url ? "This service is not available at the public URL"
+                               : "This port serves only the host of the setting web.public_url";
+}
+
+const struct httpd_proxy_hooks edge_service_public_hooks = {.accepted = edge_on_accept,
+                                                            .failed = edge_policy_log_failure,
+                                                            .screen = edge_on_public_request};
+
+/* Anybody may ask, so it gives no reasons. */
+static void edge_serve_health(struct httpd_request *request)
+{
+    const struct web_context *web = request->context;
+    const bool is_ready =
+        admin_health_ready(admin_server_services(web->admin), SPAN_NONE, NULL);
+    httpd_reply_text(request, is_ready ? 200 : 503, is_ready ? "ok" : "not ready");
+}
+
+static const struct httpd_route edge_health_routes[] = {
+    {"GET", EDGE_POLICY_HEALTH_PATH, .handle = edge_serve_health},
+    {0},
+};
+
+const struct web_service edge_service_health = {.name = "health", .routes = edge_health_routes};
+
+/* ---- get_edge_sso ----------------------------------------------------------------------- */
+
 static bool edge_is_remote_call(struct httpd_request *request)
 {
     if (edge_policy_has(&request->peer, EDGE_OUTSIDE))
@@ -69,8 +111,6 @@ static bool edge_is_remote_call(struct httpd_request *request)
     httpd_reply_text(request, 404, "This call needs the path prefix of an edge proxy");
     return false;
 }
-
-/* ---- get_edge_sso ----------------------------------------------------------------------- */
 
 static bool edge_allows_query(struct edge_service *service, const struct sockaddr_storage *peer)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Remote access on the ports of the web services: which requests may come from outside, and the
  * two calls that a client makes first, get_edge_sso and get_edge_config. An Expressway answers
- * those itself; here the proxy forwards them. Threads: the loop of the port. */
+ * those itself; here the proxy forwards them. Also the rules of the public URL.
+ * Threads: the loop of the port. */
 #pragma once
 
 #include "node/web/web_context.h"
@@ -10,3 +11,8 @@
 extern const struct httpd_proxy_hooks edge_service_hooks;
 
 extern const struct web_service edge_service_routes;
+
+/* For the server of the public URL: its hooks, which allow only what a browser's login needs,
+ * and the health check of load balancers. */
+extern const struct httpd_proxy_hooks edge_service_public_hooks;
+extern const struct web_service edge_service_health;

@@ -2,6 +2,8 @@
 #include "node/web/oauth/oauth_authorize.h"
 
 #include "base/util/cleanup.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/config/public_url.h"
 #include "node/auth/single_use.h"
 #include "node/web/oauth/oauth_call.h"
 #include "node/web/oauth/oauth_page.h"
@@ -67,14 +69,24 @@ static bool authorize_uri_matches(const char *registered, const char *uri)
            strcmp(registered_rest, rest) == 0;
 }
 
-static const char *authorize_choose_uri(const Admin__OauthClient *client, const char *uri)
+/* The cluster's own web client at the public URL needs no registered URI. */
+static bool authorize_is_own_page(const struct oauth_call *call, const char *uri)
 {
+    const struct span base = span_text(public_url_read(call->view, call->arena));
+    return base.size > 0 && call->web->node->kind == NODE_CONFIG_CENTRAL &&
+           strcmp(call->client->name, "web-chat") == 0 &&
+           span_has_prefix(span_text(uri), base) && strcmp(uri + base.size, "/chat/") == 0;
+}
+
+static const char *authorize_choose_uri(const struct oauth_call *call, const char *uri)
+{
+    const Admin__OauthClient *client = call->client;
     if (!uri[0])
         return client->n_redirect_uris == 1 ? client->redirect_uris[0] : NULL;
     for (size_t i = 0; i < client->n_redirect_uris; i++)
         if (authorize_uri_matches(client->redirect_uris[i], uri))
             return uri;
-    return NULL;
+    return authorize_is_own_page(call, uri) ? uri : NULL;
 }
 
 static void authorize_redirect(struct oauth_call *call, const char *name, const char *value,
@@ -143,7 +155,7 @@ static bool authorize_read(struct oauth_call *call, struct authorize *a)
             "The client_id is missing or not registered: presencectl oauthclient add");
         return false;
     }
-    a->redirect_uri = authorize_choose_uri(call->client, a->fields[FIELD_REDIRECT_URI].value);
+    a->redirect_uri = authorize_choose_uri(call, a->fields[FIELD_REDIRECT_URI].value);
     if (!a->redirect_uri || call->bad_parameter == authorize_names[FIELD_REDIRECT_URI]) {
         oauth_call_fail(call, 400, "invalid_request",
                         "The redirect_uri is missing or not registered for this client");

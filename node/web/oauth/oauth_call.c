@@ -203,6 +203,8 @@ static const char *oauth_call_origin(struct httpd_request *http)
     static const char allowed[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._:[]";
     CLEANUP(strbuf_done) struct strbuf url = {0};
+    if (http->public_url)
+        return http->public_url;
     const struct span host = arena_copy(&http->message.arena, http->message.authority);
     if (host.size > 0 && host.size <= OAUTH_HOST_MAX && strspn(host.ptr, allowed) == host.size)
         strbuf_printf(&url, "https://%s", host.ptr);

@@ -226,6 +226,8 @@ static const char *sso_random_text(struct arena *arena, const char *prefix, size
 static const char *sso_choose_base(const struct sso_login *login, const char *asked)
 {
     const char *edge = login->site.own_edge_url;
+    if (login->call->http->public_url)
+        return login->call->http->public_url;
     for (size_t i = 0; i < login->site.inside_count; i++)
         if (strcasecmp(login->site.urls[i], asked) == 0)
             return login->site.urls[i];

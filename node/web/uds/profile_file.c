@@ -15,15 +15,19 @@
 enum { PROFILE_FILE_IM_PORT = 8443 };
 
 bool profile_file_url(struct strbuf *out, const struct node_config *node,
-                      const char *local_address, const Admin__ServiceProfile *profile)
+                      const struct httpd_request *request, const Admin__ServiceProfile *profile)
 {
     const bool has_tls = node->listeners.profiles.is_enabled;
     const struct node_config_listener *listener =
         has_tls ? &node->listeners.profiles : &node->listeners.profiles_http;
-    if (!listener->is_enabled)
+    if (request->public_url)
+        strbuf_add_text(out, request->public_url);
+    else if (!listener->is_enabled)
         return false;
-    http_params_origin(out, has_tls ? "https" : "http",
-                       node_config_url_host(node, listener, local_address), listener->port);
+    else
+        http_params_origin(out, has_tls ? "https" : "http",
+                           node_config_url_host(node, listener, request->local_address),
+                           listener->port);
     strbuf_printf(out, "/SP%s" PROFILE_FILE_SUFFIX,
                   !profile || profile->is_default ? "Default" : profile->uuid);
     return true;

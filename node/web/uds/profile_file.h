@@ -9,7 +9,8 @@
 
 extern const struct web_service profile_file_service;
 
-/* Appends the URL of a profile's file (NULL: the default) for a client that reached this node
- * at local_address. Returns false if the node serves no such file. */
+/* Appends the URL of a profile's file (NULL: the default) for the client of a
+ * request. Returns false if the node serves no such file. */
 bool profile_file_url(struct strbuf *out, const struct node_config *node,
-                      const char *local_address, const Admin__ServiceProfile *profile);
+                      const struct httpd_request *request,
+                      const Admin__ServiceProfile *profile);

@@ -16,10 +16,14 @@ struct uds_call *uds_call_new(struct httpd_request *request, struct web_context 
     call->context = context;
     call->arena = &request->message.arena;
     call->view = replica_view(context->replica);
-    http_params_origin(&base, "https",
-                       node_config_url_host(context->node, &context->node->listeners.services,
-                                            request->local_address),
-                       request->local_port);
+    if (request->public_url)
+        strbuf_add_text(&base, request->public_url);
+    else
+        http_params_origin(&base, "https",
+                           node_config_url_host(context->node,
+                                                &context->node->listeners.services,
+                                                request->local_address),
+                           request->local_port);
     strbuf_add_text(&base, UDS_CALL_ROOT);
     call->base = arena_text(call->arena, strbuf_span(&base));
     return call;

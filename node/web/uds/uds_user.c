@@ -115,8 +115,7 @@ static void uds_reply_with_user(struct uds_call *call, const Admin__EndUser *use
         xml_builder_leaf(&call->out, "server", servers.at[0].host);
     xml_builder_close(&call->out);
     xml_builder_open(&call->out, "serviceProfile");
-    if ((profile || servers.count > 0) &&
-        profile_file_url(&url, node, call->request->local_address, profile))
+    if ((profile || servers.count > 0) && profile_file_url(&url, node, call->request, profile))
         xml_builder_leaf(&call->out, "uri", url.data);
     xml_builder_close(&call->out);
     uds_write_link(call, user, "credentials");

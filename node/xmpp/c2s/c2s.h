@@ -19,6 +19,7 @@
 struct admin_server;
 struct bosh_shared;
 struct c2s_service;
+struct httpd_relay;
 struct redirect_guard;
 struct register_limit;
 struct im;
@@ -60,11 +61,13 @@ struct c2s_config { /* everything borrowed for the lifetime of the service */
     struct tls_context *const *tls;  /* one per enum c2s_listener_kind */
     uint16_t web_port;               /* the same on all nodes */
     uint16_t services_port;          /* of UDS and OAuth, for the web client */
+    struct httpd_relay *relay;       /* to the web services, for the public URL; may be NULL */
     uint32_t hsts_s;                 /* of the web listener; see http_msg_events */
     struct bosh_shared *bosh_shared; /* NULL: no BOSH */
     unsigned index;                  /* this worker's index in bosh_shared */
-    /* Connection limit for BOSH sessions, which have no connection of their own. Returns a
-     * handle to pass to left() when the client is gone, or NULL to refuse it. */
+    /* Connection limit for BOSH sessions and forwarded WebSockets, whose address is not that of
+     * a connection. Returns a handle to pass to left() when the client is gone, or NULL to
+     * refuse it. */
     void *(*admit)(const struct sockaddr_storage *peer, void *arg);
     void (*left)(void *admission);
     void *admit_arg; /* for admit() */

@@ -14,10 +14,13 @@
 #include "node/xmpp/web/c2s_web.h"
 #include "proto/auth/address.h"
 
-/* An external client can reach only the edge proxy, so it is never redirected to a node. */
+/* A client of the edge proxy or of the public URL may reach nothing else, so it is never
+ * redirected to a node. */
 static const struct redirect *c2s_redirect_table(const struct c2s *c)
 {
-    return edge_policy_has(&c->peer, EDGE_OUTSIDE) ? NULL : c->service->config.redirect;
+    return edge_policy_has(&c->peer, EDGE_OUTSIDE) || edge_policy_has(&c->peer, EDGE_PUBLIC)
+               ? NULL
+               : c->service->config.redirect;
 }
 
 /* The bare JID in the stream header's `from`, or SPAN_NONE. It is not authenticated. */

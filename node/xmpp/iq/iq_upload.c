@@ -18,6 +18,7 @@
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/auth/upload_slot.h"
+#include "proto/http/url_place.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/entity_query.h"
 #include "proto/xmpp/ext/upload_stanza.h"
@@ -68,7 +69,7 @@ void iq_upload_base(const struct upload_config *place, const struct cluster_sett
         url.size--;
     if (url.size)
         strbuf_add(out, url);
-    else
+    else if (url_place_origin(span_text(settings->public_url), out) != NULL) /* none is set */
         strbuf_printf(out, "https://" UPLOAD_CONFIG_HOST "%s:%u", place->domain,
                       (unsigned)place->web_port);
 }

@@ -8,7 +8,9 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/ha/redirect.h"
+#include "cluster/services/config/public_url.h"
 #include "cluster/services/edge/edge_policy.h"
+#include "cluster/services/http/httpd_relay.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/web/bosh.h"
@@ -32,12 +34,14 @@ struct c2s_web {
     struct http1 *http;            /* NULL after the WebSocket upgrade */
     struct http_exchange *waiting; /* waits for the response to `call` */
     struct bosh_call *call;
-    struct upload_put *put;     /* upload in progress */
-    struct upload_get *get;     /* download in progress */
-    struct http_exchange *page; /* gets a file of the web client */
-    struct span page_rest;      /* what remains to be sent of it */
-    bool is_known;              /* it has served an authenticated client */
-    bool is_big_body;           /* counted in big_body_count */
+    struct httpd_relay_call *relayed; /* waits for the web services */
+    void *admission;                  /* of a forwarded WebSocket's client */
+    struct upload_put *put;           /* upload in progress */
+    struct upload_get *get;           /* download in progress */
+    struct http_exchange *page;       /* gets a file of the web client */
+    struct span page_rest;            /* what remains to be sent of it */
+    bool is_known;                    /* it has served an authenticated client */
+    bool is_big_body;                 /* counted in big_body_count */
     struct websocket socket;
     enum websocket_code code; /* WebSocket close code */
 };
@@ -83,8 +87,19 @@ static void web_add_nodes(const struct c2s *c, bool is_json, struct strbuf *out)
         strbuf_done(&uris[i]);
 }
 
+static void web_add_public(const char *url, bool is_json, struct strbuf *out)
+{
+    CLEANUP(strbuf_done) struct strbuf socket = {0}, bosh = {0};
+    strbuf_printf(&socket, "wss%s" C2S_WEB_PATH, strchr(url, ':'));
+    strbuf_printf(&bosh, "%s" C2S_WEB_PATH_BOSH, url);
+    const struct host_meta_link links[] = {{HOST_META_WEBSOCKET, strbuf_span(&socket)},
+                                           {HOST_META_BOSH, strbuf_span(&bosh)}};
+    (is_json ? host_meta_json : host_meta_xrd)(out, links, COUNT_OF(links));
+}
+
 /* Serves host-meta, which any origin may read (XEP-0156, 4). */
-static void web_describe(const struct c2s *c, struct http_exchange *x, bool is_json)
+static void web_describe(const struct c2s *c, const struct sockaddr_storage *peer,
+                         struct http_exchange *x, bool is_json)
 {
     const struct http_msg_field fields[] = {
         {SPAN("access-control-allow-origin"), SPAN("*")},
@@ -96,8 +111,14 @@ static void web_describe(const struct c2s *c, struct http_exchange *x, bool is_j
     const struct span method = x->request.method;
     const bool is_read = span_is(method, "GET") || span_is(method, "HEAD");
     CLEANUP(strbuf_done) struct strbuf body = {0};
+    /* Clients ask https://DOMAIN, which is on port 443 too. */
+    const char *url = public_url_read(im_view(c->service->config.im), &x->request.arena);
+    const bool is_public = edge_policy_has(peer, EDGE_PUBLIC) ||
+                           (url[0] && span_is(x->request.authority, c->service->config.domain));
 
-    if (is_read)
+    if (is_read && is_public)
+        web_add_public(url, is_json, &body);
+    else if (is_read)
         web_add_nodes(c, is_json, &body);
     http_msg_head(x,
                   is_read                      ? 200
@@ -110,22 +131,32 @@ static void web_describe(const struct c2s *c, struct http_exchange *x, bool is_j
 
 /* ---- WebSocket upgrade ------------------------------------------------------------------- */
 
-static struct sockaddr_storage web_client_address(const struct c2s *c,
-                                                  const struct http_exchange *x)
+struct sockaddr_storage c2s_web_client_address(const struct c2s *c, struct http_exchange *x)
 {
+    const struct statedb_view *view = im_view(c->service->config.im);
     struct sockaddr_storage peer = c->peer;
-    if (proxy_header_flags(&peer))
-        edge_policy_apply(im_view(c->service->config.im), &x->request, false, &peer);
+    edge_policy_apply(view, &x->request, false, &peer);
+    (void)edge_policy_mark_public(view, &x->request, &peer);
     return peer;
 }
 
-static void web_upgrade(struct c2s *c, struct http_exchange *x)
+static void web_upgrade(struct c2s *c, const struct sockaddr_storage *peer,
+                        struct http_exchange *x)
 {
+    const struct c2s_config *config = &c->service->config;
     CLEANUP(strbuf_done) struct strbuf accept = {0};
     int status = websocket_handshake(&x->request, "xmpp", &accept);
 
     if (status == 0 && c->service->is_closing)
         status = 503;
+    if (status == 0 && edge_policy_has(&c->peer, EDGE_FORWARDS) &&
+        edge_policy_has(peer, EDGE_PUBLIC)) {
+        c->web->admission = config->admit(peer, config->admit_arg);
+        if (!c->web->admission) {
+            http_msg_answer(x, 429, "text/plain", SPAN("Too many connections.\n"));
+            return;
+        }
+    }
     if (status) {
         const struct http_msg_field fields[] = {{SPAN("sec-websocket-version"), SPAN("13")}};
         http_msg_head(x, status, fields, 1);
@@ -139,7 +170,7 @@ static void web_upgrade(struct c2s *c, struct http_exchange *x)
             {SPAN("sec-websocket-accept"), strbuf_span(&accept)},
             {SPAN("sec-websocket-protocol"), SPAN("xmpp")},
         };
-        c->peer = web_client_address(c, x);
+        c->peer = *peer;
         http_msg_head(x, 101, fields, 4);
     }
     http_msg_end(x, NULL, 0);
@@ -182,7 +213,8 @@ static void web_bosh_answered(struct bosh_call *call, void *arg)
     web_answer_bosh(x, 200, strbuf_span(&call->answer));
 }
 
-static void web_bosh(struct c2s *c, struct http_exchange *x)
+static void web_bosh(struct c2s *c, const struct sockaddr_storage *peer,
+                     struct http_exchange *x)
 {
     struct c2s_web *w = c->web;
     const struct c2s_config *config = &c->service->config;
@@ -205,8 +237,7 @@ static void web_bosh(struct c2s *c, struct http_exchange *x)
         web_answer_bosh(x, 200, strbuf_span(&out));
         return;
     }
-    const struct sockaddr_storage peer = web_client_address(c, x);
-    if (bosh_ask(config->bosh_shared, config->index, &body, &peer, web_bosh_answered, c,
+    if (bosh_ask(config->bosh_shared, config->index, &body, peer, web_bosh_answered, c,
                  &w->call) < 0) {
         bosh_body_done(&body);
         web_answer_bosh(x, 503, SPAN(""));
@@ -217,7 +248,7 @@ static void web_bosh(struct c2s *c, struct http_exchange *x)
 
 bool c2s_web_is_busy(const struct c2s_web *w)
 {
-    return w->call || w->put || w->get;
+    return w->call || w->relayed || w->put || w->get;
 }
 
 bool c2s_web_is_taking(const struct c2s_web *w)
@@ -310,29 +341,40 @@ static void web_file(struct c2s *c, struct http_exchange *x)
 
 /* ---- Requests --------------------------------------------------------------------------- */
 
+static void web_relay_answered(void *arg)
+{
+    struct c2s *c = arg;
+    c->web->relayed = NULL;
+    web_wait(c);
+}
+
 static void web_requested(struct http_exchange *x, void *arg)
 {
+    struct c2s *c = arg;
+    struct httpd_relay *relay = c->service->config.relay;
     const struct span path = x->request.path;
-    const struct sockaddr_storage peer = web_client_address(arg, x);
+    const struct sockaddr_storage peer = c2s_web_client_address(c, x);
     if (edge_policy_has(&peer, EDGE_DISABLED))
         http_msg_answer(x, 403, "text/plain", SPAN("Remote access is disabled.\n"));
     else if (span_is(path, C2S_WEB_PATH))
-        web_upgrade(arg, x);
+        web_upgrade(c, &peer, x);
     else if (span_is(path, C2S_WEB_PATH_BOSH) || span_is(path, "/httpbinding"))
-        web_bosh(arg, x);
+        web_bosh(c, &peer, x);
     else if (span_is(path, "/.well-known/host-meta"))
-        web_describe(arg, x, false);
+        web_describe(c, &peer, x, false);
     else if (span_is(path, "/.well-known/host-meta.json"))
-        web_describe(arg, x, true);
+        web_describe(c, &peer, x, true);
     else if (span_has_prefix(path, SPAN(UPLOAD_SLOT_PATH)))
-        web_file(arg, x);
+        web_file(c, x);
     else if (chat_page_has(path))
-        web_page(arg, &peer, x);
+        web_page(c, &peer, x);
+    else if (relay && edge_policy_is_public_service(&peer, path))
+        c->web->relayed = httpd_relay_send(relay, x, &peer, web_relay_answered, c);
     else
         http_msg_answer(x, 404, "text/plain", SPAN("Not found.\n"));
 }
 
-/* The connection is closing: detaches the pending BOSH call and cancels file transfers. */
+/* The connection is closing: detaches a pending call, and cancels file transfers. */
 static void web_cancelled(struct http_exchange *x, void *arg)
 {
     struct c2s *c = arg;
@@ -340,6 +382,7 @@ static void web_cancelled(struct http_exchange *x, void *arg)
     if (c->web->call)
         c->web->call->arg = NULL;
     c->web->call = NULL;
+    httpd_relay_cancel(STEAL(c->web->relayed));
     c->web->page = NULL;
     if (c->web->put)
         upload_put_cancel(c->web->put);
@@ -418,6 +461,8 @@ void c2s_web_free(struct c2s *c)
     if (!w)
         return;
     web_count_body(c, false);
+    if (w->admission)
+        c->service->config.left(w->admission);
     http1_free(w->http);
     websocket_done(&w->socket);
     free(w);

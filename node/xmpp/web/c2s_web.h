@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The HTTPS listener of c2s (port 5443). Serves connection discovery (XEP-0156), BOSH (bosh.h),
- * file transfer (XEP-0363) and the web client (chat_page.h), and upgrades to WebSocket at
- * C2S_WEB_PATH (RFC 7395). After the upgrade it is an ordinary client connection, and this
- * module only does the framing.
+/* The HTTPS listener of c2s (port 5443, and that of the public URL). Serves connection
+ * discovery (XEP-0156), BOSH (bosh.h), file transfer (XEP-0363) and the web client
+ * (chat_page.h), and upgrades to WebSocket at C2S_WEB_PATH (RFC 7395). After the upgrade it is
+ * an ordinary client connection, and this module only does the framing. Requests for the login
+ * at the public URL are relayed to the web services' thread (httpd_relay.h).
  *
  * Threads: the connection's loop. */
 #pragma once
 
 #include <stdbool.h>
+#include <sys/socket.h>
 
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
@@ -16,6 +18,7 @@
 struct c2s;
 struct c2s_service;
 struct c2s_web; /* opaque */
+struct http_exchange;
 struct redirect_node;
 
 #define C2S_WEB_PATH      "/xmpp-websocket"
@@ -35,6 +38,8 @@ bool c2s_web_is_taking(const struct c2s_web *w);
 void c2s_web_drained(struct c2s *c);
 
 /* ---- For uploads and downloads (upload_put.h, upload_get.h) ---- */
+/* The client of a request, with its flags (edge_policy.h). */
+struct sockaddr_storage c2s_web_client_address(const struct c2s *c, struct http_exchange *x);
 /* Sends their pending output. */
 void c2s_web_flush(struct c2s *c);
 /* A transfer has finished and is about to get its response. */

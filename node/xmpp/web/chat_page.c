@@ -4,32 +4,39 @@
 #include "base/util/cleanup.h"
 #include "cluster/ha/redirect.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/public_url.h"
 #include "cluster/services/directory/topology.h"
 #include "cluster/services/edge/edge_policy.h"
+#include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/object/object_store.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/c2s/c2s.h"
 #include "node/xmpp/iq/iq_upload.h"
+#include "proto/http/url_place.h"
 #include "proto/rpc/object/kinds_telephony.h"
 
 #define CHAT_HOST_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-."
 
-enum { CHAT_HOSTS_MAX = 64, CHAT_HOST_SIZE_MAX = 253 };
+enum { CHAT_HOSTS_MAX = 128, CHAT_HOST_SIZE_MAX = 253 };
 
 struct chat_hosts {
-    struct {
+    struct chat_host {
         const char *name;
-        unsigned port; /* of UDS and OAuth */
-    } at[CHAT_HOSTS_MAX];
+        unsigned port;          /* of UDS and OAuth */
+        unsigned cluster;       /* the same number for the nodes of one cluster */
+        bool has_oauth;         /* that cluster may log the page in */
+    } at[CHAT_HOSTS_MAX], next; /* next: cluster and has_oauth of those being added */
     size_t count;
 };
 
 struct chat_site {
-    struct chat_hosts nodes;     /* the names of this cluster's nodes */
-    struct chat_hosts telephony; /* one for each telephony cluster; only for clients inside */
+    struct chat_hosts nodes;     /* the names of this cluster's nodes, or its public URL */
+    struct chat_hosts telephony; /* the telephony clusters' nodes or public URLs; not for the
+                                    edge proxy's clients */
     struct chat_hosts edge;      /* the proxy, only for clients outside */
     struct arena *arena;
-    unsigned services_port;
+    unsigned services_port, web_port;
+    bool is_public;
 };
 
 /* Takes only what is safe in JSON and valid in a policy, which has no form for IPv6. */
@@ -40,8 +47,9 @@ static void chat_add_host(struct chat_hosts *hosts, const char *name, unsigned p
     if (size == 0 || size > CHAT_HOST_SIZE_MAX || name[size] || hosts->count == CHAT_HOSTS_MAX)
         return;
     for (size_t i = 0; i < hosts->count; i++)
-        if (strcmp(hosts->at[i].name, name) == 0)
+        if (strcmp(hosts->at[i].name, name) == 0 && hosts->at[i].port == port)
             return;
+    hosts->at[hosts->count] = hosts->next;
     hosts->at[hosts->count].name = arena_text(arena, span_of(name, size));
     hosts->at[hosts->count++].port = port;
 }
@@ -55,12 +63,34 @@ static bool chat_add_service(const void *object, void *arg)
     return true;
 }
 
-static bool chat_add_cluster(const void *object, void *arg)
+/* Returns its port, or 0 if the URL is empty. */
+static unsigned chat_add_url(struct chat_hosts *hosts, const char *url, struct arena *arena)
 {
-    const Admin__TelephonyCluster *cluster = object;
-    struct chat_site *site = arg;
-    chat_add_host(&site->telephony, cluster->address, cluster->port, site->arena);
-    return true;
+    struct url_place place;
+    if (!url_place_parse(span_text(url), 0, &place))
+        return 0;
+    chat_add_host(hosts, arena_text(arena, place.host), place.port, arena);
+    return place.port;
+}
+
+/* The first server of every cluster comes first, so that the limit drops only further ones. */
+static int chat_add_clusters(const struct statedb_view *view, struct chat_site *site)
+{
+    struct chat_hosts *hosts = &site->telephony;
+    Admin__TelephonyCluster **all = NULL;
+    size_t count = 0;
+    const int rc = object_store_all(view, &kinds_telephony_cluster, site->arena, &all, &count);
+    for (size_t i = 0; rc >= 0 && i < 2 * count; i++) {
+        const Admin__TelephonyCluster *cluster = all[i % count];
+        hosts->next = (struct chat_host){.cluster = (unsigned)(i % count),
+                                         .has_oauth = cluster->key_count > 0};
+        if (site->is_public && chat_add_url(hosts, cluster->public_url, site->arena))
+            continue;
+        chat_add_host(hosts, cluster->address, cluster->port, site->arena);
+        for (size_t k = 0; i >= count && k < cluster->n_servers; k++)
+            chat_add_host(hosts, cluster->servers[k], cluster->port, site->arena);
+    }
+    return MIN(rc, 0);
 }
 
 /* Returns 0 or a store error. */
@@ -76,8 +106,19 @@ static int chat_read_site(const struct c2s_config *config, const struct sockaddr
     int rc = topology_read(view, arena, &topology);
     if (rc < 0)
         return rc;
-    *ret_site = (struct chat_site){.arena = arena, .services_port = port};
+    *ret_site = (struct chat_site){.arena = arena,
+                                   .services_port = port,
+                                   .web_port = config->web_port,
+                                   .is_public = edge_policy_has(peer, EDGE_PUBLIC)};
     const bool is_outside = edge_policy_has(peer, EDGE_OUTSIDE);
+    const bool allows_oauth = !edge_policy_has(peer, EDGE_NO_TOKEN);
+    ret_site->nodes.next.has_oauth = allows_oauth && oauth_keys_is_enabled(view);
+    ret_site->edge.next.has_oauth = allows_oauth && oauth_keys_has_sources(view);
+    if (ret_site->is_public) {
+        ret_site->web_port =
+            chat_add_url(&ret_site->nodes, public_url_read(view, arena), arena);
+        return chat_add_clusters(view, ret_site);
+    }
     if (!is_outside)
         chat_add_host(&ret_site->nodes, arena_text(arena, host), port, arena);
     for (size_t i = 0; i < topology.count; i++)
@@ -94,9 +135,7 @@ static int chat_read_site(const struct c2s_config *config, const struct sockaddr
         redirect_host(topology.nodes[i].name, topology.nodes[i].address, config->domain, &name);
         chat_add_host(&ret_site->nodes, name.data, port, arena);
     }
-    return rc < 0 ? rc
-                  : object_store_list(view, &kinds_telephony_cluster, SPAN(""), SPAN(""),
-                                      chat_add_cluster, ret_site);
+    return rc < 0 ? rc : chat_add_clusters(view, ret_site);
 }
 
 /* ---- site.json --------------------------------------------------------------------------- */
@@ -106,8 +145,9 @@ static void chat_write_hosts(struct strbuf *out, const char *key,
 {
     strbuf_printf(out, "\"%s\":[", key);
     for (size_t i = 0; i < hosts->count; i++)
-        strbuf_printf(out, "%s{\"host\":\"%s\",\"port\":%u}", i ? "," : "", hosts->at[i].name,
-                      hosts->at[i].port);
+        strbuf_printf(out, "%s{\"host\":\"%s\",\"port\":%u,\"cluster\":%u,\"hasOauth\":%s}",
+                      i ? "," : "", hosts->at[i].name, hosts->at[i].port, hosts->at[i].cluster,
+                      hosts->at[i].has_oauth ? "true" : "false");
     strbuf_add_text(out, "],");
 }
 
@@ -135,7 +175,9 @@ static void chat_answer_site(const struct c2s_config *config, const struct chat_
     chat_write_hosts(&out, "nodes", &site->nodes);
     chat_write_hosts(&out, "telephony", &site->telephony);
     chat_write_hosts(&out, "edge", &site->edge);
-    strbuf_printf(&out, "\"webPort\":%u,\"domain\":", (unsigned)config->web_port);
+    strbuf_printf(&out, "\"isPublic\":%s,\"webPort\":%u,\"nodeWebPort\":%u,\"domain\":",
+                  site->is_public ? "true" : "false", site->web_port,
+                  (unsigned)config->web_port);
     chat_write_string(&out, span_text(config->domain));
     strbuf_add_text(&out, ",\"upload\":");
     chat_write_string(&out, strbuf_span(&upload));

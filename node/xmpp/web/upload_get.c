@@ -374,7 +374,8 @@ struct upload_get *upload_get_begin(struct c2s *c, struct http_exchange *x)
     g->service = c->service;
     g->x = x;
     uint8_t address[CIDR_ADDRESS_SIZE];
-    cidr_address(&c->peer, address);
+    const struct sockaddr_storage peer = c2s_web_client_address(c, x);
+    cidr_address(&peer, address);
     (void)login_event_address_text(address, g->client);
     g->loop = c->service->config.loop;
     g->place = c->service->config.uploads;

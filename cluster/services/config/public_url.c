@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/config/public_url.h"
+
+#include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "proto/http/url_place.h"
+
+char *public_url_clean(const char *text, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf origin = {0};
+    (void)url_place_origin(span_text(text), &origin);
+    return arena_text(arena, strbuf_span(&origin));
+}
+
+char *public_url_read(const struct statedb_view *view, struct arena *arena)
+{
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, view);
+    return public_url_clean(settings.public_url, arena);
+}
+
+const char *public_url_match(const struct statedb_view *view, struct span authority,
+                             struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf asked = {0};
+    const char *url = public_url_read(view, arena);
+    if (!url[0] || authority.size == 0)
+        return NULL;
+    strbuf_printf(&asked, "https://%.*s", SPAN_ARG(authority));
+    return strcmp(public_url_clean(asked.data, arena), url) == 0 ? url : NULL;
+}
