@@ -17,6 +17,7 @@
 #include "admin/system/check_dns.h"
 #include "admin/system/check_endpoints.h"
 #include "admin/system/check_reach.h"
+#include "admin/system/check_sites.h"
 #include "admin/system/cluster_health.h"
 #include "admin/system/expiry_list.h"
 #include "admin/system/scrub_module.h"
@@ -299,6 +300,7 @@ static void check_raft(struct check_report *c)
                          run->domain ? run->domain : "");
     scrub_module_check(c);
     check_quorum(c);
+    check_sites_quorum(c, &run->all);
     check_spool(c);
 }
 
@@ -336,6 +338,7 @@ static void check_node(struct check_report *c)
 {
     const struct check_run *run = check_run_of(c);
     check_others(c);
+    check_sites_nodes(c, &run->all);
     for (size_t i = 0; i < run->all.count; i++) {
         const struct cluster_node *node = &run->all.nodes[i];
         char fix[CLUSTER_TEXT_SIZE];

@@ -78,6 +78,7 @@ static void status_row(struct cli_table *table, const Admin__ClusterStatus *stat
         node->version,
         node->address,
         node->is_drained && strcmp(node->state, "Idle") == 0 ? "Idle (drained)" : node->state,
+        node->site,
         /* columns of -o wide */
         node->group,
         cli_output_number(buffers[6], node->commit_index),
@@ -122,12 +123,23 @@ Admin__ClusterStatus *cli_cluster_ask(struct cli_command *command, int *ret_exit
                             &admin__cluster_status__descriptor, ret_exit);
 }
 
+static void status_print_table(const Admin__ClusterStatus *status, bool is_wide)
+{
+    const char *site = NULL;
+    for (size_t i = 0; i < status->n_nodes; i++)
+        site = status->nodes[i]->site[0] ? "SITE" : site;
+    const char *const headers[] = {
+        "NODE",       "HEALTH",     "ROLE",      ">TERM",   ">LAG",    ">CONTACT", ">CLOCK",
+        ">DISK FREE", ">SESSIONS",  ">CAPACITY", "VERSION", "ADDRESS", "STATE",    site,
+        "GROUP",      ">COMMITTED", ">APPLIED",  ">STARTS", ">UP",     ">STORE",   "FINDING"};
+    struct cli_table *table = cli_output_table(headers, is_wide ? 21 : 14);
+    for (size_t i = 0; i < status->n_nodes; i++)
+        status_row(table, status, status->nodes[i]);
+    cli_output_print(table);
+}
+
 int cli_cluster_status(struct cli_command *command)
 {
-    static const char *const headers[] = {
-        "NODE",       "HEALTH",    "ROLE",      ">TERM",   ">LAG",    ">CONTACT", ">CLOCK",
-        ">DISK FREE", ">SESSIONS", ">CAPACITY", "VERSION", "ADDRESS", "STATE",    "GROUP",
-        ">COMMITTED", ">APPLIED",  ">STARTS",   ">UP",     ">STORE",  "FINDING"};
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
@@ -135,11 +147,7 @@ int cli_cluster_status(struct cli_command *command)
         return exit_code;
     const bool is_text = !cli_command_print(command, status);
     if (is_text) {
-        struct cli_table *table =
-            cli_output_table(headers, command->format == CLI_WIDE ? 20 : 13);
-        for (size_t i = 0; i < status->n_nodes; i++)
-            status_row(table, status, status->nodes[i]);
-        cli_output_print(table);
+        status_print_table(status, command->format == CLI_WIDE);
         status_print_words(status);
     }
     if (!status->is_degraded)

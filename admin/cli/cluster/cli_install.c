@@ -100,6 +100,8 @@ void cli_install_node_file(const struct cli_install *node, struct strbuf *out)
     strbuf_printf(out, "# All keys: presenced.yaml(5).\nname: \"%s\"\n%s%s", node->name,
                   node->is_witness ? "role: witness\n" : "",
                   node->is_telephony ? "kind: telephony\n" : "");
+    if (node->site)
+        strbuf_printf(out, "site: \"%s\"\n", node->site);
     strbuf_printf(out,
                   "addresses: [\"%s\"]\ntls:\n  cert: " INSTALL_FOLDER "/%s.pem\n"
                   "  key: " INSTALL_FOLDER "/%s.key\n",

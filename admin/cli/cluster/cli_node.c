@@ -251,8 +251,6 @@ int cli_node_join(struct cli_command *command)
 
 int cli_node_list(struct cli_command *command)
 {
-    static const char *const headers[] = {"NODE",    "ROLE",   ">PORT",   "GROUP",
-                                          "VERSION", "JOINED", ">STARTS", "ADDRESSES"};
     const Admin__ListNodesRequest request = ADMIN__LIST_NODES_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
@@ -261,7 +259,13 @@ int cli_node_list(struct cli_command *command)
                          &admin__list_nodes_response__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
-    struct cli_table *table = cli_output_table(headers, 8);
+    bool has_sites = false;
+    for (size_t i = 0; i < answer->n_nodes; i++)
+        has_sites = has_sites || answer->nodes[i]->site[0];
+    const char *site = has_sites ? "SITE" : NULL, *vote = has_sites ? "VOTE" : NULL;
+    const char *const headers[] = {"NODE",  "ROLE",    site,     vote,      ">PORT",
+                                   "GROUP", "VERSION", "JOINED", ">STARTS", "ADDRESSES"};
+    struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
     for (size_t i = 0; i < answer->n_nodes; i++) {
         const Admin__Node *node = answer->nodes[i];
         CLEANUP(strbuf_done) struct strbuf addresses = {0};
@@ -271,6 +275,8 @@ int cli_node_list(struct cli_command *command)
         const char *cells[] = {
             node->name,
             node->role,
+            node->site,
+            node->vote,
             cli_output_number(buffers[0], node->port),
             node->group,
             node->version,

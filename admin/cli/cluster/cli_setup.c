@@ -63,12 +63,17 @@ static const char *setup_read_options(struct setup *s)
     s->node = (struct cli_install){
         .host = s->host,
         .name = s->name,
+        .site = cli_command_flag(command, "site"),
         .cert_file = cli_command_flag(command, "cert"),
         .key_file = cli_command_flag(command, "key"),
         .is_witness = cli_command_flag(command, "witness") != NULL,
         .is_telephony = cli_command_flag(command, "telephony") != NULL,
         .is_secure = cli_command_flag(command, "secure") != NULL,
         .is_console_local = cli_command_flag(command, "local-console") != NULL};
+    if (s->node.site &&
+        (strlen(s->node.site) >= SETUP_NAME_SIZE ||
+         s->node.site[strspn(s->node.site, SETUP_LABEL "ABCDEFGHIJKLMNOPQRSTUVWXYZ_.")]))
+        return "a site's name has up to 63 of a-z, A-Z, 0-9, '-', '_' and '.'";
     if (!s->node.cert_file || !s->node.key_file)
         return "--cert and --key are required";
     if (s->join && (command->domain || s->admin))
@@ -333,6 +338,7 @@ static const struct cli_flag setup_flags[] = {
     {"join", "HOST[:PORT]", "Join this node's cluster; asks for a token unless --token.", NULL},
     {"secure", NULL, "No SIP without TLS; a new cluster also gets the safe settings.", NULL},
     {"name", "NAME", "The node's name; default: the first label of HOST.", NULL},
+    {"site", "SITE", "The node's data centre or availability zone.", NULL},
     {"witness", NULL, "The node votes but serves no clients.", NULL},
     {"telephony", NULL, "The node belongs to a telephony cluster.", NULL},
     {"local-console", NULL, "Serve the console and the admin API on loopback only.", NULL},

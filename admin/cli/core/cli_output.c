@@ -105,9 +105,11 @@ struct cli_table *cli_output_table(const char *const *headers, size_t count)
     (void)scols_table_set_termforce(t->table, SCOLS_TERMFORCE_NEVER);
     (void)scols_table_set_column_separator(t->table, "  ");
     for (size_t i = 0; i < count && i < COLUMNS_MAX; i++) {
-        const bool is_right = headers[i][0] == '>';
-        t->columns[t->count++] = scols_table_new_column(t->table, headers[i] + is_right, 0,
-                                                        is_right ? SCOLS_FL_RIGHT : 0);
+        const bool is_right = headers[i] && headers[i][0] == '>';
+        t->columns[t->count++] = headers[i]
+                                     ? scols_table_new_column(t->table, headers[i] + is_right,
+                                                              0, is_right ? SCOLS_FL_RIGHT : 0)
+                                     : NULL;
     }
     return t;
 }
@@ -116,7 +118,8 @@ void cli_output_row(struct cli_table *t, const char *const *cells)
 {
     struct libscols_line *line = scols_table_new_line(t->table, NULL);
     for (size_t i = 0; line && i < t->count; i++)
-        (void)scols_line_set_column_data(line, t->columns[i], cells[i][0] ? cells[i] : "-");
+        if (t->columns[i])
+            (void)scols_line_set_column_data(line, t->columns[i], cells[i][0] ? cells[i] : "-");
 }
 
 void cli_output_print(struct cli_table *t)

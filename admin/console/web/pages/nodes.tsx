@@ -99,11 +99,13 @@ function Groups() {
 
 export function Nodes({ live: { status, kind } }: { live: Live }) {
   const state = (node: NodeStatus) => <><Badge state={node.state} /><small>{node.reason || translate(node.stateReason)}</small></>;
+  const site: Column<NodeStatus>[] = status.nodes.some((node) => node.site) ? [[t("Site"), (node) => node.site]] : [];
   return (
     <>
       <Section title={t("Nodes")} command="node list" tools={<NodeToken />}>
         <Table rows={status.nodes} rowKey={(node) => node.name} actions={(node) => <Orders node={node} />} empty={t("Form the cluster under Deployment first.")}
                columns={["name", [t("Health"), (node) => <NodeHealth node={node} />, "health"], [t("Role"), (node) => (node.isLeader ? t("Leader") : enumLabel(node.role))],
+                         [t("Votes"), (node) => (node.vote === "voter" ? t("Yes") : t("No"))], ...site,
                          [t("State"), state], "sessions", [t("Lag"), (node) => node.trailsBy], "host", "version"]} />
         {status.restartBlocker && <p class="muted">{t("Restart no node now: {0}.", status.restartBlocker)}</p>}
       </Section>

@@ -26,7 +26,7 @@ function NodeCard({ node }: { node: NodeStatus }) {
   return (
     <a href="#/nodes" class={`card ${toneOf(healthOf(node))}`} data-node={node.name}>
       <span class="title"><strong>{node.name}</strong> <NodeHealth node={node} /></span>
-      <span>{[node.host, node.isLeader && t("Leader"), node.role === "witness" && t("Witness")].filter(Boolean).join(" · ")}</span>
+      <span>{[node.host, node.site, node.isLeader && t("Leader"), node.role === "witness" && t("Witness"), node.vote === "standby" && t("No vote")].filter(Boolean).join(" · ")}</span>
       <span>{[node.state, node.stateReason].filter(Boolean).map(translate).join(": ")}</span>
       <span>{node.reason || (!isDown && t("Sessions: {0}", node.sessions))}</span>
       <span>{capacityText(node.capacity)}</span>
