@@ -388,6 +388,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     member_cache_open(&c->book, config->data_dir, status.last_index);
     c->files = (struct file_service){.pulls = {.loop = c->loop,
                                                .read = file_service_read_node,
+                                               .ahead_max = READ_AHEAD_SIZE_MAX,
                                                .data_dir = config->data_dir},
                                      .links = &c->links,
                                      .view = &c->view};

@@ -26,8 +26,8 @@
 /* The functions below run in this order. "ask" sends a request to the source node, and "give"
  * passes the response to the replica.
  *
- *     want -> give: query -> ask: open -> offered -> give -> taken -> (pace) ask: chunk -> got
- *                             ^------ pause <- again, when anything fails ------'   -> give */
+ *     want -> give: query -> ask: open -> offered -> give -> taken -> ask: chunks -> got
+ *                             ^------ pause <- again, when anything fails -----'  -> give */
 static void pull_ask(struct checkpoint_pull *p);
 
 enum {
@@ -36,14 +36,22 @@ enum {
      * also carries Raft messages, so small chunks keep commits fast. */
     PULL_CHUNK_MS = 4,
     PULL_CHUNK_MIN = 16 << 10,
-    PULL_SAMPLE_MS = 1000, /* of the speed */
+    PULL_WINDOW_CHUNKS = 16, /* a distant source gets larger chunks instead of more */
+    PULL_SAMPLE_MS = 1000,   /* of the speed */
     PULL_TIMEOUT_FACTOR = 10,
     PULL_RESTART_MS = 10000,     /* the source restarts and is linked again within this time */
     PULL_RESTART_SIZE = 1 << 20, /* fewer bytes are not worth that wait */
 };
 
+static void pull_stop_requests(struct checkpoint_pull *p)
+{
+    wheel_cancel(loop_wheel(p->loop), &p->pace);
+    read_ahead_reset(&p->window);
+}
+
 static void pull_end(struct checkpoint_pull *p)
 {
+    pull_stop_requests(p);
     wheel_cancel(loop_wheel(p->loop), &p->pause);
     p->is_active = false;
     p->id = 0;
@@ -76,7 +84,7 @@ static bool pull_is_patient(const struct checkpoint_pull *p)
 {
     const uint64_t silent_ms = loop_now_ms(p->loop) - p->heard_ms;
     return silent_ms < CHECKPOINT_PULL_TIMEOUT_MAX_MS &&
-           (silent_ms < p->kept * 1000 / p->rate * PULL_TIMEOUT_FACTOR ||
+           (silent_ms < p->kept * 1000 / p->window.rate * PULL_TIMEOUT_FACTOR ||
             (silent_ms < PULL_RESTART_MS && p->kept >= PULL_RESTART_SIZE));
 }
 
@@ -85,6 +93,7 @@ static void pull_again(struct checkpoint_pull *p, const char *why, bool is_hopel
 {
     log_debug("cluster: snapshot transfer failed", LOG_U64("peer", p->source),
               LOG_STR("why", why));
+    pull_stop_requests(p);
     p->tries++;
     if ((is_hopeless || p->tries >= CHECKPOINT_PULL_TRIES) && !pull_is_patient(p)) {
         if (p->kept > 0)
@@ -105,44 +114,56 @@ static void pull_set_rate(struct checkpoint_pull *p, uint64_t rate)
 {
     if (rate == 0)
         rate = CHECKPOINT_PULL_RATE;
-    if (rate != p->rate)
-        p->rate = p->speed = rate;
+    if (rate == p->window.rate)
+        return;
+    p->window.rate = p->speed = rate;
+    p->has_sample = false;
 }
 
+/* size 0 begins a transfer. Until its first sample is complete, the speed is that so far. */
 static void pull_measure(struct checkpoint_pull *p, size_t size)
 {
     const uint64_t now_ms = loop_now_ms(p->loop);
     const uint64_t elapsed_ms = now_ms - p->sample_ms;
-    p->trip_ms = now_ms - p->asked_ms;
     p->sample_size += size;
+    const uint64_t speed = p->sample_size * 1000 / (elapsed_ms + 1) + 1;
+    if (size > 0 && !p->has_sample)
+        p->speed = MIN(speed, p->window.rate);
     if (size > 0 && elapsed_ms < PULL_SAMPLE_MS)
         return;
-    if (size > 0)
-        p->speed = (3 * p->speed + p->sample_size * 1000 / elapsed_ms) / 4 + 1;
+    if (size > 0 && p->has_sample)
+        p->speed = (3 * p->speed + speed) / 4;
+    p->has_sample = size > 0;
     p->sample_ms = now_ms;
     p->sample_size = 0;
 }
 
-/* One request is open at a time, so a distant source needs larger chunks to reach the rate. */
 static uint32_t pull_chunk_size(const struct checkpoint_pull *p)
 {
-    const uint64_t ms = p->trip_ms / 2 > PULL_CHUNK_MS ? p->trip_ms : PULL_CHUNK_MS;
-    const uint64_t size = p->rate / 1000 * ms;
+    const uint64_t near = p->window.rate / 1000 * PULL_CHUNK_MS;
+    const uint64_t far = read_ahead_window(&p->window) / PULL_WINDOW_CHUNKS;
+    const uint64_t size = MAX(near, far);
     if (size < PULL_CHUNK_MIN)
         return PULL_CHUNK_MIN;
     return size < CHECKPOINT_CHUNK_MAX ? (uint32_t)size : CHECKPOINT_CHUNK_MAX;
 }
 
-/* Limits the rate. A request that was late by one chunk's time is made up for. */
-static void pull_pace(struct checkpoint_pull *p, size_t size)
+/* Requests what the window and the rate allow. A request that was late by the timer's grain is
+ * made up for. Where the files come one by one, only the replica knows the next chunk. */
+static void pull_pace(struct wheel_timer *timer, void *arg)
 {
-    if (p->due_us / 1000 + PULL_CHUNK_MS < p->asked_ms)
-        p->due_us = (p->asked_ms - PULL_CHUNK_MS) * 1000;
-    p->due_us += (uint64_t)size * 1000000 / p->rate;
-    if (p->due_us / 1000 > loop_now_ms(p->loop))
-        wheel_set(loop_wheel(p->loop), &p->pause, p->due_us / 1000);
-    else
-        pull_ask(p);
+    struct checkpoint_pull *p = arg;
+    const uint64_t now_ms = loop_now_ms(p->loop);
+    if (p->due_us / 1000 + WHEEL_GRAIN_MS < now_ms)
+        p->due_us = (now_ms - WHEEL_GRAIN_MS) * 1000;
+    while (p->due_us / 1000 <= now_ms) {
+        const uint64_t size = read_ahead_request(&p->window, pull_chunk_size(p),
+                                                 p->is_stream ? p->size : p->offset + 1);
+        if (size == 0)
+            return;
+        p->due_us += size * 1000000 / p->window.rate;
+    }
+    wheel_set(loop_wheel(p->loop), timer, p->due_us / 1000);
 }
 
 /* ---- Passing chunks to the replica ------------------------------------------------------- */
@@ -218,7 +239,7 @@ static void piece_taken(struct checkpoint_install_piece *piece, void *owner)
         pull_again(p, "damaged in transit", false);
     } else {
         pull_measure(p, size);
-        pull_pace(p, size);
+        pull_ask(p);
     }
 }
 
@@ -269,7 +290,8 @@ static void pull_offered(const struct node_call_answer *answer, void *arg)
     }
     const Link__CheckpointOffer *offer = (const Link__CheckpointOffer *)message;
     p->id = checkpoint_id(span_of(offer->manifest.data, offer->manifest.len));
-    p->asked_ms = loop_now_ms(p->loop); /* making a checkpoint is no measure of the distance */
+    p->is_stream = checkpoint_parse_reference(
+        span_of(offer->manifest.data, offer->manifest.len), &(struct checkpoint_reference){0});
     pull_set_rate(p, offer->rate);
     pull_give(p, &(struct checkpoint_install_piece){.is_manifest = true}, offer->manifest);
 }
@@ -277,10 +299,9 @@ static void pull_offered(const struct node_call_answer *answer, void *arg)
 static void pull_got(const struct node_call_answer *answer, void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    struct checkpoint_pull *p = arg;
+    struct checkpoint_pull *p =
+        CONTAINER_OF((struct read_ahead *)arg, struct checkpoint_pull, window);
     ProtobufCMessage *message = NULL;
-    if (!p->is_active)
-        return;
     if (answer->status != RPC_STATUS_OK ||
         rpc_message_unpack_large(&link__chunk__descriptor, answer->body, NODE_CALL_ANSWER_MAX,
                                  &arena, &message) < 0) {
@@ -302,17 +323,25 @@ static void pull_got(const struct node_call_answer *answer, void *arg)
     pull_give(p, &(struct checkpoint_install_piece){.crc = chunk->crc}, chunk->data);
 }
 
+static void pull_send(struct read_ahead *window, uint64_t offset, uint32_t size,
+                      node_call_done_fn done, void *arg)
+{
+    const struct checkpoint_pull *p = CONTAINER_OF(window, struct checkpoint_pull, window);
+    Link__ChunkRequest request = LINK__CHUNK_REQUEST__INIT;
+    request.id = p->id;
+    request.file = p->file;
+    request.offset = offset;
+    request.size_max = size;
+    links_call(*p->links, p->source, CHECKPOINT_SERVICE_READ, &request.base,
+               CHECKPOINT_PULL_CHUNK_MS, done, arg);
+}
+
 static void pull_ask(struct checkpoint_pull *p)
 {
-    p->asked_ms = loop_now_ms(p->loop);
     if (p->id) {
-        Link__ChunkRequest request = LINK__CHUNK_REQUEST__INIT;
-        request.id = p->id;
-        request.file = p->file;
-        request.offset = p->offset;
-        request.size_max = pull_chunk_size(p);
-        links_call(*p->links, p->source, CHECKPOINT_SERVICE_READ, &request.base,
-                   CHECKPOINT_PULL_CHUNK_MS, pull_got, p);
+        read_ahead_seek(&p->window, p->offset);
+        pull_pace(&p->pace, p);
+        read_ahead_take(&p->window);
     } else {
         Link__CheckpointRequest request = LINK__CHECKPOINT_REQUEST__INIT;
         request.index = p->index;
@@ -334,6 +363,11 @@ static void pull_pause_over(struct wheel_timer *timer, void *arg)
 void checkpoint_pull_init(struct checkpoint_pull *p)
 {
     p->pause = (struct wheel_timer){.expired = pull_pause_over, .arg = p};
+    p->pace = (struct wheel_timer){.expired = pull_pace, .arg = p};
+    p->window = (struct read_ahead){.loop = p->loop,
+                                    .send = pull_send,
+                                    .received = pull_got,
+                                    .size_max = READ_AHEAD_SIZE_MAX};
     pull_set_rate(p, 0);
     p->received_bytes =
         metric_counter("snapshot_received_bytes_total", "Bytes of snapshots from other nodes.");

@@ -3,6 +3,8 @@
  *
  *   wanted -> open at a node -> manifest to the replica -> chunk -> to the replica -> ... done
  *
+ * Chunks are requested ahead (read_ahead.h), at no more than the cluster's copy rate.
+ *
  * It tries the leader first, then the other nodes. After a failed request or a restart of
  * either node it resumes where it stopped. Changing the source starts over, because each node's
  * files differ, so a source is waited for in proportion to what it has delivered.
@@ -14,6 +16,7 @@
 #include <stdint.h>
 
 #include "base/event/wheel.h"
+#include "cluster/transfer/read_ahead.h"
 
 struct cluster_report;
 struct links;
@@ -44,6 +47,7 @@ struct checkpoint_pull {
     uint64_t id;     /* of its checkpoint; 0: not open */
     uint32_t file;   /* position of the next chunk */
     uint64_t offset;
+    bool is_stream;         /* the source offered a reference, so there is only one file */
     uint64_t size, missing; /* bytes; size 0: not known yet */
     uint64_t kept;          /* bytes from this source that are here */
     unsigned tries;         /* failed since the last chunk */
@@ -51,16 +55,16 @@ struct checkpoint_pull {
     uint64_t heard_ms;  /* when the source last delivered, or was chosen */
     uint64_t abandoned; /* a source that was given up, although its files are here */
 
-    uint64_t rate;              /* the limit, bytes per second */
-    uint64_t asked_ms, trip_ms; /* time of the last request; duration of the one before */
-    uint64_t due_us;            /* earliest time for the next request */
-    uint64_t speed;             /* recent bytes per second */
+    struct read_ahead window; /* its rate is the limit */
+    uint64_t due_us;          /* earliest time for the next request */
+    uint64_t speed;           /* recent bytes per second */
     uint64_t sample_ms, sample_size;
+    bool has_sample;
 
     int unusable_rc;
     unsigned unusable_count; /* consecutive snapshots that could not be opened */
     uint64_t not_before_ms;  /* earliest retry after such a snapshot */
-    struct wheel_timer pause;
+    struct wheel_timer pause, pace;
     struct metric *received_bytes, *received_count, *remaining_bytes, *remaining_seconds;
 };
 

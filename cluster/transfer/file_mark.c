@@ -18,6 +18,7 @@ int file_mark_path(const char *data_dir, enum file_mark mark, struct span id,
 {
     static const char *const names[] = {[FILE_MARK_DAMAGED] = "damaged",
                                         [FILE_MARK_SINGLE] = "single",
+                                        [FILE_MARK_ONE_SITE] = "one-site",
                                         [FILE_MARK_UNCHECKED] = "unchecked",
                                         [FILE_MARK_DISPUTED] = "disputed"};
     if (id.size > 0 && !file_store_is_id(id))

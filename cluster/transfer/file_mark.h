@@ -13,6 +13,7 @@ enum { FILE_MARK_SHOWN_ID = 12 };
 enum file_mark {
     FILE_MARK_DAMAGED,   /* uploads/damaged: the entry is the damaged file itself */
     FILE_MARK_SINGLE,    /* uploads/single: no other node is known to have it */
+    FILE_MARK_ONE_SITE,  /* uploads/one-site: no node in another site is known to have it */
     FILE_MARK_UNCHECKED, /* uploads/unchecked: it has no checksum */
     FILE_MARK_DISPUTED,  /* uploads/disputed: unchecked, and another node's copy differs */
 };

@@ -13,6 +13,7 @@
 #include "base/util/mem.h"
 #include "cluster/transfer/file_service.h"
 #include "cluster/transfer/file_store.h"
+#include "cluster/transfer/read_ahead.h"
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_message.h"
 
@@ -22,7 +23,7 @@ struct file_pull_waiter {
     void *arg;
 };
 
-/* Each chunk is requested, received and then written to disk:
+/* Chunks are requested ahead, and written to disk one at a time:
  *
  *     ask -> got -> store (in libuv's threadpool) -> stored -> ask -> ... -> end
  *      ^--------- the next node, from the beginning <--'  */
@@ -37,6 +38,7 @@ struct file_pull {
     struct file_store_label label;
     struct file_store_draft draft;
     uint64_t offset;
+    struct read_ahead window;
     struct strbuf piece;
     int rc;         /* of the last disk write */
     bool is_unsure; /* a source did not answer */
@@ -49,6 +51,7 @@ static void file_pull_end(struct file_pull *p, int rc)
 {
     SLIST_REMOVE(&p->shared->running, p, file_pull, entry);
     p->shared->count--;
+    read_ahead_reset(&p->window);
     while (p->waiters) {
         struct file_pull_waiter *waiter = p->waiters;
         p->waiters = waiter->next;
@@ -127,7 +130,7 @@ static bool file_pull_takes(struct file_pull *p, const Link__FilePiece *piece)
 static void file_pull_got(const struct node_call_answer *answer, void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    struct file_pull *p = arg;
+    struct file_pull *p = CONTAINER_OF((struct read_ahead *)arg, struct file_pull, window);
     ProtobufCMessage *message = NULL;
     if (answer->status == RPC_STATUS_OK &&
         rpc_message_unpack_large(&link__file_piece__descriptor, answer->body,
@@ -148,20 +151,35 @@ static void file_pull_got(const struct node_call_answer *answer, void *arg)
     (void)uv_queue_work(loop_uv(p->shared->loop), &p->work, file_pull_drop, file_pull_dropped);
 }
 
-static void file_pull_ask(struct file_pull *p)
+static void file_pull_send(struct read_ahead *window, uint64_t offset, uint32_t size,
+                           node_call_done_fn done, void *arg)
 {
+    const struct file_pull *p = CONTAINER_OF(window, struct file_pull, window);
     Link__FileRequest request = LINK__FILE_REQUEST__INIT;
     char id[FILE_STORE_ID_SIZE + 1] = "";
+    (void)size; /* always FILE_PULL_PIECE_SIZE */
+    memcpy(id, p->id, sizeof(p->id));
+    request.id = id;
+    request.offset = offset;
+    p->shared->read(p->shared, p->sources[p->source_at], &request.base, done, arg);
+}
+
+static void file_pull_ask(struct file_pull *p)
+{
     if (p->source_at == p->source_count) {
         file_pull_end(p, p->is_unsure        ? ERR_CLOSED
                          : p->has_met_damage ? ERR_CORRUPT
                                              : ERR_NOT_FOUND);
         return;
     }
-    memcpy(id, p->id, sizeof(p->id));
-    request.id = id;
-    request.offset = p->offset;
-    p->shared->read(p->shared, p->sources[p->source_at], &request.base, file_pull_got, p);
+    if (p->offset == 0) /* a new source, whose first chunk has the size */
+        read_ahead_reset(&p->window);
+    p->window.size_max = p->shared->ahead_max / p->shared->count;
+    read_ahead_seek(&p->window, p->offset);
+    while (read_ahead_request(&p->window, FILE_PULL_PIECE_SIZE, p->offset ? p->label.size : 1) >
+           0)
+        continue;
+    read_ahead_take(&p->window);
 }
 
 /* ---- Starting a transfer ----------------------------------------------------------------- */
@@ -186,6 +204,10 @@ int file_pull_start(struct file_pull_shared *shared, struct span id, const uint6
     if (is_new) {
         p = mem_zeroed(1, sizeof(*p));
         p->shared = shared;
+        p->window = (struct read_ahead){.loop = shared->loop,
+                                        .send = file_pull_send,
+                                        .received = file_pull_got,
+                                        .rate = FILE_PULL_RATE};
         memcpy(p->id, id.ptr, sizeof(p->id));
         p->source_count = MIN(source_count, FILE_PULL_SOURCES_MAX);
         memcpy(p->sources, sources, p->source_count * sizeof(p->sources[0]));

@@ -19,7 +19,8 @@ enum {
     FILE_PULL_MAX = 64,         /* concurrent transfers */
     FILE_PULL_SOURCES_MAX = 64, /* nodes tried in turn */
     FILE_PULL_PIECE_SIZE = 512 * 1024,
-    FILE_PULL_PIECE_MS = 10000,
+    FILE_PULL_PIECE_MS = 20000,
+    FILE_PULL_RATE = 64 << 20, /* bytes per second that reading ahead aims at */
 };
 
 /* Shared context; its pointers are borrowed for its lifetime. */
@@ -29,6 +30,7 @@ struct file_pull_shared {
     void (*read)(struct file_pull_shared *shared, uint64_t source,
                  const ProtobufCMessage *request, node_call_done_fn done, void *arg);
     const char *data_dir;
+    uint64_t ahead_max; /* bytes that all transfers read ahead together (read_ahead.h) */
     SLIST_HEAD(, file_pull) running;
     size_t count;
 };

@@ -39,6 +39,9 @@ static void file_remote_answered(const struct node_call_answer *answer, void *ar
         c->rc = ERR_EXISTS;
     else if (answer->status == rpc_status_of_err(ERR_CORRUPT))
         c->rc = ERR_CORRUPT;
+    else if (answer->status == RPC_STATUS_DEADLINE_EXCEEDED &&
+             c->type == &link__file_copied__descriptor)
+        c->rc = ERR_TIMEOUT;
     completion_signal(&c->done);
 }
 

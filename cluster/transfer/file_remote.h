@@ -24,6 +24,6 @@ int file_remote_read(struct file_service *service, uint64_t node, const char *id
 /* Replaces a missing or damaged local file from any node. Errors: see file_pull.h. */
 int file_remote_fetch(struct file_service *service, const char *id);
 
-/* Makes that node fetch a copy of a local file. */
+/* Makes that node fetch a copy of a local file. ERR_TIMEOUT: it may still be fetching. */
 int file_remote_copy(struct file_service *service, uint64_t node, const char *id,
                      const struct file_store_label *label);

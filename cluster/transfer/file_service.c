@@ -39,6 +39,28 @@ void file_service_order(struct span id, uint64_t *nodes, size_t count)
     }
 }
 
+/* Whether this is a full node in another site than ours. */
+static bool file_service_is_remote(const struct node_view *view, uint64_t node)
+{
+    const Store__NodeRow *own = node_view_find(view, view->self),
+                         *row = node_view_find(view, node);
+    return own && row && !row->is_removed && row->role != STORE__NODE_ROLE__NODE_WITNESS &&
+           file_service_is_apart(own->site, row->site);
+}
+
+/* Moves the nodes of other sites, or else the rest, to the front. Each part keeps its order. */
+static void file_service_prefer(const struct node_view *view, bool is_remote, uint64_t *nodes,
+                                size_t count)
+{
+    for (size_t i = 0, front = 0; i < count; i++) {
+        const uint64_t node = nodes[i];
+        if (file_service_is_remote(view, node) != is_remote)
+            continue;
+        memmove(nodes + front + 1, nodes + front, (i - front) * sizeof(*nodes));
+        nodes[front++] = node;
+    }
+}
+
 /* The other reachable nodes that store files, which excludes witnesses. */
 static size_t file_service_nodes(const struct file_service *service, struct span id,
                                  uint64_t ret_nodes[FILE_PULL_SOURCES_MAX])
@@ -105,6 +127,7 @@ int file_service_fetch(struct file_service *service, struct span id, file_pull_d
 {
     uint64_t nodes[FILE_PULL_SOURCES_MAX];
     const size_t count = file_service_nodes(service, id, nodes);
+    file_service_prefer(service->view, false, nodes, count);
     return file_pull_start(&service->pulls, id, nodes, count, done, arg);
 }
 
@@ -139,7 +162,8 @@ static void ask_fetched(int rc, void *arg)
 static void ask_mark(uv_work_t *work)
 {
     const struct file_service_ask *ask = CONTAINER_OF(work, struct file_service_ask, work);
-    const int rc = file_mark_set(ask->service->pulls.data_dir, FILE_MARK_SINGLE,
+    const int rc = file_mark_set(ask->service->pulls.data_dir,
+                                 ask->is_copied ? FILE_MARK_ONE_SITE : FILE_MARK_SINGLE,
                                  span_of(ask->id, sizeof(ask->id)));
     if (rc < 0)
         log_warn("files: cannot record that an upload needs a second copy", LOG_RC(rc));
@@ -153,35 +177,62 @@ static void ask_marked(uv_work_t *work, int status)
 
 static void ask_share(struct file_service_ask *ask);
 
+static bool ask_has_remote(const struct node_view *view)
+{
+    for (size_t i = 0; i < view->row_count; i++)
+        if (file_service_is_remote(view, view->rows[i]->node_id))
+            return true;
+    return false;
+}
+
 static void ask_shared(const struct node_call_answer *answer, void *arg)
 {
     struct file_service_ask *ask = arg;
-    if (answer->status == RPC_STATUS_OK) {
+    const struct node_view *view = ask->service->view;
+    const bool is_copied = answer->status == RPC_STATUS_OK;
+    if (is_copied &&
+        (file_service_is_remote(view, ask->nodes[ask->node_at]) || !ask_has_remote(view))) {
         ask_answer(ask, 0);
     } else if (answer->status == RPC_STATUS_ALREADY_EXISTS) {
         ask_answer(ask, ERR_EXISTS);
     } else {
+        ask->is_copied |= is_copied;
         ask->node_at++;
+        file_service_prefer(view, true, ask->nodes + ask->node_at,
+                            ask->node_count - ask->node_at);
         ask_share(ask);
     }
+}
+
+/* No node is left to try. */
+static void ask_give_up(struct file_service_ask *ask)
+{
+    const struct node_view *view = ask->service->view;
+    const struct node_view_sighting *own = node_view_sighting(view, view->self);
+    if (own && own->report.leader_id == 0 && ask_has_remote(view))
+        ask_answer(ask, ERR_TIMEOUT);
+    else if (view->row_count > 1) /* a node that joins gets its copies anyway */
+        (void)uv_queue_work(loop_uv(ask->service->pulls.loop), &ask->work, ask_mark,
+                            ask_marked);
+    else
+        ask_answer(ask, ERR_NOT_FOUND);
 }
 
 static void ask_share(struct file_service_ask *ask)
 {
     struct links *links = *ask->service->links;
     char id[FILE_STORE_ID_SIZE + 1] = "";
-    if (!links || ask->node_at == ask->node_count) {
-        if (ask->service->view->row_count > 1) /* a node that joins gets its copies anyway */
-            (void)uv_queue_work(loop_uv(ask->service->pulls.loop), &ask->work, ask_mark,
-                                ask_marked);
-        else
-            ask_answer(ask, ERR_NOT_FOUND);
+    if (!links || ask->node_at == ask->node_count ||
+        (ask->is_copied &&
+         !file_service_is_remote(ask->service->view, ask->nodes[ask->node_at]))) {
+        ask_give_up(ask);
         return;
     }
     memcpy(id, ask->id, sizeof(ask->id));
     const Link__FileLabel label = file_service_pack_label(id, &ask->label);
     links_call(links, ask->nodes[ask->node_at], FILE_SERVICE_COPY, &label.base,
-               FILE_SERVICE_COPY_MS, ask_shared, ask);
+               FILE_SERVICE_COPY_MS + (uint32_t)(label.size / FILE_SERVICE_COPY_RATE),
+               ask_shared, ask);
 }
 
 static void ask_arrived(struct message *self, void *owner)
@@ -191,6 +242,7 @@ static void ask_arrived(struct message *self, void *owner)
     (void)owner;
     if (ask->op == FILE_SERVICE_SHARE) {
         ask->node_at = 0;
+        ask->is_copied = false;
         ask->node_count = file_service_nodes(ask->service, id, ask->nodes);
         ask_share(ask);
         return;

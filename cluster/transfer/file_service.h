@@ -8,11 +8,15 @@
  * order. Two files uploaded under one id at different nodes thus meet at the first node, which
  * refuses the second.
  *
+ * If that node is in the receiver's site, the first node of another site gets a copy too. A
+ * lookup asks the nodes of its own site first.
+ *
  * Threads: file_service_ask() from any while the cluster is open; the rest on the cluster
  * thread. */
 #pragma once
 
 #include <stdint.h>
+#include <string.h>
 #include <uv.h>
 
 #include "base/event/mailbox.h"
@@ -29,7 +33,10 @@ struct rpc_call;
 #define FILE_SERVICE_COPY "/presenced.link.v1.FileService/Copy"
 #define FILE_SERVICE_LIST "/presenced.link.v1.FileService/List"
 
-enum { FILE_SERVICE_COPY_MS = 15000 }; /* timeout of a copy, which may still finish */
+enum {
+    FILE_SERVICE_COPY_MS = 15000, /* timeout of a copy, which may still finish */
+    FILE_SERVICE_COPY_RATE = 128, /* plus the time that it takes at so many bytes per ms */
+};
 
 struct file_service {
     struct file_pull_shared pulls; /* its read is file_service_read_node() */
@@ -40,7 +47,9 @@ struct file_service {
 enum file_service_op {
     FILE_SERVICE_FETCH, /* get a local copy; ERR_NOT_FOUND: no reachable node has it */
     /* Copy the file to another node. ERR_EXISTS: that node has a different file with this id.
-     * ERR_NOT_FOUND: there is no node to copy it to; upload_repair.h does it later. */
+     * ERR_NOT_FOUND: there is no node to copy it to; upload_repair.h does it later.
+     * ERR_TIMEOUT: this site has neither another site nor a leader, so it may be the lost one.
+     */
     FILE_SERVICE_SHARE,
 };
 
@@ -58,6 +67,7 @@ struct file_service_ask {
     struct file_service *service;
     uint64_t nodes[FILE_PULL_SOURCES_MAX]; /* left to ask */
     size_t node_count, node_at;
+    bool is_copied; /* within this site */
 };
 
 void file_service_ask(struct file_service *service, struct file_service_ask *ask);
@@ -79,6 +89,12 @@ Link__FileLabel file_service_pack_label(char *id, const struct file_store_label 
 
 /* Parses file metadata from another node. ERR_PROTOCOL if it is invalid. */
 int file_service_label(const Link__FileLabel *m, struct file_store_label *ret_label);
+
+/* Whether two sites are known to differ. */
+static inline bool file_service_is_apart(const char *site, const char *other)
+{
+    return site[0] && other[0] && strcmp(site, other) != 0;
+}
 
 /* Puts nodes into the order in which they are asked for a file. Pure. */
 void file_service_order(struct span id, uint64_t *nodes, size_t count);

@@ -66,6 +66,7 @@ static uint64_t sweep_folder(const char *data_dir, const char *path,
             continue;
         count++;
         file_mark_clear(data_dir, FILE_MARK_SINGLE, name);
+        file_mark_clear(data_dir, FILE_MARK_ONE_SITE, name);
     }
     rewinddir(folder); /* for the block checksums of the files just deleted */
     for (const struct dirent *entry = readdir(folder); entry && count; entry = readdir(folder))

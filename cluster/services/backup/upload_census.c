@@ -22,6 +22,8 @@ struct census_members {
 static bool census_add_node(const Store__NodeRow *row, void *arg)
 {
     const struct census_members *m = arg;
+    if (row->node_id == m->self)
+        (void)snprintf(m->census->nodes[0].site, CLUSTER_SITE_SIZE, "%s", row->site);
     if (row->node_id == m->self || row->is_removed ||
         row->role == STORE__NODE_ROLE__NODE_WITNESS)
         return true;
@@ -29,6 +31,7 @@ static bool census_add_node(const Store__NodeRow *row, void *arg)
     *node = (struct upload_census_node){
         .id = row->node_id, .is_missing = true, .is_down = row->is_down};
     (void)snprintf(node->name, sizeof(node->name), "%s", row->name);
+    (void)snprintf(node->site, sizeof(node->site), "%s", row->site);
     for (size_t i = 0; m->links && i < m->links->count; i++)
         if (m->links->nodes[i].id == node->id)
             node->is_missing = !m->links->nodes[i].is_up;

@@ -12,6 +12,7 @@ struct services_context;
 struct upload_census_node {
     uint64_t id;
     char name[CLUSTER_NAME_SIZE];
+    char site[CLUSTER_SITE_SIZE];
     bool is_missing; /* it is unreachable, or could not list the folder */
     bool is_down;    /* the cluster has failed it over */
 };

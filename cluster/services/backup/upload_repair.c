@@ -56,6 +56,7 @@ struct upload_repair {
     struct token_bucket rate;
     struct repair_list lists[REPAIR_LISTS];
     uint64_t members, reachable; /* sums of the other nodes' ids, which are random */
+    uint64_t sites;              /* see repair_sites() */
     uint64_t changed_ms;         /* when one of the two last changed */
     uint64_t survey_due_ms;
     unsigned folder; /* the survey's next one */
@@ -74,23 +75,53 @@ static void repair_pace(struct upload_repair *r, uint64_t size)
         uv_sleep(REPAIR_SLEEP_MS);
 }
 
-static int repair_copy(struct upload_repair *r, const char *id,
-                       const struct file_store_label *label)
+static bool repair_is_remote(const struct upload_census *c, size_t node)
+{
+    return file_service_is_apart(c->nodes[0].site, c->nodes[node].site);
+}
+
+static bool repair_has_remote(const struct upload_census *c)
+{
+    for (size_t i = 1; i < c->node_count; i++)
+        if (repair_is_remote(c, i))
+            return true;
+    return false;
+}
+
+/* Has the file copied to a node in another site, or else to one of the rest. */
+static int repair_copy_to(struct upload_repair *r, bool is_remote, const char *id,
+                          const struct file_store_label *label)
 {
     uint64_t nodes[CLUSTER_NODES_MAX];
     size_t count = 0;
-    int rc = r->census.node_count > 1 ? ERR_CLOSED : 0;
+    int rc = ERR_CLOSED;
     for (size_t i = 1; i < r->census.node_count; i++)
-        if (!r->census.nodes[i].is_missing)
+        if (!r->census.nodes[i].is_missing && repair_is_remote(&r->census, i) == is_remote)
             nodes[count++] = r->census.nodes[i].id;
     file_service_order(span_text(id), nodes, count);
-    for (size_t i = 0; rc < 0 && i < count && !atomic_cell_get(&r->is_closed); i++)
+    for (size_t i = 0; rc < 0 && i < count && !atomic_cell_get(&r->is_closed); i++) {
         rc = file_remote_copy(cluster_files(r->services->cluster), nodes[i], id, label);
-    if (rc == 0 && count > 0) {
+        if (rc == ERR_TIMEOUT && is_remote) /* a further copy would slow down this one */
+            break;
+    }
+    if (rc == 0) {
         r->copied++;
         repair_pace(r, label->size);
     }
     return rc;
+}
+
+static int repair_copy(struct upload_repair *r, enum file_mark mark, const char *id,
+                       const struct file_store_label *label)
+{
+    const bool has_remote = repair_has_remote(&r->census);
+    int rc = has_remote ? repair_copy_to(r, true, id, label) : 0;
+    if (mark == FILE_MARK_ONE_SITE || (has_remote && rc == 0) || r->census.node_count == 1)
+        return rc;
+    rc = repair_copy_to(r, false, id, label);
+    if (rc == 0 && has_remote)
+        rc = file_mark_set(r->data_dir, FILE_MARK_ONE_SITE, span_text(id));
+    return MIN(rc, 0);
 }
 
 /* This node has no room for the file, so two others must have it. */
@@ -136,8 +167,8 @@ static int repair_file(struct upload_repair *r, enum file_mark mark, const char 
         return repair_damaged(r, id);
     if (rc < 0) /* it has expired, or is on the list of damaged files */
         return rc == ERR_NOT_FOUND || rc == ERR_CORRUPT ? 0 : rc;
-    if (mark == FILE_MARK_SINGLE)
-        return repair_copy(r, id, &label);
+    if (mark == FILE_MARK_SINGLE || mark == FILE_MARK_ONE_SITE)
+        return repair_copy(r, mark, id, &label);
     if (mark == FILE_MARK_DAMAGED) { /* a replacement is in place, perhaps by hand */
         rc = file_store_sum(fd, 0, label.size, &crc);
         if (rc == 0 && label.has_checksum && crc != label.checksum)
@@ -183,9 +214,10 @@ static void repair_list_turn(struct upload_repair *r, enum file_mark mark)
     r->has_more |= done < count && failures < done;
     list->skipped += failures;
     list->version = version;
-    list->pause_ms =
-        backoff_next(failures < done ? 0 : list->pause_ms, REPAIR_POLL_MS,
-                     mark == FILE_MARK_SINGLE ? REPAIR_COPY_RETRY_MAX_MS : REPAIR_RETRY_MAX_MS);
+    list->pause_ms = backoff_next(failures < done ? 0 : list->pause_ms, REPAIR_POLL_MS,
+                                  mark == FILE_MARK_SINGLE || mark == FILE_MARK_ONE_SITE
+                                      ? REPAIR_COPY_RETRY_MAX_MS
+                                      : REPAIR_RETRY_MAX_MS);
     list->due_ms = monoclock_ms() + list->pause_ms;
 }
 
@@ -197,6 +229,26 @@ static uint64_t repair_reachable(const struct upload_census *c)
     for (size_t i = 1; i < c->node_count; i++)
         sum += c->nodes[i].is_missing ? 0 : c->nodes[i].id;
     return sum;
+}
+
+/* A digest of the full nodes in other sites; 0 if there are none, or one names no site. */
+static uint64_t repair_sites(const struct upload_census *c)
+{
+    uint64_t sum = 0;
+    for (size_t i = 1; i < c->node_count; i++) {
+        if (!c->nodes[i].site[0])
+            return 0;
+        sum += repair_is_remote(c, i) ? c->nodes[i].id : 0;
+    }
+    return sum;
+}
+
+static bool repair_is_spread(const struct upload_census *c, size_t first, size_t count)
+{
+    for (size_t i = first; i < first + count; i++)
+        if (repair_is_remote(c, c->copies[i].node))
+            return true;
+    return false;
 }
 
 /* Puts the files of the next folder on the lists that they belong on. */
@@ -218,6 +270,8 @@ static int repair_survey_folder(struct upload_repair *r)
             continue;
         if (count == 1 && c->node_count > 1)
             rc = file_mark_set(r->data_dir, FILE_MARK_SINGLE, id);
+        else if (r->sites && !repair_is_spread(c, i, count))
+            rc = file_mark_set(r->data_dir, FILE_MARK_ONE_SITE, id);
         if (rc >= 0 && file_store_open(r->data_dir, id, &label, &fd) == 0 &&
             !label.has_checksum)
             rc = file_mark_set(r->data_dir, FILE_MARK_UNCHECKED, id);
@@ -232,7 +286,7 @@ static void repair_survey_turn(struct upload_repair *r)
     const uint64_t began_ms = monoclock_ms();
     strbuf_printf(&path, "%s/uploads/.members", r->data_dir);
     /* The suffix makes a node survey once what a release without the lists has stored. */
-    (void)snprintf(wanted, sizeof(wanted), "%016" PRIx64 " 2\n", r->members);
+    (void)snprintf(wanted, sizeof(wanted), "%016" PRIx64 " 2\n", r->members + r->sites);
     FILE *file = fopen(path.data, "re");
     if (file) {
         (void)!fgets(recorded, sizeof(recorded), file);
@@ -268,6 +322,8 @@ static void repair_round(struct pool_job *job)
     repair_list_turn(r, FILE_MARK_DAMAGED);
     if (is_complete || r->reachable != 0)
         repair_list_turn(r, FILE_MARK_SINGLE);
+    if (is_complete || r->reachable != 0)
+        repair_list_turn(r, FILE_MARK_ONE_SITE);
     if (is_complete)
         repair_list_turn(r, FILE_MARK_UNCHECKED);
     if (r->folder < FILE_STORE_FOLDERS && monoclock_ms() >= r->survey_due_ms &&
@@ -298,6 +354,9 @@ static void repair_check(struct check_report *report)
         {FILE_MARK_SINGLE, "disk.upload_copies", CHECK_REPORT_WARN,
          "uploads without a second copy",
          "start the nodes that are down, or free up disk space on them"},
+        {FILE_MARK_ONE_SITE, "disk.upload_sites", CHECK_REPORT_WARN,
+         "uploads that would not survive the loss of this node's site",
+         "they are copied once a node of another site is up and has disk space"},
     };
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         CLEANUP(strbuf_done) struct strbuf ids = {0};
@@ -341,10 +400,12 @@ static void repair_note_nodes(struct upload_repair *r)
     for (size_t i = 1; i < r->census.node_count; i++)
         members += r->census.nodes[i].id;
     const uint64_t reachable = repair_reachable(&r->census);
-    if (members == r->members && reachable == r->reachable)
+    const uint64_t sites = repair_sites(&r->census);
+    if (members == r->members && reachable == r->reachable && sites == r->sites)
         return;
-    if (members != r->members)
+    if (members != r->members || sites != r->sites)
         r->folder = 0;
+    r->sites = sites;
     r->members = members;
     r->reachable = reachable;
     r->changed_ms = monoclock_ms();

@@ -80,6 +80,7 @@ static void put_answer(struct upload_put *p)
                    {ERR_NO_SPACE, 507, "Not enough storage space for the file.\n"},
                    {ERR_INVALID, 403, UPLOAD_PUT_BAD_SLOT},
                    {ERR_CLOSED, 503, "The cluster that issued the slot may be unreachable.\n"},
+                   {ERR_TIMEOUT, 503, "This site is cut off from the cluster.\n"},
                    {ERR_STORAGE, 500, "The file could not be stored.\n"}};
     const size_t last = COUNT_OF(answers) - 1;
     size_t i = 0;
@@ -129,8 +130,8 @@ static void put_shared(struct file_service_ask *ask, void *owner)
 {
     struct upload_put *p = CONTAINER_OF(ask, struct upload_put, ask);
     (void)owner;
-    if (ask->rc == ERR_EXISTS) { /* the slot was already used on another node */
-        p->rc = ERR_EXISTS;
+    if (ask->rc == ERR_EXISTS || ask->rc == ERR_TIMEOUT) {
+        p->rc = ask->rc;
         put_drop(p);
         return;
     }
