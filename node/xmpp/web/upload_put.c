@@ -308,7 +308,8 @@ static struct upload_put *put_new(struct c2s *c, struct http_exchange *x,
     p->service = c->service;
     p->x = x;
     uint8_t address[CIDR_ADDRESS_SIZE];
-    cidr_address(&c->peer, address);
+    const struct sockaddr_storage peer = c2s_web_client_address(c, x);
+    cidr_address(&peer, address);
     (void)login_event_address_text(address, p->client);
     p->loop = c->service->config.loop;
     p->place = c->service->config.uploads;
