@@ -166,6 +166,8 @@ void cluster_publish(struct cluster *c)
 {
     struct cluster_nodes *nodes = node_view_picture(&c->view, &c->group, loop_now_ms(c->loop));
     nodes->is_joined = cert_renewal_is_known(&c->identity);
+    memcpy(nodes->formation, c->formation.why, sizeof(nodes->formation));
+    memcpy(nodes->formation_hint, c->formation.hint, sizeof(nodes->formation_hint));
     leases_show(&c->leases, nodes, loop_now_ms(c->loop));
     observed_state_await(nodes, monoclock_ms() - c->opened_ms);
     if (c->own.leader_id == 0) {
@@ -443,8 +445,10 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     c->look_overdue = (struct wheel_timer){.expired = cluster_look_overdue, .arg = c};
     c->asked.home = c->loop;
     c->asked.returned = cluster_group_returned;
-    if (rc == 0)
+    if (rc == 0) {
         loop_timer_after(c->loop, &c->look, 0);
+        cluster_open_formation(c);
+    }
     /* Start the thread even after an error: only it can close the open links. */
     const int started = loop_start(c->loop);
     c->is_started = started == 0;
@@ -501,6 +505,7 @@ static void cluster_close_arrived(struct message *self, void *owner)
     struct cluster *c = owner;
     cluster_mail_discarded(self);
     c->is_closing = true;
+    formation_close(&c->formation);
     checkpoint_pull_close(&c->pull);
     live_link_close(&c->live);
     c->leave_end = (struct wheel_timer){.expired = cluster_leave_overdue, .arg = c};
@@ -532,6 +537,7 @@ void cluster_free(struct cluster *c)
     loop_join(c->loop);
     loop_free(c->loop);
     shared_ref_done(&c->nodes);
+    formation_done(&c->formation);
     cert_renewal_done(&c->identity);
     node_view_done(&c->view);
     member_cache_done(&c->book);

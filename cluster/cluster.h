@@ -77,3 +77,6 @@ void cluster_post(struct cluster *c, struct cluster_post *p);
 /* Joins this node, which must not be in a cluster, to the given one. joined() is called when
  * its credentials are on disk; the log and the state then arrive over the links. */
 void cluster_join(struct cluster *c, struct cluster_join *join);
+
+/* See formation_hold(). Any thread; accepts NULL. */
+void cluster_hold_formation(struct cluster *c);

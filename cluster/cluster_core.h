@@ -8,6 +8,7 @@
 #include "cluster/ha/member_cache.h"
 #include "cluster/ha/state_repair.h"
 #include "cluster/join/cert_renewal.h"
+#include "cluster/join/formation.h"
 #include "cluster/link/link_context.h"
 #include "cluster/link/link_forward.h"
 #include "cluster/live/live_link.h"
@@ -44,6 +45,7 @@ struct cluster {
     struct replica_group group;  /* its last result */
     uint64_t commit_index;       /* as of the last check */
     struct join_client *joining; /* NULL: no join in progress */
+    struct formation formation;
     struct checkpoint_pull pull;
     struct state_repair repair;
     struct log_retention retention;
@@ -57,3 +59,6 @@ struct cluster {
 
 /* Replaces the status that cluster_nodes() returns. */
 void cluster_publish(struct cluster *c);
+
+/* Starts unattended formation, if it is configured. */
+void cluster_open_formation(struct cluster *c);

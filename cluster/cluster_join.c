@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Joins this node to a cluster, at an administrator's request. */
+/* Joins this node to a cluster, at an administrator's request or by itself. */
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/util/container_of.h"
@@ -52,4 +52,27 @@ void cluster_join(struct cluster *c, struct cluster_join *join)
     join->message.deliver = join_arrived;
     join->message.discard = join_discarded;
     loop_reply(c->loop, &join->message);
+}
+
+static void cluster_join_by_itself(struct cluster_join *join, void *arg)
+{
+    join->message.discard = join_discarded;
+    join_arrived(&join->message, arg);
+}
+
+void cluster_open_formation(struct cluster *c)
+{
+    c->formation.config = &c->config.formation;
+    c->formation.identity = &c->identity;
+    c->formation.joining = &c->joining;
+    c->formation.join = cluster_join_by_itself;
+    c->formation.arg = c;
+    c->service.formation = &c->formation;
+    formation_open(&c->formation);
+}
+
+void cluster_hold_formation(struct cluster *c)
+{
+    if (c)
+        formation_hold(&c->formation);
 }

@@ -2,6 +2,7 @@
 #include "cluster/link_methods.h"
 
 #include "cluster/ha/report_poll.h"
+#include "cluster/join/formation.h"
 #include "cluster/join/join_server.h"
 #include "cluster/link/link_forward.h"
 #include "cluster/link/link_server.h"
@@ -22,6 +23,18 @@ static const struct rpc_method methods[] = {
      .kind = RPC_KIND_UNARY,
      .role = (enum rpc_role)LINK_SERVER_ROLE_UNGREETED,
      .handle = join_server_rejoin},
+    {.path = JOIN_SERVER_ENROLL_PATH,
+     .in = &link__join_request__descriptor,
+     .out = &link__join_response__descriptor,
+     .kind = RPC_KIND_UNARY,
+     .role = (enum rpc_role)LINK_SERVER_ROLE_JOINER,
+     .handle = join_server_enroll},
+    {.path = FORMATION_PROBE_PATH,
+     .in = &link__probe_request__descriptor,
+     .out = &link__seed_state__descriptor,
+     .kind = RPC_KIND_UNARY,
+     .role = (enum rpc_role)LINK_SERVER_ROLE_JOINER,
+     .handle = formation_answer},
     {.path = REPORT_POLL_PATH,
      .in = &link__report_request__descriptor,
      .out = &link__live__descriptor,

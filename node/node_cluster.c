@@ -5,10 +5,25 @@
 
 #include "cluster/cluster.h"
 #include "cluster/services/config/node_config.h"
+#include "proto/auth/address.h"
 
 static uint16_t client_port(const struct node_config_listener *listener)
 {
     return listener->is_enabled ? (uint16_t)listener->port : 0;
+}
+
+static void node_cluster_formation(const struct node_config *node, struct cluster_formation *f)
+{
+    struct address_part part;
+    struct span domain = SPAN("");
+    (void)address_domain(span_text(node->domain), &part, &domain);
+    (void)snprintf(f->domain, sizeof(f->domain), "%.*s", SPAN_ARG(domain));
+    f->is_enabled = node->formation.secret_file[0] != '\0';
+    f->seed_count = MIN(node->seed_count, CLUSTER_SEEDS_MAX);
+    for (size_t i = 0; i < f->seed_count; i++) {
+        memcpy(f->seeds[i].host, node->seeds[i].host, sizeof(f->seeds[i].host));
+        f->seeds[i].port = node->seeds[i].port;
+    }
 }
 
 int node_cluster_new(const struct node_config *node, uint64_t node_id, const char *version,
@@ -38,5 +53,6 @@ int node_cluster_new(const struct node_config *node, uint64_t node_id, const cha
         .closed = events->closed,
         .arg = events->arg};
     (void)snprintf(config.site, sizeof(config.site), "%s", node->site);
+    node_cluster_formation(node, &config.formation);
     return cluster_new(&config, ret_cluster);
 }

@@ -48,11 +48,12 @@ static size_t node_checks(struct admin_hooks_check *rows, size_t max, void *arg)
     const bool is_member = status.last_index > 0 || (nodes && nodes->is_joined);
     rows[0] = (struct admin_hooks_check){.name = "workers", .is_ok = phase == NODE_SERVING};
     (void)snprintf(rows[0].text, sizeof(rows[0].text), "%s",
-                   phase == NODE_SERVING    ? "serving"
-                   : phase == NODE_STOPPING ? "stopping"
-                   : phase == NODE_OPENING  ? "starting"
-                   : is_member              ? "waiting for the other nodes"
-                                            : "waiting for presencectl cluster init");
+                   phase == NODE_SERVING          ? "serving"
+                   : phase == NODE_STOPPING       ? "stopping"
+                   : phase == NODE_OPENING        ? "starting"
+                   : is_member                    ? "waiting for the other nodes"
+                   : nodes && nodes->formation[0] ? nodes->formation
+                                                  : "waiting for presencectl cluster init");
     return 1;
 }
 

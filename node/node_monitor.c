@@ -123,6 +123,8 @@ static void watch_turn(struct wheel_timer *timer, void *arg)
             has_changed |= tls_context_files_changed(watch->contexts[i]);
         if (has_changed)
             watch->events.certificates_changed(watch->events.arg);
+        if (watch->events.poll_files)
+            watch->events.poll_files(watch->events.arg);
     }
     loop_timer_after(watch->loop, timer, WATCH_TURN_MS);
 }

@@ -26,6 +26,7 @@ enum node_monitor_signal {
 struct node_monitor_events {
     void (*signalled)(enum node_monitor_signal signal, void *arg);
     void (*certificates_changed)(void *arg); /* on disk, since they were last loaded */
+    void (*poll_files)(void *arg);           /* whenever those are checked */
     struct atomic_cell *stall_ms; /* set every second: the longest current loop stall */
     void *arg;
 };

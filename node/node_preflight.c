@@ -9,6 +9,7 @@
 #include "admin/access/access_trust.h"
 #include "base/net/listener.h"
 #include "base/net/tls_context.h"
+#include "base/net/tls_psk.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/services/config/node_config.h"
@@ -29,7 +30,11 @@ bool node_preflight_files(const struct node_config *config, struct strbuf *out)
         rc = access_trust_open(&trust, config->tls.admin_ca, &why);
     if (rc < 0)
         strbuf_printf(out, "%s: tls: %s\n", config->file, strbuf_span(&why).ptr);
-    return rc == 0;
+    const char *secret = config->formation.secret_file;
+    if (rc == 0 && secret[0] && (rc = tls_psk_load(secret, &why)) < 0)
+        strbuf_printf(out, "%s: formation.secret_file: %s: %s\n", config->file, secret,
+                      strbuf_span(&why).ptr);
+    return rc >= 0;
 }
 
 /* A missing directory is not an error if the node can create it; systemd creates the default

@@ -3,6 +3,7 @@
 
 #include "admin/admin_server.h"
 #include "base/net/tls_context.h"
+#include "base/net/tls_psk.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "node/presence_node_core.h"
@@ -32,6 +33,21 @@ void node_reload_certificates(void *arg)
     node_report_expiry(node->config, node->tls[0]);
 }
 
+void node_reload_secret(void *arg)
+{
+    struct presence_node *node = arg;
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    const char *file = node->config->formation.secret_file;
+    const int rc = file[0] ? tls_psk_load(file, &why) : 0;
+
+    if (rc > 0)
+        log_info("cluster: formation secret loaded");
+    else if (rc < 0 && !node->has_lost_secret)
+        log_warn("cluster: no formation secret, so this node admits no empty node",
+                 LOG_STR("file", file), LOG_STR("why", strbuf_span(&why).ptr));
+    node->has_lost_secret = rc < 0;
+}
+
 void node_reload(struct presence_node *node)
 {
     struct node_config *config = NULL;
@@ -43,6 +59,7 @@ void node_reload(struct presence_node *node)
     else
         node_report_configure_log(config, node->replica);
     node_config_free(config);
+    node_reload_secret(node);
     node_reload_certificates(node);
 }
 

@@ -13,3 +13,6 @@ void node_reload(struct presence_node *node);
 /* In both, arg is the node. */
 void node_reload_certificates(void *arg);
 void node_reload_log_level(struct wheel_timer *timer, void *arg);
+
+/* Reads formation.secret_file again. arg: the node. */
+void node_reload_secret(void *arg);

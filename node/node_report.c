@@ -14,8 +14,8 @@
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-void node_report_status(struct node_report *report, struct replica *replica, const char *domain,
-                        bool is_voting)
+void node_report_status(struct node_report *report, const struct node_config *config,
+                        struct replica *replica, const char *domain, bool is_voting)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     struct replica_status status;
@@ -35,6 +35,8 @@ void node_report_status(struct node_report *report, struct replica *replica, con
         strbuf_add_text(&text, "waiting for a quorum");
     else if (has_cluster)
         strbuf_add_text(&text, "starting");
+    else if (config->formation.secret_file[0])
+        strbuf_add_text(&text, "waiting for its seeds; presencectl cluster status says why");
     else
         strbuf_add_text(&text, "waiting for presencectl cluster init or node join");
     if (strcmp(report->status, text.data) == 0)

@@ -20,8 +20,8 @@ struct node_report {
 /* Sends READY=1 and a STATUS, if that has changed. For systemd a node is ready once it can be
  * administered, because a cluster or a quorum may need an administrator first. domain: the
  * domain that the node serves, or NULL. is_voting: it has started as a witness. */
-void node_report_status(struct node_report *report, struct replica *replica, const char *domain,
-                        bool is_voting);
+void node_report_status(struct node_report *report, const struct node_config *config,
+                        struct replica *replica, const char *domain, bool is_voting);
 
 /* Sets level and format of the log. replica NULL: node.yaml alone decides. */
 void node_report_configure_log(const struct node_config *config, struct replica *replica);

@@ -64,7 +64,7 @@ static void node_notify(struct presence_node *node)
 {
     const enum node_phase phase = node_phase_of(node);
     if (phase != NODE_STOPPING)
-        node_report_status(&node->report, node->replica,
+        node_report_status(&node->report, node->config, node->replica,
                            phase == NODE_SERVING ? worker_set_domain(node->workers) : NULL,
                            phase == NODE_VOTING);
 }
@@ -461,6 +461,7 @@ static int node_open_watch(struct presence_node *node)
 {
     const struct node_monitor_events events = {.signalled = node_signalled,
                                                .certificates_changed = node_reload_certificates,
+                                               .poll_files = node_reload_secret,
                                                .stall_ms = &node->stall_ms,
                                                .arg = node};
     return node_monitor_open(node->main, &events, &node->watch);

@@ -26,6 +26,7 @@ struct presence_node {
     bool is_waiting_logged; /* the wait for `cluster init` was logged */
     bool was_ready;         /* the replica has caught up once */
     struct node_rejoin rejoin;
+    bool has_lost_secret; /* formation.secret_file has become unusable */
     struct node_report report;
     uint64_t started_ms;
 

@@ -119,7 +119,10 @@ bool admin_cluster_may_begin(struct rpc_call *call, struct span domain)
                       wanted);
         return false;
     }
-    return services_context_is_initialised(services) || !cluster_is_joined(call);
+    if (!services_context_is_initialised(services) && cluster_is_joined(call))
+        return false;
+    cluster_hold_formation(services->cluster);
+    return true;
 }
 
 void admin_cluster_initialize(struct rpc_call *call, const ProtobufCMessage *request)

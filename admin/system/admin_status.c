@@ -192,8 +192,11 @@ void admin_status_collect_nodes(const struct services_context *services, struct 
             self = i;
     }
     status_fill_self(services, &status, &nodes[self]);
+    const bool is_forming = known && known->formation[0] && !is_joined;
     if (known) {
         status_add_cluster_view(known, &nodes[self].report);
+        if (is_forming)
+            report_trouble(&nodes[self].report, known->formation, known->formation_hint);
         shared_ref_unref(&known->value);
     }
 
@@ -203,7 +206,7 @@ void admin_status_collect_nodes(const struct services_context *services, struct 
                                              .is_joined = is_joined,
                                              .is_initialised =
                                                  services_context_is_initialised(services)};
-    if (!ret_nodes->is_initialised && !is_joined)
+    if (!ret_nodes->is_initialised && !is_joined && !is_forming)
         report_trouble(&nodes[self].report, "the cluster is not initialised",
                        "presencectl cluster init --domain DOMAIN, or: presencectl node join "
                        "ADDRESS --token TOKEN");

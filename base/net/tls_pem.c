@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/net/tls_context.h"
+#include "base/net/tls_psk.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -281,7 +282,7 @@ int tls_pem_load(const struct tls_pem *pem, bool is_client, SSL_CTX *ctx,
     (void)pthread_once(&pem_once, pem_register);
     ERR_clear_error();
     int rc = 0;
-    if (!span_is_none(pem->cert) || !is_client)
+    if (!span_is_none(pem->cert) || !(is_client || pem->has_psk))
         rc = pem_load_own(pem, ctx, ret_why);
     if (rc == 0 && !span_is_none(pem->ca))
         rc = pem_load_ca(pem->ca, is_client, ctx, ret_why);
@@ -291,6 +292,8 @@ int tls_pem_load(const struct tls_pem *pem, bool is_client, SSL_CTX *ctx,
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
     else if (!span_is_none(pem->ca))
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, tls_pem_client_checked);
+    if (pem->has_psk)
+        tls_psk_enable(ctx, is_client);
     if (pem->is_clock_doubted)
         SSL_CTX_set_cert_verify_callback(ctx, pem_check_at_earliest, NULL);
     if (is_client && pem->ca_fingerprint) {

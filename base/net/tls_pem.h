@@ -24,6 +24,7 @@ struct tls_pem {
     /* For links over which the nodes compare their clocks. A certificate may be from the
      * future, and has expired only if it has at monoclock_earliest_us(). */
     bool is_clock_doubted;
+    bool has_psk; /* tls_psk.h; then a server needs no certificate either */
 };
 
 /* Loads the credentials into a context. A server with a ca requests a client certificate but

@@ -85,6 +85,8 @@ struct cluster_nodes {
     struct shared_ref_value value;
     bool is_joined;     /* this node has cluster credentials; the table may not be here yet */
     bool has_no_quorum; /* is_down and the states are observed ones (observed_state.h) */
+    /* Why unattended formation waits, or "". */
+    char formation[CLUSTER_TEXT_SIZE], formation_hint[CLUSTER_TEXT_SIZE];
     struct cluster_report own; /* also while this node has no node table */
     uint64_t commit_index;     /* the highest that any node has reported */
     size_t count;

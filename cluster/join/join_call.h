@@ -20,8 +20,9 @@ struct join_call_config {
     size_t address_count;
     uint16_t port;
     uint8_t fingerprint[TLS_PEM_FINGERPRINT_SIZE];
-    const struct tls_pem *pem; /* instead, the credentials of a former member; may be NULL */
-    const char *path;          /* static text */
+    const struct tls_pem
+        *pem;         /* instead, a former member's credentials or the PSK; may be NULL */
+    const char *path; /* static text */
     const ProtobufCMessage *request;
     uint32_t deadline_ms; /* for the answer, once the node is reached */
 };

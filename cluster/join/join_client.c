@@ -52,8 +52,11 @@ static void join_client_answered(const struct node_call_answer *answer, void *ar
         strbuf_printf(&j->join->why, "cannot join through %s port %u: %.*s",
                       j->join->addresses[0], (unsigned)j->join->port, (int)answer->message.size,
                       answer->message.ptr);
-        strbuf_add_text(&j->join->hint, "name a node of the cluster that issued the token, and "
-                                        "its link port if that is not 7500");
+        strbuf_add_text(&j->join->hint,
+                        j->join->is_by_secret
+                            ? "the node tries again"
+                            : "name a node of the cluster that issued the token, and "
+                              "its link port if that is not 7500");
         join_client_end(j, ERR_CLOSED);
         return;
     }
@@ -117,6 +120,11 @@ void join_client_start(const struct join_client_self *self, struct cluster_join 
     if (join->former) {
         config.pem = &former;
         config.path = JOIN_SERVER_REJOIN_PATH;
+    }
+    const struct tls_pem secret = {.has_psk = true};
+    if (join->is_by_secret) {
+        config.pem = &secret;
+        config.path = JOIN_SERVER_ENROLL_PATH;
     }
     memcpy(config.fingerprint, join->token.fingerprint, sizeof(config.fingerprint));
     const int rc = join_call_start(&config, join_client_answered, j, &j->call);

@@ -49,6 +49,8 @@ static const struct {
     {"node-known", "this node is already in the cluster", "presencectl cluster status"},
     {"node-removed", "this node was removed from the cluster",
      "empty its data directory to join as a new node"},
+    {"name-removed", "an administrator has removed the node of this name",
+     "to readmit it: `presencectl node token` on a member, `presencectl node join` here"},
     {"cluster-full", "the cluster has the maximum number of nodes",
      "remove one: presencectl node remove NAME"},
 };
@@ -164,18 +166,12 @@ static int64_t join_server_apart_ms(uint64_t clock_us)
 
 /* Runs every check that needs no log entry, so that unauthenticated clients cannot fill the
  * log, and no node enters the node table only to be refused a certificate. */
-static bool join_server_check(struct rpc_call *call, const Link__JoinRequest *request,
-                              uint8_t hash[JOIN_TOKEN_HASH_SIZE])
+static bool join_server_check(struct rpc_call *call, const Link__JoinRequest *request)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     const struct cluster_ca_node node = join_server_node(request);
     const int64_t apart_ms = join_server_apart_ms(request->now_us);
-    const char *fault = join_server_token_fault(call, request, hash);
 
-    if (fault) {
-        join_server_refuse(call, fault);
-        return false;
-    }
     if (!link_hello_kinds_match(link_context_of(call)->kind, request->kind)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "give all nodes of a cluster the same `kind` in node.yaml",
@@ -242,7 +238,10 @@ void join_server_join(struct rpc_call *call, const ProtobufCMessage *message)
     uint8_t hash[JOIN_TOKEN_HASH_SIZE];
     Store__NodeJoin join = STORE__NODE_JOIN__INIT;
     join.token_hash = (ProtobufCBinaryData){.len = sizeof(hash), .data = hash};
-    if (join_server_check(call, request, hash))
+    const char *fault = join_server_token_fault(call, request, hash);
+    if (fault)
+        join_server_refuse(call, fault);
+    else if (join_server_check(call, request))
         join_server_propose(call, request, join);
 }
 
@@ -275,7 +274,9 @@ static bool join_server_may_replace(struct rpc_call *call, const Link__JoinReque
     else if (link_server_refuse_duplicate(call, id, request->addresses[0]))
         return false;
     else if (join_server_is_needed(context->group, id))
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, JOIN_SERVER_RECOVER_HINT,
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      call->caller.node_id ? JOIN_SERVER_RECOVER_HINT
+                                           : JOIN_SERVER_RECOVER_STEP,
                       "the other voter has no quorum without this node");
     else if (!read_node_has_level(view, 3))
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, JOIN_SERVER_REMOVE_HINT,
@@ -285,14 +286,14 @@ static bool join_server_may_replace(struct rpc_call *call, const Link__JoinReque
     return false;
 }
 
-static void join_server_warn_of_spool(const struct rpc_call *call, uint64_t id)
+static void join_server_warn_of_spool(const struct rpc_call *call, const char *name,
+                                      uint64_t id)
 {
     const struct node_view_sighting *seen = node_view_sighting(link_context_of(call)->view, id);
     if (seen && seen->report.spooled_count > 0)
         log_warn("cluster: a node that joins again had spooled messages, which are lost if its "
-                 "data_dir was set back",
-                 LOG_STR("peer", call->caller.name),
-                 LOG_U64("messages", seen->report.spooled_count));
+                 "data_dir was emptied or set back",
+                 LOG_STR("peer", name), LOG_U64("messages", seen->report.spooled_count));
 }
 
 void join_server_rejoin(struct rpc_call *call, const ProtobufCMessage *message)
@@ -318,6 +319,60 @@ void join_server_rejoin(struct rpc_call *call, const ProtobufCMessage *message)
         join.former_id = next;
     if (!next && !join_server_may_replace(call, request, join.former_id))
         return;
-    join_server_warn_of_spool(call, join.former_id);
+    join_server_warn_of_spool(call, request->node_name, join.former_id);
     join_server_propose(call, request, join);
+}
+
+/* ---- Joining with the formation secret --------------------------------------------------- */
+
+struct join_server_namesake {
+    const char *name;
+    uint64_t id;     /* of the current node with that name, or 0 */
+    bool is_witness; /* its role */
+    bool is_removed; /* by an administrator, if there is no current one */
+    uint64_t joined_us;
+};
+
+static bool join_server_find_namesake(const Store__NodeRow *row, void *arg)
+{
+    struct join_server_namesake *n = arg;
+    if (strcmp(row->name, n->name) != 0)
+        return true;
+    if (!row->is_removed) {
+        n->id = row->node_id;
+        n->is_witness = row->role == STORE__NODE_ROLE__NODE_WITNESS;
+    } else if (row->joined_us >= n->joined_us && !row->replaced_by) {
+        n->joined_us = row->joined_us;
+        n->is_removed = !row->is_lost;
+    }
+    return n->id == 0;
+}
+
+void join_server_enroll(struct rpc_call *call, const ProtobufCMessage *message)
+{
+    const Link__JoinRequest *request = (const Link__JoinRequest *)message;
+    const struct statedb_view *view = replica_view(link_context_of(call)->replica);
+    struct join_server_namesake old = {.name = request->node_name};
+    Store__NodeJoin join = STORE__NODE_JOIN__INIT;
+    if (!link_server_requires_secret(call) || !join_server_check(call, request))
+        return;
+    const int rc = read_node_table(view, join_server_find_namesake, &old);
+    join.former_id = old.id == request->node_id ? 0 : old.id;
+    join.is_by_secret = join.former_id == 0;
+    if (rc < 0 || request->n_addresses == 0) {
+        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL,
+                      "the request has no address, or the node table cannot be read");
+    } else if (!read_node_has_level(view, 3)) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "upgrade them, or join with a token", "not all nodes are upgraded");
+    } else if (old.id == 0 && old.is_removed) { /* so that its retries do not fill the log */
+        join_server_refuse(call, "name-removed");
+    } else if (old.id != 0 && old.is_witness != request->is_witness) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "correct role in the node file, or choose another name",
+                      "the cluster's node of this name has another role");
+    } else if (join.is_by_secret || join_server_may_replace(call, request, join.former_id)) {
+        join_server_warn_of_spool(call, request->node_name, join.former_id);
+        join_server_propose(call, request, join);
+    }
 }

@@ -24,11 +24,17 @@ void join_server_join(struct rpc_call *call, const ProtobufCMessage *message);
 #define JOIN_SERVER_REJOIN_PATH "/presenced.link.v1.JoinService/Rejoin"
 void join_server_rejoin(struct rpc_call *call, const ProtobufCMessage *message);
 
+/* The same for an empty node that has the formation secret (formation.h). It replaces the node
+ * of its name, unless an administrator has removed that. */
+#define JOIN_SERVER_ENROLL_PATH "/presenced.link.v1.FormationService/Enroll"
+void join_server_enroll(struct rpc_call *call, const ProtobufCMessage *message);
+
 #define JOIN_SERVER_JOIN_HINT                                                                  \
     "start this node again, and join it: `presencectl node token` on a member, `presencectl "  \
     "node join` here"
 #define JOIN_SERVER_REMOVE_HINT                                                                \
     "run `presencectl node remove NAME` on another node; then " JOIN_SERVER_JOIN_HINT
-#define JOIN_SERVER_RECOVER_HINT                                                               \
+#define JOIN_SERVER_RECOVER_STEP                                                               \
     "stop the intact node, run `presenced --recover-lost-majority NODE.yaml` there and start " \
-    "it; then " JOIN_SERVER_JOIN_HINT
+    "it"
+#define JOIN_SERVER_RECOVER_HINT JOIN_SERVER_RECOVER_STEP "; then " JOIN_SERVER_JOIN_HINT

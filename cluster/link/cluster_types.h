@@ -24,6 +24,7 @@ enum {
     CLUSTER_SITE_SIZE = 64,
     CLUSTER_ADDRESS_SIZE = 46,
     CLUSTER_ADDRESSES_MAX = 8,
+    CLUSTER_SEEDS_MAX = 32,
     CLUSTER_TEXT_SIZE = 160,
 };
 
@@ -43,6 +44,18 @@ struct cluster_limits {
     char leader_site[CLUSTER_SITE_SIZE]; /* preferred for the leader; "": none */
 };
 
+struct cluster_seed {
+    char host[256];
+    uint16_t port;
+};
+
+struct cluster_formation {
+    bool is_enabled; /* the process has the secret (base/net/tls_psk.h) */
+    char domain[256];
+    struct cluster_seed seeds[CLUSTER_SEEDS_MAX];
+    size_t seed_count;
+};
+
 struct cluster_config {
     const char *data_dir; /* holds cluster/, with the node's key and certificate */
     uint64_t node_id;
@@ -56,6 +69,7 @@ struct cluster_config {
     bool is_witness;
     const char *kind; /* static: "central" or "telephony"; other kinds are refused */
     const char *version;
+    struct cluster_formation formation;
     /* Adds the upper layers' data to the report (sessions, problems, stalled threads); on the
      * cluster thread. */
     void (*look)(struct cluster_report *report, void *arg);
@@ -105,6 +119,7 @@ struct cluster_join {
     uint16_t port;
     struct join_token token;
     const struct node_cert *former; /* instead of the token: see cluster/join/rejoin.h */
+    bool is_by_secret;              /* or the formation secret */
     /* Called on home: rc 0 and the domain; or an error with a human-readable why and hint. */
     void (*joined)(struct cluster_join *join, void *owner);
 

@@ -9,6 +9,7 @@
 
 struct cluster_report;
 struct file_service;
+struct formation;
 struct link_forward;
 struct loop;
 struct node_view;
@@ -21,6 +22,7 @@ struct link_context {
     struct replica *replica;
     struct file_service *files;
     struct link_forward *forward;
+    struct formation *formation;
     const struct replica_group *group;   /* as of the last check */
     const struct cluster_report *report; /* this node's latest */
     const struct node_view *view;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/net/listener.h"
+#include "base/net/tls_psk.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
@@ -75,17 +76,18 @@ static const struct {
     [LINK_SERVER_REPLACED] = {RPC_STATUS_DATA_LOSS, "has joined again under another id"},
 };
 
-static void caller_refuse_duplicate(struct rpc_call *call, const char *address)
+static void caller_refuse_duplicate(struct rpc_call *call, const char *name,
+                                    const char *address)
 {
     const struct link_server_conn *c = call->caller.line;
     struct link_server *s = caller_server(c);
     if (!link_server_duplicate(s)[0])
-        log_error("cluster: refused a duplicate of a running node",
-                  LOG_STR("peer", c->name.name), LOG_STR("address", address));
-    (void)snprintf(s->duplicate, sizeof(s->duplicate), "%s at %.45s", c->name.name, address);
+        log_error("cluster: refused a duplicate of a running node", LOG_STR("peer", name),
+                  LOG_STR("address", address));
+    (void)snprintf(s->duplicate, sizeof(s->duplicate), "%s at %.45s", name, address);
     s->duplicate_ms = loop_now_ms(s->config.loop);
     rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL,
-                  "%s is already running at another address", c->name.name);
+                  "%s is already running at another address", name);
 }
 
 static bool caller_is_running(const struct link_server_conn *c)
@@ -97,11 +99,21 @@ static bool caller_is_running(const struct link_server_conn *c)
 bool link_server_refuse_duplicate(struct rpc_call *call, uint64_t node_id, const char *address)
 {
     const struct link_server_conn *c = call->caller.line;
-    const bool is_duplicate =
-        caller_is_running(caller_of_node(caller_server(c), node_id, &c->rpc));
+    const struct link_server_conn *other = caller_of_node(caller_server(c), node_id, &c->rpc);
+    const bool is_duplicate = caller_is_running(other);
     if (is_duplicate)
-        caller_refuse_duplicate(call, address);
+        caller_refuse_duplicate(call, other->name.name, address);
     return is_duplicate;
+}
+
+bool link_server_requires_secret(struct rpc_call *call)
+{
+    const struct link_server_conn *c = call->caller.line;
+    const bool is_proven = tls_psk_is_proven(bytestream_tls(c->rpc.io.stream));
+    if (!is_proven)
+        rpc_call_fail(call, RPC_STATUS_UNAUTHENTICATED, NULL,
+                      "this needs the formation secret");
+    return is_proven;
 }
 
 const char *link_server_duplicate(const struct link_server *s)
@@ -140,7 +152,8 @@ static bool caller_admits(struct link_server_conn *c, struct rpc_call *call,
         rpc_call_fail(call, refusals[verdict].status, NULL, "%s %s", c->name.name,
                       refusals[verdict].why);
     else if (hello->is_duplicate || (is_second && caller_is_running(other)))
-        caller_refuse_duplicate(call, hello->n_addresses ? hello->addresses[0] : "");
+        caller_refuse_duplicate(call, c->name.name,
+                                hello->n_addresses ? hello->addresses[0] : "");
     else if (other && (is_second || other->epoch > hello->epoch) &&
              other->missed_count < LINK_SERVER_DOUBTFUL_PINGS)
         rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL,

@@ -92,6 +92,10 @@ bool link_server_is_called_by(const struct link_server *s, uint64_t node_id);
  * ALREADY_EXISTS and returns true. address: the caller's own. */
 bool link_server_refuse_duplicate(struct rpc_call *call, uint64_t node_id, const char *address);
 
+/* Whether the caller has proved the formation secret (tls_psk.h). If not, the call has failed.
+ */
+bool link_server_requires_secret(struct rpc_call *call);
+
 /* "NAME at ADDRESS" of a duplicate that was refused and may still run; or "". */
 const char *link_server_duplicate(const struct link_server *s);
 

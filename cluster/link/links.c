@@ -109,6 +109,8 @@ static const struct link_server_events server_events = {.judge = links_judge,
 
 /* ---- Opening and closing ----------------------------------------------------------------- */
 
+static void links_accept_secret(struct links *l);
+
 int links_open(const struct links_config *config, struct links **ret_links)
 {
     CLEANUP(mem_release) struct links *l = mem_zeroed(1, sizeof(*l));
@@ -140,6 +142,7 @@ int links_open(const struct links_config *config, struct links **ret_links)
     if (rc < 0)
         return rc;
     l->self.port = link_server_port(l->server);
+    links_accept_secret(l);
     *ret_links = STEAL(l);
     return 0;
 }
@@ -187,6 +190,16 @@ static int links_make_tls(enum tls_context_side side, const struct tls_pem *pem,
     return tls_context_new(&config, ret_tls, ret_why);
 }
 
+/* Until the node has credentials, only the formation secret opens a connection. */
+static void links_accept_secret(struct links *l)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    if (links_make_tls(TLS_CONTEXT_SERVER, &(struct tls_pem){.has_psk = true}, &l->server_tls,
+                       &why) < 0)
+        abort(); /* there is nothing to load */
+    link_server_set_tls(l->server, l->server_tls);
+}
+
 static void links_free_tls(struct tls_context **tls)
 {
     tls_context_free(*tls);
@@ -207,15 +220,13 @@ int links_set_credentials(struct links *l, const struct tls_pem *pem, struct str
         rc = links_make_tls(TLS_CONTEXT_CLIENT, pem, &client, ret_why);
     else if (rc == 0) /* replace in place: a pending connection may be using the context */
         rc = tls_context_replace(l->home.tls, pem, ret_why);
-    if (rc == 0 && l->server_tls)
+    doubting.has_psk = true;
+    if (rc == 0)
         rc = tls_context_replace(l->server_tls, pem, ret_why); /* pem was validated above */
     if (rc < 0)
         return rc;
-    if (client) {
-        l->server_tls = STEAL(server);
+    if (client)
         l->home.tls = STEAL(client);
-        link_server_set_tls(l->server, l->server_tls);
-    }
     l->self.name = name;
     return 0;
 }

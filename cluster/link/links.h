@@ -8,9 +8,9 @@
  * A connecting node announces its addresses and is connected back, so a moved or unknown node
  * is reachable before the node table lists it.
  *
- * Without credentials the port is open but refuses everyone. After links_set_credentials() it
- * accepts every node signed by the cluster CA, except those for which links_events.is_removed
- * is true. links_set_peers() sets the nodes to connect to.
+ * Without credentials the port refuses all but the formation secret. After
+ * links_set_credentials() it accepts every node signed by the cluster CA, except those for
+ * which links_events.is_removed is true. links_set_peers() sets the nodes to connect to.
  *
  * Threads: the loop's own thread only (or before it runs). */
 #pragma once

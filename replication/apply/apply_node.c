@@ -52,7 +52,7 @@ void apply_node_change(struct apply *a, const Store__NodeRow *row)
 static struct node_table node_list(struct apply *a)
 {
     keyspace_cluster(&a->key, a->group, 'n');
-    /* No limit is needed: each row required an administrator's join token. */
+    /* No limit is needed: each row required a join token or the formation secret. */
     const struct apply_list found = apply_list_prefix(a, KEYSPACE_CLUSTER, SIZE_MAX);
     struct node_table table = {
         .rows = arena_zeroed(a->arena, found.count * sizeof(Store__NodeRow *))};
@@ -352,12 +352,44 @@ static void node_add(struct apply *a, const Store__NodeJoin *c)
     node_add_feed_row(a, &row);
 }
 
+/* Whether an administrator removed the last node of this name. */
+static bool node_is_name_removed(const struct node_table *table, const char *name)
+{
+    const Store__NodeRow *last = NULL;
+    for (size_t i = 0; i < table->count; i++) {
+        const Store__NodeRow *row = table->rows[i];
+        if (strcmp(row->name, name) == 0 && !row->replaced_by &&
+            (!last || row->joined_us >= last->joined_us))
+            last = row;
+    }
+    return last && last->is_removed && !last->is_lost;
+}
+
+static void node_enroll(struct apply *a, const Store__NodeJoin *c)
+{
+    const struct node_table table = node_list(a);
+    const Store__NodeRow *known = node_named(&table, c->node_name);
+    if (known && known->node_id == c->node_id && known->epoch == 0)
+        return; /* a retry */
+    const char *fault = node_table_fault(&table, c);
+    if (!fault && node_is_name_removed(&table, c->node_name))
+        fault = "name-removed";
+    if (fault)
+        apply_refuse(a, fault);
+    else
+        node_add(a, c);
+}
+
 static void node_join(struct apply *a, const Store__NodeJoin *c)
 {
-    if (c->token_hash.len != KEYSPACE_TOKEN_SIZE || c->node_id == 0 ||
+    if ((c->token_hash.len != KEYSPACE_TOKEN_SIZE && !c->is_by_secret) || c->node_id == 0 ||
         !node_is_name(c->node_name) || !node_is_good_data(c->node) ||
         (c->role != STORE__NODE_ROLE__NODE_FULL && c->role != STORE__NODE_ROLE__NODE_WITNESS)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    if (c->is_by_secret) {
+        node_enroll(a, c);
         return;
     }
     Store__JoinTokenRow *token = node_get_token(a, c->token_hash);

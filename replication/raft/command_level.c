@@ -45,6 +45,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_ROSTER_SET, &store__roster_set__descriptor, "contact_group", 2},
     {STORE__COMMAND__BODY_ROSTER_REMOVE, &store__roster_remove__descriptor, "contact_group", 2},
     {STORE__COMMAND__BODY_NODE_JOIN, &store__node_join__descriptor, "former_id", 3},
+    {STORE__COMMAND__BODY_NODE_JOIN, &store__node_join__descriptor, "is_by_secret", 3},
     {STORE__COMMAND__BODY_NODE_PUT, &store__node_data__descriptor, "site", 3},
     {STORE__COMMAND__BODY_NODE_JOIN, &store__node_data__descriptor, "site", 3},
     {STORE__COMMAND__BODY_CLUSTER_INIT, &store__node_data__descriptor, "site", 3},
