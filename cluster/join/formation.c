@@ -169,8 +169,8 @@ static void formation_decide(struct formation *f)
                                            .port = seed->port,
                                            .is_by_secret = true,
                                            .joined = formation_joined};
-        (void)snprintf(f->request.addresses[0], sizeof(f->request.addresses[0]), "%s",
-                       seed->host);
+        (void)snprintf(f->request.addresses[0], sizeof(f->request.addresses[0]), "%.*s",
+                       CLUSTER_ADDRESS_SIZE - 1, seed->host);
         f->join(&f->request, f->arg);
     }
 }
