@@ -75,7 +75,7 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	of *-* is read from standard input. Returns when the node has all data and its Raft role.
 
 *node list*
-	List the members of the cluster.
+	List the members of the cluster; if they name sites, with each one's site and vote.
 
 *node remove* _NAME_ [--yes]
 	Remove a node permanently. It can join again only with an empty data directory. Refused if
