@@ -211,6 +211,10 @@ static void what_is_missing_by_design_is_noted(void **state)
     cluster_health_judge(nodes, 3, true, &h);
     assert_int_equal(h.note_count, 1);
     assert_string_equal(h.notes[0].text, "n2 is a witness: it votes but serves no clients");
+    nodes[1].is_voter = false;
+    cluster_health_judge(nodes, 3, true, &h);
+    assert_non_null(strstr(h.notes[0].text, "does not vote"));
+    nodes[1].is_voter = true;
     cluster_health_judge(nodes, 2, true, &h);
     assert_int_equal(h.note_count, 2);
     assert_non_null(strstr(h.notes[0].text, "failover is not automatic"));

@@ -57,6 +57,19 @@ static void few_move_when_a_node_leaves(void **state)
     }
 }
 
+static void the_backup_is_in_another_site(void **state)
+{
+    (void)state;
+    const struct placement plain = nodes(5);
+    struct placement p = plain;
+    p.nodes[3].site = p.nodes[4].site = 1;
+    for (int i = 0; i < USERS; i++) {
+        const struct placement_home home = of(&p, i);
+        assert_int_equal(home.home, of(&plain, i).home);
+        assert_true((home.home > 3) != (home.backup > 3));
+    }
+}
+
 static void groups_keep_their_users(void **state)
 {
     (void)state;
@@ -140,6 +153,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(users_are_spread_evenly),
         cmocka_unit_test(few_move_when_a_node_leaves),
+        cmocka_unit_test(the_backup_is_in_another_site),
         cmocka_unit_test(groups_keep_their_users),
         cmocka_unit_test(the_backup_serves_while_the_home_is_down),
         cmocka_unit_test(the_tables_are_read),

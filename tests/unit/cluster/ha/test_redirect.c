@@ -67,6 +67,16 @@ static void the_failover_target_is_another_serving_node(void **state)
     }
 }
 
+static void the_failover_target_is_in_another_site(void **state)
+{
+    (void)state;
+    char buffer[32];
+    struct redirect s = three(N, N, N);
+    s.placement.nodes[2].site = 1;
+    assert_int_equal(id_of(redirect_failover_target(&s, user_of(&s, 2, 3, buffer), false)), 3);
+    assert_int_equal(id_of(redirect_failover_target(&s, user_of(&s, 3, 2, buffer), false)), 3);
+}
+
 static void serving_nodes_are_listed(void **state)
 {
     static const struct {
@@ -197,6 +207,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_failover_target_is_another_serving_node),
+        cmocka_unit_test(the_failover_target_is_in_another_site),
         cmocka_unit_test(serving_nodes_are_listed),
         cmocka_unit_test(a_drained_node_redirects_clients),
         cmocka_unit_test(the_home_comes_first_while_it_serves),

@@ -4,7 +4,8 @@
  *   the id; then V voter, S standby, P spare or - not a member; then any of
  *   d dead for long   j just died   n dead since an unknown time
  *   r just recovered   b its log is behind
- *   w witness   x removed from the node table   @G in group G */
+ *   w witness   x removed from the node table   @G in group G   /S in site S
+ *   s steady: healthy for long. The leader prefers site p. */
 #include "tests/support/unit.h"
 
 #include <stdio.h>
@@ -17,7 +18,7 @@ enum { NOW = 1000000, GRACE = 300000, SETTLE = 60000, STEPS_MAX = 64, ROUNDS = 2
 
 struct world {
     struct voter_plan_node nodes[VOTER_PLAN_NODES_MAX];
-    char groups[VOTER_PLAN_NODES_MAX][2];
+    char groups[VOTER_PLAN_NODES_MAX][2], sites[VOTER_PLAN_NODES_MAX][2];
     struct membership members;
     struct voter_plan plan;
 };
@@ -28,6 +29,7 @@ static void world_plan(struct world *w, size_t count, uint64_t leader)
                                   .node_count = count,
                                   .members = &w->members,
                                   .leader = leader,
+                                  .leader_site = "p",
                                   .now_ms = NOW,
                                   .grace_ms = GRACE,
                                   .settle_ms = SETTLE};
@@ -37,6 +39,7 @@ static void world_flag(struct voter_plan_node *node, char flag)
 {
     node->is_witness = node->is_witness || flag == 'w';
     node->is_removed = node->is_removed || flag == 'x';
+    node->is_steady = node->is_steady || flag == 's';
     node->is_caught_up = node->is_caught_up && flag != 'b';
     if (flag == 'd' || flag == 'j' || flag == 'n')
         node->is_alive = false;
@@ -56,9 +59,10 @@ static void world_parse(struct world *w, const char *text)
     *w = (struct world){.members = {.count = 0}};
     while (*text) {
         struct voter_plan_node *node = &w->nodes[count];
-        char *group = w->groups[count++];
+        char *site = w->sites[count], *group = w->groups[count++];
         *node = (struct voter_plan_node){.id = (uint64_t)(text[0] - '0'),
                                          .group = group,
+                                         .site = site,
                                          .is_alive = true,
                                          .is_caught_up = true};
         const char *role = strchr(roles, text[1]);
@@ -68,6 +72,8 @@ static void world_parse(struct world *w, const char *text)
         for (text += 2; *text && *text != ' '; text++) {
             if (*text == '@')
                 group[0] = *++text;
+            else if (*text == '/')
+                site[0] = *++text;
             else
                 world_flag(node, *text);
         }
@@ -137,6 +143,19 @@ static const struct step_case {
      "demote 4"},
     {"the groups cannot be balanced", "1V@a 2V@a 3V@a 4V@a 5V@b", "nothing"},
     {"four nodes: groups do not matter", "1V@a 2V@a 3V@b 4S@b", "nothing"},
+
+    {"one site: as without sites", "1V/a 2V/a 3Vw/a 4S/a", "demote 3"},
+    {"a witness in a third site keeps its vote", "1V/a 2V/b 3Vw/c 4S/a", "nothing"},
+    {"both new voters catch up first", "1V/a 2V/b 3Vw/c 4S/a 5Sb/b", "catch up 5"},
+    {"a site has just been lost", "1V/a 2V/a 3Vj/b 4Vj/b 5Vw/c 6S/a 7Sj/b", "nothing"},
+    {"a lost site without a substitute", "1V/a 2Vd/b 3Vw/c", "nothing"},
+    {"a site has just come back", "1V/a 2V/a 3Sr/b 4Sr/b 5Vw/c", "nothing"},
+    {"promoting first is safer", "1V/a 2V/a 3V/b 4V/b 5Vx/c 6S/c", "promote 6"},
+    {"the leader moves to the preferred site", "1V/a 2Vs/p 3Vws/c", "transfer 2"},
+    {"not before that voter is steady", "1V/a 2V/p 3Vws/c", "nothing"},
+    {"not to a witness", "1V/a 2Vs/b 3Vws/p", "nothing"},
+    {"not to a standby", "1V/a 2V/p 3Vw/c 4Ss/p", "nothing"},
+    {"not within that site", "1V/p 2Vs/p 3Vs/a", "nothing"},
 
     {"no majority is alive", "1V 2Vd 3Vd 4S 5S", "nothing"},
 };
@@ -254,6 +273,12 @@ static const struct end_case {
     {"1V 2V 3V 4Vd 5Vd 6S 7S", "12367"},
     {"1V 2V 3V 4V 5Vx", "123"},
     {"1V 2V 3Vw 4- 5-", "12345"},
+    {"1V/a 2V/a 3V/a 4V/b 5V/b 6S/b 7Sw/c", "12457"},
+    {"1V/a 2V/a 3V/a 4V/b 5Vw/c", "145"},              /* five would need site a */
+    {"1V/a 2V/a 3S/a 4Vd/b 5Vd/b 6Sd/b 7Vw/c", "127"}, /* a site is lost */
+    {"1V/a 2V/a 3S/a 4S/b 5S/b 6S/b 7Vw/c", "12457"},  /* and returns */
+    {"1V/a 2V/a 3S/a 4Vd/b 5V/b 6S/b 7Vw/c", "12567"}, /* replaced within its site */
+    {"1V/a 2V/a 3V/a 4V/p 5V/p 6S/p", "12456"}, /* the majority is at the leader's site */
 };
 
 static void plan_ends_with_the_expected_voters(void **state)
@@ -385,12 +410,143 @@ static void random_clusters_converge(void **state)
     }
 }
 
+/* ---- Sites, against all possible sets of voters ------------------------------------------ */
+
+enum { SITE_NODES_MAX = 7, SITE_ROUNDS = 3000, SITE_EVENTS = 8 };
+
+static unsigned world_voters(const struct world *w)
+{
+    unsigned set = 0;
+    for (size_t i = 0; i < w->plan.node_count; i++) {
+        const struct membership_member *m = membership_find(&w->members, w->nodes[i].id);
+        set |= (unsigned)(m && m->role == MEMBERSHIP_VOTER) << i;
+    }
+    return set;
+}
+
+/* The sites without which these voters have no quorum, as bits. */
+static unsigned world_fatal_sites(const struct world *w, unsigned voters)
+{
+    unsigned fatal = 0;
+    for (size_t lost = 0; lost < w->plan.node_count; lost++) {
+        int left = 0;
+        for (size_t i = 0; i < w->plan.node_count; i++)
+            left += (voters >> i & 1) && w->nodes[i].is_alive &&
+                    w->sites[i][0] != w->sites[lost][0];
+        if (left <= __builtin_popcount(voters) / 2)
+            fatal |= 1U << (w->sites[lost][0] - 'm');
+    }
+    return fatal;
+}
+
+/* The most live voters, three or five, that survive the loss of any site; or 0. */
+static int world_best_count(const struct world *w, unsigned alive)
+{
+    int best = 0;
+    for (unsigned set = 1; set <= alive; set++) {
+        const int count = __builtin_popcount(set);
+        if (!(set & ~alive) && (count == 3 || count == 5) && !world_fatal_sites(w, set))
+            best = MAX(best, count);
+    }
+    return best;
+}
+
+/* A change of voters may make more sites fatal only if every change towards the end does. */
+static void world_check_change(const struct world *w, unsigned before, unsigned end)
+{
+    const int fatal = __builtin_popcount(world_fatal_sites(w, world_voters(w)));
+    if (fatal <= __builtin_popcount(world_fatal_sites(w, before)))
+        return;
+    for (size_t i = 0; i < w->plan.node_count; i++)
+        if ((before ^ end) >> i & 1 && w->nodes[i].id != w->plan.leader)
+            assert_true(__builtin_popcount(world_fatal_sites(w, before ^ 1U << i)) >= fatal);
+}
+
+static void world_check_sites(struct world *w)
+{
+    struct world end = *w;
+    unsigned alive = 0, full_sites = 0, voting_sites = 0, witness_sites = 0;
+    end.plan.nodes = end.nodes;
+    end.plan.members = &end.members;
+    assert_null(world_run(&end));
+    for (struct voter_plan_step step; (step = voter_plan_next(&w->plan)).action;) {
+        const unsigned before = world_voters(w);
+        world_step(w, step);
+        world_check_change(w, before, world_voters(&end));
+    }
+    const unsigned voters = world_voters(w);
+    for (size_t i = 0; i < w->plan.node_count; i++) {
+        const unsigned site = (unsigned)w->nodes[i].is_alive << (w->sites[i][0] - 'm');
+        alive |= (unsigned)w->nodes[i].is_alive << i;
+        *(w->nodes[i].is_witness ? &witness_sites : &full_sites) |= site;
+        voting_sites |= voters >> i & 1 ? site : 0;
+        if (w->nodes[i].is_alive && !w->nodes[i].is_witness && w->sites[i][0] == 'p')
+            assert_string_equal(world_node(w, w->plan.leader)->site, "p");
+    }
+    if (__builtin_popcount(alive) >= 3)
+        assert_int_equal(voters & ~alive, 0);
+    if (__builtin_popcount(full_sites) == 2 &&
+        __builtin_popcount(witness_sites & ~full_sites) == 1)
+        assert_int_equal(voting_sites, full_sites | witness_sites);
+    if (world_best_count(w, alive) > 0) {
+        assert_int_equal(world_fatal_sites(w, voters), 0);
+        assert_int_equal(__builtin_popcount(voters), world_best_count(w, alive));
+    }
+}
+
+/* A node or a whole site fails for long, or returns; unless that costs the quorum. */
+static void world_fail(struct world *w, struct prng *r)
+{
+    const size_t at = prng_below(r, w->plan.node_count);
+    const bool is_site = prng_below(r, 2), is_alive = !w->nodes[at].is_alive;
+    const struct world before = *w;
+    for (size_t i = 0; i < w->plan.node_count; i++) {
+        if (i != at && (!is_site || w->sites[i][0] != w->sites[at][0]))
+            continue;
+        w->nodes[i].is_alive = is_alive;
+        w->nodes[i].is_caught_up = world_voters(w) >> i & 1;
+        w->nodes[i].since_ms = NOW - GRACE;
+    }
+    const struct tally t = world_tally(w);
+    if (t.living <= t.voters / 2 || t.copies == 0)
+        *w = before;
+    while (!world_node(w, w->plan.leader)->is_alive ||
+           !(world_voters(w) >> (w->plan.leader - 1) & 1))
+        w->plan.leader = 1 + prng_below(r, w->plan.node_count);
+}
+
+static void random_sites_are_survived(void **state)
+{
+    (void)state;
+    struct prng r;
+    prng_seed(&r, 5);
+    for (int round = 0; round < SITE_ROUNDS; round++) {
+        struct strbuf text = {0};
+        struct world w;
+        const int count = 3 + (int)prng_below(&r, SITE_NODES_MAX - 2);
+        const uint64_t sites = 2 + prng_below(&r, 3), first = prng_below(&r, 4);
+        for (int id = 1; id <= count; id++) /* the first two differ; the sites are m to p */
+            strbuf_printf(
+                &text, "%d%cs%s/%c@%c ", id, id == 1 ? 'V' : "VS"[prng_below(&r, 2)],
+                id > 1 && prng_below(&r, 5) == 0 ? "w" : "",
+                (char)('m' + (first + (id < 3 ? (uint64_t)id - 1 : prng_below(&r, sites))) % 4),
+                (char)('a' + prng_below(&r, 4)));
+        world_parse(&w, strbuf_span(&text).ptr);
+        for (int event = 0; event < SITE_EVENTS; event++) {
+            world_check_sites(&w);
+            world_fail(&w, &r);
+        }
+        strbuf_done(&text);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(step_follows_the_rules),
         cmocka_unit_test(plan_ends_with_the_expected_voters),
         cmocka_unit_test(random_clusters_converge),
+        cmocka_unit_test(random_sites_are_survived),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -70,12 +70,38 @@ static void only_a_leader_plans(void **state)
                      VOTER_PLAN_NOTHING);
 }
 
+static enum voter_plan_action prefer(struct voters *v, bool is_healthy, uint64_t now_ms)
+{
+    const struct voters_node nodes[] = {
+        {.id = 1, .group = "", .site = "a", .is_alive = true, .is_healthy = true},
+        {.id = 2, .group = "", .site = "b", .is_alive = true, .is_healthy = is_healthy}};
+    const struct replica_group group = {
+        .is_leader = true,
+        .member_count = 2,
+        .members = {{1, MEMBERSHIP_VOTER, true}, {2, MEMBERSHIP_VOTER, true}}};
+    return voters_next(v, nodes, COUNT_OF(nodes), &group, SELF, now_ms).action;
+}
+
+static void the_preferred_site_gets_the_leader_without_flapping(void **state)
+{
+    (void)state;
+    struct voters v = {.leader_site = "b"};
+    uint64_t now_ms = START_MS;
+    assert_int_equal(prefer(&v, true, now_ms), VOTER_PLAN_NOTHING);
+    assert_int_equal(prefer(&v, false, now_ms += VOTERS_SETTLE_MS), VOTER_PLAN_NOTHING);
+    assert_int_equal(prefer(&v, true, now_ms += VOTERS_SETTLE_MS - 1), VOTER_PLAN_NOTHING);
+    assert_int_equal(prefer(&v, true, now_ms += 1), VOTER_PLAN_TRANSFER);
+    assert_int_equal(prefer(&v, true, now_ms += VOTERS_HANDOVER_MS - 1), VOTER_PLAN_NOTHING);
+    assert_int_equal(prefer(&v, true, now_ms + 1), VOTER_PLAN_TRANSFER);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_dead_voter_has_a_grace_period),
         cmocka_unit_test(a_new_node_votes_at_once),
         cmocka_unit_test(only_a_leader_plans),
+        cmocka_unit_test(the_preferred_site_gets_the_leader_without_flapping),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
