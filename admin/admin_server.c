@@ -183,9 +183,9 @@ static int server_open_tls(struct admin_server *s, struct strbuf *why)
     s->home.is_loopback = is_loopback(node->listeners.admin.address);
     const struct listener_limits limits = {.connections_max = TCP_CONNECTIONS_MAX,
                                            .is_for_node = true};
-    rc = listener_open(s->loop, node->listeners.admin.address,
-                       (uint16_t)node->listeners.admin.port, &limits, admin_conn_accepted_tcp,
-                       &s->home, &s->tcp);
+    rc =
+        listener_open(s->loop, node->listeners.admin.bind, (uint16_t)node->listeners.admin.port,
+                      &limits, admin_conn_accepted_tcp, &s->home, &s->tcp);
     if (rc < 0) {
         strbuf_printf(why, "admin listener %s port %u: %s", node->listeners.admin.address,
                       node->listeners.admin.port, err_name(rc));

@@ -11,6 +11,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/cluster_core.h"
+#include "cluster/ha/address_gossip.h"
 #include "cluster/ha/divergence.h"
 #include "cluster/ha/failover_driver.h"
 #include "cluster/ha/health_report.h"
@@ -135,8 +136,10 @@ static void cluster_message_received(struct cluster *c, uint64_t from, struct sp
 {
     struct cluster_report report;
     uint64_t now_us = 0;
-    if (health_report_unpack(message, &report, &now_us) < 0)
+    if (health_report_unpack(message, &report, &now_us) < 0) {
+        address_gossip_received(c->links, message);
         return;
+    }
     if (c->commit_index > report.applied_index)
         report.behind = c->commit_index - report.applied_index;
     node_view_report(&c->view, from, &report,
@@ -175,6 +178,10 @@ void cluster_publish(struct cluster *c)
         observed_state_apply(nodes, previous, monoclock_wall_us());
     }
     failover_driver_show(&c->standings, nodes);
+    for (size_t i = 0; c->links && i < nodes->count; i++)
+        links_name_trouble(c->links, nodes->nodes[i].id, nodes->nodes[i].name_trouble);
+    if (c->links)
+        links_name_trouble(c->links, 0, nodes->seed_trouble);
     shared_ref_set(&c->nodes, &nodes->value);
 }
 
@@ -201,6 +208,7 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
     links_set_epoch(c->links, report->epoch);
     if (c->is_duplicate)
         links_set_duplicate(c->links);
+    c->self.addresses = links_own_addresses(c->links, &c->self.address_count);
     cert_renewal_look(&c->identity, node_view_find(&c->view, c->config.node_id),
                       node_view_authority_index(&c->view),
                       c->group.is_leader && !c->repair.is_damaged, c->links);
@@ -218,6 +226,7 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
                            c->service.limits.log_retention_ms, loop_now_ms(c->loop),
                            monoclock_wall_us());
     report_poll_look(&c->view, c->links, c->loop);
+    address_gossip_send(&c->view, c->links);
     cluster_notify_others(c);
     cluster_publish(c);
     const bool is_new = !cert_renewal_is_known(&c->identity) && c->identity.failed_s == 0 &&
@@ -374,6 +383,7 @@ int cluster_new(const struct cluster_config *config, struct cluster **ret_cluste
     for (size_t i = 0; i < c->config.address_count; i++)
         c->addresses[i] = cluster_keep(c, config->addresses[i]);
     c->config.addresses = c->addresses;
+    c->config.host = cluster_keep(c, config->host ? config->host : "");
     shared_ref_init(&c->nodes, NULL);
     c->forward = (struct link_forward){.loop = c->loop, .links = &c->links};
     loop_set_owner(c->loop, c);
@@ -409,6 +419,9 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
                                        .kind = config->kind,
                                        .addresses = config->addresses,
                                        .address_count = config->address_count,
+                                       .host = config->host,
+                                       .seeds = config->formation.seeds,
+                                       .seed_count = config->formation.seed_count,
                                        .table = &link_methods_table,
                                        .context = &c->service,
                                        .events = &cluster_links_events,
@@ -428,6 +441,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
                                         .site = config->site,
                                         .addresses = config->addresses,
                                         .address_count = config->address_count,
+                                        .host = config->host,
                                         .port = c->port,
                                         .clients = config->clients,
                                         .is_witness = config->is_witness,

@@ -20,7 +20,7 @@
 struct cluster {
     struct cluster_config config;
     struct join_client_self self;
-    char *texts[6 + CLUSTER_ADDRESSES_MAX]; /* strings that config and self point to */
+    char *texts[7 + CLUSTER_ADDRESSES_MAX]; /* strings that config and self point to */
     const char *addresses[CLUSTER_ADDRESSES_MAX];
     struct loop *loop;
     bool is_started;

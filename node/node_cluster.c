@@ -12,7 +12,7 @@ static uint16_t client_port(const struct node_config_listener *listener)
     return listener->is_enabled ? (uint16_t)listener->port : 0;
 }
 
-static void node_cluster_formation(const struct node_config *node, struct cluster_formation *f)
+void node_cluster_formation(const struct node_config *node, struct cluster_formation *f)
 {
     struct address_part part;
     struct span domain = SPAN("");
@@ -38,7 +38,8 @@ int node_cluster_new(const struct node_config *node, uint64_t node_id, const cha
         .data_dir = node->data_dir,
         .node_id = node_id,
         .node_name = node->name,
-        .address = listener->address,
+        .address = listener->bind,
+        .host = node->host,
         .address_count = node_config_link_addresses(node, addresses),
         .addresses = addresses,
         .port = (uint16_t)listener->port,

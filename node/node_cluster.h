@@ -7,6 +7,7 @@
 struct cluster;
 struct cluster_limits;
 struct cluster_report;
+struct cluster_formation;
 struct node_config;
 
 struct node_cluster_events {
@@ -20,3 +21,6 @@ struct node_cluster_events {
 /* Returns 0 and the cluster, which is NULL if the link listener is disabled; or an error. */
 int node_cluster_new(const struct node_config *node, uint64_t node_id, const char *version,
                      const struct node_cluster_events *events, struct cluster **ret_cluster);
+
+/* Copies the seeds and what else unattended formation needs. */
+void node_cluster_formation(const struct node_config *node, struct cluster_formation *f);

@@ -82,13 +82,18 @@ static bool preflight_socket(const struct node_config *config, bool *ret_is_runn
     return true;
 }
 
+static const char *preflight_bound(const struct node_config_listener *l)
+{
+    return strchr(l->bind, ' ') ? l->address : l->bind;
+}
+
 static bool preflight_overlap(const struct node_config_listener *a,
                               const struct node_config_listener *b)
 {
     return a->is_enabled && b->is_enabled && a->port == b->port && a->port != 0 &&
-           (strcmp(a->address, b->address) == 0 ||
-            strspn(a->address, "0.:") == strlen(a->address) ||
-            strspn(b->address, "0.:") == strlen(b->address));
+           (strcmp(preflight_bound(a), preflight_bound(b)) == 0 ||
+            strspn(a->bind, "0.:") == strlen(a->bind) ||
+            strspn(b->bind, "0.:") == strlen(b->bind));
 }
 
 static bool preflight_listeners(const struct node_config *config, bool is_running,
@@ -124,8 +129,11 @@ static bool preflight_listeners(const struct node_config *config, bool is_runnin
         if (rc == 0 || (rc == UV_EADDRINUSE && is_running))
             continue;
         if (rc == UV_EADDRNOTAVAIL) {
-            strbuf_printf(out, "%s: listeners.%s: %s is not an address of this machine\n",
-                          config->file, all[i].key, l->address);
+            strbuf_printf(out,
+                          "%s: listeners.%s: %s is not an address of this machine\n"
+                          "%s: behind NAT, set `listen` to a local address or to \"::\" "
+                          "(presencectl setup --listen)\n",
+                          config->file, all[i].key, preflight_bound(l), config->file);
             return false;
         }
         /* The service may have CAP_NET_BIND_SERVICE. */
@@ -144,8 +152,12 @@ static void preflight_addresses(const struct node_config *config, struct strbuf 
         strbuf_printf(
             out, "%s: warning: %s is not an address of this machine, and gets no listeners\n",
             config->file, second + 1);
-    if (config->host[0] && strcmp(config->host, "localhost") != 0 &&
-        strncmp(config->addresses[0], "127.", 4) == 0)
+    if (config->is_unresolved)
+        strbuf_printf(out,
+                      "%s: warning: %s does not resolve; until it does, %s is advertised\n",
+                      config->file, config->host, config->addresses[0]);
+    else if (config->host[0] && strcmp(config->host, "localhost") != 0 &&
+             strncmp(config->addresses[0], "127.", 4) == 0)
         strbuf_printf(out,
                       "%s: warning: %s resolves to %s, which other machines cannot reach; see "
                       "/etc/hosts\n",

@@ -21,6 +21,7 @@
 #include "cluster/join/rejoin.h"
 #include "cluster/pki/node_file.h"
 #include "cluster/services/config/node_config.h"
+#include "node/node_cluster.h"
 #include "node/node_dir.h"
 #include "node/node_identity.h"
 #include "node/presence_node.h"
@@ -111,7 +112,11 @@ static int node_rejoin_ask(const struct node_config *config, const char *version
 {
     CLEANUP(strbuf_done) struct strbuf certificate = {0};
     const char *addresses[NODE_CONFIG_ADDRESSES_MAX];
+    struct cluster_formation formation = {0};
+    node_cluster_formation(config, &formation);
     const struct join_client_self self = {.data_dir = dir,
+                                          .seeds = formation.seeds,
+                                          .seed_count = formation.seed_count,
                                           .node_id = node_identity_make(),
                                           .node_name = config->name,
                                           .addresses = addresses,

@@ -95,11 +95,6 @@ static void check_config(struct check_report *c)
     }
     node_config_free(fresh);
 
-    if (strlen(node->host) >= NODE_CONFIG_ADDRESS_SIZE)
-        check_report_add(c, "config.host", WARN, "give the node a shorter host name",
-                         "%s has more than %d characters, so clients get the IP address",
-                         node->host, NODE_CONFIG_ADDRESS_SIZE - 1);
-
     struct stat info;
     if (!node->tls.key[0])
         return;
@@ -121,15 +116,14 @@ static void check_port(struct check_report *c, const char *id, const char *what,
 {
     if (!listener->is_enabled || port == 0)
         return;
-    const int rc = -reach_tcp(listener->address, port, CONNECT_MS);
+    const char *address = strchr(listener->bind, ' ') ? listener->address : listener->bind;
+    const int rc = -reach_tcp(address, port, CONNECT_MS);
     if (rc == 0)
-        check_report_add(c, id, PASS, NULL, "%s answers on %s port %u", what, listener->address,
-                         port);
+        check_report_add(c, id, PASS, NULL, "%s answers on %s port %u", what, address, port);
     else
-        check_report_add(c, id, FAIL,
-                         "check the log; ss -ltnp shows which process holds the port",
-                         "%s does not answer on %s port %u: %s", what, listener->address, port,
-                         strerror(rc));
+        check_report_add(
+            c, id, FAIL, "check the log; ss -ltnp shows which process holds the port",
+            "%s does not answer on %s port %u: %s", what, address, port, strerror(rc));
 }
 
 static void check_ports(struct check_report *c)
@@ -349,6 +343,12 @@ static void check_node(struct check_report *c)
         if (node->is_self && node->report.impairment)
             check_report_add(c, "node.impaired", FAIL, node->report.hint, "%s: %s", node->name,
                              node->report.trouble);
+        if (node->name_trouble[0])
+            check_report_add(
+                c, "node.name", WARN,
+                "correct the record in DNS or /etc/hosts, or the resolver; restart a node "
+                "that still listens on its former address",
+                "the host name of %s: %s", node->name, node->name_trouble);
         if (node->report.duplicate[0] && node->silent_ms <= CLUSTER_HEALTH_SILENT_MS)
             check_report_add(c, "node.duplicate", FAIL,
                              "stop the copy, and empty its data_dir; if the refused node is "
@@ -356,6 +356,12 @@ static void check_node(struct check_report *c)
                              "%s refuses a duplicate of %s", node->name,
                              node->report.duplicate);
     }
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *all = cluster_nodes(c->services->cluster);
+    if (all && all->seed_trouble[0])
+        check_report_add(c, "node.seeds", WARN,
+                         "correct the record in DNS or /etc/hosts, or `seeds` in the node file",
+                         "the seed %s", all->seed_trouble);
     if (run->health.ungrouped.text[0])
         check_report_add(c, "node.groups", WARN, run->health.ungrouped.hint, "%s",
                          run->health.ungrouped.text);

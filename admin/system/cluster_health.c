@@ -6,7 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/net/name_lookup.h"
+#include "base/util/err.h"
 #include "cluster/ha/observed_state.h"
+#include "cluster/link/link.h"
+#include "cluster/link/node_client.h"
 #include "cluster/services/core/services_propose.h"
 
 static void word_set(char *buffer, const char *format, ...)
@@ -185,6 +189,39 @@ static void judge_cause(const struct cluster_node *nodes, size_t count,
         }
 }
 
+/* A node that cannot be found needs neither a restart nor a removal. Returns whether an address
+ * is known to be the cause. Without a host name, one that does not answer may have moved. */
+static bool judge_address(const struct cluster_node *node, struct cluster_health_word *word)
+{
+    const struct span why = span_text(node->why);
+    if (node->is_up || node->is_removed || judge_is_impaired(node))
+        return false;
+    if (node->name_trouble[0]) {
+        word_set(word->hint, "correct the host name of %s: %s", node->name, node->name_trouble);
+        return true;
+    }
+    if (span_has_prefix(why, SPAN(LINK_OTHER_NODE))) {
+        word_set(word->hint,
+                 "start %s; if it runs at another address, list that under `seeds` in this "
+                 "node's file",
+                 node->name);
+        return true;
+    }
+    if ((span_equal(why, SPAN(NODE_CLIENT_NO_RESPONSE)) ||
+         span_equal(why, span_text(err_name(UV_EHOSTUNREACH))) ||
+         span_equal(why, span_text(err_name(UV_ENETUNREACH))) ||
+         span_has_prefix(why, SPAN(NODE_CLIENT_UNTRUSTED))) &&
+        (!node->host[0] || name_lookup_is_literal(node->host)) &&
+        !strstr(word->hint, "`seeds`")) {
+        const struct cluster_health_word former = *word;
+        word_set(word->hint,
+                 "if addresses have changed, list a current one under `seeds` in each node "
+                 "file; otherwise %s",
+                 former.hint);
+    }
+    return false;
+}
+
 static void judge_worst(const struct cluster_node *nodes, size_t count,
                         struct cluster_health *h)
 {
@@ -305,12 +342,19 @@ void cluster_health_judge(const struct cluster_node *nodes, size_t count, bool h
         judge_node(&nodes[i], up_ms, &ret_health->nodes[i]);
     }
     judge_votes(nodes, count, ret_health);
-    if (has_leader || count < 2) {
-        judge_worst(nodes, count, ret_health);
-    } else {
+    const bool lacks_leader = !has_leader && count >= 2;
+    bool has_cause = false;
+    if (lacks_leader)
         judge_no_leader(nodes, count, ret_health);
-        judge_cause(nodes, count, ret_health);
+    for (size_t i = 0; i < count; i++) {
+        (void)judge_address(&nodes[i], &ret_health->nodes[i].why);
+        if (ret_health->is_quorum_lost && nodes[i].is_voter && !has_cause)
+            has_cause = judge_address(&nodes[i], &ret_health->worst);
     }
+    if (lacks_leader)
+        judge_cause(nodes, count, ret_health);
+    else
+        judge_worst(nodes, count, ret_health);
     judge_build(nodes, count, ret_health);
     judge_spools(nodes, count, ret_health);
     judge_restart(nodes, count, ret_health);

@@ -5,12 +5,13 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/net/egress.h"
+#include "base/net/name_lookup.h"
 #include "base/sys/fd_budget.h"
+#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -33,11 +34,11 @@ struct dial {
     void *arg;
     struct message turn; /* defers the next step */
     struct wheel_timer timer;
-    uv_getaddrinfo_t resolve;
+    struct name_lookup *lookup;
     uv_poll_t poll;
     int fd;         /* -1: none */
     int rc;         /* the error to report; 0: none yet */
-    int held_count; /* references held by turn, resolve and poll */
+    int held_count; /* references held by turn and poll */
     bool is_polling, is_poll_closing, is_exempt;
 };
 
@@ -87,6 +88,7 @@ static void dial_poll_closed(uv_handle_t *handle)
 static void dial_stop_polling(struct dial *d)
 {
     wheel_cancel(loop_wheel(d->loop), &d->timer);
+    name_lookup_cancel(STEAL(d->lookup));
     if (d->is_polling) {
         d->is_poll_closing = true;
         uv_close((uv_handle_t *)&d->poll, dial_poll_closed);
@@ -139,12 +141,7 @@ static void dial_deadline_passed(struct wheel_timer *timer, void *arg)
 {
     struct dial *d = arg;
     (void)timer;
-    if (d->fd >= 0) {
-        dial_failed(d, ERR_TIMEOUT);
-        return;
-    }
-    (void)uv_cancel((uv_req_t *)&d->resolve); /* a running lookup's result is ignored */
-    dial_finish(d, ERR_TIMEOUT);
+    dial_failed(d, ERR_TIMEOUT);
 }
 
 static void dial_connect(struct dial *d, const struct sockaddr_storage *to)
@@ -183,45 +180,35 @@ static void dial_connect(struct dial *d, const struct sockaddr_storage *to)
         wheel_set(loop_wheel(d->loop), &d->timer, now_ms + left_ms / shares);
 }
 
-static void dial_resolved(uv_getaddrinfo_t *resolve, int status, struct addrinfo *found)
+static bool dial_add_candidate(struct dial *d, const char *address)
 {
-    struct dial *d = resolve->data;
-    for (const struct addrinfo *a = found; a && d->candidate_count < DIAL_CANDIDATES_MAX;
-         a = a->ai_next) {
-        if (a->ai_addrlen > sizeof(d->candidates[0]))
-            continue;
-        memcpy(&d->candidates[d->candidate_count++], a->ai_addr, a->ai_addrlen);
-    }
-    uv_freeaddrinfo(found);
-    if (d->done && status < 0)
-        dial_failed(d, status);
-    else if (d->done)
+    struct sockaddr_storage *to = &d->candidates[d->candidate_count];
+    const bool is_literal = uv_ip4_addr(address, d->port, (struct sockaddr_in *)to) == 0 ||
+                            uv_ip6_addr(address, d->port, (struct sockaddr_in6 *)to) == 0;
+    d->candidate_count += is_literal;
+    return is_literal;
+}
+
+static void dial_resolved(const struct name_lookup_result *result, void *arg)
+{
+    struct dial *d = arg;
+    d->lookup = NULL;
+    for (size_t i = 0; i < MIN(result->count, DIAL_CANDIDATES_MAX); i++)
+        (void)dial_add_candidate(d, result->addresses[i]);
+    if (result->rc < 0)
+        dial_failed(d, result->rc);
+    else
         dial_next(d);
-    dial_release(d);
 }
 
 static void dial_look_at(struct dial *d, const char *address)
 {
-    static const struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
-                                          .ai_flags = AI_NUMERICSERV | AI_ADDRCONFIG};
-    struct sockaddr_storage *first = &d->candidates[0];
     d->candidate_count = d->candidate_index = 0;
-    if (uv_ip4_addr(address, d->port, (struct sockaddr_in *)first) == 0 ||
-        uv_ip6_addr(address, d->port, (struct sockaddr_in6 *)first) == 0) {
-        d->candidate_count = 1;
+    if (dial_add_candidate(d, address)) {
         dial_next(d);
         return;
     }
-    char port[8];
-    (void)snprintf(port, sizeof(port), "%u", d->port);
-    d->resolve.data = d;
-    const int rc =
-        uv_getaddrinfo(loop_uv(d->loop), &d->resolve, dial_resolved, address, port, &hints);
-    if (rc < 0) {
-        dial_failed(d, rc);
-        return;
-    }
-    d->held_count++;
+    d->lookup = name_lookup_start(d->loop, address, dial_resolved, d);
     wheel_set(loop_wheel(d->loop), &d->timer, d->deadline_ms);
 }
 
@@ -243,13 +230,9 @@ static void dial_next(struct dial *d)
 static void dial_take_addresses(struct dial *d, const char *const *addresses, size_t count)
 {
     for (int pass = 0; pass < 2; pass++)
-        for (size_t i = 0; i < count; i++) {
-            uint8_t bytes[16];
-            const bool is_literal = uv_inet_pton(AF_INET, addresses[i], bytes) == 0 ||
-                                    uv_inet_pton(AF_INET6, addresses[i], bytes) == 0;
-            if (is_literal == (pass == 0))
+        for (size_t i = 0; i < count; i++)
+            if (name_lookup_is_literal(addresses[i]) == (pass == 0))
                 d->addresses[d->address_count++] = mem_text(addresses[i], strlen(addresses[i]));
-        }
 }
 
 int dial_start(struct loop *loop, const char *const *addresses, size_t count, uint16_t port,

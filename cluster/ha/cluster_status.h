@@ -53,7 +53,7 @@ struct cluster_report {
     struct cluster_snapshot snapshot;
     char version[CLUSTER_NAME_SIZE];
     char trouble[CLUSTER_TEXT_SIZE], hint[CLUSTER_TEXT_SIZE]; /* "": healthy */
-    char console_url[CLUSTER_TEXT_SIZE];
+    char console_url[CLUSTER_ADDRESS_SIZE + sizeof("https://:65535/")];
 };
 
 struct cluster_node {
@@ -77,7 +77,8 @@ struct cluster_node {
     uint64_t silent_ms;               /* since its last report; UINT64_MAX: none ever */
     int64_t clock_ahead_ms;           /* approximate offset of its wall clock from ours */
     char why[CLUSTER_TEXT_SIZE];      /* why there is no link */
-    struct cluster_report report;     /* its last report */
+    char name_trouble[CLUSTER_NAME_TROUBLE_SIZE]; /* see links_name_trouble() */
+    struct cluster_report report;                 /* its last report */
 };
 
 /* Immutable. A removed node is listed until it has left the Raft group. */
@@ -89,6 +90,7 @@ struct cluster_nodes {
     char formation[CLUSTER_TEXT_SIZE], formation_hint[CLUSTER_TEXT_SIZE];
     struct cluster_report own; /* also while this node has no node table */
     uint64_t commit_index;     /* the highest that any node has reported */
+    char seed_trouble[CLUSTER_NAME_TROUBLE_SIZE];
     size_t count;
     struct cluster_node nodes[CLUSTER_NODES_MAX];
 };

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/net/dial.h"
+#include "base/net/name_lookup.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
@@ -26,10 +27,12 @@ static bool member_cache_parse_line(struct span line, struct arena *arena,
         decimal_u32(member_cache_take(&line, ' '), &port) < 0 || port == 0 || port > UINT16_MAX)
         return false;
     peer->port = (uint16_t)port;
-    while (line.size > 0 && peer->address_count < DIAL_ADDRESSES_MAX) {
-        const struct span address = member_cache_take(&line, ' ');
-        if (address.size > 0 && !memchr(address.ptr, 0, address.size))
-            addresses[peer->address_count++] = arena_text(arena, address);
+    while (line.size > 0) {
+        const char *word = arena_text(arena, member_cache_take(&line, ' '));
+        if (!name_lookup_is_literal(word))
+            peer->host = word[0] ? word : peer->host;
+        else if (peer->address_count < DIAL_ADDRESSES_MAX)
+            addresses[peer->address_count++] = word;
     }
     return peer->address_count > 0;
 }
@@ -50,6 +53,8 @@ void member_cache_format(const struct links_peer *peers, size_t count, struct st
         strbuf_printf(text, "%" PRIu64 " %u", peers[i].id, (unsigned)peers[i].port);
         for (size_t j = 0; j < peers[i].address_count; j++)
             strbuf_printf(text, " %s", peers[i].addresses[j]);
+        if (peers[i].host && peers[i].host[0])
+            strbuf_printf(text, " %s", peers[i].host);
         strbuf_add_byte(text, '\n');
     }
 }
@@ -98,6 +103,8 @@ size_t member_cache_look(struct member_cache *b, uint64_t applied_index,
             at++;
         if (at == named)
             peers[count++] = b->peers[i];
+        else if (!peers[at].host || !peers[at].host[0])
+            peers[at].host = b->peers[i].host;
     }
     return count;
 }

@@ -6,7 +6,7 @@
  * the others. So each node writes the addresses as soon as it sees them in the table, before it
  * lets a new node vote.
  *
- * One line per node: "ID PORT ADDRESS...". Plain data of the cluster thread. */
+ * One line per node: "ID PORT ADDRESS... [HOST]". Plain data of the cluster thread. */
 #pragma once
 
 #include "base/util/arena.h"

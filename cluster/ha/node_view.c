@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/net/dial.h"
+#include "base/net/name_lookup.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
@@ -185,6 +186,13 @@ uint64_t node_view_commit_index(const struct node_view *v, uint64_t id)
     return seen ? seen->report.commit_index : 0;
 }
 
+/* Until the cluster stores host names, a short one is known as the address for clients. */
+static const char *node_view_host(const Store__NodeRow *row)
+{
+    return row->host[0] || name_lookup_is_literal(row->client_address) ? row->host
+                                                                       : row->client_address;
+}
+
 size_t node_view_peers(const struct node_view *v,
                        struct links_peer ret_peers[CLUSTER_NODES_MAX])
 {
@@ -197,7 +205,8 @@ size_t node_view_peers(const struct node_view *v,
             (struct links_peer){.id = row->node_id,
                                 .addresses = (const char *const *)row->addresses,
                                 .address_count = MIN(row->n_addresses, DIAL_ADDRESSES_MAX),
-                                .port = (uint16_t)row->port};
+                                .port = (uint16_t)row->port,
+                                .host = node_view_host(row)};
     }
     return count;
 }
@@ -302,7 +311,7 @@ static void node_view_describe(const struct node_view *v, const Store__NodeRow *
     (void)snprintf(ret->site, sizeof(ret->site), "%s", row->site);
     (void)snprintf(ret->address, sizeof(ret->address), "%.45s",
                    row->n_addresses ? row->addresses[0] : "");
-    (void)snprintf(ret->host, sizeof(ret->host), "%.45s", row->client_address);
+    (void)snprintf(ret->host, sizeof(ret->host), "%.253s", row->client_address);
     if (!seen)
         return;
     memcpy(ret->why, seen->why, sizeof(ret->why));

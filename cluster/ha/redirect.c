@@ -17,7 +17,7 @@ static bool redirect_take_node(const Store__NodeRow *row, void *arg)
                                    .port = (uint16_t)row->xmpp_port,
                                    .tls_port = (uint16_t)row->xmpps_port};
     (void)snprintf(node->name, sizeof(node->name), "%.63s", row->name);
-    (void)snprintf(node->address, sizeof(node->address), "%.45s", row->client_address);
+    (void)snprintf(node->address, sizeof(node->address), "%.253s", row->client_address);
     return s->count < PLACEMENT_NODES_MAX;
 }
 

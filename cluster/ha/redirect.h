@@ -21,7 +21,7 @@
 
 struct statedb_view;
 
-enum { REDIRECT_ADDRESS_SIZE = 46, REDIRECT_NAME_SIZE = 64 };
+enum { REDIRECT_ADDRESS_SIZE = 254, REDIRECT_NAME_SIZE = 64 };
 
 struct redirect_node {
     uint64_t id;

@@ -18,8 +18,8 @@
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
-enum { CERT_RENEWAL_RETRY_S = 60 };   /* after failing to create or save a certificate */
-enum { CERT_RENEWAL_SITE_LEVEL = 3 }; /* the command level that stores a site */
+enum { CERT_RENEWAL_RETRY_S = 60 }; /* after failing to create or save a certificate */
+enum { CERT_RENEWAL_LEVEL = 3 };    /* the command level that stores a site and a host name */
 
 static int64_t cert_renewal_now_s(void)
 {
@@ -229,46 +229,45 @@ static void cert_renewal_take_step(struct cert_renewal *i, const Store__Authorit
     explicit_bzero(secrets, sizeof(secrets));
 }
 
-static const char *cert_renewal_site(const struct cert_renewal *i)
+/* What this node's row should hold. Its site and host name need command level 3, and so does an
+ * address for clients that is longer than an IP address. */
+static Store__NodeData cert_renewal_data(const struct cert_renewal *i,
+                                         const Store__NodeRow *row)
 {
-    const bool is_stored =
-        i->self->site && i->self->site[0] &&
-        read_node_has_level(replica_view(i->replica), CERT_RENEWAL_SITE_LEVEL);
-    return is_stored ? i->self->site : "";
+    const struct join_client_self *self = i->self;
+    const char *site = self->site ? self->site : "", *host = self->host ? self->host : "";
+    Store__NodeData data = STORE__NODE_DATA__INIT;
+    data.addresses = UNCONST(self->addresses);
+    data.n_addresses = self->address_count;
+    data.port = self->port;
+    data.version = UNCONST(self->version);
+    data.group = row->group;
+    data.client_address = UNCONST(self->clients.address);
+    data.xmpp_port = self->clients.xmpp_port;
+    data.xmpps_port = self->clients.xmpps_port;
+    if ((site[0] || host[0]) &&
+        read_node_has_level(replica_view(i->replica), CERT_RENEWAL_LEVEL)) {
+        data.site = UNCONST(site);
+        data.host = UNCONST(host);
+    } else if (strlen(data.client_address) >= INET6_ADDRSTRLEN) {
+        data.client_address = data.addresses[0];
+    }
+    return data;
 }
 
-static bool cert_renewal_is_reported(const struct join_client_self *self,
-                                     const Store__NodeRow *row)
+static bool cert_renewal_is_reported(const Store__NodeData *data, const Store__NodeRow *row)
 {
-    const struct cluster_clients *clients = &self->clients;
-    if (strcmp(row->client_address, clients->address) != 0 ||
-        row->xmpp_port != clients->xmpp_port || row->xmpps_port != clients->xmpps_port)
+    if (strcmp(row->client_address, data->client_address) != 0 ||
+        row->xmpp_port != data->xmpp_port || row->xmpps_port != data->xmpps_port ||
+        strcmp(row->site, data->site) != 0 || strcmp(row->host, data->host) != 0)
         return false;
-    if (row->port != self->port || strcmp(row->version, self->version) != 0 ||
-        row->n_addresses != self->address_count)
+    if (row->port != data->port || strcmp(row->version, data->version) != 0 ||
+        row->n_addresses != data->n_addresses)
         return false;
     for (size_t i = 0; i < row->n_addresses; i++)
-        if (strcmp(row->addresses[i], self->addresses[i]) != 0)
+        if (strcmp(row->addresses[i], data->addresses[i]) != 0)
             return false;
     return true;
-}
-
-static void cert_renewal_report(struct cert_renewal *i, const Store__NodeRow *row)
-{
-    Store__NodeData data = STORE__NODE_DATA__INIT;
-    Store__NodePut put = STORE__NODE_PUT__INIT;
-    data.addresses = UNCONST(i->self->addresses);
-    data.n_addresses = i->self->address_count;
-    data.port = i->self->port;
-    data.version = UNCONST(i->self->version);
-    data.group = row->group;
-    data.site = UNCONST(cert_renewal_site(i));
-    data.client_address = UNCONST(i->self->clients.address);
-    data.xmpp_port = i->self->clients.xmpp_port;
-    data.xmpps_port = i->self->clients.xmpps_port;
-    put.node_id = i->self->node_id;
-    put.node = &data;
-    cert_renewal_propose(i, STORE_COMMAND(NODE_PUT, node_put, &put));
 }
 
 /* Also rejects a certificate that is not valid yet: it was issued with a wrong clock, and the
@@ -332,11 +331,14 @@ void cert_renewal_look(struct cert_renewal *i, const Store__NodeRow *row, uint64
         cert_renewal_keep(i, authority, links);
     if (i->is_proposed)
         return;
+    Store__NodeData data = cert_renewal_data(i, row);
+    Store__NodePut put = STORE__NODE_PUT__INIT;
+    put.node_id = i->self->node_id;
+    put.node = &data;
     if (!authority && is_leader)
         cert_renewal_make_authority(i);
-    else if (authority && (!cert_renewal_is_reported(i->self, row) ||
-                           strcmp(row->site, cert_renewal_site(i)) != 0))
-        cert_renewal_report(i, row);
+    else if (authority && !cert_renewal_is_reported(&data, row))
+        cert_renewal_propose(i, STORE_COMMAND(NODE_PUT, node_put, &put));
     else if (authority && is_leader && MIN(known_index, i->authority_index) >= authority->index)
         cert_renewal_take_step(i, authority);
 }

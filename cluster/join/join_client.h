@@ -17,6 +17,9 @@ struct join_client_self {
     const char *site; /* "": none */
     const char *const *addresses;
     size_t address_count;
+    const struct cluster_seed *seeds; /* for rejoin.h */
+    size_t seed_count;
+    const char *host; /* its host name; may be NULL */
     uint16_t port;
     struct cluster_clients clients;
     bool is_witness;

@@ -40,7 +40,8 @@ bool rejoin_has_members(const char *data_dir)
 /* Returns the final result, or ERR_TIMEOUT if another attempt may succeed. */
 static int rejoin_judge(struct rejoin *r, const struct cluster_join *join)
 {
-    const char *hint = "start the other nodes, then this one. If no quorum is left, or most "
+    const char *hint = "start the other nodes, then this one; if their addresses have changed, "
+                       "list one under `seeds`. If no quorum is left, or most "
                        "nodes wait like this one: " JOIN_SERVER_RECOVER_HINT;
     int rc = ERR_TIMEOUT;
     if (join->status == RPC_STATUS_ABORTED) {
@@ -79,20 +80,35 @@ static void rejoin_answered(struct cluster_join *join, struct node_cert *cert, v
     loop_timer_after(r->self.loop, &r->pause, REJOIN_PAUSE_MS);
 }
 
+/* One address for each attempt, because another cluster may answer at a member's former one.
+ * The seeds and the members take turns, and each member goes through its name and addresses. */
+static struct cluster_seed rejoin_next_place(struct rejoin *r)
+{
+    const size_t count = r->self.seed_count + r->members.count;
+    const size_t at = r->attempt_count % count, round = r->attempt_count / count;
+    r->attempt_count++;
+    if (at < r->self.seed_count)
+        return r->self.seeds[at];
+    const struct links_peer *member = &r->members.peers[at - r->self.seed_count];
+    const size_t name_count = member->host != NULL;
+    const size_t n = round % (name_count + member->address_count);
+    struct cluster_seed place = {.port = member->port};
+    (void)snprintf(place.host, sizeof(place.host), "%s",
+                   n < name_count ? member->host : member->addresses[n - name_count]);
+    return place;
+}
+
 static void rejoin_ask(struct wheel_timer *timer, void *arg)
 {
     struct rejoin *r = arg;
-    const struct links_peer *member = &r->members.peers[r->attempt_count++ % r->members.count];
+    const struct cluster_seed place = rejoin_next_place(r);
     struct join_client *client = NULL;
     (void)timer;
     if (r->until_ms == 0)
         r->until_ms = loop_now_ms(r->self.loop) + REJOIN_TIMEOUT_MS;
-    r->join = (struct cluster_join){.address_count =
-                                        MIN(member->address_count, CLUSTER_ADDRESSES_MAX),
-                                    .port = member->port,
-                                    .former = &r->former};
-    for (size_t i = 0; i < r->join.address_count; i++)
-        (void)snprintf(r->join.addresses[i], CLUSTER_ADDRESS_SIZE, "%s", member->addresses[i]);
+    r->join =
+        (struct cluster_join){.address_count = 1, .port = place.port, .former = &r->former};
+    (void)snprintf(r->join.addresses[0], CLUSTER_ADDRESS_SIZE, "%.253s", place.host);
     join_client_start(&r->self, &r->join, rejoin_answered, r, &client);
 }
 

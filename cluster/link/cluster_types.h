@@ -22,17 +22,18 @@ enum {
     CLUSTER_NAME_SIZE = 64,
     CLUSTER_GROUP_SIZE = 129,
     CLUSTER_SITE_SIZE = 64,
-    CLUSTER_ADDRESS_SIZE = 46,
+    CLUSTER_ADDRESS_SIZE = 254, /* a host name or an IP address */
     CLUSTER_ADDRESSES_MAX = 8,
     CLUSTER_SEEDS_MAX = 32,
     CLUSTER_TEXT_SIZE = 160,
+    CLUSTER_NAME_TROUBLE_SIZE = CLUSTER_ADDRESS_SIZE + CLUSTER_TEXT_SIZE,
 };
 
 enum { CLUSTER_LIVE_MAX = 3840 * 1024 }; /* bytes per message; fits in a frame */
 
 /* Where clients reach a node. */
 struct cluster_clients {
-    const char *address; /* IP; "": none */
+    const char *address; /* a host name or an IP address; "": none */
     uint16_t xmpp_port;  /* with STARTTLS; 0: none */
     uint16_t xmpps_port; /* with direct TLS; 0: none */
 };
@@ -44,15 +45,16 @@ struct cluster_limits {
     char leader_site[CLUSTER_SITE_SIZE]; /* preferred for the leader; "": none */
 };
 
+/* Where some member may listen for links. */
 struct cluster_seed {
-    char host[256];
+    char host[256]; /* a host name or an IP address */
     uint16_t port;
 };
 
 struct cluster_formation {
     bool is_enabled; /* the process has the secret (base/net/tls_psk.h) */
     char domain[256];
-    struct cluster_seed seeds[CLUSTER_SEEDS_MAX];
+    struct cluster_seed seeds[CLUSTER_SEEDS_MAX]; /* the links use them also without it */
     size_t seed_count;
 };
 
@@ -64,7 +66,8 @@ struct cluster_config {
     const char *address;          /* to listen on; NULL: the first of `addresses` */
     const char *const *addresses; /* where other nodes reach this one */
     size_t address_count;
-    uint16_t port; /* 0: the kernel's choice */
+    const char *host; /* this node's host name; may be NULL */
+    uint16_t port;    /* 0: the kernel's choice */
     struct cluster_clients clients;
     bool is_witness;
     const char *kind; /* static: "central" or "telephony"; other kinds are refused */

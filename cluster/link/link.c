@@ -39,7 +39,8 @@ struct link {
     uint64_t peer_id;
     char *addresses[DIAL_ADDRESSES_MAX];
     size_t address_count;
-    uint16_t port;
+    uint16_t port, dialed_port;
+    bool is_moved; /* the addresses have changed since the last dial */
 
     struct node_client *client; /* NULL during backoff */
     struct rpc_client *carry;   /* set while the link is up */
@@ -170,7 +171,10 @@ static void link_closed(int rc, const char *why, void *arg)
     l->carry = NULL;
     link_drop_queue(l);
     link_set_pause(l, rc);
-    link_notify(l, false, rc, why);
+    if (l->is_moved)
+        link_hurry(l);
+    if (rc != UV_ECANCELED)
+        link_notify(l, false, rc, why);
 }
 
 /* ---- Handshake and message stream -------------------------------------------------------- */
@@ -243,7 +247,7 @@ static void link_opened(const struct node_subject *name, void *arg)
     char why[WHY_SIZE];
     if (!name || name->node_id != l->peer_id ||
         memcmp(name->cluster_id, own->cluster_id, sizeof(own->cluster_id)) != 0) {
-        (void)snprintf(why, sizeof(why), "another node answers at that address: %s",
+        (void)snprintf(why, sizeof(why), LINK_OTHER_NODE ": %s",
                        name ? name->name : "an unnamed node");
         node_client_close(l->client, ERR_DENIED, why);
         return;
@@ -271,6 +275,8 @@ static void link_pause_ended(struct wheel_timer *timer, void *arg)
         link_set_pause(l, 0);
         return;
     }
+    l->is_moved = false;
+    l->dialed_port = l->port;
     const struct node_client_config config = {
         .loop = l->home->loop,
         .tls = l->home->tls,
@@ -360,10 +366,25 @@ bool link_is_up(const struct link *l)
     return l->carry != NULL;
 }
 
+const char *link_address(const struct link *l, uint16_t *ret_port)
+{
+    *ret_port = l->dialed_port;
+    return link_is_up(l) ? node_client_address(l->client) : NULL;
+}
+
 void link_set_addresses(struct link *l, const char *const *addresses, size_t count,
                         uint16_t port)
 {
     assert(count > 0 && count <= DIAL_ADDRESSES_MAX);
+    bool is_same = count == l->address_count && port == l->port;
+    for (size_t i = 0; i < count && is_same; i++)
+        is_same = strcmp(addresses[i], l->addresses[i]) == 0;
+    if (is_same)
+        return;
+    l->is_moved = true;
+    link_hurry(l);
+    if (l->client && !node_client_stream(l->client))
+        node_client_close(l->client, UV_ECANCELED, "the node has other addresses");
     link_forget_addresses(l);
     for (; l->address_count < count; l->address_count++) {
         const char *address = addresses[l->address_count];

@@ -34,6 +34,9 @@ enum {
     LINK_HELLO_TIMEOUT_MS = 5000, /* timeout for the reply to Hello */
 };
 
+/* How the reason begins if the address is another member's. */
+#define LINK_OTHER_NODE "another node answers at that address"
+
 enum link_class { LINK_URGENT, LINK_ORDINARY, LINK_CLASSES };
 
 /* Shared by all links of a node; borrowed as long as any link is open. */
@@ -62,7 +65,11 @@ void link_reconnect(struct link *l);
 uint64_t link_peer(const struct link *l);
 bool link_is_up(const struct link *l);
 
-/* Sets the addresses for future connections; an open connection is kept. */
+/* The IP address and port of a link that is up; otherwise NULL. Borrowed. */
+const char *link_address(const struct link *l, uint16_t *ret_port);
+
+/* Sets the addresses for future connections; an open connection is kept. If they differ, the
+ * backoff and an unanswered dial end at once. */
 void link_set_addresses(struct link *l, const char *const *addresses, size_t count,
                         uint16_t port);
 

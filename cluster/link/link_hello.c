@@ -20,6 +20,8 @@ void link_hello_fill(const struct link_hello_self *self, Link__Hello *ret_hello)
     ret_hello->product = UNCONST(self->product);
     if (self->kind)
         ret_hello->kind = UNCONST(self->kind);
+    if (self->host)
+        ret_hello->host = UNCONST(self->host);
     ret_hello->addresses = UNCONST(self->addresses);
     ret_hello->n_addresses = self->address_count;
     ret_hello->port = self->port;

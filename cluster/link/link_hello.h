@@ -23,6 +23,7 @@ struct link_hello_self {
     uint64_t epoch;               /* of this incarnation; 0: none yet */
     const char *product;          /* "presenced 1.2.3" */
     const char *kind;             /* "central" or "telephony"; NULL: not stated */
+    const char *host;             /* our host name; NULL: none */
     const char *const *addresses; /* where others reach us */
     size_t address_count;
     uint16_t port;

@@ -181,7 +181,7 @@ static void method_hello(struct rpc_call *call, const ProtobufCMessage *request)
     welcome.version = (uint32_t)version;
     welcome.epoch = config->self->epoch;
     welcome.product = UNCONST(config->self->product);
-    config->events->accepted(hello, config->arg);
+    config->events->accepted(hello, c->rpc.caller.address, config->arg);
     rpc_call_finish(call, &welcome.base);
 }
 

@@ -57,7 +57,8 @@ enum {
 /* All required. */
 struct link_server_events {
     enum link_server_verdict (*judge)(uint64_t node_id, void *arg);
-    void (*accepted)(const Link__Hello *hello, void *arg); /* a node was accepted */
+    /* A node was accepted; source is the IP address of its connection. */
+    void (*accepted)(const Link__Hello *hello, const char *source, void *arg);
     /* One message that a node sent; borrowed for the call. */
     void (*received)(uint64_t from, enum link_batch_channel channel, struct span message,
                      void *arg);

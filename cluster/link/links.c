@@ -3,18 +3,27 @@
 
 #include <assert.h>
 #include <openssl/x509.h>
+#include <stdio.h>
 
 #include "base/net/dial.h"
 #include "base/net/tls_context.h"
 #include "base/sys/entropy.h"
+#include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/hashmap.h"
 #include "base/util/mem.h"
+#include "cluster/link/member_search.h"
+
+/* How long a member that only a probe has found is dialed. By then it has connected back. */
+enum { LINKS_FOUND_MS = 15000 };
 
 struct member {
     uint64_t id;
     struct link *link;     /* NULL: not dialed */
     uint64_t listed_place; /* address hash from links_set_peers(); 0: not listed */
+    struct member_search *search;
+    uint64_t kept_until_ms;
 };
 
 struct links {
@@ -26,21 +35,27 @@ struct links {
     struct prng prng;
     struct member members[LINKS_PEERS_MAX];
     size_t member_count;
+    struct member_search *own_name, *seeds[CLUSTER_SEEDS_MAX];
+    size_t seed_count;
+    const char *own_addresses[MEMBER_ADDRESSES_ANNOUNCED_MAX];
 };
 
-static struct member *links_find(struct links *l, uint64_t id)
+static struct member *links_find(const struct links *l, uint64_t id)
 {
     for (size_t i = 0; i < l->member_count; i++)
         if (l->members[i].id == id)
-            return &l->members[i];
+            return UNCONST(&l->members[i]);
     return NULL;
 }
 
-/* ---- Link and server events -------------------------------------------------------------- */
+/* ---- Link events ------------------------------------------------------------------------- */
 
 static void links_changed(struct link *link, bool is_up, int rc, const char *why, void *arg)
 {
     struct links *l = arg;
+    const struct member *m = links_find(l, link_peer(link));
+    if (m && !is_up)
+        member_search_hurry(m->search);
     l->config.events->changed(link_peer(link), is_up, rc, why, l->config.arg);
 }
 
@@ -65,22 +80,141 @@ static void links_dial(struct links *l, struct member *m, const char *const *add
         m->link = link_open(&l->home, m->id, addresses, count, port);
 }
 
-/* A node has connected to us: dial it back at the addresses in its Hello, without waiting for
- * the backoff. */
-static void links_node_accepted(const Link__Hello *hello, void *arg)
+/* ---- Searches ---------------------------------------------------------------------------- */
+
+/* A seed is needed while a link is down, unless it is known to be a node that we reach. */
+static bool links_is_lost(const struct member_search *s, void *arg)
+{
+    const struct links *l = arg;
+    const uint64_t id = s->id ? s->id : s->found_id;
+    if (s == l->own_name || (id != 0 && id == l->self.name.node_id) || links_is_up(l, id))
+        return false;
+    for (size_t i = 0; i < l->member_count; i++)
+        if (!links_is_up(l, l->members[i].id))
+            return true;
+    return false;
+}
+
+static struct member *links_add(struct links *l, uint64_t id);
+
+/* This node's name leads to it at an address that it does not announce yet. */
+static void links_follow_own_name(struct links *l)
+{
+    struct member_search *s = l->own_name;
+    for (size_t i = 0; i < s->resolved.count; i++)
+        l->own_addresses[i] = s->resolved.addresses[i];
+    member_addresses_announce(&s->known, NULL, l->own_addresses, s->resolved.count,
+                              l->self.port);
+    for (size_t i = 0; i < s->known.announced_count; i++)
+        l->own_addresses[i] = s->known.announced[i];
+    l->self.addresses = l->own_addresses;
+    l->self.address_count = s->known.announced_count;
+    log_info("cluster: this node has a new address", LOG_STR("address", l->own_addresses[0]));
+}
+
+static void links_found(struct member_search *s, const struct member_addresses_endpoint *at,
+                        void *arg)
 {
     struct links *l = arg;
-    struct member *m = links_find(l, hello->node_id);
-    if (!m && l->member_count < LINKS_PEERS_MAX) {
-        m = &l->members[l->member_count++];
-        *m = (struct member){.id = hello->node_id};
-    }
-    if (!m)
+    if (s->found_id == l->self.name.node_id) {
+        if (s == l->own_name && s->resolved.count > 0 &&
+            !member_addresses_is_announced(&s->known, at->address))
+            links_follow_own_name(l);
         return;
+    }
+    struct member *m =
+        links_judge(s->found_id, l) == LINK_SERVER_WELCOME ? links_add(l, s->found_id) : NULL;
+    if (!m || links_is_up(l, m->id))
+        return;
+    m->kept_until_ms = m->listed_place ? 0 : loop_now_ms(l->config.loop) + LINKS_FOUND_MS;
+    links_dial(l, m, (const char *const[]){at->address}, 1, at->port);
+}
+
+static const struct member_search_events links_search_events = {.is_lost = links_is_lost,
+                                                                .found = links_found};
+
+/* Finds or adds the member; NULL if there are too many. */
+static struct member *links_add(struct links *l, uint64_t id)
+{
+    struct member *m = links_find(l, id);
+    if (m || l->member_count == LINKS_PEERS_MAX)
+        return m;
+    m = &l->members[l->member_count++];
+    *m = (struct member){.id = id,
+                         .search = member_search_open(&l->home, id, &links_search_events)};
+    return m;
+}
+
+static void links_drop(const struct member *m)
+{
+    link_close(m->link);
+    member_search_close(m->search);
+}
+
+static void links_open_searches(struct links *l)
+{
+    const struct links_config *config = &l->config;
+    l->own_name = member_search_open(&l->home, 0, &links_search_events);
+    member_addresses_announce(&l->own_name->known, config->host, config->addresses,
+                              config->address_count, l->self.port);
+    for (; l->seed_count < MIN(config->seed_count, CLUSTER_SEEDS_MAX); l->seed_count++) {
+        const struct cluster_seed *seed = &config->seeds[l->seed_count];
+        struct member_search *s = member_search_open(&l->home, 0, &links_search_events);
+        member_addresses_announce(&s->known,
+                                  name_lookup_is_literal(seed->host) ? "" : seed->host,
+                                  (const char *const[]){seed->host}, 1, seed->port);
+        l->seeds[l->seed_count] = s;
+    }
+}
+
+const char *const *links_own_addresses(const struct links *l, size_t *ret_count)
+{
+    *ret_count = l->self.address_count;
+    return l->self.addresses;
+}
+
+const char *links_address(const struct links *l, uint64_t peer, uint16_t *ret_port)
+{
+    const struct member *m = links_find(l, peer);
+    return m && m->link ? link_address(m->link, ret_port) : NULL;
+}
+
+void links_hint(struct links *l, uint64_t peer, const char *address, uint32_t port)
+{
+    const struct member *m = links_find(l, peer);
+    if (m && member_addresses_hint(&m->search->known, address, port))
+        member_search_hurry(m->search);
+}
+
+void links_name_trouble(const struct links *l, uint64_t id,
+                        char ret_text[CLUSTER_NAME_TROUBLE_SIZE])
+{
+    const struct member *m = links_find(l, id);
+    const struct member_search *s = m ? m->search : id == l->own_name->id ? l->own_name : NULL;
+    for (size_t i = 0; id == 0 && i < l->seed_count && !(s && s->trouble[0]); i++)
+        s = l->seeds[i];
+    ret_text[0] = '\0';
+    if (s && s->trouble[0])
+        (void)snprintf(ret_text, CLUSTER_NAME_TROUBLE_SIZE, "%s %s", s->known.host, s->trouble);
+}
+
+/* ---- Server events ----------------------------------------------------------------------- */
+
+/* A node has connected to us: dial it back at the addresses in its Hello, without waiting for
+ * the backoff. They are those of its start, so its source address is a candidate too. */
+static void links_node_accepted(const Link__Hello *hello, const char *source, void *arg)
+{
+    struct links *l = arg;
+    struct member *m = links_add(l, hello->node_id);
+    const char *const *addresses = (const char *const *)hello->addresses;
     const size_t count = MIN(hello->n_addresses, DIAL_ADDRESSES_MAX);
-    if (count > 0 && hello->port > 0 && hello->port <= UINT16_MAX)
-        links_dial(l, m, (const char *const *)hello->addresses, count, (uint16_t)hello->port);
-    if (m->link)
+    if (m && count > 0 && hello->port > 0 && hello->port <= UINT16_MAX) {
+        member_addresses_announce(&m->search->known, hello->host[0] ? hello->host : NULL,
+                                  addresses, count, (uint16_t)hello->port);
+        links_hint(l, m->id, source, hello->port);
+        links_dial(l, m, addresses, count, (uint16_t)hello->port);
+    }
+    if (m && m->link)
         link_hurry(m->link);
 }
 
@@ -120,6 +254,7 @@ int links_open(const struct links_config *config, struct links **ret_links)
     l->config = *config;
     l->self.product = config->product;
     l->self.kind = config->kind;
+    l->self.host = config->host;
     l->self.addresses = config->addresses;
     l->self.address_count = config->address_count;
     l->home = (struct link_home){.loop = config->loop,
@@ -143,6 +278,7 @@ int links_open(const struct links_config *config, struct links **ret_links)
         return rc;
     l->self.port = link_server_port(l->server);
     links_accept_secret(l);
+    links_open_searches(l);
     *ret_links = STEAL(l);
     return 0;
 }
@@ -152,8 +288,11 @@ void links_close(struct links *l)
     if (!l)
         return;
     for (size_t i = 0; i < l->member_count; i++)
-        link_close(l->members[i].link);
+        links_drop(&l->members[i]);
     l->member_count = 0;
+    member_search_close(l->own_name);
+    while (l->seed_count > 0)
+        member_search_close(l->seeds[--l->seed_count]);
     link_server_close(l->server);
 }
 
@@ -228,6 +367,7 @@ int links_set_credentials(struct links *l, const struct tls_pem *pem, struct str
     if (client)
         l->home.tls = STEAL(client);
     l->self.name = name;
+    l->own_name->id = name.node_id;
     return 0;
 }
 
@@ -245,7 +385,7 @@ void links_set_duplicate(struct links *l)
     l->self.is_duplicate = true;
     link_server_cut(l->server);
     while (l->member_count > 0) /* links_set_peers() dials them again */
-        link_close(l->members[--l->member_count].link);
+        links_drop(&l->members[--l->member_count]);
 }
 
 const char *links_duplicate(const struct links *l)
@@ -260,11 +400,11 @@ void links_set_epoch(struct links *l, uint64_t epoch)
 
 /* ---- The node list ----------------------------------------------------------------------- */
 
-/* Hashes a node's addresses and port; never 0. The addresses from a node's Hello stay in use
- * until this hash changes. */
+/* Hashes a node's name, addresses and port; never 0. The addresses from a node's Hello stay in
+ * use until this hash changes. */
 static uint64_t links_place(const struct links_peer *peer)
 {
-    uint64_t hash = peer->port + 1U;
+    uint64_t hash = peer->port + hashmap_hash(span_text(peer->host ? peer->host : ""));
     for (size_t i = 0; i < peer->address_count; i++)
         for (const char *c = peer->addresses[i]; *c; c++)
             hash = hash * 1099511628211U + (unsigned char)*c; /* FNV's prime */
@@ -275,9 +415,15 @@ static void links_take_peer(struct links *l, const struct links_peer *peer, stru
 {
     const uint64_t place = links_place(peer);
     m->id = peer->id;
-    if (!m->link || m->listed_place != place)
+    if (!m->search)
+        m->search = member_search_open(&l->home, m->id, &links_search_events);
+    if (!m->link || m->listed_place != place) {
+        member_addresses_announce(&m->search->known, peer->host ? peer->host : "",
+                                  peer->addresses, peer->address_count, peer->port);
         links_dial(l, m, peer->addresses, peer->address_count, peer->port);
+    }
     m->listed_place = place;
+    m->kept_until_ms = 0;
 }
 
 void links_set_peers(struct links *l, const struct links_peer *peers, size_t count)
@@ -293,16 +439,18 @@ void links_set_peers(struct links *l, const struct links_peer *peers, size_t cou
         if (former) {
             fresh[fresh_count] = *former;
             former->link = NULL;
+            former->search = NULL;
         }
         links_take_peer(l, &peers[i], &fresh[fresh_count++]);
     }
     for (size_t i = 0; i < l->member_count; i++) {
         const struct member *m = &l->members[i];
-        if (m->link && link_server_is_called_by(l->server, m->id) &&
-            fresh_count < LINKS_PEERS_MAX)
+        const bool is_wanted = link_server_is_called_by(l->server, m->id) ||
+                               loop_now_ms(l->config.loop) < m->kept_until_ms;
+        if (m->link && is_wanted && fresh_count < LINKS_PEERS_MAX)
             fresh[fresh_count++] = *m;
         else
-            link_close(m->link);
+            links_drop(m);
     }
     memcpy(l->members, fresh, sizeof(fresh));
     l->member_count = fresh_count;
@@ -310,10 +458,8 @@ void links_set_peers(struct links *l, const struct links_peer *peers, size_t cou
 
 bool links_is_up(const struct links *l, uint64_t peer)
 {
-    for (size_t i = 0; i < l->member_count; i++)
-        if (l->members[i].id == peer)
-            return l->members[i].link && link_is_up(l->members[i].link);
-    return false;
+    const struct member *m = links_find(l, peer);
+    return m && m->link && link_is_up(m->link);
 }
 
 bool links_is_called_by(const struct links *l, uint64_t peer)

@@ -6,7 +6,9 @@
  * in the other direction, so small messages never queue behind bulk data.
  *
  * A connecting node announces its addresses and is connected back, so a moved or unknown node
- * is reachable before the node table lists it.
+ * is reachable before the node table lists it. A link dials only IP addresses: the announced
+ * ones, or the one at which a search (member_search.h) has verified the node. There is a search
+ * for each member, for each seed, and for this node's own name.
  *
  * Without credentials the port refuses all but the formation secret. After
  * links_set_credentials() it accepts every node signed by the cluster CA, except those for
@@ -21,6 +23,7 @@
 
 #include "base/event/loop.h"
 #include "base/net/tls_pem.h"
+#include "cluster/link/cluster_types.h"
 #include "cluster/link/link.h"
 #include "cluster/link/link_server.h"
 
@@ -50,12 +53,15 @@ struct links_events {
 
 struct links_config {
     struct loop *loop;
-    const char *address;          /* IP literal to listen on */
+    const char *address;          /* as for listener_open() */
     uint16_t port;                /* 0: the kernel's choice */
     const char *product;          /* "presenced 1.2.3"; borrowed until closed() */
     const char *kind;             /* as in link_hello_self; likewise */
     const char *const *addresses; /* where other nodes reach this one; likewise */
     size_t address_count;
+    const char *host;                 /* this node's host name, or NULL; likewise */
+    const struct cluster_seed *seeds; /* borrowed for the call */
+    size_t seed_count;
     /* Methods of the upper layers, for other nodes (LINK_SERVER_ROLE_NODE) or joining nodes
      * (LINK_SERVER_ROLE_JOINER); the caller's id is call->caller.node_id. May be NULL; what it
      * points to is borrowed until closed(). */
@@ -71,6 +77,7 @@ struct links_peer {
     const char *const *addresses; /* none: dialed only while connected to us */
     size_t address_count;         /* at most DIAL_ADDRESSES_MAX */
     uint16_t port;
+    const char *host; /* may be NULL */
 };
 
 /* Returns 0, or the error from opening the port. */
@@ -103,6 +110,21 @@ void links_set_epoch(struct links *l, uint64_t epoch);
  * table may lack the nodes needed to catch up. Removed nodes are disconnected. Borrowed for the
  * call. */
 void links_set_peers(struct links *l, const struct links_peer *peers, size_t count);
+
+/* This node's IP addresses: those of the configuration, until its name leads to it at others.
+ * Borrowed until the loop's next iteration. */
+const char *const *links_own_addresses(const struct links *l, size_t *ret_count);
+
+/* As link_address(). */
+const char *links_address(const struct links *l, uint64_t peer, uint16_t *ret_port);
+
+/* Another member has verified that address. It is probed while there is no link to the peer. */
+void links_hint(struct links *l, uint64_t peer, const char *address, uint32_t port);
+
+/* Writes what is wrong with a node's name, as a sentence that begins with it; or "". With id 0,
+ * the same for the first seed that has a problem. */
+void links_name_trouble(const struct links *l, uint64_t id,
+                        char ret_text[CLUSTER_NAME_TROUBLE_SIZE]);
 
 bool links_is_up(const struct links *l, uint64_t peer);
 /* Whether the node has a connection to us, too. */

@@ -36,6 +36,7 @@ struct node_client {
     uint32_t unanswered; /* pings since the last input */
     int rc;              /* why we closed the connection, or 0 */
     char why[WHY_SIZE];
+    char address[INET6_ADDRSTRLEN];
 };
 
 static void node_client_finish(struct node_client *n, int rc, const char *why)
@@ -159,6 +160,9 @@ static void node_client_dialed(int result, void *arg)
     n->dial = NULL;
     int rc = result;
     if (result >= 0) {
+        struct sockaddr_storage peer = {0};
+        if (getpeername(result, (struct sockaddr *)&peer, &(socklen_t){sizeof(peer)}) == 0)
+            (void)uv_ip_name((struct sockaddr *)&peer, n->address, sizeof(n->address));
         (void)setsockopt(result, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
         rc = bytestream_open(n->config.loop, result, &node_client_stream_events, n,
                              &n->endpoint.stream);
@@ -167,7 +171,8 @@ static void node_client_dialed(int result, void *arg)
         const char *refusal = rc == ERR_DENIED ? egress_refusal(EGRESS_ACT) : NULL;
         const char *why = refusal                 ? refusal
                           : rc == UV_ECONNREFUSED ? "connection refused"
-                          : rc == ERR_TIMEOUT     ? "no response"
+                          : rc == UV_EAI_NONAME   ? "the host name does not resolve"
+                          : rc == ERR_TIMEOUT     ? NODE_CLIENT_NO_RESPONSE
                                                   : err_name(rc);
         node_client_finish(n, rc, why);
         return;
@@ -201,6 +206,11 @@ int node_client_open(const struct node_client_config *config, struct node_client
 struct bytestream *node_client_stream(const struct node_client *n)
 {
     return n->endpoint.stream;
+}
+
+const char *node_client_address(const struct node_client *n)
+{
+    return n->address;
 }
 
 struct rpc_client *node_client_call(struct node_client *n, const char *path,

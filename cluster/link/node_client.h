@@ -23,6 +23,8 @@ struct tls_context;
 #define NODE_CLIENT_UNTRUSTED "its certificate is not trusted"
 #define NODE_CLIENT_NO_TLS    "the TLS handshake failed"
 
+#define NODE_CLIENT_NO_RESPONSE "no response" /* the same if nothing answers the dial */
+
 enum {
     NODE_CLIENT_DIAL_MS = 5000,
     NODE_CLIENT_PING_MS = 2000,
@@ -62,6 +64,9 @@ struct rpc_client *node_client_call(struct node_client *n, const char *path,
 
 /* For the TLS session, after opened(). Borrowed. */
 struct bytestream *node_client_stream(const struct node_client *n);
+
+/* The IP address that has accepted the connection; "" before that. Borrowed. */
+const char *node_client_address(const struct node_client *n);
 
 /* Closes it. In a later loop iteration its calls end, then closed() gets rc and why. */
 void node_client_close(struct node_client *n, int rc, const char *why);

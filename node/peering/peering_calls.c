@@ -6,6 +6,7 @@
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/link/node_client.h"
+#include "cluster/services/config/host_port.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/read/read_peer.h"
 
@@ -128,7 +129,7 @@ static struct peering_calls_conn *calls_connect(struct peering_calls *calls,
     const size_t n = endpoint % count;
     const Peering__Endpoint *to =
         row->seed && n == count - 1 ? row->seed : row->cluster->endpoints[n];
-    const char *host = to->host;
+    const char *hosts[2];
     struct peering_calls_conn *c = mem_zeroed(1, sizeof(*c));
 
     *c = (struct peering_calls_conn){.calls = calls,
@@ -138,8 +139,8 @@ static struct peering_calls_conn *calls_connect(struct peering_calls *calls,
                                      .tls = peering_context_client_tls(calls->context, row)};
     const struct node_client_config config = {.loop = calls->context->loop,
                                               .tls = c->tls,
-                                              .addresses = &host,
-                                              .address_count = 1,
+                                              .addresses = hosts,
+                                              .address_count = host_port_candidates(to, hosts),
                                               .port = (uint16_t)to->port,
                                               .events = &events,
                                               .arg = c};

@@ -13,6 +13,7 @@
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "cluster/link/node_client.h"
+#include "cluster/services/config/host_port.h"
 #include "cluster/services/peering/peer_info.h"
 #include "cluster/services/peering/peer_report.h"
 #include "cluster/services/restore/restore_record.h"
@@ -314,13 +315,13 @@ static void peering_link_connect(struct peering_link *l, const Store__PeerRow *r
     const size_t n = l->endpoint % count;
     const Peering__Endpoint *to =
         row->seed && n == count - 1 ? row->seed : row->cluster->endpoints[n];
-    const char *host = to->host;
+    const char *hosts[2];
     l->tls = peering_context_client_tls(l->context, row);
     l->authority = read_peer_digest(row->cluster->authority);
     const struct node_client_config config = {.loop = l->context->loop,
                                               .tls = l->tls,
-                                              .addresses = &host,
-                                              .address_count = 1,
+                                              .addresses = hosts,
+                                              .address_count = host_port_candidates(to, hosts),
                                               .port = (uint16_t)to->port,
                                               .silent_ms = (uint32_t)l->context->outage_ms,
                                               .events = &events,

@@ -9,6 +9,7 @@ enum {
     NODE_NAME_MAX = 255,
     NODE_DOMAIN_MAX = 1023, /* RFC 6122, 2.2 */
     NODE_ADDRESS_MAX = 45,  /* an IPv6 address with an IPv4 tail */
+    NODE_HOST_MAX = 253,    /* RFC 1035, 2.3.4 */
     NODE_VERSION_MAX = 64,
     NODE_ADDRESSES_MAX = 16, /* count per node */
     NODE_PORT_MAX = 65535,
@@ -86,8 +87,9 @@ static bool node_is_good_data(const Store__NodeData *data)
     if (!data || data->n_addresses == 0 || data->n_addresses > NODE_ADDRESSES_MAX ||
         data->port > NODE_PORT_MAX || strlen(data->version) > NODE_VERSION_MAX ||
         strlen(data->group) > NODE_NAME_MAX || strlen(data->site) > NODE_NAME_MAX ||
-        strlen(data->client_address) > NODE_ADDRESS_MAX || data->xmpp_port > NODE_PORT_MAX ||
-        data->xmpps_port > NODE_PORT_MAX)
+        strlen(data->host) > NODE_HOST_MAX ||
+        strlen(data->client_address) > (data->host[0] ? NODE_HOST_MAX : NODE_ADDRESS_MAX) ||
+        data->xmpp_port > NODE_PORT_MAX || data->xmpps_port > NODE_PORT_MAX)
         return false;
     for (size_t i = 0; i < data->n_addresses; i++) {
         const size_t size = strlen(data->addresses[i]);
@@ -102,6 +104,7 @@ static void node_fill(Store__NodeRow *row, const Store__NodeData *data)
     row->addresses = data->addresses;
     row->n_addresses = data->n_addresses;
     row->port = data->port;
+    row->host = data->host;
     row->version = data->version;
     row->group = data->group;
     row->site = data->site;

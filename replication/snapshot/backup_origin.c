@@ -47,6 +47,7 @@ static bool origin_add_node(const Store__NodeRow *row, void *arg)
     Store__RestoreNode *node = object_value_new(&store__restore_node__descriptor, b->arena);
     node->name = origin_text(b, row->name);
     node->port = row->port;
+    node->host = origin_text(b, row->host);
     node->addresses = arena_zeroed(b->arena, row->n_addresses * sizeof(char *));
     for (; node->n_addresses < row->n_addresses; node->n_addresses++)
         node->addresses[node->n_addresses] = origin_text(b, row->addresses[node->n_addresses]);

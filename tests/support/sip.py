@@ -56,8 +56,9 @@ def param(value, name):
 def listen(address, port=0):
     """A TCP and a UDP socket on one port."""
     while True:
-        listener = socket.create_server((address, port))
-        udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        family = socket.AF_INET6 if ":" in address else socket.AF_INET
+        listener = socket.create_server((address, port), family=family)
+        udp = socket.socket(family, socket.SOCK_DGRAM)
         udp.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 << 20)
         try:
             udp.bind(listener.getsockname())
@@ -156,7 +157,12 @@ class Agent:
     @property
     def contact(self):
         transport = "" if self.transport == "udp" else f";transport={self.transport}"
-        return f"<sip:ua@{self.address}:{self.port}{transport}>"
+        return f"<sip:ua@{self.sent_by}{transport}>"
+
+    @property
+    def sent_by(self):
+        host = f"[{self.address}]" if ":" in self.address else self.address
+        return f"{host}:{self.port}"
 
     # ---- Receiving
 
@@ -260,7 +266,7 @@ class Agent:
         """The bytes of a request. headers replace the defaults; None leaves one out."""
         self.cseq += 1
         fields = {
-            "Via": f"SIP/2.0/{self.transport.upper()} {self.address}:{self.port};rport;"
+            "Via": f"SIP/2.0/{self.transport.upper()} {self.sent_by};rport;"
                    f"branch=z9hG4bK{secrets.token_hex(8)}",
             "Max-Forwards": 70, "From": f"<{uri(self.user)}>;tag={self.call_id[:8]}",
             "To": f"<{uri(target)}>", "Call-ID": self.call_id, "CSeq": f"{self.cseq} {method}",

@@ -106,10 +106,13 @@ void cli_install_node_file(const struct cli_install *node, struct strbuf *out)
                   "addresses: [\"%s\"]\ntls:\n  cert: " INSTALL_FOLDER "/%s.pem\n"
                   "  key: " INSTALL_FOLDER "/%s.key\n",
                   node->host, node->name, node->name);
+    if (node->listen)
+        strbuf_printf(out, "listen: \"%s\"\n", node->listen);
     if (!node->is_console_local || node->is_secure)
         strbuf_add_text(out, "listeners:\n");
     if (!node->is_console_local)
-        strbuf_printf(out, "  admin: {address: \"%s\"}\n", node->address);
+        strbuf_printf(out, "  admin: {address: \"%s\"}\n",
+                      node->listen ? node->listen : node->address);
     if (node->is_secure)
         strbuf_add_text(out, "  sip: {enabled: false}\n");
 }

@@ -10,6 +10,7 @@
 struct cli_install {
     const char *host, *name; /* validated: they are written into YAML and paths */
     const char *site;        /* likewise; NULL: none */
+    const char *listen;      /* an IP address, or NULL */
     const char *cert_file, *key_file;
     bool is_witness, is_telephony, is_console_local, is_secure;
     char address[46]; /* the host's first IP address; set by cli_install_check() */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/cluster/cli_setup.h"
 
+#include <arpa/inet.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -64,6 +65,7 @@ static const char *setup_read_options(struct setup *s)
         .host = s->host,
         .name = s->name,
         .site = cli_command_flag(command, "site"),
+        .listen = cli_command_flag(command, "listen"),
         .cert_file = cli_command_flag(command, "cert"),
         .key_file = cli_command_flag(command, "key"),
         .is_witness = cli_command_flag(command, "witness") != NULL,
@@ -74,6 +76,10 @@ static const char *setup_read_options(struct setup *s)
         (strlen(s->node.site) >= SETUP_NAME_SIZE ||
          s->node.site[strspn(s->node.site, SETUP_LABEL "ABCDEFGHIJKLMNOPQRSTUVWXYZ_.")]))
         return "a site's name has up to 63 of a-z, A-Z, 0-9, '-', '_' and '.'";
+    struct in6_addr literal;
+    if (s->node.listen && inet_pton(strchr(s->node.listen, ':') ? AF_INET6 : AF_INET,
+                                    s->node.listen, &literal) != 1)
+        return "--listen is not an IP address";
     if (!s->node.cert_file || !s->node.key_file)
         return "--cert and --key are required";
     if (s->join && (command->domain || s->admin))
@@ -341,6 +347,8 @@ static const struct cli_flag setup_flags[] = {
     {"site", "SITE", "The node's data centre or availability zone.", NULL},
     {"witness", NULL, "The node votes but serves no clients.", NULL},
     {"telephony", NULL, "The node belongs to a telephony cluster.", NULL},
+    {"listen", "ADDRESS", "Bind this IP address, and only advertise HOST; :: is every address.",
+     NULL},
     {"local-console", NULL, "Serve the console and the admin API on loopback only.", NULL},
     {0},
 };

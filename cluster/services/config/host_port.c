@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/config/host_port.h"
 
+#include "base/net/name_lookup.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/strbuf.h"
@@ -33,6 +34,14 @@ Peering__Endpoint *host_port_parse(const char *text, struct arena *arena)
     return host.size > 0 && host_port_is_host(endpoint->host) && port > 0 && port <= UINT16_MAX
                ? endpoint
                : NULL;
+}
+
+size_t host_port_candidates(const Peering__Endpoint *endpoint, const char *ret_hosts[2])
+{
+    ret_hosts[0] = endpoint->host;
+    ret_hosts[1] = endpoint->client_host;
+    const bool has_name = ret_hosts[1][0] && !name_lookup_is_literal(ret_hosts[1]);
+    return has_name && name_lookup_is_literal(ret_hosts[0]) ? 2 : 1;
 }
 
 char *host_port_format(const char *host, uint32_t port, struct arena *arena)

@@ -4,6 +4,8 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -97,7 +99,9 @@ static const char *config_add_entry(void *arg, struct span text)
         return "is not an IP address or a host name";
     if (text.size > 0 && copy[text.size - 1] == '.')
         copy[text.size - 1] = '\0';
-    if (config->address_count == 0)
+    if (strlen(copy) > HOST_PORT_HOST_MAX)
+        return "is longer than 253 characters";
+    if (config->address_count == 0 && !config->host[0])
         memcpy(config->host, copy, sizeof(copy));
     return reader->resolve(copy, config);
 }
@@ -147,6 +151,36 @@ static const char *config_resolve(const char *host, struct node_config *config)
     return wrong;
 }
 
+/* The same for a node whose own name does not resolve yet. */
+static const char *config_resolve_others(const char *host, struct node_config *config)
+{
+    if (strcmp(host, config->host) != 0)
+        return config_resolve(host, config);
+    config->is_unresolved = true;
+    return NULL;
+}
+
+/* In place of the name's addresses: the listen address, or for a wildcard the machine's first
+ * one that others can reach. */
+static void config_add_local(struct node_config *config)
+{
+    struct ifaddrs *all = NULL;
+    if (!is_any_address(config->listen)) {
+        (void)node_config_add_address(config, config->listen);
+        return;
+    }
+    (void)getifaddrs(&all);
+    for (const struct ifaddrs *a = all; a && config->address_count == 0; a = a->ifa_next) {
+        char text[NODE_CONFIG_ADDRESS_SIZE];
+        if (a->ifa_addr && (a->ifa_flags & (IFF_UP | IFF_LOOPBACK)) == IFF_UP &&
+            getnameinfo(a->ifa_addr, sizeof(struct sockaddr_in6), text, sizeof(text), NULL, 0,
+                        NI_NUMERICHOST) == 0 &&
+            is_ip_address(text)) /* not link-local, which has a zone */
+            (void)node_config_add_address(config, text);
+    }
+    freeifaddrs(all);
+}
+
 /* Validates a value that has passed its type's checks. Returns NULL or an error text. */
 static const char *config_judge(void *arg, const char *key, const char *value)
 {
@@ -163,7 +197,8 @@ static const char *config_judge(void *arg, const char *key, const char *value)
     CLEANUP(arena_done) struct arena arena = {0};
     if (strcmp(key, "peering.advertise") == 0 && value[0] && !host_port_parse(value, &arena))
         return "is not HOST, HOST:PORT or [IPV6]:PORT";
-    if (size > 8 && strcmp(key + size - 8, ".address") == 0 && !is_ip_address(value))
+    if ((strcmp(key, "listen") == 0 || (size > 8 && strcmp(key + size - 8, ".address") == 0)) &&
+        !is_ip_address(value))
         return "is not an IP address";
     if (span_has_prefix(span_text(key), SPAN("listeners.services.")))
         config->listeners.services.is_optional = false;
@@ -211,31 +246,43 @@ static const char *config_second_address(const struct node_config *config)
     return NULL;
 }
 
-static void config_default_listener(struct node_config_listener *l, const char *first,
-                                    const char *second)
+/* A listener without an address takes that of the model, and binds as the model does. */
+static void config_default_listener(struct node_config_listener *l,
+                                    const struct node_config_listener *model)
 {
-    const bool is_dual = l->address[0] == '\0' && second;
-    if (l->address[0] == '\0')
-        (void)snprintf(l->address, sizeof(l->address), "%.45s", first);
-    (void)snprintf(l->bind, sizeof(l->bind), "%.45s%s%.45s", l->address, is_dual ? " " : "",
-                   is_dual ? second : "");
+    if (l->address[0]) {
+        memcpy(l->bind, l->address, sizeof(l->address));
+        return;
+    }
+    memcpy(l->address, model->address, sizeof(l->address));
+    memcpy(l->bind, model->bind, sizeof(l->bind));
+}
+
+static struct node_config_listener config_model(const char *address, const char *first,
+                                                const char *second)
+{
+    struct node_config_listener model = {0};
+    (void)snprintf(model.address, sizeof(model.address), "%.45s", address);
+    (void)snprintf(model.bind, sizeof(model.bind), "%.45s%s%.45s", first, second ? " " : "",
+                   second ? second : "");
+    return model;
 }
 
 static void config_complete(struct node_config *config, const char *wildcard)
 {
-    struct node_config_listener *public[] = {&config->listeners.xmpp,
-                                             &config->listeners.xmpps,
-                                             &config->listeners.web,
-                                             &config->listeners.services,
-                                             &config->listeners.profiles,
-                                             &config->listeners.profiles_http,
-                                             &config->listeners.pws,
-                                             &config->listeners.pws_http,
-                                             &config->listeners.peering,
-                                             &config->listeners.federation,
-                                             &config->listeners.federation_tls,
-                                             &config->listeners.public_web};
-    const char *first = wildcard[0] ? wildcard : config->addresses[0];
+    struct node_config_listener *public[] = {
+        &config->listeners.xmpp,          &config->listeners.xmpps,
+        &config->listeners.link,          &config->listeners.web,
+        &config->listeners.services,      &config->listeners.profiles,
+        &config->listeners.profiles_http, &config->listeners.pws,
+        &config->listeners.pws_http,      &config->listeners.peering,
+        &config->listeners.federation,    &config->listeners.federation_tls,
+        &config->listeners.public_web};
+    const char *first = wildcard[0] && !config->listen[0] ? wildcard : config->addresses[0];
+    const char *bound = config->listen[0] ? config->listen : first;
+    const char *second =
+        wildcard[0] || config->listen[0] ? NULL : config_second_address(config);
+    const struct node_config_listener outside = config_model(first, bound, second);
     config->name[strcspn(config->name, ".")] = '\0';
     config_apply_kind(config);
     const uint32_t link_port = config->listeners.link.port;
@@ -245,12 +292,10 @@ static void config_complete(struct node_config *config, const char *wildcard)
     config_default_path(config->data_dir, "/var/lib/presenced", config->name);
     config_default_path(config->run_dir, "/run/presenced", config->name);
     for (size_t i = 0; i < COUNT_OF(public); i++)
-        config_default_listener(public[i], first,
-                                wildcard[0] ? NULL : config_second_address(config));
-    config_default_listener(&config->listeners.link, first, NULL);
-    config_default_listener(&config->listeners.sip, config->listeners.xmpp.address, NULL);
-    config_default_listener(&config->listeners.sips, config->listeners.xmpp.address, NULL);
-    config_default_listener(&config->listeners.sip_wss, config->listeners.sips.address, NULL);
+        config_default_listener(public[i], &outside);
+    config_default_listener(&config->listeners.sip, &config->listeners.xmpp);
+    config_default_listener(&config->listeners.sips, &config->listeners.xmpp);
+    config_default_listener(&config->listeners.sip_wss, &config->listeners.sips);
     /* A node file that turns sips off or moves it need not name this listener too. With another
      * port, several nodes may share the address. */
     if ((!config->listeners.sips.is_enabled || config->listeners.sips.port != 5061) &&
@@ -258,9 +303,12 @@ static void config_complete(struct node_config *config, const char *wildcard)
         config->listeners.sip_wss.is_enabled = false;
     /* By default the admin listener binds to loopback. So does the component listener, which
      * has no TLS. */
-    const char *own = strncmp(first, "127.", 4) == 0 ? first : "127.0.0.1";
-    config_default_listener(&config->listeners.admin, own, NULL);
-    config_default_listener(&config->listeners.component, own, NULL);
+    const bool is_loopback = strncmp(bound, "127.", 4) == 0;
+    const char *own = is_loopback ? bound : "127.0.0.1";
+    const struct node_config_listener inside =
+        config_model(own, own, !is_loopback && strchr(outside.bind, ':') ? "::1" : NULL);
+    config_default_listener(&config->listeners.admin, &inside);
+    config_default_listener(&config->listeners.component, &inside);
 }
 
 static void config_release(struct node_config **config)
@@ -307,6 +355,10 @@ int node_config_parse_with(const char *file, struct span text, node_config_resol
                       file);
     if (rc < 0)
         return rc;
+    if (config->is_unresolved && !config->listen[0])
+        return ERR_INVALID;
+    if (config->is_unresolved && config->address_count == 0)
+        config_add_local(config);
     if (config->address_count == 0) {
         strbuf_printf(ret_faults,
                       "%s: addresses: other nodes and clients cannot reach a wildcard "
@@ -356,9 +408,17 @@ int node_config_read(const char *file, struct node_config **ret_config,
             return ERR_TOO_BIG;
         }
     }
+    CLEANUP(strbuf_done) struct strbuf faults = {0}, ignored = {0};
     const int rc = node_config_parse_with(file, strbuf_span(&text), config_resolve, environ,
-                                          ret_config, ret_faults);
-    return rc < 0 && strstr(strbuf_span(ret_faults).ptr, CONFIG_TRY_AGAIN) ? ERR_TIMEOUT : rc;
+                                          ret_config, &faults);
+    if (rc == 0 || node_config_parse_with(file, strbuf_span(&text), config_resolve_others,
+                                          environ, ret_config, &ignored) == 0)
+        return 0;
+    strbuf_add(ret_faults, strbuf_span(&faults));
+    if (ignored.size == 0)
+        strbuf_printf(ret_faults, "%s: with `listen`, a node starts before its name resolves\n",
+                      file);
+    return strstr(strbuf_span(&faults).ptr, CONFIG_TRY_AGAIN) ? ERR_TIMEOUT : rc;
 }
 
 void node_config_free(struct node_config *config)
@@ -379,6 +439,20 @@ size_t node_config_link_addresses(const struct node_config *config,
     return count;
 }
 
+bool node_config_bind_address(const struct node_config_listener *listener, bool is_ipv6,
+                              char ret_address[NODE_CONFIG_ADDRESS_SIZE])
+{
+    for (const char *at = listener->bind; *at; at += strspn(at, " ")) {
+        const size_t size = strcspn(at, " ");
+        (void)snprintf(ret_address, NODE_CONFIG_ADDRESS_SIZE, "%.*s", (int)size, at);
+        if ((strchr(ret_address, ':') != NULL) == is_ipv6)
+            return true;
+        at += size;
+    }
+    ret_address[0] = '\0';
+    return false;
+}
+
 const char *node_config_client_address(const struct node_config *config)
 {
     const struct node_config_listener *listener =
@@ -390,9 +464,7 @@ const char *node_config_client_address(const struct node_config *config)
     if (!is_any_address(listener->address) &&
         strcmp(listener->address, config->addresses[0]) != 0)
         return listener->address;
-    /* The store has no room for a longer name. */
-    const bool has_name = config->host[0] && strlen(config->host) < NODE_CONFIG_ADDRESS_SIZE;
-    return has_name ? config->host : config->addresses[0];
+    return config->host[0] ? config->host : config->addresses[0];
 }
 
 const char *node_config_url_host(const struct node_config *config,

@@ -41,8 +41,9 @@ struct node_config_listener {
     bool is_enabled;
     bool is_optional; /* the node starts without it if the port is taken */
     uint32_t port;    /* 1..65535, or 0 to let the kernel choose (tests) */
-    char address[NODE_CONFIG_ADDRESS_SIZE]; /* never empty once read */
-    /* For listener_open(): address, and on a dual-stack node one of the other IP family. */
+    char address[NODE_CONFIG_ADDRESS_SIZE]; /* to advertise; never empty once read */
+    /* For listener_open(): the key `listen`; or address, and on a dual-stack node one of the
+     * other IP family. */
     char bind[2 * NODE_CONFIG_ADDRESS_SIZE];
 };
 
@@ -63,6 +64,8 @@ struct node_config {
     char addresses[NODE_CONFIG_ADDRESSES_MAX][NODE_CONFIG_ADDRESS_SIZE];
     size_t address_count; /* >= 1 once read; IP addresses, with host names resolved */
     char host[NODE_CONFIG_DOMAIN_SIZE]; /* the first entry of addresses, if it is a name */
+    bool is_unresolved; /* host does not resolve, so addresses are this machine's */
+    char listen[NODE_CONFIG_ADDRESS_SIZE]; /* optional: bound instead of addresses */
     struct node_config_seed seeds[NODE_CONFIG_SEEDS_MAX]; /* may include this node */
     size_t seed_count;
     struct {
@@ -143,6 +146,10 @@ void node_config_free(struct node_config *config);
  * is a wildcard. Returns their count; the strings are borrowed. */
 size_t node_config_link_addresses(const struct node_config *config,
                                   const char *ret_addresses[NODE_CONFIG_ADDRESSES_MAX]);
+
+/* The listener's bind address of one IP family; false if it has none. */
+bool node_config_bind_address(const struct node_config_listener *listener, bool is_ipv6,
+                              char ret_address[NODE_CONFIG_ADDRESS_SIZE]);
 
 /* The address at which clients reach this node: the listener's, or the node's first if that is
  * a wildcard. "" for a witness or if no client port is open. Clients of a telephony node use

@@ -12,9 +12,9 @@ static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
 static const char *const formats[] = {"auto", "logfmt", "json", NULL};
 
 /* Help texts for the default listen addresses, which config_complete() assigns. */
-#define LISTENER_FIRST "the first IPv4 and IPv6 entries of addresses"
-#define LISTENER_XMPP  "the first of the xmpp listener"
-#define LISTENER_HERE  "127.0.0.1"
+#define LISTENER_FIRST "listen, or the first IPv4 and IPv6 entries of addresses"
+#define LISTENER_XMPP  "that of the xmpp listener"
+#define LISTENER_HERE  "127.0.0.1, and ::1 on a node with IPv6"
 
 #define LISTENER_KEYS(which, enabled, port_, what, home)                                       \
     SETTINGS_BOOL(struct node_config, listeners.which.is_enabled,                              \
@@ -41,6 +41,11 @@ static const struct settings_key node_keys[] = {
                   "redundancy groups are spread over sites."),
     SETTINGS_TEXT(struct node_config, domain, "domain", "",
                   "Domain of the cluster; cluster init must name the same."),
+    SETTINGS_TEXT(
+        struct node_config, listen, "listen", "",
+        "IP address that the listeners bind instead of addresses, which are then only "
+        "advertised; \"::\" is every IPv4 and IPv6 address. The admin and component "
+        "listeners stay on loopback."),
     SETTINGS_TEXT(struct node_config, data_dir, "data_dir", "",
                   "Directory of the store; default /var/lib/presenced/NAME."),
     SETTINGS_TEXT(struct node_config, run_dir, "run_dir", "",
@@ -70,7 +75,7 @@ static const struct settings_key node_keys[] = {
                   LISTENER_FIRST),
     LISTENER_KEYS(component, "true", "5275", "external components (no TLS)", LISTENER_HERE),
     LISTENER_KEYS(admin, "true", "9443", "administration, metrics and health", LISTENER_HERE),
-    LISTENER_KEYS(link, "true", "7500", "links between nodes", "the first entry of addresses"),
+    LISTENER_KEYS(link, "true", "7500", "links between nodes", LISTENER_FIRST),
     LISTENER_KEYS(services, "true", "8443", "HTTPS: AXL, UDS, OAuth, EPASSoap", LISTENER_FIRST),
     LISTENER_KEYS(profiles, "true", "6972", "service profiles over HTTPS", LISTENER_FIRST),
     LISTENER_KEYS(profiles_http, "false", "6970", "service profiles over plain HTTP",
@@ -150,17 +155,16 @@ static const char *print_sections(struct strbuf *out, const char *former, const 
     return name;
 }
 
-/* Whether the key is the address of a dual-stack listener. Printing it would bind the listener
- * to one IP family only. */
-static bool print_is_dual_stack(const struct node_config *config,
-                                const struct settings_key *key)
+/* Whether the key is the address of a listener that binds another one, or a second one.
+ * Printing it would change that. */
+static bool print_is_implied(const struct node_config *config, const struct settings_key *key)
 {
     const char *dot = strrchr(key->name, '.');
     if (!dot || strcmp(dot, ".address") != 0)
         return false;
     const char *address = (const char *)config + key->offset;
-    return strchr(CONTAINER_OF(address, struct node_config_listener, address[0])->bind, ' ') !=
-           NULL;
+    return strcmp(CONTAINER_OF(address, struct node_config_listener, address[0])->bind,
+                  address) != 0;
 }
 
 void node_keys_print(const struct node_config *config, struct strbuf *out)
@@ -170,7 +174,7 @@ void node_keys_print(const struct node_config *config, struct strbuf *out)
         const struct settings_key *key = &node_keys[i];
         CLEANUP(strbuf_done) struct strbuf value = {0};
         settings_get_text(key, config, &value);
-        if (value.size == 0 || print_is_dual_stack(config, key))
+        if (value.size == 0 || print_is_implied(config, key))
             continue;
         int depth;
         const char *word = print_sections(out, former, key->name, &depth);
@@ -204,7 +208,7 @@ void node_keys_manual(struct strbuf *out)
     strbuf_add_text(
         out,
         "*addresses* (list)\n\tIP addresses or host names of this node; clients connect to "
-        "the first; required.\n\n"
+        "the first. If that is a name, other nodes follow it to new addresses; required.\n\n"
         "*seeds* (list)\n\tHOST[:PORT] of the cluster's nodes, at most 32; the default port is "
         "that of this node's link listener.\n\n");
     for (size_t i = 0; i < node_keys_table.key_count; i++) {

@@ -148,7 +148,7 @@ struct ils_client *ils_client_open(struct services_context *services,
     static const struct node_client_events events = {.opened = ils_client_opened,
                                                      .closed = ils_client_closed};
     struct ils_client *c = mem_zeroed(1, sizeof(*c));
-    const char *host = config->to->host;
+    const char *hosts[2];
 
     *c = (struct ils_client){.services = services, .config = *config, .done = done, .arg = arg};
     c->config.config = ils_client_copy(&config->config->base, &c->arena);
@@ -158,8 +158,9 @@ struct ils_client *ils_client_open(struct services_context *services,
     services_context_hold(services);
     const struct node_client_config connection = {.loop = services->loop,
                                                   .tls = c->tls,
-                                                  .addresses = &host,
-                                                  .address_count = 1,
+                                                  .addresses = hosts,
+                                                  .address_count =
+                                                      host_port_candidates(config->to, hosts),
                                                   .port = (uint16_t)config->to->port,
                                                   .events = &events,
                                                   .arg = c};

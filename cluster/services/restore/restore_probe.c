@@ -21,6 +21,7 @@ enum { PROBE_ANSWER_MS = 5000 };
 
 /* One connection, in the round's arena. */
 struct probe_visit {
+    bool is_by_name;
     struct probe_visit *next;
     struct restore_probe *probe;
     struct tls_context *tls;
@@ -132,7 +133,8 @@ static void probe_closed(int rc, const char *why, void *arg)
                              strncmp(why, NODE_CLIENT_NO_TLS, strlen(NODE_CLIENT_NO_TLS)) == 0);
 
     v->client = NULL;
-    if (!v->peer && !v->is_opened && !is_refused)
+    /* A name that is gone, or now belongs to somebody else, says nothing of the original. */
+    if (!v->peer && !v->is_opened && !is_refused && !v->is_by_name)
         probe_note_node(v, is_untrusted ? RESTORE_VERDICT_NODE_UNKNOWN
                                         : RESTORE_VERDICT_NODE_SILENT);
     probe_release(v->probe);
@@ -192,6 +194,10 @@ static void probe_ask_nodes(struct restore_probe *p, const Store__RestoreRecord 
         probe_connect((struct probe_visit){.probe = p, .node_name = name},
                       &(struct tls_pem){.ca = strbuf_span(&trusted)}, node->addresses,
                       node->n_addresses, node->port);
+        if (node->host[0]) /* it may have moved since the backup */
+            probe_connect(
+                (struct probe_visit){.probe = p, .node_name = name, .is_by_name = true},
+                &(struct tls_pem){.ca = strbuf_span(&trusted)}, &node->host, 1, node->port);
     }
 }
 

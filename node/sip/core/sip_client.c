@@ -119,13 +119,12 @@ static struct span call_render(const struct sip_client_call *call, enum sip_hop_
     const struct sip_transport *transport = call->client->context->transport;
     strbuf_clear(text);
     strbuf_add(text, call->start_line);
-    sip_transport_add_via(transport, text, over);
+    sip_transport_add_via(transport, text, &call->hop, over);
     strbuf_add(text, SPAN(CALL_BRANCH));
     strbuf_add(text, span_of(call->branch, sizeof(call->branch)));
     strbuf_add(text, SPAN("\r\n"));
     if (call->has_contact)
-        sip_transport_add_contact(transport, text, (enum sip_hop_transport)call->hop.transport,
-                                  call->is_secure);
+        sip_transport_add_contact(transport, text, &call->hop, call->is_secure);
     strbuf_add(text, call->rest);
     return strbuf_span(text);
 }

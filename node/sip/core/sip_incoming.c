@@ -39,8 +39,7 @@ void sip_incoming_reply(struct sip_incoming *request,
         .has_record_route = response->is_for_dialog};
     sip_render_response_head(out, m, &head);
     if (response->is_for_dialog)
-        sip_transport_add_contact(transport, out,
-                                  (enum sip_hop_transport)request->source.transport,
+        sip_transport_add_contact(transport, out, &request->source,
                                   m->uri.scheme == SIP_MSG_SIPS);
     strbuf_add(out, response->headers);
     if (response->warning) {

@@ -67,7 +67,8 @@ static void keepalive_send(struct wheel_timer *timer, void *arg)
         keepalive_stop(k);
         return;
     }
-    strbuf_printf(&from, "sip:keepalive@%s", context->transport->sent_by[SIP_HOP_UDP].data);
+    strbuf_printf(&from, "sip:keepalive@%s",
+                  sip_transport_sent_by(context->transport, &k->hop, SIP_HOP_UDP));
     const struct sip_client_request request = {.method = SIP_MSG_OPTIONS,
                                                .uri = span_text(k->contact),
                                                .from = strbuf_span(&from),

@@ -39,6 +39,7 @@ static bool target_is_gateway_host(struct sip_incoming *request, struct span hos
 }
 
 struct node_search {
+    struct span host;
     struct span name;
     struct sip_hop hop;
     bool is_found;
@@ -47,17 +48,20 @@ struct node_search {
 static bool target_compare_node(const Store__NodeRow *row, void *arg)
 {
     struct node_search *search = arg;
-    search->is_found = !row->is_removed && sip_text_is(search->name, row->name);
+    search->is_found =
+        !row->is_removed && ((search->name.size > 0 && sip_text_is(search->name, row->name)) ||
+                             (row->host[0] && sip_text_is(search->host, row->host)));
     return !search->is_found;
 }
 
-/* This node's host name, or the name of any node in a domain of the cluster. */
+/* The host name of any node, or its name in a domain of the cluster. */
 static bool target_is_node_name(const struct sip_context *context, struct span host)
 {
     const size_t dot = span_index(host, '.');
-    struct node_search search = {.name = span_first(host, dot)};
+    struct node_search search = {.host = host};
     if (dot == host.size || target_is_served(context, span_from(host, dot + 1)))
-        (void)read_node_table(replica_view(context->replica), target_compare_node, &search);
+        search.name = span_first(host, dot);
+    (void)read_node_table(replica_view(context->replica), target_compare_node, &search);
     return search.is_found || sip_text_is(host, context->node->host);
 }
 

@@ -343,8 +343,10 @@ struct sip_connection *sip_connection_to(struct sip_transport *transport,
     sip_hop_add_address(&address, &hop);
     (void)dial_start(transport->context->loop, (const char *const[]){address.data}, 1, hop.port,
                      peer->connect_ms, connection_dialled, c, &c->dial);
-    if (transport->source_address)
-        dial_set_source(c->dial, transport->source_address);
+    char source[NODE_CONFIG_ADDRESS_SIZE];
+    if (node_config_bind_address(&transport->context->node->listeners.sip, !sip_hop_is_v4(&hop),
+                                 source))
+        dial_set_source(c->dial, source);
     return c;
 }
 

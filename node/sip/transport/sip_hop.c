@@ -5,7 +5,7 @@
 
 enum { HOP_V4_AT = 12 };
 
-static bool hop_is_v4(const struct sip_hop *hop)
+bool sip_hop_is_v4(const struct sip_hop *hop)
 {
     static const uint8_t mapped[HOP_V4_AT] = {[10] = 0xff, [11] = 0xff};
     return memcmp(hop->address, mapped, sizeof(mapped)) == 0;
@@ -25,7 +25,7 @@ void sip_hop_to_socket(const struct sip_hop *hop, struct sockaddr_storage *ret_p
     memcpy(&v4.sin_addr, hop->address + HOP_V4_AT, sizeof(v4.sin_addr));
     memcpy(&v6.sin6_addr, hop->address, sizeof(v6.sin6_addr));
     *ret_peer = (struct sockaddr_storage){0};
-    if (hop_is_v4(hop))
+    if (sip_hop_is_v4(hop))
         memcpy(ret_peer, &v4, sizeof(v4));
     else
         memcpy(ret_peer, &v6, sizeof(v6));
@@ -53,7 +53,7 @@ bool sip_hop_is_other_address(const struct sip_hop *hop, struct span host)
 void sip_hop_add_address(struct strbuf *out, const struct sip_hop *hop)
 {
     char text[INET6_ADDRSTRLEN];
-    if (!hop_is_v4(hop)) {
+    if (!sip_hop_is_v4(hop)) {
         strbuf_add_text(out, inet_ntop(AF_INET6, hop->address, text, sizeof(text)));
         return;
     }
@@ -66,9 +66,9 @@ void sip_hop_add_address(struct strbuf *out, const struct sip_hop *hop)
 
 void sip_hop_format(struct strbuf *out, const struct sip_hop *hop)
 {
-    strbuf_add_text(out, hop_is_v4(hop) ? "" : "[");
+    strbuf_add_text(out, sip_hop_is_v4(hop) ? "" : "[");
     sip_hop_add_address(out, hop);
-    strbuf_add_text(out, hop_is_v4(hop) ? ":" : "]:");
+    strbuf_add_text(out, sip_hop_is_v4(hop) ? ":" : "]:");
     strbuf_add_number(out, hop->port);
 }
 

@@ -24,6 +24,8 @@ struct sip_hop {
     uint16_t transport; /* enum sip_hop_transport */
 };
 
+bool sip_hop_is_v4(const struct sip_hop *hop);
+
 /* Sets address and port. */
 void sip_hop_from_socket(struct sip_hop *hop, const struct sockaddr_storage *peer);
 void sip_hop_to_socket(const struct sip_hop *hop, struct sockaddr_storage *ret_peer);

@@ -15,6 +15,17 @@
 #include "node/sip/transport/sip_connection.h"
 #include "proto/sip/sip_stun.h"
 
+/* A wildcard IPv6 socket serves IPv4 too. */
+static int transport_send_datagram(const struct sip_transport *t, const struct sip_hop *hop,
+                                   struct span bytes)
+{
+    const bool is_v6 = !sip_hop_is_v4(hop);
+    struct datagram *udp = t->udp[is_v6] ? t->udp[is_v6] : t->udp[!is_v6];
+    struct sockaddr_storage peer;
+    sip_hop_to_socket(hop, &peer);
+    return udp ? datagram_send(udp, &peer, bytes) : ERR_CLOSED;
+}
+
 static void transport_answer_stun(const struct sip_transport *t, struct span bytes,
                                   const struct sip_hop *source)
 {
@@ -22,7 +33,7 @@ static void transport_answer_stun(const struct sip_transport *t, struct span byt
     struct sockaddr_storage peer;
     sip_hop_to_socket(source, &peer);
     if (sip_stun_answer(bytes, &peer, &response))
-        (void)datagram_send(t->udp, &peer, strbuf_span(&response));
+        (void)transport_send_datagram(t, source, strbuf_span(&response));
 }
 
 static void transport_datagram(struct span bytes, const struct sockaddr_storage *peer,
@@ -74,19 +85,60 @@ static bool transport_is_wildcard(const char *address)
     return strcmp(address, "0.0.0.0") == 0 || strcmp(address, "::") == 0;
 }
 
+/* As with listener_open(), the machine need not have the second address. */
+static int transport_bind_udp(struct sip_transport *t,
+                              const struct node_config_listener *config, uint16_t *port)
+{
+    const struct datagram_events events = {transport_datagram, transport_datagram_refused, t};
+    const bool is_v6 = config->bind[strcspn(config->bind, ": ")] == ':';
+    char address[NODE_CONFIG_ADDRESS_SIZE];
+    (void)node_config_bind_address(config, is_v6, address);
+    int rc = datagram_open(t->context->loop, address, *port, &events, &t->udp[is_v6]);
+    if (rc < 0)
+        return rc;
+    *port = datagram_port(t->udp[is_v6]);
+    if (node_config_bind_address(config, !is_v6, address))
+        rc = datagram_open(t->context->loop, address, *port, &events, &t->udp[!is_v6]);
+    return rc == UV_EADDRNOTAVAIL || rc == UV_EAFNOSUPPORT ? 0 : rc;
+}
+
 static int transport_bind(struct sip_transport *t, const struct node_config_listener *config,
                           enum sip_hop_transport over, uint16_t *port)
 {
-    const struct datagram_events events = {transport_datagram, transport_datagram_refused, t};
-    struct loop *loop = t->context->loop;
-    int rc = over == SIP_HOP_UDP ? datagram_open(loop, config->address, *port, &events, &t->udp)
-                                 : listener_probe(config->address, *port);
-    if (rc == 0 && over != SIP_HOP_UDP)
-        rc = listener_open(loop, config->address, *port, NULL,
+    if (over == SIP_HOP_UDP)
+        return transport_bind_udp(t, config, port);
+    int rc = listener_probe(config->bind, *port);
+    if (rc == 0)
+        rc = listener_open(t->context->loop, config->bind, *port, NULL,
                            transport_listeners[over].accepted, t, &t->listeners[over]);
     if (rc == 0)
-        *port = over == SIP_HOP_UDP ? datagram_port(t->udp) : listener_port(t->listeners[over]);
+        *port = listener_port(t->listeners[over]);
     return rc;
+}
+
+/* What a peer of one IP family is told: the bound address; or with `listen` or a wildcard, what
+ * the node advertises. */
+static void transport_format_sent_by(const struct node_config *node,
+                                     const struct node_config_listener *config, bool is_v6,
+                                     uint16_t port, struct strbuf *out)
+{
+    char bound[NODE_CONFIG_ADDRESS_SIZE];
+    struct sip_hop self = {.port = port};
+    const bool has_listen = strcmp(config->bind, node->listen) == 0;
+    const char *address =
+        node_config_bind_address(config, is_v6, bound) ? bound : config->address;
+    if (has_listen && node->host[0]) {
+        strbuf_printf(out, "%s:%u", node->host, (unsigned)port);
+        return;
+    }
+    if (has_listen || transport_is_wildcard(address)) {
+        address = node->addresses[0];
+        for (size_t i = node->address_count; i-- > 0;)
+            if ((strchr(node->addresses[i], ':') != NULL) == is_v6)
+                address = node->addresses[i];
+    }
+    sip_hop_set_address(&self, span_text(address));
+    sip_hop_format(out, &self);
 }
 
 static int transport_listen(struct sip_transport *t, enum sip_hop_transport over,
@@ -96,23 +148,21 @@ static int transport_listen(struct sip_transport *t, enum sip_hop_transport over
     const struct node_config_listener *config =
         (const void *)((const char *)node + transport_listeners[over].offset);
     const char *key = transport_listeners[over].key;
-    struct sip_hop self = {.port = (uint16_t)config->port};
-    const int rc = config->is_enabled ? transport_bind(t, config, over, &self.port) : 0;
-    sip_hop_set_address(&self,
-                        span_text(transport_is_wildcard(config->address) ? node->addresses[0]
-                                                                         : config->address));
-    sip_hop_format(&t->sent_by[over], &self);
+    uint16_t port = (uint16_t)config->port;
+    const int rc = config->is_enabled ? transport_bind(t, config, over, &port) : 0;
+    for (size_t is_v6 = 0; is_v6 < 2; is_v6++)
+        transport_format_sent_by(node, config, is_v6, port, &t->sent_by[is_v6][over]);
     if (rc == 0)
         return 0;
     struct strbuf *text = config->is_optional ? warning : why;
     strbuf_printf(text, "%scannot listen on %s %s port %u (listeners.%s): %s",
-                  text->size ? "; " : "", config->address, over == SIP_HOP_UDP ? "UDP" : "TCP",
+                  text->size ? "; " : "", config->bind, over == SIP_HOP_UDP ? "UDP" : "TCP",
                   (unsigned)config->port, key, err_name(rc));
     if (!config->is_optional)
         return rc;
     log_warn("sip: cannot open a default port, starting without it", LOG_STR("listener", key),
              LOG_STR("transport", sip_hop_transport_name(over)),
-             LOG_STR("address", config->address), LOG_U64("port", config->port), LOG_RC(rc));
+             LOG_STR("address", config->bind), LOG_U64("port", config->port), LOG_RC(rc));
     return 0;
 }
 
@@ -134,8 +184,6 @@ int sip_transport_open(struct sip_context *context, const struct sip_transport_e
     t->context = context;
     t->events = *events;
     t->admission = phone_admission_new(context->replica);
-    if (!transport_is_wildcard(node->listeners.sip.address))
-        t->source_address = node->listeners.sip.address;
     entropy_fill(&t->last_number, sizeof(t->last_number));
     t->connection_gauge =
         metric_gauge("sip_connections", "SIP connections over TCP, TLS and WebSocket.");
@@ -152,8 +200,8 @@ int sip_transport_open(struct sip_context *context, const struct sip_transport_e
 void sip_transport_close(struct sip_transport *transport)
 {
     transport->is_closing = true;
-    datagram_close(transport->udp);
-    transport->udp = NULL;
+    for (size_t i = 0; i < COUNT_OF(transport->udp); i++)
+        datagram_close(STEAL(transport->udp[i]));
     for (size_t i = 0; i < SIP_HOP_TRANSPORTS; i++)
         listener_close(transport->listeners[i]);
     sip_connection_close_all(transport);
@@ -163,8 +211,10 @@ void sip_transport_free(struct sip_transport *transport)
 {
     if (!transport)
         return;
-    for (size_t i = 0; i < SIP_HOP_TRANSPORTS; i++)
-        strbuf_done(&transport->sent_by[i]);
+    for (size_t i = 0; i < SIP_HOP_TRANSPORTS; i++) {
+        strbuf_done(&transport->sent_by[0][i]);
+        strbuf_done(&transport->sent_by[1][i]);
+    }
     hashmap_done(&transport->connections);
     hashmap_done(&transport->outgoing);
     hashmap_done(&transport->addresses);
@@ -178,29 +228,33 @@ void sip_transport_free(struct sip_transport *transport)
 int sip_transport_send(struct sip_transport *transport, const struct sip_hop *hop,
                        struct span bytes)
 {
-    if (hop->transport == SIP_HOP_UDP) {
-        struct sockaddr_storage peer;
-        sip_hop_to_socket(hop, &peer);
-        return transport->udp ? datagram_send(transport->udp, &peer, bytes) : ERR_CLOSED;
-    }
+    if (hop->transport == SIP_HOP_UDP)
+        return transport_send_datagram(transport, hop, bytes);
     struct sip_connection *connection = sip_connection_find(transport, hop);
     if (connection)
         sip_connection_write(connection, bytes, NULL);
     return connection ? 0 : ERR_CLOSED;
 }
 
+const char *sip_transport_sent_by(const struct sip_transport *transport,
+                                  const struct sip_hop *to, enum sip_hop_transport over)
+{
+    return strbuf_span(&transport->sent_by[!sip_hop_is_v4(to)][over]).ptr;
+}
+
 void sip_transport_add_via(const struct sip_transport *transport, struct strbuf *out,
-                           enum sip_hop_transport over)
+                           const struct sip_hop *to, enum sip_hop_transport over)
 {
     static const char *const starts[] = {"Via: SIP/2.0/UDP ", "Via: SIP/2.0/TCP ",
                                          "Via: SIP/2.0/TLS ", "Via: SIP/2.0/WSS "};
     strbuf_add_text(out, starts[over]);
-    strbuf_add(out, strbuf_span(&transport->sent_by[over]));
+    strbuf_add_text(out, sip_transport_sent_by(transport, to, over));
 }
 
 void sip_transport_add_contact(const struct sip_transport *transport, struct strbuf *out,
-                               enum sip_hop_transport over, bool is_secure)
+                               const struct sip_hop *to, bool is_secure)
 {
+    const enum sip_hop_transport over = (enum sip_hop_transport)to->transport;
     static const char *const ends[] = {">\r\n", ";transport=tcp>\r\n", ";transport=tls>\r\n",
                                        ";transport=ws>\r\n"};
     struct span host = span_text(transport->context->settings->sip_contact_host);
@@ -211,6 +265,6 @@ void sip_transport_add_contact(const struct sip_transport *transport, struct str
                         : strcspn(host.ptr, ":");
     is_secure = is_secure && has_tls;
     strbuf_add_text(out, is_secure ? "Contact: <sips:" : "Contact: <sip:");
-    strbuf_add(out, host.size ? host : strbuf_span(&transport->sent_by[over]));
+    strbuf_add(out, host.size ? host : span_text(sip_transport_sent_by(transport, to, over)));
     strbuf_add_text(out, ends[is_secure && over == SIP_HOP_TLS ? 0 : over]);
 }

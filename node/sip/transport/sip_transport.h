@@ -20,12 +20,11 @@ struct sip_transport_events {
 struct sip_transport {
     struct sip_context *context;
     struct sip_transport_events events;
-    struct tls_context *server_tls, *client_tls; /* any thread may reload them */
-    struct phone_admission *admission;           /* also for sip_admission */
-    struct datagram *udp;
+    struct tls_context *server_tls, *client_tls;  /* any thread may reload them */
+    struct phone_admission *admission;            /* also for sip_admission */
+    struct datagram *udp[2];                      /* like the next arrays: for IPv4 and IPv6 */
+    struct strbuf sent_by[2][SIP_HOP_TRANSPORTS]; /* our "host:port" */
     struct listener *listeners[SIP_HOP_TRANSPORTS];
-    struct strbuf sent_by[SIP_HOP_TRANSPORTS]; /* our "address:port" */
-    const char *source_address;                /* of outgoing connections; NULL: any */
 
     struct hashmap connections; /* by number */
     struct hashmap outgoing;    /* by destination */
@@ -54,10 +53,14 @@ void sip_transport_free(struct sip_transport *transport);
 int sip_transport_send(struct sip_transport *transport, const struct sip_hop *hop,
                        struct span bytes);
 
+/* Our "host:port" as the hop's IP family reaches it. Borrowed. */
+const char *sip_transport_sent_by(const struct sip_transport *transport,
+                                  const struct sip_hop *to, enum sip_hop_transport over);
+
 /* Appends our Via up to its parameters. */
 void sip_transport_add_via(const struct sip_transport *transport, struct strbuf *out,
-                           enum sip_hop_transport over);
+                           const struct sip_hop *to, enum sip_hop_transport over);
 
 /* Appends our Contact line. is_secure: as a sips URI, if over TLS. */
 void sip_transport_add_contact(const struct sip_transport *transport, struct strbuf *out,
-                               enum sip_hop_transport over, bool is_secure);
+                               const struct sip_hop *to, bool is_secure);

@@ -5,7 +5,7 @@
 #include "cluster/pki/node_file.h"
 #include "tests/support/tempdir.h"
 
-static const char *const here[] = {"192.0.2.1", "n1.example"};
+static const char *const here[] = {"192.0.2.1"};
 static const char *const there[] = {"2001:db8::2"};
 
 /* The file format must stay compatible with other versions. */
@@ -15,7 +15,7 @@ static const char lines[] = "7 7500 192.0.2.1 n1.example\n"
 static void the_file_is_formatted_and_parsed(void **state)
 {
     const struct links_peer peers[] = {
-        {.id = 7, .port = 7500, .addresses = here, .address_count = 2},
+        {.id = 7, .port = 7500, .addresses = here, .address_count = 1, .host = "n1.example"},
         {.id = UINT64_MAX, .port = 1, .addresses = there, .address_count = 1}};
     struct links_peer read[LINKS_PEERS_MAX];
     struct strbuf text = {0};
@@ -24,11 +24,12 @@ static void the_file_is_formatted_and_parsed(void **state)
     member_cache_format(peers, 2, &text);
     assert_string_equal(text.data, lines);
     assert_int_equal(member_cache_parse(strbuf_span(&text), &arena, read), 2);
-    assert_true(read[0].id == 7 && read[0].port == 7500 && read[0].address_count == 2);
-    assert_string_equal(read[0].addresses[1], "n1.example");
+    assert_true(read[0].id == 7 && read[0].port == 7500 && read[0].address_count == 1);
+    assert_string_equal(read[0].host, "n1.example");
     assert_true(read[1].id == UINT64_MAX && read[1].port == 1 && read[1].address_count == 1);
-    assert_int_equal(member_cache_parse(SPAN("\n0 1 a\n1 0 a\n1 65536 a\n1 2\n1 2 \nx\n3 4 b"),
-                                        &arena, read),
+    assert_int_equal(member_cache_parse(
+                         SPAN("\n0 1 ::1\n1 0 ::1\n1 65536 ::1\n1 2\n1 2 \nx\n1 2 a\n3 4 ::1"),
+                         &arena, read),
                      1);
     assert_int_equal(read[0].id, 3);
     strbuf_done(&text);
@@ -42,7 +43,7 @@ static void the_cache_is_used_while_the_table_is_behind(void **state)
     struct member_cache b;
     struct strbuf text = {0}, why = {0};
     struct links_peer peers[LINKS_PEERS_MAX] = {
-        {.id = 2, .port = 7500, .addresses = here, .address_count = 2},
+        {.id = 2, .port = 7500, .addresses = here, .address_count = 1, .host = "n1.example"},
         {.id = 3, .port = 7500, .addresses = there, .address_count = 1}};
     (void)state;
     tempdir_make(&dir);
@@ -53,6 +54,9 @@ static void the_cache_is_used_while_the_table_is_behind(void **state)
     member_cache_open(&b, dir.path, 9);
     assert_int_equal(member_cache_look(&b, 0, peers, 0), 2);
     assert_true(peers[0].id == 2 && peers[1].id == 3);
+    peers[0].host = "";
+    assert_int_equal(member_cache_look(&b, 8, peers, 1), 2);
+    assert_string_equal(peers[0].host, "n1.example");
     peers[0] = (struct links_peer){.id = 3, .port = 1, .addresses = here, .address_count = 1};
     assert_int_equal(member_cache_look(&b, 8, peers, 1), 2);
     assert_true(peers[0].port == 1 && peers[1].id == 2); /* the table overrides the cache */
