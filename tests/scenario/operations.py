@@ -370,6 +370,7 @@ def setup_refuses_before_it_changes_anything():
             (USAGE, "from the cluster", "im1.dc.test", *files, *new, "--join", "im2.dc.test"),
             (USAGE, "not a host name", 'a"]\nrole: x', *files, *new),
             (USAGE, "a node's name", "im1.dc.test", *files, *new, "--name", "../x"),
+            (USAGE, "a site's name", "im1.dc.test", *files, *new, "--site", 'a"\nrole: x'),
             (USAGE, "needs --name", "192.0.2.1", *files, *new),
             (REFUSED, "does not cover im1.dc.test", "im1.dc.test", *files, *new),
             (REFUSED, "does not match", "im1.dc.test", *files[:3], node.pki / "ca.key", *new),
