@@ -14,6 +14,7 @@
 #include "base/util/mem.h"
 #include "cluster/link/node_client.h"
 #include "cluster/link/rpc_conn.h"
+#include "proto/http/h2_client.h"
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_message.h"
 
@@ -200,6 +201,7 @@ static void method_carry(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     }
     c->is_carrying = true;
+    http_msg_widen(call->exchange, H2_CLIENT_WINDOW); /* for a distant member that catches up */
     call->user = c; /* the call ends before its connection does */
     call->gone = carry_gone;
 }
