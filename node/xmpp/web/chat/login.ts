@@ -4,6 +4,7 @@ import { type Account, load, Refused, take } from "./account";
 import { html, render } from "./converse";
 import { languageButton, t } from "./i18n";
 import * as oauth from "./oauth";
+import { Unreachable } from "./site";
 import { Stream } from "./stream";
 import { basic, discover, type Discovery, readUser } from "./uds";
 
@@ -25,41 +26,45 @@ async function connectWithPassword({ jid, clusters, central }: Discovery, passwo
 }
 
 /** Returns what a password login needs, unless it leaves the page. */
-async function route(address: string): Promise<Discovery | undefined> {
-  const found = await discover(address);
+async function route(found: Discovery, address: string): Promise<Discovery | undefined> {
   if (found.peerUrl) return void location.assign(`${found.peerUrl}?${new URLSearchParams({ address })}`);
-  const [home] = found.clusters;
-  if (home && (await oauth.isOffered(home))) return void (await oauth.begin(found.jid, home, address));
+  if (found.issuer) return void (await oauth.begin(found.jid, found.issuer, address));
   return found;
 }
 
 function explain(error: unknown): string {
+  if (error instanceof Unreachable) return `${t("The sign-in service cannot be reached:")} ${error.hosts}`;
   return error instanceof Refused ? error.message : t("The server cannot be reached. Try again.");
 }
 
 function showForm(page: HTMLElement, notice: string): Promise<Stream> {
   const address = new URLSearchParams(location.search).get("address") ?? localStorage.getItem("address") ?? "";
   let found: Discovery | undefined;
+  /** Goes on without the servers that cannot be reached. Only the user decides that. */
+  let skip: (() => Promise<void>) | undefined;
   return new Promise((resolve) => {
-    const submit = async (event: SubmitEvent) => {
+    const step = async (action: () => Promise<void>) => {
+      skip = undefined;
+      show("", true);
+      await action().then(() => show(""), (error) => show(explain(error)));
+      page.querySelector<HTMLInputElement>("#password")?.select();
+    };
+    const submit = (event: SubmitEvent) => {
       event.preventDefault();
       const form = new FormData(event.target as HTMLFormElement);
       const typed = (form.get("address") as string).trim();
-      show("", true);
-      try {
+      return step(async () => {
         localStorage.setItem("address", typed);
         if (found) return resolve(await connectWithPassword(found, form.get("password") as string));
-        found = await route(typed);
-        show("");
-      } catch (error) {
-        // OAuth may only have been unreachable.
-        if (found) found = await route(typed).catch(() => found);
-        show(explain(error));
-      }
-      page.querySelector<HTMLInputElement>("#password")?.select();
+        const answer = await discover(typed);
+        const proceed = async () => void (found = await route(answer, typed));
+        if (!answer.unreachable || answer.peerUrl) return proceed();
+        skip = () => step(proceed);
+        throw answer.unreachable;
+      });
     };
     const restart = () => {
-      found = undefined;
+      found = skip = undefined;
       show("");
     };
     const show = (problem: string, isBusy = false) => render(html`<form @submit=${submit}>
@@ -72,6 +77,7 @@ function showForm(page: HTMLElement, notice: string): Promise<Stream> {
       ${found && html`<label for="password">${t("Password")}</label>
         <input id="password" name="password" type="password" autocomplete="current-password" required>`}
       <button type="submit" ?disabled=${isBusy}>${found ? t("Sign in") : t("Continue")}</button>
+      ${skip && html`<button id="skip" type="button" class="text-button" @click=${skip}>${t("Sign in without it")}</button>`}
       <footer>${languageButton()}<a class="text-button" href="licenses.txt">${t("Licences")}</a></footer>
     </form>`, page);
     show(notice);

@@ -3,9 +3,8 @@
 import { type Account, base64, type Cluster, load, Refused, save, take } from "./account";
 import { language, t } from "./i18n";
 import { requestAny } from "./site";
-import { readUser } from "./uds";
+import { CLIENT_ID, readUser } from "./uds";
 
-const CLIENT_ID = "web-chat";
 const REDIRECT_URI = `${location.origin}/chat/`;
 const REFRESH_AT = 0.5; // of the access token's lifetime
 const CHECK_MS = 30_000;
@@ -44,14 +43,6 @@ async function grant(home: Cluster, form: Record<string, string>): Promise<NonNu
     refresh: reply.refresh_token ?? form.refresh_token,
     refreshAtMs: Date.now() + reply.expires_in * 1000 * REFRESH_AT,
   };
-}
-
-/**
- * Whether the cluster issues tokens to this client. The token endpoint checks that before the
- * rest of the request, which is empty here.
- */
-export async function isOffered(home: Cluster): Promise<boolean> {
-  return (await post(home, "token", {}).catch(() => undefined))?.status === 400;
 }
 
 /** Leaves the page. */

@@ -7,23 +7,45 @@ interface Server {
   port: number;
 }
 
+export interface Node extends Server {
+  /** The same for the nodes of one cluster. */
+  cluster: number;
+  /** Whether that cluster has OAuth tokens that the central one accepts. */
+  hasOauth: boolean;
+}
+
 interface Site {
   domain: string;
-  nodes: Server[];
-  telephony: Server[];
+  /** Whether the page came from the public URL, which is then the only entry of nodes. */
+  isPublic: boolean;
+  nodes: Node[];
+  telephony: Node[];
   /** Not empty if the browser is outside. */
-  edge: Server[];
+  edge: Node[];
   webPort: number;
+  /** The port of the nodes' own web listener. */
+  nodeWebPort: number;
   /** The base URL of this cluster's files. */
   upload: string;
 }
 
 const NEXT_SERVER_MS = 700;
 const REQUEST_MS = 12_000; // an LDAP bind may take 10 s
+export const LOOKUP_MS = 4000;
 
 export const site = (await (await fetch("site.json")).json()) as Site;
 const [edge] = site.edge;
 export const isOutside = edge !== undefined;
+
+/** No node of a cluster answers, or none lets this page read the answer. */
+export class Unreachable extends Error {
+  readonly hosts: string;
+
+  constructor(bases: string[]) {
+    super("no server answers");
+    this.hosts = [...new Set(bases.map((base) => new URL(base).host))].join(", ");
+  }
+}
 
 /** The base URL of a server's web services. Outside and without a server: the proxy's choice. */
 export function serviceUrl(server?: Server): string {
@@ -86,5 +108,5 @@ export async function requestAny(bases: string[], path: string, options?: Reques
     const response = await request(base + path, options).catch(() => undefined);
     if (response) return response;
   }
-  throw new Error("no server answers");
+  throw new Unreachable(bases);
 }

@@ -3,15 +3,19 @@
 import { type Account, base64, type Cluster, Refused } from "./account";
 import { child, parseXml, Strophe } from "./converse";
 import { t } from "./i18n";
-import { firstOf, isOutside, request, requestAny, serviceUrl, site } from "./site";
+import { firstOf, isOutside, LOOKUP_MS, type Node, request, requestAny, serviceUrl, site, Unreachable } from "./site";
 
-const LOOKUP_MS = 4000;
+export const CLIENT_ID = "web-chat";
 
 export interface Discovery {
   jid: string;
   /** The clusters that know the user: the telephony cluster first, then the central one. */
   clusters: Cluster[];
   central?: Cluster;
+  /** The first of them, if it offers OAuth. */
+  issuer?: Cluster;
+  /** The servers that did not answer, and at which the user may have to log in by OAuth. */
+  unreachable?: Unreachable;
   /** The web client of the peer cluster that serves this user. */
   peerUrl?: string;
 }
@@ -21,6 +25,12 @@ interface Lookup {
   home: URL;
   isHome: boolean;
   imAddress: string | null;
+}
+
+interface Answer {
+  found?: Lookup;
+  /** The base URLs of a cluster that did not answer. */
+  silent: string[];
 }
 
 function serverOf(url: URL): { host: string; port: number } {
@@ -44,31 +54,77 @@ async function lookUp(bases: string[], name: string): Promise<Lookup | undefined
   };
 }
 
-/** Inside, the page may contact only the clusters of site.json, so each is asked whether it is the home. */
-async function findTelephonyCluster(name: string): Promise<Cluster | undefined> {
-  if (isOutside) {
-    const found = await lookUp([serviceUrl()], name);
-    return found && { ...found.cluster, bases: [serviceUrl(serverOf(found.home))] };
+/**
+ * Whether a cluster issues tokens to this client. The token endpoint checks that before the rest
+ * of the request, which is empty here. Any origin may read its answer.
+ */
+function offersOauth(bases: string[]): Promise<boolean> {
+  return firstOf(bases, async (base) => {
+    const options = { method: "POST", body: new URLSearchParams({ client_id: CLIENT_ID }) };
+    const { status } = await request(`${base}/ssosp/oauth/token`, options, LOOKUP_MS);
+    if (![400, 401, 403].includes(status)) throw new Error(`token: ${status}`);
+    return status === 400;
+  });
+}
+
+/** Asks any node of a cluster. A failure counts only if that cluster may offer OAuth to this client. */
+async function ask(nodes: Node[], bases: string[], name: string): Promise<Answer> {
+  try {
+    return { found: await lookUp(bases, name), silent: [] };
+  } catch {
+    const matters = nodes.some(({ hasOauth }) => hasOauth) && (await offersOauth(bases).catch(() => true));
+    return { silent: matters ? bases : [] };
   }
-  return Promise.any(site.telephony.map(async (server) => {
-    const found = await lookUp([serviceUrl(server)], name);
-    if (!found?.isHome) throw new Error("not the home cluster");
-    return found.cluster;
-  }));
+}
+
+/** Inside, the page may contact only the clusters of site.json, so each is asked whether it is the home. */
+async function findTelephonyCluster(name: string): Promise<Answer> {
+  if (isOutside) {
+    const { found, silent } = await ask(site.edge, [serviceUrl()], name);
+    if (found) found.cluster.bases = [serviceUrl(serverOf(found.home))];
+    return { found, silent };
+  }
+  const silent: string[] = [];
+  const numbers = new Set(site.telephony.map(({ cluster }) => cluster));
+  return Promise.any([...numbers].map(async (number) => {
+    const nodes = site.telephony.filter(({ cluster }) => cluster === number);
+    const answer = await ask(nodes, nodes.map(serviceUrl), name);
+    if (answer.found?.isHome) return answer;
+    silent.push(...answer.silent);
+    throw new Error("not the home cluster");
+  })).catch(() => ({ silent }));
+}
+
+/** The home cluster if it offers OAuth. If it does not answer, it is added to `silent`. */
+async function findIssuer(home: Cluster | undefined, nodes: Node[], silent: string[]): Promise<Cluster | undefined> {
+  if (!home) return undefined;
+  try {
+    return (await offersOauth(home.bases)) ? home : undefined;
+  } catch {
+    if (nodes.some(({ hasOauth }) => hasOauth)) silent.push(...home.bases);
+    return undefined;
+  }
 }
 
 /** A name that no cluster knows is taken as the IM address. */
 export async function discover(name: string): Promise<Discovery> {
-  const [telephony, found] = await Promise.all([
-    findTelephonyCluster(name).catch(() => undefined),
-    lookUp(site.nodes.map(serviceUrl), name).catch(() => undefined),
+  const [telephony, { found, ...own }] = await Promise.all([
+    findTelephonyCluster(name),
+    ask(site.nodes, site.nodes.map(serviceUrl), name),
   ]);
   const central = found?.isHome ? found.cluster : undefined;
+  const clusters = [telephony.found?.cluster, central].filter((cluster) => cluster !== undefined);
+  const silent = telephony.found ? [] : [...telephony.silent, ...own.silent];
+  const issuer = await findIssuer(clusters[0], telephony.found ? [...site.telephony, ...site.edge] : site.nodes, silent);
+  const isAtPeer = found && !central && !isOutside;
+  if (isAtPeer && site.isPublic) throw new Refused(t("Your account is on another cluster. Ask your administrator for the address of its chat."));
   return {
     jid: found?.imAddress ?? (name.includes("@") ? name : `${name}@${site.domain}`).toLowerCase(),
-    clusters: [telephony, central].filter((cluster) => cluster !== undefined),
+    clusters,
     central,
-    peerUrl: found && !central && !isOutside ? `https://${found.home.hostname}:${site.webPort}/chat/` : undefined,
+    issuer,
+    unreachable: silent.length > 0 ? new Unreachable(silent) : undefined,
+    peerUrl: isAtPeer ? `https://${found.home.hostname}:${site.webPort}/chat/` : undefined,
   };
 }
 
@@ -83,7 +139,7 @@ async function readProfile(base: string, uri: string): Promise<string[]> {
   return [...profile.querySelectorAll("IMandPresence Address")].map((address) => address.textContent).filter(Boolean);
 }
 
-/** Reads the user's entry and service profile. Without a profile any node serves the user, and outside the proxy chooses. */
+/** Reads the user's entry and service profile. Without a profile any node serves the user, and behind a proxy that chooses. */
 export async function readUser(cluster: Cluster, authorization: string): Promise<Pick<Account, "profile" | "canChangePassword">> {
   const response = await requestAny(cluster.bases, cluster.userPath, { headers: { authorization } });
   const user = parseXml(await response.text());
@@ -92,7 +148,7 @@ export async function readUser(cluster: Cluster, authorization: string): Promise
   if (!response.ok) throw new Error(user.textContent);
   const uri = child(child(user, "serviceProfile"), "uri")?.textContent;
   return {
-    profile: uri && !isOutside ? await readProfile(response.url, uri).catch(() => []) : [],
+    profile: uri && !isOutside && !site.isPublic ? await readProfile(response.url, uri).catch(() => []) : [],
     canChangePassword: child(user, "accountType")?.getAttribute("useLdapAuth") === "false",
   };
 }
