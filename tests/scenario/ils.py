@@ -296,8 +296,16 @@ def central_learns_clusters_and_keys():
     s = site()
     learned = entries(s.central)["spoke2"]
     expect((learned["learnedFrom"], learned["address"]) == ("hub1", s.spoke2.address), learned)
+    expect(learned["servers"] == [s.spoke2.address], learned)
     for user in HOMES.values():
         expect(logs_in(s, s.hub1, user), user)
+    s.spoke2.ctl("setting", "set", "web.public_url", "https://Login.im.test/")
+
+    def public_url():
+        s.central.ctl("telephony", "sync", "hub1")
+        return entries(s.central)["spoke2"].get("publicUrl")
+
+    expect(wait_for("the public URL", public_url, LIMIT_S) == "https://login.im.test")
     s.spoke2.ctl("oauth", "rotate")
     wait_for("login with the new key", lambda: logs_in(s, s.hub1, "hank"), LIMIT_S)
     expect(findings(s.central, "ils") == {})

@@ -315,7 +315,7 @@ def both_states(s):
         ),
         (
             "edge",
-            {},
+            {"forwarded": True},
             {
                 "enabled": True,
                 "host": a,
@@ -325,6 +325,7 @@ def both_states(s):
                 "load_balancers": b,
                 "proxy_protocol": "xmpp",
                 "forwarded_for": True,
+                "forwarded": False,
                 "authentication_path": "both",
                 "oauth_refresh": False,
                 "oauth_token": True,

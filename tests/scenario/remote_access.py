@@ -28,10 +28,10 @@ import web_client as chat
 from browser import Browser
 from cases import case, expect, wait_for
 from dnsmasq import Dnsmasq
-from haproxy import Haproxy, make_bundle
+from haproxy import Haproxy, make_bundle, write_example
 from identity_provider import Login, SamlProvider
 from provisioning import Telephony, add_app_user, ctl_json, findings, login_of, web_session
-from server import DOMAIN, PASSWORD, ROOT, Cluster, free_address
+from server import DOMAIN, PASSWORD, Cluster, free_address
 from webwire import WebWire
 from wire import signed_in
 
@@ -73,9 +73,7 @@ def site():
               "/etc/haproxy/edge.pem": make_bundle(n1.pki, "edge", f"IP:{public}"),
               "/etc/haproxy/inside-ca.pem": n1.pki / "ca.pem",
               **{f"{name}.dc.example.com": DOMAIN for name in ("im1", "im2", "t1")}}
-    config = n1.folder / "haproxy.cfg"
-    config.write_text(re.sub("|".join(map(re.escape, values)), lambda m: str(values[m[0]]),
-                             (ROOT / "deploy/examples/haproxy.cfg").read_text()))
+    config = write_example("haproxy.cfg", values, n1.folder)
     started.callback(Haproxy(config, public, 8443).close)
     return types.SimpleNamespace(
         central=central, n1=n1, n2=n2, t1=t1, public=public, source=source)
@@ -247,6 +245,11 @@ def only_client_services_are_reachable():
         meta = json.load(web.getresponse())
     expect({urlsplit(link["href"]).hostname for link in meta["links"]} == {s.public}, meta)
     expect(tokens.http(s.t1, "GET", "/get_edge_sso").status_code == 404)
+    (s.t1.folder / "jabber.xml").write_text("<config/>")
+    s.t1.ctl("jabberconfig", "add", "jabber-config.xml", "--content", s.t1.folder / "jabber.xml")
+    with web_session(s.n1) as session:
+        url = f"https://{s.public}:8443{prefix(s.t1.address, 6972)}/jabber-config.xml"
+        expect(session.get(url, timeout=60).text == "<config/>", "no Jabber configuration")
     configure("--enabled", "false")
     expect("disabled" in outside("GET", "/cucm-uds/version").text)
     wire = tokens.Wire(via(s.public), is_direct=True)
@@ -386,7 +389,7 @@ def logins_continue_when_a_node_stops():
     s = configure(*OAUTH_ON)
     s.n2.kill()
     log = s.n1.folder / "haproxy.log"
-    for name in (f"central/{s.n2.address}", "xmpp/n2"):
+    for name in (f"central/{s.n2.address}", "xmpp/im2"):
         wait_for(name, lambda name=name: f"{name} is DOWN" in log.read_text(), 60)
     token = tokens.get_tokens(s.t1, "alice")["access_token"]
     expect(soap_login(s.n2, "alice", token))

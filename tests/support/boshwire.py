@@ -58,7 +58,8 @@ class BoshWire(Wire):
         line = self.line()
         line[2], body = self.rid, body.encode()
         line[0].settimeout(self.limit_s)
-        line[0].sendall(f"POST {self.path} HTTP/1.1\r\nHost: {self.domain}\r\nContent-Length: "
+        host = getattr(self.server, "host", self.domain)
+        line[0].sendall(f"POST {self.path} HTTP/1.1\r\nHost: {host}\r\nContent-Length: "
                         f"{len(body)}\r\n\r\n".encode() + body)
 
     def send(self, text):

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Drives Chromium for browser.py. Reads [COMMAND, PAGE, ARGUMENT...] and answers {value} or {error},
-// one JSON document a line.   usage: node browser.mjs NODE_MODULES CHROMIUM
+// one JSON document a line.   usage: node browser.mjs NODE_MODULES CHROMIUM [OPTION...]
 import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { createInterface } from "node:readline";
@@ -9,7 +9,7 @@ const require = createRequire(`${process.argv[2]}/`);
 const browser = await require("playwright-core").chromium.launch({
   executablePath: process.argv[3],
   args: ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
-         "--disable-component-update", "--disable-sync"],
+         "--disable-component-update", "--disable-sync", ...process.argv.slice(4)],
 });
 const pages = [];
 

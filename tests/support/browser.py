@@ -22,7 +22,8 @@ def tools():
 
 
 class Browser:
-    def __init__(self):
+    def __init__(self, place=(), options=()):
+        """place: begins the command line, as Network.inside() does. options: for Chromium."""
         chromium = shutil.which("chromium-headless-shell") or shutil.which("chromium")
         expect(chromium, "no Chromium: run ./deploy/packages test")
         if (
@@ -31,7 +32,7 @@ class Browser:
         ):
             raise Skip(f"install Node.js {NODE_MIN} or later")
         self.process = subprocess.Popen(
-            ["node", ROOT / "tests/support/browser.mjs", tools(), chromium],
+            [*place, "node", ROOT / "tests/support/browser.mjs", tools(), chromium, *options],
             text=True,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A private HAProxy on a loopback address."""
+"""A private HAProxy, on a loopback address or in a namespace of network.py."""
 
+import contextlib
+import re
 import shutil
 import socket
 import subprocess
 
 from cases import expect, wait_for
-from server import make_certificate
+from server import ROOT, make_certificate
 
 
 def make_bundle(pki, name, names):
@@ -17,20 +19,32 @@ def make_bundle(pki, name, names):
     return bundle
 
 
+def write_example(name, values, folder):
+    """Copies a file of deploy/examples, with its example values replaced."""
+    pattern = "|".join(map(re.escape, values))
+    text = (ROOT / "deploy/examples" / name).read_text()
+    (folder / name).write_text(re.sub(pattern, lambda match: str(values[match[0]]), text))
+    return folder / name
+
+
 class Haproxy:
-    def __init__(self, config_file, address, port):
+    def __init__(self, config_file, address, port, network=None):
+        self.network = network
+        place = network.inside(address) if network else []
         program = shutil.which("haproxy") or shutil.which("haproxy", path="/usr/sbin")
         expect(program, "no HAProxy: run ./deploy/packages test")
         self.log = config_file.with_suffix(".log")
         with open(self.log, "w") as log:
             self.process = subprocess.Popen(
-                [program, "-db", "-f", config_file], stdout=log, stderr=log
+                [*place, program, "-db", "-f", config_file], stdout=log, stderr=log
             )
         wait_for("HAProxy", lambda: self.listens(address, port), 60)
 
     def listens(self, address, port):
         expect(self.process.poll() is None, "HAProxy ended:", self.log.read_text())
-        with socket.socket() as probe:
+        with self.network.among_clients() if self.network else contextlib.nullcontext():
+            probe = socket.socket()
+        with probe:
             return probe.connect_ex((address, port)) == 0
 
     def close(self):

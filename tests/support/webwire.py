@@ -56,7 +56,8 @@ class WebWire(Wire):
 
     def upgrade(self):
         key = base64.b64encode(os.urandom(16)).decode()
-        self.raw(f"GET {PATH} HTTP/1.1\r\nHost: {self.domain}\r\nUpgrade: websocket\r\n"
+        host = getattr(self.server, "host", self.domain)
+        self.raw(f"GET {PATH} HTTP/1.1\r\nHost: {host}\r\nUpgrade: websocket\r\n"
                  f"Connection: Upgrade\r\nSec-WebSocket-Key: {key}\r\n"
                  "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: xmpp\r\n\r\n")
         while b"\r\n\r\n" not in self.data:

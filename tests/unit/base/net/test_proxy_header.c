@@ -114,12 +114,37 @@ static void forwarded_addresses_are_read(void **state)
     }
 }
 
+static void the_last_element_of_forwarded_is_taken(void **state)
+{
+    static const struct {
+        const char *list, *node, *rest;
+    } rows[] = {
+        {"for=192.0.2.60;proto=http;by=203.0.113.43", "192.0.2.60", ""},
+        {"for=192.0.2.43, for=198.51.100.17", "198.51.100.17", "for=192.0.2.43"},
+        {"proto=https; For=\"[2001:db8:cafe::17]:4711\"", "[2001:db8:cafe::17]:4711", ""},
+        {"for=\"unclosed,for=192.0.2.1", "192.0.2.1", "for=\"unclosed"},
+        {"for=192.0.2.1;host=\"a,for=b;c\"", "192.0.2.1", ""},
+        {"for=192.0.2.1;host=\"a,for=b;\\\"\"", "192.0.2.1", ""},
+        {"for=192.0.2.1,proto=https", "", "for=192.0.2.1"},
+        {"for=\"", "\"", ""},
+        {"", "", ""},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct span list = span_text(rows[i].list);
+        if (!span_is(proxy_header_take_forwarded(&list), rows[i].node) ||
+            !span_is(list, rows[i].rest))
+            fail_msg("%s", rows[i].list);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(headers_are_read_once_complete),
         cmocka_unit_test(bad_headers_are_refused),
         cmocka_unit_test(forwarded_addresses_are_read),
+        cmocka_unit_test(the_last_element_of_forwarded_is_taken),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
