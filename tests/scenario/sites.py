@@ -126,6 +126,7 @@ class TwoSites:
     def lose(self, site, hold_s=0, from_clients=True):
         other = "b" if site == "a" else "a"
         self.wait_progress("ab")
+        wait_spread(self.nodes, self.files())  # those that were uploaded during an earlier cut
         self.network.cut_site(site, from_clients)
         time.sleep(hold_s)
         wait_for(f"all clients in site {other}", lambda: all(
