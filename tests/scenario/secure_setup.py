@@ -45,8 +45,15 @@ setup() {
         --key "$PKI/n1.key" --domain "$DOMAIN" --admin alice --password-stdin 2>&1
 }
 ctl() { presencectl --socket /run/presenced/n1/admin.sock "$@" 2>&1; }
+empty() {
+    presencectl setup "$ADDRESS" --name n1 --secure --cert "$PKI/n1.pem" --key "$PKI/n1.key" \
+        --for-restore 2>&1
+}
+empty
+ctl cluster status || true
 setup fourteen-chars || echo "first: $?"
 setup fifteen-letters
+empty || echo "not empty: $?"
 ctl check passwords security --strict
 echo short | ctl user add bob --password-stdin || true # must be refused; the test reads why
 ctl setting set password.length_min 6
@@ -83,7 +90,8 @@ def setup_secure_gives_a_new_cluster_safe_values():
                  "ADDRESS": files.address, "DOMAIN": DOMAIN})
     expect(done.returncode == 0, done.stdout, done.stderr)
     rest = done.stdout
-    for text in ("at least 15 characters", "first: 1", "log in as alice", "checks passed",
+    for text in ("n1 is running and empty", "not initialised", "at least 15 characters", "first: 1",
+                 "log in as alice", "already has a cluster", "not empty: 1", "checks passed",
                  "at least 8 characters", "keeps its password", "fewer than 8", "strict: 4",
                  "UDS: 401", ":5061"):
         expect(text in rest, text, "is missing in", done.stdout)

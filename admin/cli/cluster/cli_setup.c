@@ -24,6 +24,7 @@ struct setup {
     struct cli_command *command;
     struct cli_install node;
     const char *admin, *join;
+    bool is_empty; /* the node is prepared for a restore */
     char host[SETUP_HOST_MAX + 1], name[SETUP_NAME_SIZE];
     struct address_part domain;
     char secret[CLI_PASSWORD_SIZE]; /* the admin's password, or the join token */
@@ -61,6 +62,7 @@ static const char *setup_read_options(struct setup *s)
 
     s->admin = cli_command_flag(command, "admin");
     s->join = cli_command_flag(command, "join");
+    s->is_empty = cli_command_flag(command, "for-restore") != NULL;
     s->node = (struct cli_install){
         .host = s->host,
         .name = s->name,
@@ -82,13 +84,15 @@ static const char *setup_read_options(struct setup *s)
         return "--listen is not an IP address";
     if (!s->node.cert_file || !s->node.key_file)
         return "--cert and --key are required";
+    if (s->is_empty && (s->join || command->domain || s->admin))
+        return "a node that is restored gets its domain and its users from the backup";
     if (s->join && (command->domain || s->admin))
         return "a node that joins gets its domain and its users from the cluster";
     if (!s->join && (command->token || s->node.is_witness))
         return "--token and --witness need --join";
-    if (!s->join && (!command->domain || !s->admin))
-        return "give --domain and --admin for a new cluster, or --join";
-    if (!s->join && address_domain(span_text(command->domain), &s->domain, &domain) < 0)
+    if (!s->join && !s->is_empty && (!command->domain || !s->admin))
+        return "give --domain and --admin for a new cluster, or --join, or --for-restore";
+    if (command->domain && address_domain(span_text(command->domain), &s->domain, &domain) < 0)
         return "--domain is not a domain";
     if (command->format == CLI_JSON || command->format == CLI_YAML)
         return "setup has only text output";
@@ -99,6 +103,8 @@ static int setup_read_secret(struct setup *s)
 {
     const char *token = s->command->token;
 
+    if (s->is_empty)
+        return CLI_EXIT_OK;
     if (!s->join)
         return cli_command_password(s->command, s->admin, s->secret);
     if (token && strcmp(token, "-") != 0) {
@@ -270,6 +276,24 @@ static int setup_enter_cluster(struct setup *s)
     return exit_code != CLI_EXIT_OK || s->join ? exit_code : setup_add_admin(s);
 }
 
+static int setup_await_restore(const struct setup *s)
+{
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Admin__ClusterStatus *status = cli_cluster_ask(s->command, &exit_code);
+
+    if (!status)
+        return exit_code;
+    if (status->is_initialised) {
+        cli_output_error("to discard it, stop the node and empty its data_dir",
+                         "%s already has a cluster, for %s", s->name, status->domain);
+        return CLI_EXIT_REFUSED;
+    }
+    (void)printf("%s is running and empty.\nNext: presencectl cluster restore BACKUP\n",
+                 s->name);
+    return CLI_EXIT_OK;
+}
+
 static void setup_print_next_steps(const struct setup *s)
 {
     CLEANUP(strbuf_done) struct strbuf console = {0}, chat = {0};
@@ -315,9 +339,9 @@ static int setup_run_steps(struct setup *s)
         cli_output_error(hint.data, "%s", strbuf_span(&why).ptr);
         return CLI_EXIT_UNREACHABLE;
     }
-    exit_code = setup_enter_cluster(s);
+    exit_code = s->is_empty ? setup_await_restore(s) : setup_enter_cluster(s);
     cli_client_free(STEAL(command->client));
-    if (exit_code == CLI_EXIT_OK)
+    if (exit_code == CLI_EXIT_OK && !s->is_empty)
         setup_print_next_steps(s);
     return exit_code;
 }
@@ -342,6 +366,7 @@ static const struct cli_flag setup_flags[] = {
     {"key", "FILE", "Its private key, PEM.", NULL},
     {"admin", "USER", "With --domain: the first administrator; asks for a password.", NULL},
     {"join", "HOST[:PORT]", "Join this node's cluster; asks for a token unless --token.", NULL},
+    {"for-restore", NULL, "Leave the node empty, for cluster restore.", NULL},
     {"secure", NULL, "No SIP without TLS; a new cluster also gets the safe settings.", NULL},
     {"name", "NAME", "The node's name; default: the first label of HOST.", NULL},
     {"site", "SITE", "The node's data centre or availability zone.", NULL},
@@ -354,7 +379,8 @@ static const struct cli_flag setup_flags[] = {
 };
 
 static const struct cli_verb setup_verb_rows[] = {
-    {"setup", "", "HOST --cert FILE --key FILE (--domain DOMAIN --admin USER | --join HOST)",
+    {"setup", "",
+     "HOST --cert FILE --key FILE (--domain DOMAIN --admin USER | --join HOST | --for-restore)",
      "Configure and start a node on this machine, and create or join a cluster.",
      CLI_OPTION_OFFLINE | CLI_OPTION_DOMAIN | CLI_OPTION_TOKEN | CLI_OPTION_PASSWORD_STDIN, 1,
      1, .run = setup_run, .flags = setup_flags},
