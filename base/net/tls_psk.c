@@ -100,6 +100,8 @@ void tls_psk_enable(SSL_CTX *ctx, bool is_client)
         return;
     }
     SSL_CTX_set_psk_client_callback(ctx, psk_offered);
+    /* The key's session has no ID context, and a client refuses a session of another. */
+    (void)SSL_CTX_set_session_id_context(ctx, (const unsigned char *)"", 0);
     /* These callbacks bind the key to SHA-256; with another hash the server would ignore it. */
     (void)SSL_CTX_set_ciphersuites(ctx, "TLS_AES_128_GCM_SHA256");
 }

@@ -136,6 +136,7 @@ static void formation_joined(struct cluster_join *join, void *owner)
 {
     struct formation *f = CONTAINER_OF(join, struct formation, request);
     (void)owner;
+    f->was_refused = join->rc < 0;
     if (join->rc < 0)
         formation_wait(f, strbuf_span(&join->why).ptr, strbuf_span(&join->hint).ptr);
     else
@@ -171,6 +172,12 @@ static void formation_decide(struct formation *f)
                                            .joined = formation_joined};
         (void)snprintf(f->request.addresses[0], sizeof(f->request.addresses[0]), "%.*s",
                        CLUSTER_ADDRESS_SIZE - 1, seed->host);
+        if (!f->was_refused) {
+            (void)snprintf(f->why, sizeof(f->why),
+                           "it is joining through %.63s, which needs a quorum",
+                           f->seeds[plan.seed].state->name);
+            f->hint[0] = '\0';
+        }
         f->join(&f->request, f->arg);
     }
 }

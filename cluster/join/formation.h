@@ -35,6 +35,7 @@ struct formation {
     char why[CLUSTER_TEXT_SIZE], hint[CLUSTER_TEXT_SIZE]; /* while it waits; otherwise "" */
     struct atomic_cell is_held;
     bool is_open, is_founding;
+    bool was_refused; /* its reason stays in why during the next attempt */
     uint8_t digest[FORMATION_DIGEST_SIZE];
     struct wheel_timer pause;
     struct formation_probe probes[CLUSTER_SEEDS_MAX];

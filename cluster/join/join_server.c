@@ -330,7 +330,6 @@ struct join_server_namesake {
     uint64_t id;     /* of the current node with that name, or 0 */
     bool is_witness; /* its role */
     bool is_removed; /* by an administrator, if there is no current one */
-    uint64_t joined_us;
 };
 
 static bool join_server_find_namesake(const Store__NodeRow *row, void *arg)
@@ -341,10 +340,8 @@ static bool join_server_find_namesake(const Store__NodeRow *row, void *arg)
     if (!row->is_removed) {
         n->id = row->node_id;
         n->is_witness = row->role == STORE__NODE_ROLE__NODE_WITNESS;
-    } else if (row->joined_us >= n->joined_us && !row->replaced_by) {
-        n->joined_us = row->joined_us;
-        n->is_removed = !row->is_lost;
     }
+    n->is_removed |= read_node_was_removed(row);
     return n->id == 0;
 }
 

@@ -3,6 +3,7 @@
 
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_group.h"
+#include "replication/read/read_node.h"
 
 enum {
     NODE_CLUSTER_ID_SIZE = 16, /* sizes are in bytes */
@@ -355,17 +356,12 @@ static void node_add(struct apply *a, const Store__NodeJoin *c)
     node_add_feed_row(a, &row);
 }
 
-/* Whether an administrator removed the last node of this name. */
 static bool node_is_name_removed(const struct node_table *table, const char *name)
 {
-    const Store__NodeRow *last = NULL;
-    for (size_t i = 0; i < table->count; i++) {
-        const Store__NodeRow *row = table->rows[i];
-        if (strcmp(row->name, name) == 0 && !row->replaced_by &&
-            (!last || row->joined_us >= last->joined_us))
-            last = row;
-    }
-    return last && last->is_removed && !last->is_lost;
+    for (size_t i = 0; i < table->count; i++)
+        if (strcmp(table->rows[i]->name, name) == 0 && read_node_was_removed(table->rows[i]))
+            return true;
+    return false;
 }
 
 static void node_enroll(struct apply *a, const Store__NodeJoin *c)

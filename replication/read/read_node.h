@@ -10,6 +10,12 @@
 
 struct statedb_view;
 
+/* By an administrator's NodeRemove, not by a recovery or by joining again. */
+static inline bool read_node_was_removed(const Store__NodeRow *row)
+{
+    return row->is_removed && !row->is_lost && !row->replaced_by;
+}
+
 /* All nodes in the order of their ids, including removed ones: check is_removed. */
 typedef bool (*read_node_fn)(const Store__NodeRow *row, void *arg);
 int read_node_table(const struct statedb_view *view, read_node_fn each, void *arg);

@@ -56,11 +56,11 @@ class Fleet(Cluster):
             answers = [n.ctl("cluster", "status", "-o", "json", may_fail=True) for n in nodes]
             if any(answer.returncode for answer in answers):
                 return None
-            views = [{n["name"]: n["nodeId"] for n in json.loads(answer.stdout)["nodes"]}
-                     for answer in answers]
-            is_one = all(view == views[0] for view in views)
-            return is_one and sorted(views[0]) == sorted(n.name for n in nodes) and views[0]
-        return wait_for("one cluster", formed, 2 * START_LIMIT_S)
+            views = {(status["clusterId"], *sorted(n["name"] for n in status["nodes"]))
+                     for status in (json.loads(answer.stdout) for answer in answers)}
+            return len(views) == 1 and list(views.pop()[1:]) == sorted(n.name for n in nodes)
+        wait_for("one cluster", formed, 2 * START_LIMIT_S)
+        return {node.name: (node.folder / "data/node-id").read_text() for node in nodes}
 
     def start_all(self):
         for node in self.nodes:
@@ -161,7 +161,7 @@ def a_node_that_returns_empty_gets_a_new_id():
         n3.kill()
         wipe(n1)
         n1.spawn()
-        wait_says(n1, "has no quorum")
+        wait_says(n1, "quorum")
         expect_empty(fleet, n1)
         n3.spawn()
         after = fleet.wait_formed()
@@ -175,6 +175,13 @@ def an_old_secret_and_a_removed_name_stay_outside():
     with closing(Fleet("n1", "n2")) as fleet:
         n1, n2 = fleet.nodes
         fleet.start_all()
+        for method in ("Probe", "Enroll"):
+            answer = subprocess.run(
+                ["curl", "-ksi", "--noproxy", "*", "--http2", "-H", "content-type: application/grpc",
+                 "-H", "te: trailers", "--data-binary", "@-",
+                 f"https://{n1.address}:7500/presenced.link.v1.FormationService/{method}"],
+                input=bytes(5), capture_output=True, timeout=START_LIMIT_S, check=False).stdout
+            expect(b"grpc-status: 16" in answer, "without a secret:", answer)
         n3 = fleet.fresh("n3")
         fleet.configure(n3)
         replace_secret(n1, b"y" * 32)

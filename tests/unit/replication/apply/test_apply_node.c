@@ -325,6 +325,44 @@ static Store__Result recover(struct store *s, uint64_t node_id)
     return store_apply(s, STORE_COMMAND(CLUSTER_RECOVER, cluster_recover, &c));
 }
 
+static Store__Result enroll(struct store *s, uint64_t node_id, const char *name)
+{
+    Store__NodeJoin c = STORE__NODE_JOIN__INIT;
+    c.is_by_secret = true;
+    c.node_id = node_id;
+    c.node_name = store_text(s, name);
+    c.node = store_node_data(s, "");
+    return store_apply(s, STORE_COMMAND(NODE_JOIN, node_join, &c));
+}
+
+static void the_secret_admits_no_name_that_was_removed(void **state)
+{
+    (void)state;
+    struct store s;
+    Store__NodeUp first = STORE__NODE_UP__INIT;
+    Store__NodeRemove removal = STORE__NODE_REMOVE__INIT;
+    open_cluster(&s);
+    first.node_id = 1;
+    first.node_name = store_text(&s, "n1");
+    first.epoch = node(&s, 1).epoch + 1;
+    first.level = 3;
+    assert_int_equal(store_apply(&s, STORE_COMMAND(NODE_UP, node_up, &first)).outcome, DONE);
+    assert_int_equal(enroll(&s, 2, "n2").outcome, DONE);
+    assert_int_equal(enroll(&s, 2, "n2").outcome, DONE);
+    assert_string_equal(enroll(&s, 3, "n2").reason, "name-taken");
+    assert_int_equal(rejoin(&s, 2, 9).outcome, DONE);
+    removal.node_id = 9;
+    assert_int_equal(store_apply(&s, STORE_COMMAND(NODE_REMOVE, node_remove, &removal)).outcome,
+                     DONE);
+    assert_string_equal(enroll(&s, 4, "n2").reason, "name-removed");
+    assert_int_equal(store_join(&s, 't', 4, "n2", FULL).outcome, DONE);
+    /* A recovery bars no name. */
+    assert_int_equal(enroll(&s, 5, "n3").outcome, DONE);
+    assert_int_equal(recover(&s, 1).outcome, DONE);
+    assert_int_equal(enroll(&s, 6, "n3").outcome, DONE);
+    store_close(&s);
+}
+
 static void recovery_removes_all_other_nodes(void **state)
 {
     (void)state;
@@ -403,6 +441,7 @@ int main(void)
         cmocka_unit_test(a_cluster_has_at_most_seven_nodes),
         cmocka_unit_test(removed_node_never_returns),
         cmocka_unit_test(only_a_node_that_is_down_is_replaced),
+        cmocka_unit_test(the_secret_admits_no_name_that_was_removed),
         cmocka_unit_test(recovery_removes_all_other_nodes),
         cmocka_unit_test(join_tokens_are_limited_and_expire),
         cmocka_unit_test(replacing_the_ca_needs_its_fingerprint),
