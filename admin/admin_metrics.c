@@ -13,6 +13,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "replication/replica.h"
+#include "replication/replica_time.h"
 
 enum { METRICS_MAX = 24 };
 
@@ -95,6 +96,12 @@ static double metrics_not_after(void *arg)
     return (double)tls_context_not_after(m->tls);
 }
 
+static double metrics_round_trip(void *arg)
+{
+    const struct admin_metrics *m = arg;
+    return (double)replica_time_round_trip_ms(m->services->replica) / 1000;
+}
+
 static double metrics_files(void *arg)
 {
     (void)arg;
@@ -154,6 +161,8 @@ struct admin_metrics *admin_metrics_new(struct services_context *services,
         {"up_seconds", "Time since the node started.", metrics_up},
         {"fd_open", "Open file descriptors.", metrics_files},
         {"raft_term", "Current Raft term.", metrics_term},
+        {"round_trip_seconds", "To the farthest node that serves clients; 0 below 5 ms.",
+         metrics_round_trip},
         {"raft_is_leader", "1 if this node is the Raft leader.", metrics_is_leader},
         {"raft_commit_index", "Index of the last committed entry.", metrics_commit},
         {"raft_applied_index", "Index of the last applied entry.", metrics_applied},

@@ -55,6 +55,11 @@ void replica_time_get(struct replica *r, struct replica_time *ret_time)
         .may_expire = monoclock_may_expire()};
 }
 
+uint64_t replica_time_round_trip_ms(struct replica *r)
+{
+    return atomic_cell_get(&r->shared.round_trip_ms);
+}
+
 static void replica_time_discarded(struct message *self)
 {
     free(self);

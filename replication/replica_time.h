@@ -20,6 +20,9 @@ struct replica_time {
 
 void replica_time_get(struct replica *r, struct replica_time *ret_time);
 
+/* To the farthest node that serves clients; 0 within a site (round_trip.h). */
+uint64_t replica_time_round_trip_ms(struct replica *r);
+
 /* An operator declares this node's clock right. The other nodes and the log follow soon, unless
  * most clocks agree on another time. */
 void replica_time_confirm(struct replica *r);

@@ -7,6 +7,7 @@
 #include "replication/raft/proposal_dedupe.h"
 #include "replication/raft/proposer.h"
 #include "replication/raft/read_index.h"
+#include "replication/raft/round_trip.h"
 #include "replication/raft/trusted_time.h"
 #include "replication/replicator.h"
 
@@ -59,8 +60,10 @@ struct replicator_group {
 /* replicator_time.c */
 struct replicator_time {
     struct trusted_time trusted;
-    uint64_t doubt_us; /* of the TimeRow */
-    bool is_recorded;  /* that row exists */
+    struct round_trip round_trips;
+    uint64_t round_trip_ms; /* the longest */
+    uint64_t doubt_us;      /* of the TimeRow */
+    bool is_recorded;       /* that row exists */
     uint64_t due_ms, ask_ms;
     uint64_t leader;  /* at the last update */
     bool was_up;      /* the same */

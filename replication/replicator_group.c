@@ -9,8 +9,8 @@
 #include "replication/raft/command.h"
 #include "replication/replicator_core.h"
 
-/* Behind a slower commit, such as one across a wide area network, appends are pipelined. */
-enum { GROUP_WAIT_MAX_MS = 10 };
+/* Behind a slower commit, appends are pipelined. Between sites every commit is slower. */
+enum { GROUP_WAIT_MAX_MS = 10, GROUP_WAIT_FAR_MS = 2 };
 
 static void group_clear(struct replicator_group *g)
 {
@@ -31,7 +31,8 @@ void replicator_group_add(struct replicator *r, struct span entry)
         group_clear(g);
     g->term = consensus_term(r->consensus);
     if (g->count == 0)
-        g->due_ms = r->io.now_ms(r->io.arg) + GROUP_WAIT_MAX_MS;
+        g->due_ms = r->io.now_ms(r->io.arg) +
+                    (r->time.round_trip_ms ? GROUP_WAIT_FAR_MS : GROUP_WAIT_MAX_MS);
     if (g->count == g->capacity) {
         g->capacity = g->capacity ? g->capacity * 2 : 16;
         g->entries = mem_resized(g->entries, g->capacity, sizeof(*g->entries));

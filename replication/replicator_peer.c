@@ -165,11 +165,16 @@ static void peer_ask_index(struct replicator *r, uint64_t leader)
         peer_send(r, leader, &ask);
 }
 
+static uint64_t peer_timeout_ms(const struct replicator *r)
+{
+    return PEER_TIMEOUT_MS + 3 * r->time.round_trip_ms;
+}
+
 /* Retries after a timeout, because a message may be lost, and after a leader change, because
  * the new leader has none of the requests. */
 static void peer_ask_again(struct replicator *r, uint64_t leader, bool is_settled)
 {
-    if (leader == r->asked_leader && r->io.now_ms(r->io.arg) - r->asked_ms < PEER_TIMEOUT_MS)
+    if (leader == r->asked_leader && r->io.now_ms(r->io.arg) - r->asked_ms < peer_timeout_ms(r))
         return;
     r->asked_leader = leader;
     read_index_again(&r->reads);
@@ -198,7 +203,7 @@ uint64_t replicator_peer_wake_ms(const struct replicator *r)
 {
     const bool is_waiting = (r->reads.is_asked && r->reads.first) ||
                             (r->reads.asking_count > 0 && consensus_is_settled(r->consensus));
-    return is_waiting ? r->asked_ms + PEER_TIMEOUT_MS : UINT64_MAX;
+    return is_waiting ? r->asked_ms + peer_timeout_ms(r) : UINT64_MAX;
 }
 
 /* ---- Incoming messages ------------------------------------------------------------------- */

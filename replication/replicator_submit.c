@@ -135,11 +135,17 @@ void replicator_submit_look_up(struct replicator *r)
     store__node_row__free_unpacked(row, NULL);
 }
 
+/* A follower's commit takes two round trips. */
+static uint32_t submit_first_timeout_ms(const struct replicator *r)
+{
+    return SUBMIT_TIMEOUT_MS + 3 * (uint32_t)r->time.round_trip_ms;
+}
+
 void replicator_submit_moved(struct replicator *r)
 {
     r->moved_ms = r->io.now_ms(r->io.arg);
     r->progress.answer_wait_ms = 0;
-    r->timeout_ms = SUBMIT_TIMEOUT_MS;
+    r->timeout_ms = submit_first_timeout_ms(r);
 }
 
 /* Resends all proposals in flight in three cases: the leader has changed and may lack them; the
@@ -152,7 +158,7 @@ static void submit_again(struct replicator *r, uint64_t leader, uint64_t now_ms)
     const bool is_new =
         leader != r->sent_leader || term != r->sent_term || is_taken != r->is_sent_taken;
     if (is_new)
-        r->timeout_ms = SUBMIT_TIMEOUT_MS;
+        r->timeout_ms = submit_first_timeout_ms(r);
     else if (r->own.in_flight.head && now_ms - r->moved_ms >= r->timeout_ms)
         r->timeout_ms = backoff_next(r->timeout_ms, SUBMIT_TIMEOUT_MS, SUBMIT_TIMEOUT_MAX_MS);
     else

@@ -102,6 +102,18 @@ static void time_ask_all(struct replicator *r, uint64_t now_ms)
                                                               : TIME_ASK_SOON_MS);
 }
 
+static void time_note_round_trip(struct replicator *r, uint64_t from, bool is_witness,
+                                 uint64_t sample_us)
+{
+    const struct membership *all = consensus_membership(r->consensus);
+    struct replicator_time *t = &r->time;
+    round_trip_add(&t->round_trips, all, from, is_witness, sample_us / 1000);
+    t->round_trip_ms = round_trip_longest_ms(&t->round_trips, all, true);
+    atomic_cell_set(&r->shared->round_trip_ms,
+                    round_trip_longest_ms(&t->round_trips, all, false));
+    consensus_set_round_trip(r->consensus, (unsigned)t->round_trip_ms);
+}
+
 /* A question, an answer that asks back, and its answer give both nodes a sample. */
 void replicator_time_received(struct replicator *r, uint64_t from,
                               const struct raft_rpc_clock *m)
@@ -115,6 +127,7 @@ void replicator_time_received(struct replicator *r, uint64_t from,
     if (m->echo_us == 0 || m->echo_us > steady_us ||
         steady_us - m->echo_us > TIME_ROUND_TRIP_US)
         return;
+    time_note_round_trip(r, from, m->is_witness, steady_us - m->echo_us);
     trusted_time_hear(&r->time.trusted,
                       &(struct trusted_time_sample){
                           .node = from,

@@ -547,6 +547,15 @@ bool consensus_is_caught_up(const struct consensus *c, uint64_t member)
            consensus_match(c, member) >= c->raft.trail.offset;
 }
 
+/* An election takes two round trips, and TCP needs about as long to repair a loss. */
+void consensus_set_round_trip(struct consensus *c, unsigned round_trip_ms)
+{
+    if (round_trip_ms == c->round_trip_ms)
+        return;
+    c->round_trip_ms = round_trip_ms;
+    raft_set_election_timeout(&c->raft, c->config.election_timeout_ms + 4 * round_trip_ms);
+}
+
 uint64_t consensus_match(const struct consensus *c, uint64_t member)
 {
     raft_index index = 0;

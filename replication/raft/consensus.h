@@ -223,5 +223,7 @@ const struct membership *consensus_membership(const struct consensus *c);
 bool consensus_is_caught_up(const struct consensus *c, uint64_t member);
 /* On a leader: whether a new membership change would be refused now. */
 bool consensus_is_changing(const struct consensus *c);
+/* The round trip to the farthest member; 0 within a site. It lengthens the election timeout. */
+void consensus_set_round_trip(struct consensus *c, unsigned round_trip_ms);
 /* Highest index known to be on a member's disk; 0 if unknown or this node is not the leader. */
 uint64_t consensus_match(const struct consensus *c, uint64_t member);

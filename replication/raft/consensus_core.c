@@ -94,6 +94,8 @@ struct consensus_message *consensus_core_part(struct consensus *c, uint64_t to,
     struct consensus_core_follower *f = consensus_core_follower(c, to);
     if (f && m->leader_commit > f->commit)
         f->commit = m->leader_commit;
+    if (f && count > 0)
+        f->sent = last;
     return m;
 }
 
@@ -285,7 +287,7 @@ int consensus_core_step(struct consensus *c, struct raft_event *event)
 bool consensus_core_is_led(const struct consensus *c)
 {
     return raft_state(UNCONST(&c->raft)) != RAFT_FOLLOWER ||
-           c->raft.now - c->heard_ms < c->config.election_timeout_ms;
+           c->raft.now - c->heard_ms < c->raft.election_timeout;
 }
 
 struct raft_event consensus_core_event(const struct consensus *c, enum raft_event_type type)
@@ -328,6 +330,31 @@ int consensus_core_configuration(struct span bytes, struct raft_configuration *r
     return raft_configuration_decode(&buffer, ret_conf) == 0 ? 0 : ERR_PROTOCOL;
 }
 
+static int spread_commit(struct consensus *c, uint64_t to, uint64_t index)
+{
+    struct consensus_entry entry;
+    if (!consensus_entry(c, index, &entry))
+        return 0;
+    const struct raft_append_entries in = {.term = raft_current_term(&c->raft),
+                                           .prev_log_index = index,
+                                           .prev_log_term = entry.term,
+                                           .leader_commit = index};
+    return consensus_core_append(c, to, &in, true);
+}
+
+/* A distant follower need not wait a round trip for its own acknowledgement to arrive. The core
+ * ignores a commit index beyond its disk, so it is sent again after that acknowledgement. */
+static int spread_ahead(struct consensus *c, struct consensus_core_follower *f, uint64_t match)
+{
+    const uint64_t index = MIN(f->sent, c->commit), known = f->commit;
+    if (c->round_trip_ms == 0 || match < c->own_index || index <= MAX(known, f->announced))
+        return 0;
+    f->announced = index;
+    const int rc = spread_commit(c, f->id, index);
+    f->commit = known;
+    return rc;
+}
+
 int consensus_core_spread(struct consensus *c)
 {
     const struct raft_configuration *conf = &c->raft.configuration;
@@ -337,17 +364,12 @@ int consensus_core_spread(struct consensus *c)
         const uint64_t to = conf->servers[i].id;
         if (to == c->config.id)
             continue;
-        const struct consensus_core_follower *f = consensus_core_follower(c, to);
+        struct consensus_core_follower *f = consensus_core_follower(c, to);
         const uint64_t match = consensus_match(c, to);
         const uint64_t news = MIN(match, c->commit);
-        struct consensus_entry entry;
-        if (!f || news <= f->commit || !consensus_entry(c, news, &entry))
-            continue;
-        const struct raft_append_entries in = {.term = raft_current_term(&c->raft),
-                                               .prev_log_index = news,
-                                               .prev_log_term = entry.term,
-                                               .leader_commit = news};
-        const int rc = consensus_core_append(c, to, &in, true);
+        int rc = f && news > f->commit ? spread_commit(c, to, news) : 0;
+        if (rc == 0 && f)
+            rc = spread_ahead(c, f, match);
         if (rc < 0)
             return rc;
     }

@@ -30,8 +30,10 @@ struct consensus_core_backlog {
 };
 
 struct consensus_core_follower {
-    uint64_t id;     /* 0: free */
-    uint64_t commit; /* the commit index sent to it, capped at the entries it has */
+    uint64_t id;        /* 0: free */
+    uint64_t commit;    /* the commit index sent to it, capped at the entries it has */
+    uint64_t sent;      /* the last entry sent to it */
+    uint64_t announced; /* a commit index sent ahead of its acknowledgement */
     uint64_t held_after, held_to; /* held entries that the core considers sent */
     struct consensus_core_backlog backlog;
     uint8_t version; /* of the core's messages */
@@ -65,6 +67,7 @@ struct consensus {
     uint64_t commit;
     uint64_t apply_to;
     uint64_t own_index; /* on a leader: first entry of its term */
+    unsigned round_trip_ms;
     struct consensus_core_deferral deferral;
     struct consensus_snapshot snapshot;
     struct strbuf snapshot_configuration;

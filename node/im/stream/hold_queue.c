@@ -11,6 +11,7 @@
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_input.h"
 #include "replication/read/read.h"
+#include "replication/replica_time.h"
 
 /* ---- Changes sent to other nodes -------------------------------------------------------- */
 
@@ -135,16 +136,18 @@ static void hold_queue_reserve_overdue(struct wheel_timer *t, void *arg)
     session_input_continue(arg);
 }
 
-/* Behind other messages, marks share their commits, which costs less than asking for each. */
-static bool hold_queue_should_reserve(const struct pending_op *op)
+/* Behind other messages, marks share their commits, which costs less than asking for each. But
+ * between sites a second commit takes long, and messages overlap even under a light load. */
+static bool hold_queue_should_reserve(const struct pending_op *op, bool is_far)
 {
     const struct session *s = op->session;
     const struct im_worker *w = s->worker;
-    return w->has_level_2 && w->uncommitted_count == 1 && !w->outage.is_on && s->live.epoch &&
-           s->inbound.flight_count == 0 && s->spool_sequence == 0 &&
-           !pending_op_is_transient(op) && span_is_none(op->packet->room) &&
-           !span_equal(op->target, s->live.bare) && im_is_local(w->im, op->target) &&
-           !user_blocks(s->user, op->packet->to);
+    return w->has_level_2 &&
+           (is_far ? w->uncommitted_count <= HOLD_QUEUE_FAR_MAX : w->uncommitted_count == 1) &&
+           !w->outage.is_on && s->live.epoch && s->inbound.flight_count == 0 &&
+           s->spool_sequence == 0 && !pending_op_is_transient(op) &&
+           span_is_none(op->packet->room) && !span_equal(op->target, s->live.bare) &&
+           im_is_local(w->im, op->target) && !user_blocks(s->user, op->packet->to);
 }
 
 /* Whether the message waits for reservations. The first call requests them. */
@@ -154,7 +157,8 @@ static bool hold_queue_is_reserving(struct pending_op *op)
     struct im_worker *w = s->worker;
     const bool is_first = !op->is_reserve_decided;
     op->is_reserve_decided = true;
-    if (s->is_ending || !is_first || !hold_queue_should_reserve(op))
+    const uint64_t round_trip_ms = replica_time_round_trip_ms(im_replica(w->im));
+    if (s->is_ending || !is_first || !hold_queue_should_reserve(op, round_trip_ms > 0))
         return !s->is_ending && wheel_is_set(&op->reserving);
     struct actor_msg *msg = actor_msg_new(ACTOR_MSG_RESERVE);
     actor_msg_add_user(msg, op->target);
@@ -168,7 +172,7 @@ static bool hold_queue_is_reserving(struct pending_op *op)
         return false;
     }
     op->reserving = (struct wheel_timer){.expired = hold_queue_reserve_overdue, .arg = s};
-    loop_timer_after(w->loop, &op->reserving, HOLD_QUEUE_RESERVE_MS);
+    loop_timer_after(w->loop, &op->reserving, HOLD_QUEUE_RESERVE_MS + round_trip_ms * 3 / 2);
     return true;
 }
 

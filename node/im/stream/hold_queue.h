@@ -49,8 +49,9 @@ void hold_queue_stop_sending(struct session *s);
 bool hold_queue_has_held(const struct session *s, uint64_t n);
 
 /* On a quiet worker, hold_queue_holds() also holds a message while its recipient's sessions
- * reserve their numbers (send_marks.h): until all have answered, or this long. */
-enum { HOLD_QUEUE_RESERVE_MS = 50 };
+ * reserve their numbers (send_marks.h): until all have answered, or this long beyond the round
+ * trip. Between sites, a worker is quiet with up to HOLD_QUEUE_FAR_MAX uncommitted messages. */
+enum { HOLD_QUEUE_RESERVE_MS = 50, HOLD_QUEUE_FAR_MAX = 128 };
 /* One of `count` answers for stanza n of a session; count is 0 if no session was asked. */
 void hold_queue_reserved(struct im_worker *w, struct span session_id, uint64_t n, size_t count,
                          const struct send_marks_mark *by);

@@ -17,6 +17,7 @@
 #include "node/im/sync/session_mirror.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
+#include "replication/replica_time.h"
 
 /* Orphans changed this recently are exchanged when a node is lost. */
 enum { LIVE_RECEIVE_RECENT_MS = 10000 };
@@ -272,7 +273,9 @@ void live_receive_ask(struct live_receive *in, struct span user,
     barrier->next = in->barriers;
     in->barriers = barrier;
     barrier->timer = (struct wheel_timer){.expired = live_receive_barrier_overdue, .arg = in};
-    loop_timer_after(w->loop, &barrier->timer, LIVE_RECEIVE_BARRIER_MS);
+    loop_timer_after(w->loop, &barrier->timer,
+                     LIVE_RECEIVE_BARRIER_MS +
+                         2 * replica_time_round_trip_ms(im_replica(w->im)));
     live_send_barrier(w, 0, user, barrier->ticket, false);
 }
 

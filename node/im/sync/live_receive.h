@@ -65,7 +65,7 @@ struct live_receive_barrier {
     void (*done)(void *arg); /* called once, when is_done is set; NULL: no waiter yet */
     void *arg;
 };
-enum { LIVE_RECEIVE_BARRIER_MS = 100 }; /* timeout */
+enum { LIVE_RECEIVE_BARRIER_MS = 100 }; /* timeout, beyond two round trips */
 
 /* user: selects the workers that ask and answer. */
 void live_receive_ask(struct live_receive *in, struct span user,
