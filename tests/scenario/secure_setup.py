@@ -77,18 +77,43 @@ def request(method, port, path, token=None, **options):
             headers={"Authorization": f"Bearer {token}"} if token else {}, **options)
 
 
-@case
-def setup_secure_gives_a_new_cluster_safe_values():
+def run_setup(script):
     unshare = ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
     if subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode:
         raise Skip("needs root, for mount and network namespaces")
     with contextlib.closing(Server()) as files:
         done = subprocess.run(
-            [*unshare, "sh", "-ec", SETUP], cwd=files.folder, capture_output=True, text=True,
+            [*unshare, "sh", "-ec", script], cwd=files.folder, capture_output=True, text=True,
             timeout=300, check=False,
             env={**os.environ, "BUILD": str(files.build), "PKI": str(files.pki),
                  "ADDRESS": files.address, "DOMAIN": DOMAIN})
     expect(done.returncode == 0, done.stdout, done.stderr)
+    return done
+
+
+@case
+def setup_behind_nat_needs_a_listen_address():
+    said = run_setup(SETUP.partition("setup() {")[0] + r"""
+echo "192.0.2.1 n1.$DOMAIN" >hosts
+mount --bind hosts /etc/hosts
+setup() {
+    echo fifteen-letters | presencectl setup "n1.$DOMAIN" --cert "$PKI/n1.pem" \
+        --key "$PKI/n1.key" --domain "$DOMAIN" --admin alice --password-stdin "$@" 2>&1
+}
+setup || echo "first: $?"
+setup --listen nowhere || echo "second: $?"
+setup --listen 0.0.0.0
+ss -Hlnt
+""").stdout
+    for text in ("192.0.2.1 is not an address of this machine", "setup --listen", "first: 1",
+                 "--listen is not an IP address", "second: 2", "log in as alice", "0.0.0.0:5222",
+                 "0.0.0.0:9443", "127.0.0.1:5275"):
+        expect(text in said, text, "is missing in", said)
+
+
+@case
+def setup_secure_gives_a_new_cluster_safe_values():
+    done = run_setup(SETUP)
     rest = done.stdout
     for text in ("n1 is running and empty", "not initialised", "at least 15 characters", "first: 1",
                  "log in as alice", "already has a cluster", "not empty: 1", "checks passed",
