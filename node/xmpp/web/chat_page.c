@@ -81,8 +81,9 @@ static int chat_add_clusters(const struct statedb_view *view, struct chat_site *
     size_t count = 0;
     const int rc = object_store_all(view, &kinds_telephony_cluster, site->arena, &all, &count);
     for (size_t i = 0; rc >= 0 && i < 2 * count; i++) {
-        const Admin__TelephonyCluster *cluster = all[i % count];
-        hosts->next = (struct chat_host){.cluster = (unsigned)(i % count),
+        const size_t number = i < count ? i : i - count;
+        const Admin__TelephonyCluster *cluster = all[number];
+        hosts->next = (struct chat_host){.cluster = (unsigned)number,
                                          .has_oauth = cluster->key_count > 0};
         if (site->is_public && chat_add_url(hosts, cluster->public_url, site->arena))
             continue;
