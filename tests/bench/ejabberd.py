@@ -38,6 +38,7 @@ DAILY = RELAY + """  mod_blocking: {}
 
 class Ejabberd(UnderTest):
     kind, third = "ejabberd", 2
+    modules = ""  # beyond those of its row
 
     def library(self):
         found = sorted(Path("/usr/lib").glob("*/ejabberd-*/ebin"))
@@ -73,7 +74,7 @@ shaper_rules:
   max_user_sessions:
     100: all
 modules:
-{RELAY if self.row in ("relay", "plain") else DAILY}""")
+{RELAY if self.row in ("relay", "plain") else DAILY}{self.modules}""")
         return folder / "ejabberd.yml"
 
     def erlang(self, folder, extra=()):

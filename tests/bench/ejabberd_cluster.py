@@ -19,7 +19,7 @@ FIRST_THIRD = 20  # of the nodes' addresses
 STORED, SERVER = map(base64_text, verifier())
 
 
-def mnesia_accounts(users):
+def mnesia_accounts(users, group):
     """Erlang expressions that write the accounts and rosters as ejabberd's own records."""
     return f"""ok = mnesia:wait_for_tables([passwd, roster], 30000),
         D = <<"{DOMAIN}">>, U = fun(N) -> <<"u", (integer_to_binary(N))/binary>> end,
@@ -27,21 +27,21 @@ def mnesia_accounts(users):
             <<"{base64_text(SALT)}">>, sha256, {ITERATIONS}}}}}) || N <- lists:seq(0, {users - 1})],
         [mnesia:dirty_write({{roster, {{U(N), D, {{U(M), D, <<>>}}}}, {{U(N), D}},
             {{U(M), D, <<>>}}, <<>>, both, none, [], <<>>, []}})
-            || N <- lists:seq(0, {users - 1}), K <- lists:seq(0, {GROUP - 1}),
-               M <- [N - N rem {GROUP} + K], M =/= N],
+            || N <- lists:seq(0, {users - 1}), K <- lists:seq(0, {group - 1}),
+               M <- [N - N rem {group} + K], M =/= N],
         mnesia:dump_log()"""
 
 
-def sql_accounts(users):
+def sql_accounts(users, group):
     return f"""INSERT INTO users (username, password, serverkey, salt, iterationcount)
         SELECT 'u' || n, 'sha256:{STORED}', '{SERVER}', '{base64_text(SALT)}', {ITERATIONS}
         FROM generate_series(0, {users - 1}) n;
         INSERT INTO rosterusers
             (username, jid, nick, subscription, ask, askmessage, server, subscribe, type)
-        SELECT 'u' || n, 'u' || (n - n % {GROUP} + k) || '@{DOMAIN}', '', 'B', 'N', '', 'N', '',
+        SELECT 'u' || n, 'u' || (n - n % {group} + k) || '@{DOMAIN}', '', 'B', 'N', '', 'N', '',
             'item'
-        FROM generate_series(0, {users - 1}) n, generate_series(0, {GROUP - 1}) k
-        WHERE k <> n % {GROUP};
+        FROM generate_series(0, {users - 1}) n, generate_series(0, {group - 1}) k
+        WHERE k <> n % {group};
         VACUUM ANALYZE;"""
 
 
@@ -53,6 +53,7 @@ class Member(Ejabberd):
         super().__init__(cluster.place, "daily")
         self.cluster, self.postgres = cluster, cluster.postgres
         self.home = cluster.home / str(number)
+        self.modules = cluster.modules
         self.node = f"ejabberd@{self.address}"
 
     def daemon(self, command, **options):
@@ -77,8 +78,8 @@ class EjabberdCluster:
 
     kind = "ejabberd"
 
-    def __init__(self, place, storage, count):
-        self.place, self.storage = place, storage
+    def __init__(self, place, storage, count, group=GROUP, modules=""):
+        self.place, self.storage, self.group, self.modules = place, storage, group, modules
         self.name = f"ejabberd-{storage}"
         self.home = place.folder / self.name
         self.home.mkdir(mode=0o755)
@@ -102,8 +103,10 @@ class EjabberdCluster:
             self.postgres.create(self.home / "pg")
             self.postgres.start(self.home / "pg", is_synchronous=False)
             self.postgres.sql("CREATE DATABASE ejabberd")
-            self.postgres.sql(SCHEMA.read_text() + sql_accounts(self.place.users), "ejabberd")
-        first.start_with("ok" if self.postgres else mnesia_accounts(self.place.users))
+            accounts = sql_accounts(self.place.users, self.group)
+            self.postgres.sql(SCHEMA.read_text() + accounts, "ejabberd")
+        first.start_with(
+            "ok" if self.postgres else mnesia_accounts(self.place.users, self.group))
         for size, member in enumerate(others, 2):
             member.start_with(f"ejabberd_cluster:join('{first.node}'),"
                               f"{size} = length(ejabberd_cluster:get_nodes())")

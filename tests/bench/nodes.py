@@ -33,11 +33,11 @@ def kept_folder(home, users, release=None):
     return next((folder for folder in released if folder.exists()), Path(home) / str(users))
 
 
-def import_with_rosters(node, count):
+def import_with_rosters(node, count, group):
     """Several imports run at once, so that they share the node's syncs."""
     def part(begin):
         file = node.folder / f"users-{begin}.xml"
-        file.write_text(portable(range(begin, min(begin + CHUNK, count)), GROUP))
+        file.write_text(portable(range(begin, min(begin + CHUNK, count)), group))
         node.ctl("user", "import", file, "--format", "xep0227")
         file.unlink()
     say(f"importing {count} accounts with rosters")
@@ -53,8 +53,8 @@ class Nodes(Cluster):
     kind = "presenced"
 
     def __init__(self, count, make_load, users, has_rosters=False, kept=None, limits="",
-                 build=None):
-        self.build = build
+                 build=None, group=GROUP):
+        self.build, self.group = build, group
         super().__init__(0, extra=EXTRA + limits)
         try:
             self.begin(make_load, users, has_rosters, kept)
@@ -84,7 +84,10 @@ class Nodes(Cluster):
         first.start()
         for name, value in SETTINGS.items():
             first.ctl("setting", "set", name, value)
-        (import_with_rosters if has_rosters else self.import_users)(first, users)
+        if has_rosters:
+            import_with_rosters(first, users, self.group)
+        else:
+            self.import_users(first, users)
         if kept:
             first.stop()
             shutil.copytree(first.folder / "data", f"{kept}.new", dirs_exist_ok=True)

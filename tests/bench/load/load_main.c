@@ -30,6 +30,9 @@ static const struct scenario scenarios[] = {
     {"churn", load_churn_run, "connections break and are resumed (--sm on, implied)"},
     {"archive", load_archive_run, "pages out of a long conversation"},
     {"office", load_office_run, "messages as real clients send them, to fill the archives"},
+    {"workday", load_workday_run,
+     "clients with contacts, PEP items and rooms; five operations"},
+    {"room", load_room_run, "one large room fills, and gets messages"},
     {"refuge", load_refuge_run, "who loses his node comes back at another (--sm on, implied)"},
 };
 

@@ -69,8 +69,8 @@ static const struct option_row rows[] = {
     SECONDS("hold", hold_ms, "10", "idle: how long they stay"),
     TEXT("phase-file", phase_file, NULL, "gets lines `begin T` and `end T`"),
     TEXT("go-file", go_file, NULL, "refuge, office: clients write only while this file exists"),
-    NUMBER("count", count, "0", 0, 100000000, "signin: sign-ins in all, 0: one a user"),
-    CHOICE("then", is_dropping, "close", "signin, refuge: how sessions end", "close", "drop"),
+    NUMBER("count", count, "0", 0, 100000000, "signin: in all, 0: one a user; else operations"),
+    CHOICE("then", is_dropping, "close", "how sessions end", "close", "drop"),
     CHOICE("roster", has_roster, "off", "signin: also roster and presence", "off", "on"),
     TEXT("status", status, NULL, "refuge: counts the contacts that show this status text"),
     NUMBER("window", window, "0", 0, 100000, "closed loop: outstanding for each sender"),
@@ -86,6 +86,7 @@ static const struct option_row rows[] = {
     NUMBER("pages", pages, "500", 1, 1000000, "archive: pages asked for"),
     CHOICE("fill", is_filling, "on", "archive: whether to write the messages", "off", "on"),
     TEXT("text", text_file, NULL, "office: a file with a message's text in each line"),
+    CHOICE("broadcast", has_broadcast, "on", "room: participants' presence", "off", "on"),
     CHOICE("receipts", has_receipts, "off", "office: a receipt and a marker each", "off", "on"),
 };
 

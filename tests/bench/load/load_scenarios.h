@@ -16,3 +16,5 @@ int load_churn_run(struct load_world *w, const struct load_options *o);
 int load_archive_run(struct load_world *w, const struct load_options *o);
 int load_refuge_run(struct load_world *w, const struct load_options *o);
 int load_office_run(struct load_world *w, const struct load_options *o);
+int load_workday_run(struct load_world *w, const struct load_options *o);
+int load_room_run(struct load_world *w, const struct load_options *o);

@@ -1,0 +1,206 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""A working day on three nodes, beside the previous release and three ejabberd nodes: five
+operations of real clients (day), large rooms (rooms), and a client's memory (memory). The figures
+go to build/bench/workday.json."""
+
+import argparse
+import contextlib
+import json
+import statistics
+import sys
+import tempfile
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+import machine
+from ejabberd_cluster import EjabberdCluster
+from load_run import Load
+from matrix import DAILY
+from nodes import Nodes
+from released import PREVIOUS, released_build
+from under_test import ROOT, Place
+
+GROUP = 101  # everybody has 100 contacts
+CPU_TARGETS = {"login": 0.5, "joins": 0.5, "status": 0.45, "chat": 0.65, "room": 0.55}
+LATENCY_FACTOR, FILL_FACTOR, BYSTANDER_FACTOR, CLIENT_KB = 1.1, 0.05, 3, 40
+BYSTANDERS = 100
+EJABBERD_MODULES = """  mod_caps: {}
+  mod_pubsub:
+    plugins: [flat, pep]
+  mod_muc:
+    max_users: 6000
+    max_users_presence: 6000
+    default_room_options: {mam: true, max_users: 6000}
+"""
+Figures = dict[str, Any]
+Check = tuple[str, float, float]  # what, its value, and the most that it may be
+
+
+@contextlib.contextmanager
+def started(side: str, users: int, group: int, options: argparse.Namespace) -> Iterator[Any]:
+    """A cluster, with its load generator as `load`."""
+    with tempfile.TemporaryDirectory(prefix="presenced-workday-", dir="/var/tmp") as folder:
+        place = Place(folder, users, options.build)
+
+        def make_load(nodes: Any) -> Any:
+            place.ca = nodes.nodes[0].pki / "ca.pem"
+            return Load(place, machine.CORES)
+
+        if side == "ejabberd":
+            cluster: Any = EjabberdCluster(place, "mnesia", 3, group, EJABBERD_MODULES)
+            cluster.load = Load(place, machine.CORES)
+        else:
+            build = options.build
+            if side == "baseline":
+                build = options.baseline or released_build(PREVIOUS, True)
+            cluster = Nodes(3, make_load, users, has_rosters=True, build=build, group=group)
+            cluster.nodes[0].ctl("setting", "set", "rooms.occupants_max", 10000)
+        try:
+            yield cluster
+        finally:
+            if side != "ejabberd":
+                cluster.kill()
+            cluster.close()
+
+
+def run(cluster: Any, scenario: str, **options: object) -> Figures:
+    figures: Figures = cluster.load.run(cluster, scenario, {**DAILY, **options}, 1800)
+    if figures["code"]:
+        raise machine.Failed(f"{scenario}: {figures['trouble']}")
+    return figures
+
+
+def day(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
+    """The clusters take turns. Each figure is the median of the rounds."""
+    users, rounds = 3 * GROUP, {side: list[Figures]() for side in options.sides}
+    with contextlib.ExitStack() as stack:
+        clusters = {s: stack.enter_context(started(s, users, GROUP, options)) for s in rounds}
+        for _ in range(options.rounds):
+            for side, cluster in clusters.items():
+                machine.wait_quiet(3, 0.15)
+                rounds[side].append(
+                    run(cluster, "workday", users=users, group=GROUP, count=options.count)
+                )
+    for side, runs in rounds.items():
+        for name in CPU_TARGETS:
+            for field in (f"{name}_{end}" for end in ("cpu_us", "p50_ms", "p99_ms", "stanzas")):
+                results[side][field] = statistics.median(figures[field] for figures in runs)
+    checks: list[Check] = []
+    current, before, peer = (results.get(side) for side in ("current", "baseline", "ejabberd"))
+    for name, factor in CPU_TARGETS.items():
+        cpu = f"{name}_cpu_us"
+        if current and before:
+            checks.append((f"{cpu} against the release", current[cpu] / before[cpu], factor))
+            checks += [
+                (f"{field} against the release", current[field] / before[field], LATENCY_FACTOR)
+                for field in (f"{name}_p50_ms", f"{name}_p99_ms")
+            ]
+        if current and peer:
+            checks.append((f"{cpu} against ejabberd", current[cpu] / peer[cpu], 1))
+    return checks
+
+
+def hall(cluster: Any, users: int, figures: Figures) -> list[Check]:
+    """A room of that size fills and gets a message a second, while others chat."""
+    chat = {"first": users, "users": BYSTANDERS, "rate": 50}
+    quiet = run(cluster, "chat", **chat, seconds=10)
+    phases = cluster.load.place.folder / "phases"
+    with ThreadPoolExecutor(1) as pool:
+        room = pool.submit(
+            run, cluster, "room", users=users, broadcast="off", count=10, phase_file=phases
+        )
+        machine.wait_until(
+            "the room begins to fill", lambda: phases.exists() or room.done(), None, 600
+        )
+        busy = run(cluster, "chat", **chat, seconds=10, warmup=0)
+    figures |= {
+        "hall_fill_s": room.result()["fill_s"],
+        "hall_message_max_ms": room.result()["message_max_ms"],
+        "hall_quiet_p99_ms": quiet["p99_ms"],
+        "hall_others_p99_ms": busy["p99_ms"],
+    }
+    return [
+        (f"seconds to fill a room of {users}", figures["hall_fill_s"], 60),
+        ("ms until its message has reached everybody", figures["hall_message_max_ms"], 1000),
+        ("other users' p99 against quiet", busy["p99_ms"] / quiet["p99_ms"], BYSTANDER_FACTOR),
+    ]
+
+
+def rooms(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
+    """The release can fill a room only with presence broadcast. The users have one contact."""
+    checks: list[Check] = []
+    for side in options.sides:
+        users = options.hall + BYSTANDERS if side == "current" else 1000
+        with started(side, max(users, 1000), 2, options) as cluster:
+            broadcast = "on" if side == "baseline" else "off"
+            filled = run(cluster, "room", users=1000, broadcast=broadcast, count=10, rate=10)
+            for field in (
+                "fill_cpu_us",
+                "fill_s",
+                "fill_stanzas",
+                "message_cpu_us",
+                "message_p50_ms",
+            ):
+                results[side][f"1000_{field}"] = filled[field]
+            if side == "current" and options.hall:
+                checks += hall(cluster, options.hall, results[side])
+    if {"current", "baseline"} <= set(options.sides):
+        share = results["current"]["1000_fill_cpu_us"] / results["baseline"]["1000_fill_cpu_us"]
+        checks.append(("CPU to fill a room of 1,000 against the release", share, FILL_FACTOR))
+    return checks
+
+
+def memory(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
+    """All clients are on the first node, whose growth includes its caches."""
+    users = options.clients // GROUP * GROUP
+    for side in (side for side in options.sides if side != "ejabberd"):
+        with started(side, users, GROUP, options) as cluster:
+            pid = cluster.nodes[0].process.pid
+            figures = run(
+                cluster, "workday", users=users, group=GROUP, homes=0, watch=pid, then="drop"
+            )
+            results[side]["client_kb"] = (
+                figures["pss_after_kb"] - figures["pss_before_kb"]
+            ) / users
+    if "current" not in results:
+        return []
+    return [(f"KB a client, with {users}", results["current"]["client_kb"], CLIENT_KB)]
+
+
+STAGES = {"day": day, "rooms": rooms, "memory": memory}
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("stages", nargs="*", default=list(STAGES), help=", ".join(STAGES))
+    parser.add_argument("--sides", default="current,baseline,ejabberd", type=lambda s: s.split(","))
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--count", type=int, default=60, help="operations of each kind in a round")
+    parser.add_argument("--hall", type=int, default=5000, help="occupants of the largest room")
+    parser.add_argument("--clients", type=int, default=10100, help="for the memory")
+    parser.add_argument("--build", type=Path, default=ROOT / "build/release")
+    parser.add_argument("--baseline", type=Path, help="a folder with the release's programs")
+    parser.add_argument("--list", action="store_true")
+    options = parser.parse_args()
+    if options.list:
+        print("\n".join(STAGES))
+        return 0
+    results: dict[str, Figures] = {side: {} for side in options.sides}
+    checks = [check for stage in options.stages for check in STAGES[stage](options, results)]
+    print(f"# {'':22}", *(f"{side:>12}" for side in results))
+    for name in dict.fromkeys(name for figures in results.values() for name in figures):
+        values = (f"{f[name]:.1f}" if name in f else "" for f in results.values())
+        print(f"# {name:22}", *(f"{value:>12}" for value in values))
+    (ROOT / "build/bench").mkdir(parents=True, exist_ok=True)
+    (ROOT / "build/bench/workday.json").write_text(json.dumps(results, indent=2) + "\n")
+    print(f"1..{len(checks)}")
+    for number, (what, value, limit) in enumerate(checks, 1):
+        print(f"{'ok' if value <= limit else 'not ok'} {number} - {what}: {value:.3g} <= {limit}")
+    return 1 if any(value > limit for _, value, limit in checks) else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
