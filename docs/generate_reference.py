@@ -92,6 +92,9 @@ def node_file_page(keys: Sequence[NodeKey]) -> str:
         "nesting. `presenced --check-config FILE` validates it, and\n"
         "`presenced --print-config FILE` prints it with all defaults.\n"
         "[Installation](../start/install.md#the-node-file) has an example.",
+        "An environment variable overrides its key: `PRESENCED_NODE_TLS_CERT` stands for\n"
+        "`tls.cert`. Commas or spaces separate the items of a list. An empty variable counts as\n"
+        "unset, and one with that prefix but no key is an error.",
         table(("Key", "Values", "Default", "Description"),
               [(code(k.name), k.values, code(k.default), prose(k.help)) for k in keys]))
 

@@ -13,6 +13,10 @@ The file is one YAML mapping; dots in the names below stand for nesting. Unknown
 keys, aliases, tags, a second document and numbers with a leading zero are errors.
 *presenced* --check-config _FILE_ reports all errors with their line and column.
 
+An environment variable overrides its key: *PRESENCED\_NODE\_TLS\_CERT* stands for _tls.cert_.
+Commas or spaces separate the items of a list. An empty variable counts as unset, and one with
+that prefix but no key is an error.
+
 If the port of the _sip_, _sips_, _sip\_wss_, _pws_, _services_ or _profiles_ listener is taken
 and the file does not mention that listener, the node starts without it. A telephony node needs
 the last two.
@@ -26,6 +30,10 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 *addresses* (list)
 	IP addresses or host names of this node. Listeners use the first by default. Required.
 
+*seeds* (list)
+	HOST[:PORT] of the cluster's nodes, at most 32; the default port is that of this node's link
+	listener.
+
 *name* (text)
 	Name of this node, unique in the cluster; of a host name, the first label counts; required.
 
@@ -36,14 +44,26 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 *role* (full, witness)
 	Whether this node serves clients or only votes. Default: full.
 
+*site* (text)
+	Data centre or availability zone of this node. Votes, copies of uploads and redundancy
+	groups are spread over sites.
+
 *domain* (text)
 	Domain of the cluster; cluster init must name the same.
+
+*listen* (text)
+	IP address that the listeners bind instead of addresses, which are then only advertised;
+	"::" is every IPv4 and IPv6 address. The admin and component listeners stay on loopback.
 
 *data\_dir* (text)
 	Directory of the store; default /var/lib/presenced/NAME.
 
 *run\_dir* (text)
 	Directory of admin.sock; default /run/presenced/NAME.
+
+*formation.secret\_file* (text)
+	File with a secret that all nodes share. With it, an empty node founds or joins the cluster
+	of its seeds by itself.
 
 *tls.cert* (text)
 	PEM file of the certificate presented to clients, with its chain; required, on a witness for
@@ -69,7 +89,8 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for XMPP with STARTTLS. Default: true.
 
 *listeners.xmpp.address* (text)
-	Listen address for XMPP with STARTTLS; default the first IPv4 and IPv6 entries of addresses.
+	Listen address for XMPP with STARTTLS; default listen, or the first IPv4 and IPv6 entries of
+	addresses.
 
 *listeners.xmpp.port* (0 to 65535)
 	Listen port for XMPP with STARTTLS; 0 lets the kernel choose. Default: 5222.
@@ -78,8 +99,8 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for XMPP with direct TLS. Default: true.
 
 *listeners.xmpps.address* (text)
-	Listen address for XMPP with direct TLS; default the first IPv4 and IPv6 entries of
-	addresses.
+	Listen address for XMPP with direct TLS; default listen, or the first IPv4 and IPv6 entries
+	of addresses.
 
 *listeners.xmpps.port* (0 to 65535)
 	Listen port for XMPP with direct TLS; 0 lets the kernel choose. Default: 5223.
@@ -88,18 +109,29 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for HTTPS: WebSocket, BOSH, uploaded files. Default: true.
 
 *listeners.web.address* (text)
-	Listen address for HTTPS: WebSocket, BOSH, uploaded files; default the first IPv4 and IPv6
-	entries of addresses.
+	Listen address for HTTPS: WebSocket, BOSH, uploaded files; default listen, or the first IPv4
+	and IPv6 entries of addresses.
 
 *listeners.web.port* (0 to 65535)
 	Listen port for HTTPS: WebSocket, BOSH, uploaded files; 0 lets the kernel choose. Default:
 	5443.
 
+*listeners.public\_web.enabled* (true, false)
+	Enable the listener for the public URL (web.public\_url). Default: false.
+
+*listeners.public\_web.address* (text)
+	Listen address for the public URL (web.public\_url); default listen, or the first IPv4 and
+	IPv6 entries of addresses.
+
+*listeners.public\_web.port* (0 to 65535)
+	Listen port for the public URL (web.public\_url); 0 lets the kernel choose. Default: 443.
+
 *listeners.component.enabled* (true, false)
 	Enable the listener for external components (no TLS). Default: true.
 
 *listeners.component.address* (text)
-	Listen address for external components (no TLS); default 127.0.0.1.
+	Listen address for external components (no TLS); default 127.0.0.1, and ::1 on a node with
+	IPv6.
 
 *listeners.component.port* (0 to 65535)
 	Listen port for external components (no TLS); 0 lets the kernel choose. Default: 5275.
@@ -108,7 +140,8 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for administration, metrics and health. Default: true.
 
 *listeners.admin.address* (text)
-	Listen address for administration, metrics and health; default 127.0.0.1.
+	Listen address for administration, metrics and health; default 127.0.0.1, and ::1 on a node
+	with IPv6.
 
 *listeners.admin.port* (0 to 65535)
 	Listen port for administration, metrics and health; 0 lets the kernel choose. Default: 9443.
@@ -117,7 +150,8 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for links between nodes. Default: true.
 
 *listeners.link.address* (text)
-	Listen address for links between nodes; default the first entry of addresses.
+	Listen address for links between nodes; default listen, or the first IPv4 and IPv6 entries
+	of addresses.
 
 *listeners.link.port* (0 to 65535)
 	Listen port for links between nodes; 0 lets the kernel choose. Default: 7500.
@@ -126,8 +160,8 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for HTTPS: AXL, UDS, OAuth, EPASSoap. Default: true.
 
 *listeners.services.address* (text)
-	Listen address for HTTPS: AXL, UDS, OAuth, EPASSoap; default the first IPv4 and IPv6 entries
-	of addresses.
+	Listen address for HTTPS: AXL, UDS, OAuth, EPASSoap; default listen, or the first IPv4 and
+	IPv6 entries of addresses.
 
 *listeners.services.port* (0 to 65535)
 	Listen port for HTTPS: AXL, UDS, OAuth, EPASSoap; 0 lets the kernel choose. Default: 8443.
@@ -136,8 +170,8 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for service profiles over HTTPS. Default: true.
 
 *listeners.profiles.address* (text)
-	Listen address for service profiles over HTTPS; default the first IPv4 and IPv6 entries of
-	addresses.
+	Listen address for service profiles over HTTPS; default listen, or the first IPv4 and IPv6
+	entries of addresses.
 
 *listeners.profiles.port* (0 to 65535)
 	Listen port for service profiles over HTTPS; 0 lets the kernel choose. Default: 6972.
@@ -146,8 +180,8 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for service profiles over plain HTTP. Default: false.
 
 *listeners.profiles\_http.address* (text)
-	Listen address for service profiles over plain HTTP; default the first IPv4 and IPv6 entries
-	of addresses.
+	Listen address for service profiles over plain HTTP; default listen, or the first IPv4 and
+	IPv6 entries of addresses.
 
 *listeners.profiles\_http.port* (0 to 65535)
 	Listen port for service profiles over plain HTTP; 0 lets the kernel choose. Default: 6970.
@@ -156,8 +190,8 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for the Presence Web Service over HTTPS. Default: true.
 
 *listeners.pws.address* (text)
-	Listen address for the Presence Web Service over HTTPS; default the first IPv4 and IPv6
-	entries of addresses.
+	Listen address for the Presence Web Service over HTTPS; default listen, or the first IPv4
+	and IPv6 entries of addresses.
 
 *listeners.pws.port* (0 to 65535)
 	Listen port for the Presence Web Service over HTTPS; 0 lets the kernel choose. Default:
@@ -167,8 +201,8 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for the Presence Web Service over plain HTTP. Default: false.
 
 *listeners.pws\_http.address* (text)
-	Listen address for the Presence Web Service over plain HTTP; default the first IPv4 and IPv6
-	entries of addresses.
+	Listen address for the Presence Web Service over plain HTTP; default listen, or the first
+	IPv4 and IPv6 entries of addresses.
 
 *listeners.pws\_http.port* (0 to 65535)
 	Listen port for the Presence Web Service over plain HTTP; 0 lets the kernel choose. Default:
@@ -178,7 +212,7 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for SIP over UDP and TCP. Default: true.
 
 *listeners.sip.address* (text)
-	Listen address for SIP over UDP and TCP; default the first of the xmpp listener.
+	Listen address for SIP over UDP and TCP; default that of the xmpp listener.
 
 *listeners.sip.port* (0 to 65535)
 	Listen port for SIP over UDP and TCP; 0 lets the kernel choose. Default: 5060.
@@ -187,7 +221,7 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for SIP over TLS. Default: true.
 
 *listeners.sips.address* (text)
-	Listen address for SIP over TLS; default the first of the xmpp listener.
+	Listen address for SIP over TLS; default that of the xmpp listener.
 
 *listeners.sips.port* (0 to 65535)
 	Listen port for SIP over TLS; 0 lets the kernel choose. Default: 5061.
@@ -205,8 +239,8 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for peer clusters or ILS, once set up. Default: true.
 
 *listeners.peering.address* (text)
-	Listen address for peer clusters or ILS, once set up; default the first IPv4 and IPv6
-	entries of addresses.
+	Listen address for peer clusters or ILS, once set up; default listen, or the first IPv4 and
+	IPv6 entries of addresses.
 
 *listeners.peering.port* (0 to 65535)
 	Listen port for peer clusters or ILS, once set up; 0 lets the kernel choose. Default: 7400.
@@ -215,8 +249,8 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for XMPP servers, while federation is enabled. Default: true.
 
 *listeners.federation.address* (text)
-	Listen address for XMPP servers, while federation is enabled; default the first IPv4 and
-	IPv6 entries of addresses.
+	Listen address for XMPP servers, while federation is enabled; default listen, or the first
+	IPv4 and IPv6 entries of addresses.
 
 *listeners.federation.port* (0 to 65535)
 	Listen port for XMPP servers, while federation is enabled; 0 lets the kernel choose.
@@ -227,8 +261,8 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	true.
 
 *listeners.federation\_tls.address* (text)
-	Listen address for XMPP servers with direct TLS, while federation is enabled; default the
-	first IPv4 and IPv6 entries of addresses.
+	Listen address for XMPP servers with direct TLS, while federation is enabled; default
+	listen, or the first IPv4 and IPv6 entries of addresses.
 
 *listeners.federation\_tls.port* (0 to 65535)
 	Listen port for XMPP servers with direct TLS, while federation is enabled; 0 lets the kernel
