@@ -71,8 +71,7 @@ void cluster_open_formation(struct cluster *c)
     formation_open(&c->formation);
 }
 
-void cluster_hold_formation(struct cluster *c)
+bool cluster_hold_formation(struct cluster *c)
 {
-    if (c)
-        formation_hold(&c->formation);
+    return !c || formation_hold(&c->formation);
 }

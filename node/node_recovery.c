@@ -128,8 +128,10 @@ int node_recovery_run(const struct node_config *config, const char *domain, uint
     if (rc < 0)
         return recovery_failed(config, rc, &why);
     node_rejoin_cancel(config, replica.node_id);
-    (void)printf("%s is now the only node of the cluster %s. Start it, then join new nodes:\n"
-                 "    presencectl node token\n",
-                 config->name, report.domain);
+    (void)printf("%s is now the only node of the cluster %s. Start it%s\n", config->name,
+                 report.domain,
+                 config->formation.secret_file[0]
+                     ? "; empty nodes then join by themselves."
+                     : ", then join new nodes:\n    presencectl node token");
     return PRESENCE_NODE_EXIT_STOPPED;
 }

@@ -207,6 +207,7 @@ struct replica_status {
     uint64_t node_id, epoch, leader_id, term;
     uint64_t first_index, last_index; /* of the log */
     uint64_t commit_index, applied_index;
+    uint64_t election_extra_ms; /* how much longer an election takes than within a site */
     uint64_t in_flight_count, in_flight_size;
     uint64_t check_index, check_hash;              /* latest state_check.h hash; 0: none yet */
     uint64_t disk_free, disk_size, free_space_min; /* bytes */

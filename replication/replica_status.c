@@ -53,6 +53,7 @@ void replica_status(struct replica *r, struct replica_status *ret_status)
         .last_index = atomic_cell_get(&s->last_index),
         .commit_index = atomic_cell_get(&s->commit_index),
         .applied_index = statedb_index(r->statedb),
+        .election_extra_ms = atomic_cell_get(&s->election_extra_ms),
         .in_flight_count = atomic_cell_get(&s->in_flight_count),
         .check_index = atomic_cell_get(&s->check_index),
         .check_hash = atomic_cell_get(&s->check_hash),

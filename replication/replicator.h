@@ -36,7 +36,7 @@ struct replicator_shared {
         is_in_pair;
     struct atomic_cell is_halted;
     struct atomic_cell epoch, leader_id, term, first_index, last_index, commit_index;
-    struct atomic_cell check_index, check_hash, round_trip_ms;
+    struct atomic_cell check_index, check_hash, round_trip_ms, election_extra_ms;
     struct atomic_cell in_flight_count, in_flight_size, disk_free, disk_size;
 };
 

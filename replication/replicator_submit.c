@@ -141,6 +141,11 @@ static uint32_t submit_first_timeout_ms(const struct replicator *r)
     return SUBMIT_TIMEOUT_MS + 3 * (uint32_t)r->time.round_trip_ms;
 }
 
+static uint64_t submit_leaderless_ms(const struct replicator *r)
+{
+    return SUBMIT_LEADERLESS_MS + ROUND_TRIP_PER_ELECTION * r->time.round_trip_ms;
+}
+
 void replicator_submit_moved(struct replicator *r)
 {
     r->moved_ms = r->io.now_ms(r->io.arg);
@@ -187,7 +192,7 @@ void replicator_submit_turn(struct replicator *r)
     const uint64_t now_ms = r->io.now_ms(r->io.arg);
     const uint64_t leader = consensus_leader(r->consensus);
     if (leader == 0) {
-        if (now_ms - r->leader_seen_ms >= SUBMIT_LEADERLESS_MS) {
+        if (now_ms - r->leader_seen_ms >= submit_leaderless_ms(r)) {
             replicator_answer_all(r, &r->own.waiting, ERR_NOT_LEADER);
             replicator_peer_refuse_reads(r, ERR_NOT_LEADER);
         }
@@ -222,8 +227,9 @@ uint64_t replicator_submit_wake_ms(const struct replicator *r)
 {
     const uint64_t leader = consensus_leader(r->consensus);
     if (leader == 0)
-        return r->own.waiting.head || r->reads.first ? r->leader_seen_ms + SUBMIT_LEADERLESS_MS
-                                                     : UINT64_MAX;
+        return r->own.waiting.head || r->reads.first
+                   ? r->leader_seen_ms + submit_leaderless_ms(r)
+                   : UINT64_MAX;
     if (leader == r->config->node_id && !replicator_submit_can_take(r))
         return UINT64_MAX; /* until the next apply */
     if (!r->is_up)

@@ -111,6 +111,7 @@ static void time_note_round_trip(struct replicator *r, uint64_t from, bool is_wi
     t->round_trip_ms = round_trip_longest_ms(&t->round_trips, all, true);
     atomic_cell_set(&r->shared->round_trip_ms,
                     round_trip_longest_ms(&t->round_trips, all, false));
+    atomic_cell_set(&r->shared->election_extra_ms, ROUND_TRIP_PER_ELECTION * t->round_trip_ms);
     consensus_set_round_trip(r->consensus, (unsigned)t->round_trip_ms);
 }
 

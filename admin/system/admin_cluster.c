@@ -119,10 +119,17 @@ bool admin_cluster_may_begin(struct rpc_call *call, struct span domain)
                       wanted);
         return false;
     }
-    if (!services_context_is_initialised(services) && cluster_is_joined(call))
+    if (services_context_is_initialised(services))
+        return true;
+    if (cluster_is_joined(call))
         return false;
-    cluster_hold_formation(services->cluster);
-    return true;
+    if (cluster_hold_formation(services->cluster))
+        return true;
+    rpc_call_fail(
+        call, RPC_STATUS_FAILED_PRECONDITION,
+        "see presencectl cluster status; to replace that cluster, stop its nodes first",
+        "a seed already belongs to a cluster, and this would create a second one");
+    return false;
 }
 
 void admin_cluster_initialize(struct rpc_call *call, const ProtobufCMessage *request)

@@ -287,11 +287,21 @@ static void check_raft(struct check_report *c)
     if (!run->domain && run->all.is_joined)
         check_report_add(c, "raft.cluster", FAIL, run->health.worst.hint,
                          "this node is waiting for the cluster's data");
+    else if (!run->domain && c->services->node->formation.secret_file[0])
+        check_report_add(
+            c, "raft.cluster", FAIL, run->health.worst.hint,
+            "this node is waiting for its seeds; presencectl cluster status says why");
     else
         check_report_add(c, "raft.cluster", run->domain ? PASS : FAIL,
                          "presencectl cluster init --domain DOMAIN", "%s%s",
                          run->domain ? "the cluster serves " : "the cluster is not initialised",
                          run->domain ? run->domain : "");
+    const struct node_config *node = c->services->node;
+    if (node->formation.secret_file[0] && node->seed_count < run->all.count)
+        check_report_add(c, "raft.seeds", WARN, "list every node in seeds, on every node",
+                         "only %zu of the %zu nodes are seeds; if those lost their data, they "
+                         "would found a second cluster",
+                         node->seed_count, run->all.count);
     scrub_module_check(c);
     check_quorum(c);
     check_sites_quorum(c, &run->all);

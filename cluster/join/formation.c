@@ -64,9 +64,12 @@ void formation_answer(struct rpc_call *call, const ProtobufCMessage *message)
     rpc_call_finish(call, &state.base);
 }
 
-void formation_hold(struct formation *f)
+bool formation_hold(struct formation *f)
 {
+    if (atomic_cell_get(&f->has_member))
+        return false;
     atomic_cell_set(&f->is_held, true);
+    return true;
 }
 
 /* ---- Waiting, founding and joining ------------------------------------------------------- */
@@ -155,6 +158,7 @@ static void formation_decide(struct formation *f)
     }
     const struct formation_plan plan =
         formation_plan_make(&self, f->seeds, f->config->seed_count, f->round_count, &why);
+    atomic_cell_set(&f->has_member, plan.has_member);
     if (plan.step == FORMATION_PLAN_WAIT) {
         formation_wait(f, why.data, plan.hint);
     } else if (plan.step == FORMATION_PLAN_FOUND) {

@@ -20,6 +20,7 @@ static bool plan_join(const Link__SeedState *self, const struct formation_plan_s
                       struct strbuf *why)
 {
     const Link__SeedState *member = NULL;
+    bool has_data = false;
     for (size_t n = 0; n < count; n++) {
         const size_t i = (attempt + n) % count;
         const Link__SeedState *s = seeds[i].state;
@@ -34,15 +35,22 @@ static bool plan_join(const Link__SeedState *self, const struct formation_plan_s
                 (struct formation_plan){.hint = "stop one of the clusters, or correct seeds"};
             return true;
         }
+        has_data |= !s->is_witness && s->cluster_id.len > 0;
         if (!member || member->cluster_id.len == 0)
             member = s;
         if (s->can_enroll && plan->step != FORMATION_PLAN_JOIN)
             *plan = (struct formation_plan){.step = FORMATION_PLAN_JOIN, .seed = i};
     }
     if (member && plan->step != FORMATION_PLAN_JOIN) {
-        strbuf_add_text(why, "the seeds' cluster has no quorum, or is still being created");
-        plan->hint = "start its other nodes; if a majority has lost its data, run `presenced "
-                     "--recover-lost-majority` on an intact node";
+        strbuf_add_text(
+            why, has_data
+                     ? "the seeds' cluster has no quorum"
+                     : "a seed is not empty, but none that answers has the cluster's data");
+        plan->hint =
+            has_data ? "start its other nodes; if a majority has lost its data, run `presenced "
+                       "--recover-lost-majority` on an intact node"
+                     : "start the node that has the data; if there is none, empty the data_dir "
+                       "of every seed";
     }
     return member != NULL;
 }
@@ -71,8 +79,10 @@ struct formation_plan formation_plan_make(const Link__SeedState *self,
 {
     struct formation_plan plan = {.hint = PLAN_SAME_FILE};
     const Link__SeedState *founder = NULL;
-    if (plan_join(self, seeds, count, attempt, &plan, why))
+    if (plan_join(self, seeds, count, attempt, &plan, why)) {
+        plan.has_member = true;
         return plan;
+    }
     for (size_t i = 0; i < count; i++) {
         const Link__SeedState *s = seeds[i].state;
         if (!s) {

@@ -24,6 +24,7 @@ enum formation_plan_step { FORMATION_PLAN_WAIT, FORMATION_PLAN_FOUND, FORMATION_
 
 struct formation_plan {
     enum formation_plan_step step;
+    bool has_member;  /* a seed belongs to a cluster of this domain */
     size_t seed;      /* JOIN: through which */
     const char *hint; /* WAIT: what an administrator can do; static */
 };

@@ -13,8 +13,9 @@
 
 enum {
     ROUND_TRIP_SAMPLES = 4,
-    ROUND_TRIP_LOCAL_MS = 5, /* a shorter one counts as 0 */
-    ROUND_TRIP_MAX_MS = 500, /* a longer one counts as this */
+    ROUND_TRIP_PER_ELECTION = 8, /* from the first timeout until a new leader has committed */
+    ROUND_TRIP_LOCAL_MS = 5,     /* a shorter one counts as 0 */
+    ROUND_TRIP_MAX_MS = 500,     /* a longer one counts as this */
 };
 
 /* Zeroed is empty. */

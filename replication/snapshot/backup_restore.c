@@ -12,6 +12,7 @@
 #include "replication/raft/command.h"
 #include "replication/raft/membership.h"
 #include "replication/read/read.h"
+#include "replication/read/read_node.h"
 #include "replication/snapshot/backup_origin.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_dir.h"
@@ -119,6 +120,20 @@ static void backup_restore_delete(struct backup_restore *r, enum keyspace_cf cf,
     statedb_delete_range(r->batch, cf, strbuf_span(&lower), strbuf_span(prefix));
 }
 
+/* The formation secret must not readmit these names to the restored cluster either. */
+static bool backup_restore_keep_removed(const Store__NodeRow *row, void *arg)
+{
+    const struct backup_restore *r = arg;
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+    if (!read_node_was_removed(row))
+        return true;
+    keyspace_node(&key, KEYSPACE_GROUP, row->node_id);
+    uint8_t *bytes = (uint8_t *)strbuf_reserve(&value, store__node_row__get_packed_size(row));
+    statedb_put(r->batch, KEYSPACE_CLUSTER, strbuf_span(&key),
+                span_of(bytes, store__node_row__pack(row, bytes)));
+    return true;
+}
+
 static void backup_restore_forget(struct backup_restore *r)
 {
     /* Cluster, nodes, CA, join tokens, groups, node events, TLS ticket key. */
@@ -159,6 +174,8 @@ static int backup_restore_found(struct backup_restore *r, const Store__Command *
                                                              .restored_us = r->header.stamp_us,
                                                              .is_isolated = r->is_isolated});
     backup_restore_forget(r);
+    if (rc == 0)
+        rc = read_node_table(statedb_view(r->db), backup_restore_keep_removed, r);
     if (rc == 0)
         rc = backup_restore_apply(r, command);
     statedb_batch_configuration(r->batch, r->index);

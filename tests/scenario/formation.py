@@ -153,8 +153,8 @@ def a_node_that_returns_empty_gets_a_new_id():
         n1, n2, n3 = fleet.nodes
         before = fleet.start_all()
         n1.wait_clients().add_users("alice")
-        wait_for("three voters",
-                 lambda: all(n.get("vote") == "voter" for n in fleet.status(n1)["nodes"]), START_LIMIT_S)
+        wait_for("three voters", lambda: all(
+            n.get("vote") == "voter" for n in fleet.status(n1)["nodes"]), START_LIMIT_S)
         fleet.wait_well()
 
         # The founder is empty, and one of the others is down: no quorum can replace it.
@@ -162,6 +162,9 @@ def a_node_that_returns_empty_gets_a_new_id():
         wipe(n1)
         n1.spawn()
         wait_says(n1, "quorum")
+        refusal = n1.ctl("cluster", "init", "--domain", DOMAIN, may_fail=True).stderr
+        expect("would create a second one" in refusal, refusal)
+        expect("cluster init" not in n1.ctl("check", "raft", may_fail=True).stdout)
         expect_empty(fleet, n1)
         n3.spawn()
         after = fleet.wait_formed()
@@ -190,9 +193,23 @@ def an_old_secret_and_a_removed_name_stay_outside():
         wait_says(n3, "it has another formation secret, or none")
         replace_secret(n3, b"\xef\xbb\xbf" + b"y" * 32 + b"\r\n")
         fleet.wait_formed()
+        found = n1.ctl("check", "raft", may_fail=True).stdout
+        expect("only 2 of the 3 nodes are seeds" in found, found)
 
         n1.insist("node", "remove", "n3", "--yes")
         wipe(n3)
+        n3.spawn()
+        wait_says(n3, "an administrator has removed the node of this name")
+        fleet.wait_formed([n1, n2])
+
+        # Neither does a cluster that is restored from a backup.
+        key = n1.folder / "passphrase"
+        key.write_text("a passphrase of some length")
+        n1.ctl("cluster", "backup", n1.folder / "backup", "--passphrase-file", key)
+        for node in fleet.nodes:
+            wipe(node)
+        n2.start_blank().ctl("cluster", "restore", n1.folder / "backup", "--passphrase-file", key)
+        n1.spawn()
         n3.spawn()
         wait_says(n3, "an administrator has removed the node of this name")
         fleet.wait_formed([n1, n2])

@@ -366,10 +366,11 @@ int node_config_parse_with(const char *file, struct span text, node_config_resol
                       file);
         return ERR_INVALID;
     }
-    if (config->formation.secret_file[0] && (config->seed_count == 0 || !config->domain[0])) {
+    if (config->formation.secret_file[0] &&
+        (config->seed_count == 0 || !config->domain[0] || !config->listeners.link.is_enabled)) {
         strbuf_printf(ret_faults,
-                      "%s: formation.secret_file needs domain, and seeds that list every node "
-                      "of the new cluster\n",
+                      "%s: formation.secret_file needs domain, and seeds that list every node, "
+                      "and the link listener\n",
                       file);
         return ERR_INVALID;
     }

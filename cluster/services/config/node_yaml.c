@@ -398,7 +398,8 @@ static void read_document(struct yaml_reader *r)
 
 /* ---- The environment ------------------------------------------------------------------- */
 
-#define VARIABLE_PREFIX "PRESENCED_NODE_"
+#define VARIABLE_PREFIX     "PRESENCED_NODE_"
+#define VARIABLE_SEPARATORS ", \t\r\n"
 
 static bool variable_is_for(struct span name, const char *key)
 {
@@ -413,8 +414,9 @@ static bool variable_is_for(struct span name, const char *key)
 static void variable_add_items(struct yaml_reader *r, const struct node_yaml_list *list,
                                const char *value, struct strbuf *ret_why)
 {
-    for (value += strspn(value, ", "); *value; value += strspn(value, ", ")) {
-        const struct span item = span_of(value, strcspn(value, ", "));
+    for (value += strspn(value, VARIABLE_SEPARATORS); *value;
+         value += strspn(value, VARIABLE_SEPARATORS)) {
+        const struct span item = span_of(value, strcspn(value, VARIABLE_SEPARATORS));
         const char *wrong = list->add_item(r->schema->values, item);
         if (wrong && ret_why->size == 0)
             strbuf_printf(ret_why, "\"%.*s\" %s", SPAN_ARG(item), wrong);
@@ -429,6 +431,9 @@ static void read_variable(struct yaml_reader *r, const char *entry)
         return;
     const struct span variable = span_of(entry, (size_t)(equals - entry));
     const struct span name = span_from(variable, strlen(VARIABLE_PREFIX));
+    /* Kubernetes sets these for a service named presenced-node. */
+    if (span_has_prefix(name, SPAN("SERVICE_")) || span_has_prefix(name, SPAN("PORT")))
+        return;
     CLEANUP(strbuf_done) struct strbuf why = {0};
     size_t index = 0;
     while (index < key_count(r) && !variable_is_for(name, key_name(r, index)))

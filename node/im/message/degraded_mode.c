@@ -79,7 +79,7 @@ static void degraded_mode_look(struct wheel_timer *t, void *arg)
     }
     if (o->since_ms == 0)
         o->since_ms = now_ms;
-    if (now_ms - o->since_ms >= DEGRADED_MODE_TIMEOUT_MS)
+    if (now_ms - o->since_ms >= DEGRADED_MODE_TIMEOUT_MS + status.election_extra_ms)
         degraded_mode_begin(o);
     o->is_total = o->is_on && status.is_needed;
     o->is_lasting =

@@ -62,11 +62,13 @@ static void each_obstacle_is_named(void **state)
     w.seeds[0].state = NULL;
     expect_wait(&w, 1, NODES, "the seed c has not answered: down");
     w.states[2].is_empty = false;
-    expect_wait(&w, 1, NODES, "the seeds' cluster has no quorum, or is still being created");
+    expect_wait(&w, 1, NODES,
+                "a seed is not empty, but none that answers has the cluster's data");
+    w.states[2].cluster_id = (ProtobufCBinaryData){1, one};
+    expect_wait(&w, 1, NODES, "the seeds' cluster has no quorum");
     w.seeds[4].state = &w.states[4];
     w.states[4].is_empty = false;
     w.states[2].can_enroll = w.states[4].can_enroll = true;
-    w.states[2].cluster_id = (ProtobufCBinaryData){1, one};
     w.states[4].cluster_id = (ProtobufCBinaryData){1, other};
     expect_wait(&w, 1, NODES, "the seeds d and e belong to different clusters");
 }

@@ -372,6 +372,44 @@ static void fence_n_a_standby_times_out_a_silent_leader(void **state)
     world_free(w);
 }
 
+/* Whether a follower whose acknowledgement has not arrived hears of the commit. */
+static bool hears_of_a_commit_early(unsigned round_trip_ms)
+{
+    struct world *w = world_new(3);
+    world_pass(w, 3000);
+    struct node *leader = world_leader(w);
+    struct node *far = &w->nodes[id_of(w, leader) % 3], *near = &w->nodes[id_of(w, far) % 3];
+    consensus_set_round_trip(leader->core, round_trip_ms);
+    far->is_slow = near->is_slow = true;
+    world_propose(w, leader, "x", 1, 0);
+    world_pass(w, 40); /* the deferred follower gets the entry too */
+    assert_int_equal(far->last, leader->last);
+    world_step(w, near,
+               (struct consensus_event){.type = CONSENSUS_DURABLE,
+                                        .generation = near->generation,
+                                        .index = near->last},
+               0);
+    const struct consensus_message answer = w->mail[w->mail_count - 1].message;
+    world_step(w, leader,
+               (struct consensus_event){.type = CONSENSUS_RECEIVED, .message = &answer}, 0);
+    assert_int_equal(consensus_commit(leader->core), leader->last);
+    bool has_heard = false;
+    for (size_t i = w->mail_read; i < w->mail_count; i++)
+        has_heard |= w->mail[i].message.to == id_of(w, far) &&
+                     w->mail[i].message.leader_commit == leader->last;
+    world_settle(w);
+    assert_true(far->applied < leader->last); /* it is not on its disk */
+    world_free(w);
+    return has_heard;
+}
+
+static void a_distant_follower_hears_of_a_commit_before_it_acknowledges(void **state)
+{
+    (void)state;
+    assert_false(hears_of_a_commit_early(0));
+    assert_true(hears_of_a_commit_early(80));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -389,6 +427,7 @@ int main(void)
         cmocka_unit_test(fence_l_a_sole_voter_leads_once_its_log_is_durable),
         cmocka_unit_test(fence_m_a_voter_unaware_of_its_promotion_still_votes),
         cmocka_unit_test(fence_n_a_standby_times_out_a_silent_leader),
+        cmocka_unit_test(a_distant_follower_hears_of_a_commit_before_it_acknowledges),
         cmocka_unit_test(lagging_followers_are_served_from_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

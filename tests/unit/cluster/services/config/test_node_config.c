@@ -221,10 +221,11 @@ static void the_environment_overrides_the_file(void **state)
     (void)state;
     char *const environment[] = {UNCONST("PRESENCED_NODE_NAME=im-2.example"),
                                  UNCONST("PRESENCED_NODE_ADDRESSES=10.0.0.2, fd00::2"),
-                                 UNCONST("PRESENCED_NODE_SEEDS=a.example b.example:7400"),
+                                 UNCONST("PRESENCED_NODE_SEEDS=a.example b.example:7400\n"),
                                  UNCONST("PRESENCED_NODE_LISTENERS_LINK_PORT=7600"),
                                  UNCONST("PRESENCED_NODE_TLS_CERT="),
                                  UNCONST("PRESENCED_OTHER=x"),
+                                 UNCONST("PRESENCED_NODE_SERVICE_HOST=10.0.0.9"),
                                  NULL};
     struct node_config *c = NULL;
     struct strbuf faults = {0};
