@@ -75,14 +75,15 @@ def run(cluster: Any, scenario: str, **options: object) -> Figures:
 
 def day(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
     """The clusters take turns. Each figure is the median of the rounds."""
-    users, rounds = 3 * GROUP, {side: list[Figures]() for side in options.sides}
+    group = options.contacts + 1
+    users, rounds = 3 * group, {side: list[Figures]() for side in options.sides}
     with contextlib.ExitStack() as stack:
-        clusters = {s: stack.enter_context(started(s, users, GROUP, options)) for s in rounds}
+        clusters = {s: stack.enter_context(started(s, users, group, options)) for s in rounds}
         for _ in range(options.rounds):
             for side, cluster in clusters.items():
                 machine.wait_quiet(3, 0.15)
                 rounds[side].append(
-                    run(cluster, "workday", users=users, group=GROUP, count=options.count)
+                    run(cluster, "workday", users=users, group=group, count=options.count)
                 )
     for side, runs in rounds.items():
         for name in CPU_TARGETS:
@@ -179,6 +180,7 @@ def main() -> int:
     parser.add_argument("--sides", default="current,baseline,ejabberd", type=lambda s: s.split(","))
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--count", type=int, default=60, help="operations of each kind in a round")
+    parser.add_argument("--contacts", type=int, default=GROUP - 1, help="for the day")
     parser.add_argument("--hall", type=int, default=5000, help="occupants of the largest room")
     parser.add_argument("--clients", type=int, default=10100, help="for the memory")
     parser.add_argument("--build", type=Path, default=ROOT / "build/release")

@@ -180,8 +180,8 @@ def an_old_secret_and_a_removed_name_stay_outside():
         fleet.start_all()
         for method in ("Probe", "Enroll"):
             answer = subprocess.run(
-                ["curl", "-ksi", "--noproxy", "*", "--http2", "-H", "content-type: application/grpc",
-                 "-H", "te: trailers", "--data-binary", "@-",
+                ["curl", "-ksi", "--noproxy", "*", "--http2", "--data-binary", "@-",
+                 "-H", "content-type: application/grpc", "-H", "te: trailers",
                  f"https://{n1.address}:7500/presenced.link.v1.FormationService/{method}"],
                 input=bytes(5), capture_output=True, timeout=START_LIMIT_S, check=False).stdout
             expect(b"grpc-status: 16" in answer, "without a secret:", answer)

@@ -109,6 +109,20 @@ def fan_out():
 
 
 @case
+def a_working_day_and_a_large_room():
+    def report_of(scenario, *options):
+        code, report, trouble = ended(started("release", scenario, "--users", USERS, *options))
+        expect(code == 0, scenario, "ended with", code, report, trouble)
+        return report
+    report_of("befriend", "--group", GROUP)
+    day = report_of("workday", "--group", GROUP, "--count", 4, "--sm", "on")
+    expect(day["chat_stanzas"] == 4 and day["room_stanzas"] == USERS, day)
+    expect(day["status_stanzas"] == GROUP + 8 * USERS, day)
+    room = report_of("room", "--count", 2, "--rate", 100, "--sm", "on")
+    expect(room["message_stanzas"] == USERS and room["fill_stanzas"] >= USERS * USERS, room)
+
+
+@case
 def only_the_given_tls_group_is_negotiated():
     for options, wanted in (((), "x25519"), (("--tls-group", "P-256"), "secp256r1")):
         for report in in_each_build("signin", *options):

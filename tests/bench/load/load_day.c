@@ -12,7 +12,7 @@ enum {
     DAY_EVENTS_WAIT_US = 50000,
     DAY_QUIET_US = 300000, /* longer than the server's batching delays */
     DAY_QUIET_MAX_US = 60000000,
-    DAY_STALL_US = 60000000,
+    DAY_STALL_US = 15000000,
 };
 
 #define DAY_DEVICES "eu.siacs.conversations.axolotl.devicelist"
@@ -163,7 +163,8 @@ int load_day_appear(struct load_world *w, bool has_items)
                              "xmlns='http://jabber.org/protocol/pubsub'><publish node='%s'>"
                              "<item id='%s'>%s</item></publish></pubsub></iq>",
                              day_items[k].node, day_items[k].id, day_items[k].payload);
-        rc = load_day_await_entering(w, w->options->inflight);
+        /* An ejabberd cluster refuses some of the PEP nodes that users create at once. */
+        rc = load_day_await_entering(w, w->options->count ? 0 : w->options->inflight);
     }
     for (uint32_t i = 0; i < w->client_count && rc == 0; i++) {
         load_day_presence(&w->clients[i], NULL, false);
@@ -225,8 +226,9 @@ int load_day_finish(struct load_world *w, uint64_t begun_us)
             rc = ERR_TIMEOUT;
     }
     if (rc < 0)
-        (void)fprintf(stderr, "xmpp_load: %u marked stanzas and %u presences are missing\n",
-                      d->marked, d->presences);
+        (void)fprintf(stderr,
+                      "xmpp_load: operation %u lacks %u marked stanzas and %u presences\n",
+                      d->operation_count - 1, d->marked, d->presences);
     while (rc == 0 && d->events > 0 && w->crowd.hub.now_us < d->last_us + DAY_EVENTS_WAIT_US)
         rc = load_world_turn(w, d->last_us + DAY_EVENTS_WAIT_US);
     load_histogram_add(&d->phase.latency, d->last_us - begun_us);
