@@ -33,13 +33,8 @@ enum {
 
 /* Both end with NULL. */
 static const struct web_service *const web_main_services[] = {
-    &oauth_routes_service,
-    &epas_routes_service,
-    &axl_routes_service,
-    &uds_routes_service,
-    &sso_service_routes,
-    &edge_service_routes,
-    NULL,
+    &oauth_routes_service, &epas_routes_service, &axl_routes_service,  &uds_routes_service,
+    &sso_service_routes,   &edge_service_routes, &edge_service_health, NULL,
 };
 static const struct web_service *const web_profile_services[] = {
     &profile_file_service,
@@ -142,17 +137,15 @@ static int web_listen(struct web_thread *thread, const char *key,
  * its connections, and relay the requests. A telephony node listens here. */
 static int web_open_public(struct web_thread *thread, struct strbuf *why)
 {
-    const struct web_service *const more[] = {&edge_service_health, &profile_file_service};
     const struct node_config *node = thread->context.node;
     const bool is_relayed = node->kind == NODE_CONFIG_CENTRAL;
     struct web_server *server = thread->server;
-    struct httpd_mount mounts[WEB_SERVICES_MAX + COUNT_OF(more)];
+    struct httpd_mount mounts[WEB_SERVICES_MAX + 1];
     struct httpd *port = NULL;
     size_t count = thread->service_count;
     memcpy(mounts, thread->mounts, count * sizeof(*mounts));
-    for (size_t i = 0; i < COUNT_OF(more); i++)
-        mounts[count++] =
-            (struct httpd_mount){more[i]->name, more[i]->routes, &thread->context};
+    mounts[count++] = (struct httpd_mount){profile_file_service.name,
+                                           profile_file_service.routes, &thread->context};
     const struct web_listener shared = {.context = &thread->context,
                                         .mounts = mounts,
                                         .mount_count = count,

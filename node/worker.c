@@ -171,9 +171,13 @@ static void worker_accepted(int fd, const struct sockaddr_storage *peer, void *a
     struct worker_port *port = arg;
     struct worker *w = port->worker;
     struct sockaddr_storage client = *peer;
-    if (port->listener_kind != C2S_LISTENER_COUNT &&
+    const bool has_header =
+        port->listener_kind != C2S_LISTENER_COUNT &&
         edge_policy_accept(replica_view(w->config.replica),
-                           port->listener_kind == C2S_LISTENER_WEB, &client))
+                           port->listener_kind == C2S_LISTENER_WEB, &client);
+    if (port == &w->public_port)
+        proxy_header_set_flags(&client, proxy_header_flags(&client) | (unsigned)EDGE_PUBLIC);
+    if (has_header)
         proxy_reader_start(&w->proxy_headers, w->config.loop, fd, &client, worker_connected,
                            port);
     else

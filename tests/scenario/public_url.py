@@ -8,6 +8,7 @@ import functools
 import http.client
 import json
 import pathlib
+import resource
 import socket
 import ssl
 import sys
@@ -141,7 +142,21 @@ def nothing_administrative_is_reachable():
                 expect(status in (403, 404, 405), base, host, path, status)
         expect(fetch(f"{base}/cucm-uds/version", Host=DOMAIN)[0] in (403, 404))
         expect(fetch(f"{base}/cucm-uds/users?name=b")[0] == 401, "a search without a login")
+        for path in ("/chat/site.json", "/.well-known/host-meta", "/xmpp-websocket", "/http-bind"):
+            status, text = fetch(base + path, Host="other.test")
+            expect(status == 403 and "web.public_url" in text, base, path, status, text)
+
+
+@case
+def bodies_have_the_limits_of_their_routes():
+    s = direct()
+    s.n1.ctl("setting", "set", "xmpp.stanza_max", "10000")
+    for base in (s.chat, s.login):
         expect(fetch(base + tokens.TOKEN, "POST", body="x" * 20000)[0] == 413)
+        for size, expected, words in ((300000, 400, "unsolicited"), (600000, 413, "256 KiB")):
+            status, text = fetch(f"{base}/ssosp/saml/SSO", "POST", body="x" * size)
+            expect(status == expected and words in text, base, size, status, text)
+    s.n1.ctl("setting", "set", "xmpp.stanza_max", "256KiB")
 
 
 @case
@@ -272,11 +287,11 @@ def a_drained_node_fails_the_health_check_and_redirects_nobody():
         wait_for("503", lambda: fetch(ready) == (503, "not ready\n"), 60)
         s.wait_until_down("central_tcp/im1")
         wire = tokens.bound(public(), BOB, kind=WebWire)
-        resource = wire.jid.partition("/")[2]
+        own = wire.jid.partition("/")[2]
 
         def nodes():
             listed = ctl_json(s.n2, "session", "list", "bob").get("sessions", [])
-            return [one["node"] for one in listed if one["resource"] == resource]
+            return [one["node"] for one in listed if one["resource"] == own]
 
         expect(wait_for("the session", nodes, 60) == ["n2"], nodes())
         wire.leave()
@@ -288,6 +303,25 @@ def a_drained_node_fails_the_health_check_and_redirects_nobody():
         wire.cut()
     finally:
         s.n1.ctl("node", "fallback", "n1")
+
+
+@case
+def a_login_storm_does_not_fail_the_health_check():
+    s = balanced("passthrough")
+    output = ssl.MemoryBIO()
+    tls = ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), output, server_hostname=CHAT)
+    with contextlib.suppress(ssl.SSLWantReadError):
+        tls.do_handshake()
+    hello, hard = output.read(), resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+    with contextlib.ExitStack() as stack:
+        crowd = []
+        for n in range(3000):
+            source = (f"127.63.{n // 250}.{n % 250 + 1}", 0)
+            crowd.append(socket.create_connection((s.n1.address, s.port), 60, source))
+            stack.enter_context(crowd[-1]).sendall(hello)
+        expect(crowd[-1].recv(1), "the last handshake was refused")
+    expect("central_tcp/im1 is DOWN" not in s.balancer.log.read_text(), s.balancer.log.read_text())
 
 
 @case

@@ -23,7 +23,7 @@ enum edge_flag {
     EDGE_NO_FORM = 16,    /* no password at the OAuth authorization endpoint */
     EDGE_NO_TOKEN = 32,   /* no OAuth at all */
     EDGE_NO_REFRESH = 64,
-    EDGE_PUBLIC = 128, /* it asked for the public URL, and may reach nothing else */
+    EDGE_PUBLIC = 128, /* a request for the public URL; a connection to its listener */
 };
 
 static inline bool edge_policy_has(const struct sockaddr_storage *peer, enum edge_flag flag)
@@ -54,6 +54,8 @@ const char *edge_policy_mark_public(const struct statedb_view *view, struct http
                                     struct sockaddr_storage *peer);
 
 #define EDGE_POLICY_HEALTH_PATH "/readyz"
+#define EDGE_POLICY_OTHER_HOST_TEXT                                                            \
+    "This port serves only the host of the setting web.public_url"
 
 /* Whether those listeners pass a request to the web services: the health check for any host,
  * and at the public URL what a browser's login needs. */

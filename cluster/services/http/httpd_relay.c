@@ -19,6 +19,31 @@ struct httpd_relay_call {
     void *arg;
 };
 
+void httpd_relay_add_body(struct httpd_relay *relay, struct httpd_relay_body *body,
+                          struct http_exchange *x, struct span bytes)
+{
+    if (body->is_dropped)
+        return;
+    bytes = span_first(bytes, HTTPD_RELAY_BODY_MAX + 1 - x->request.body.size);
+    http_msg_add_body(&x->request, bytes);
+    if (x->request.body.size <= HTTPD_BODY_DEFAULT)
+        return;
+    body->counted += bytes.size;
+    if (atomic_cell_raise(&relay->unfinished_size, bytes.size) <= HTTPD_RELAY_SIZE_MAX)
+        return;
+    (void)httpd_relay_end_body(relay, body);
+    strbuf_wipe(&x->request.body);
+    body->is_dropped = true;
+}
+
+bool httpd_relay_end_body(struct httpd_relay *relay, struct httpd_relay_body *body)
+{
+    const bool is_kept = !body->is_dropped;
+    atomic_cell_lower(&relay->unfinished_size, body->counted);
+    *body = (struct httpd_relay_body){0};
+    return is_kept;
+}
+
 static void httpd_relay_free(struct message *message)
 {
     struct httpd_relay_call *call = CONTAINER_OF(message, struct httpd_relay_call, message);

@@ -2,7 +2,7 @@
 /* Passes a complete request from the loop that has its connection to an httpd on another loop,
  * and the response back. One port can so serve the handlers of two threads.
  *
- * Threads: httpd_relay_send() and httpd_relay_cancel() on the connection's loop. */
+ * Threads: the connection's loop. */
 #pragma once
 
 #include "base/event/atomic_cell.h"
@@ -10,14 +10,33 @@
 
 struct httpd_relay_call;
 
-enum { HTTPD_RELAY_SIZE_MAX = 128 << 20 }; /* bytes of all requests without a response yet */
+enum {
+    HTTPD_RELAY_BODY_MAX = 512 << 10, /* bytes; no route behind a relay may allow more */
+    /* Bytes of all requests without a response yet, and again of all unfinished bodies beyond
+     * their first HTTPD_BODY_DEFAULT. */
+    HTTPD_RELAY_SIZE_MAX = 128 << 20,
+};
 
 /* It outlives the loops of both sides. */
 struct httpd_relay {
     struct loop *loop;
     struct httpd *server; /* only for that loop; its owner clears it before httpd_close() */
-    struct atomic_cell size;
+    struct atomic_cell size, unfinished_size;
 };
+
+/* A body that is being received. Ready when zeroed. */
+struct httpd_relay_body {
+    size_t counted;
+    bool is_dropped;
+};
+
+/* Adds a chunk to x->request.body. An oversized body is cut, and stays oversized. */
+void httpd_relay_add_body(struct httpd_relay *relay, struct httpd_relay_body *body,
+                          struct http_exchange *x, struct span bytes);
+
+/* At its end, or when the client is gone. Returns false if it was dropped because of overload.
+ */
+bool httpd_relay_end_body(struct httpd_relay *relay, struct httpd_relay_body *body);
 
 /* Takes x->request. Later calls answered(), and then ends x with the response. If the server is
  * overloaded or closed, ends x with a 503 at once and returns NULL. */

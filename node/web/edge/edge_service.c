@@ -47,8 +47,17 @@ static enum httpd_proxy edge_on_accept(struct sockaddr_storage *peer, void *arg)
 static const char *edge_on_request(struct httpd_request *request, void *arg)
 {
     static const char *const allowed[] = {
-        "/cucm-uds/",    "/EPASSoap/",   "/SP",          "/get_edge_",        "/.well-known/",
-        "/ssosp/oauth/", "/ssosp/saml/", "/ssosp/oidc/", "/ssosp/ws/public/", "/jabber-config",
+        "/cucm-uds/",
+        "/EPASSoap/",
+        "/SP",
+        "/get_edge_",
+        "/.well-known/",
+        "/ssosp/oauth/",
+        "/ssosp/saml/",
+        "/ssosp/oidc/",
+        "/ssosp/ws/public/",
+        "/jabber-config",
+        EDGE_POLICY_HEALTH_PATH,
     };
     const struct web_context *web = arg;
     edge_policy_apply(replica_view(web->replica), &request->message, request->prefix.size > 0,
@@ -79,7 +88,7 @@ static const char *edge_on_public_request(struct httpd_request *request, void *a
         edge_policy_is_public_service(&request->peer, request->message.path))
         return NULL;
     return request->public_url ? "This service is not available at the public URL"
-                               : "This port serves only the host of the setting web.public_url";
+                               : EDGE_POLICY_OTHER_HOST_TEXT;
 }
 
 const struct httpd_proxy_hooks edge_service_public_hooks = {.accepted = edge_on_accept,

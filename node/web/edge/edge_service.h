@@ -12,7 +12,8 @@ extern const struct httpd_proxy_hooks edge_service_hooks;
 
 extern const struct web_service edge_service_routes;
 
-/* For the server of the public URL: its hooks, which allow only what a browser's login needs,
- * and the health check of load balancers. */
+/* For the server of the public URL. They allow only what a browser's login needs. */
 extern const struct httpd_proxy_hooks edge_service_public_hooks;
+
+/* The health check of load balancers. */
 extern const struct web_service edge_service_health;

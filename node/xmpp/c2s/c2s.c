@@ -427,10 +427,10 @@ static void c2s_offer(struct span domain, struct xmpp_stream_offer *ret_offer, v
                                                                         : LOGIN_EVENT_XMPP,
                                   &c2s_sign_in_events, c);
     c2s_sasl_offer(c->sign_in, ret_offer);
-    ret_offer->has_registration = c->service->config.admin &&
-                                  !edge_policy_has(&c->peer, EDGE_OUTSIDE) &&
-                                  c->service->config.limits.has_registration &&
-                                  span_is(domain, c->service->config.domain);
+    ret_offer->has_registration =
+        c->service->config.admin && !edge_policy_has(&c->peer, EDGE_OUTSIDE) &&
+        !edge_policy_has(&c->peer, EDGE_PUBLIC) && c->service->config.limits.has_registration &&
+        span_is(domain, c->service->config.domain);
     c2s_redirect_homes(c, ret_offer);
 }
 

@@ -12,6 +12,7 @@
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/c2s/redirect_guard.h"
 #include "node/xmpp/web/c2s_web.h"
+#include "node/xmpp/web/web_discovery.h"
 #include "proto/auth/address.h"
 
 /* A client of the edge proxy or of the public URL may reach nothing else, so it is never
@@ -93,7 +94,7 @@ bool c2s_redirect_choose(struct c2s *c, struct strbuf *ret_host)
         !redirect_guard_take(config->redirect_guard, &c->peer, loop_now_ms(config->loop)))
         return false;
     if (c->web)
-        c2s_web_uri(c, node, C2S_WEB_PATH, ret_host);
+        web_discovery_uri(c, node, C2S_WEB_PATH, ret_host);
     else
         redirect_format(node, c->is_direct_tls, ret_host);
     return true;

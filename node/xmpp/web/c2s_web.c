@@ -7,8 +7,6 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/ha/redirect.h"
-#include "cluster/services/config/public_url.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "cluster/services/http/httpd_relay.h"
 #include "node/im/core/im.h"
@@ -18,10 +16,10 @@
 #include "node/xmpp/web/upload_get.h"
 #include "node/xmpp/web/upload_put.h"
 #include "node/xmpp/web/upload_reply.h"
+#include "node/xmpp/web/web_discovery.h"
 #include "proto/auth/upload_slot.h"
 #include "proto/http/http1.h"
 #include "proto/http/websocket.h"
-#include "proto/xmpp/stream/host_meta.h"
 #include "proto/xmpp/stream/xmpp_framing.h"
 
 enum {
@@ -35,99 +33,18 @@ struct c2s_web {
     struct http_exchange *waiting; /* waits for the response to `call` */
     struct bosh_call *call;
     struct httpd_relay_call *relayed; /* waits for the web services */
-    void *admission;                  /* of a forwarded WebSocket's client */
-    struct upload_put *put;           /* upload in progress */
-    struct upload_get *get;           /* download in progress */
-    struct http_exchange *page;       /* gets a file of the web client */
-    struct span page_rest;            /* what remains to be sent of it */
-    bool is_known;                    /* it has served an authenticated client */
-    bool is_big_body;                 /* counted in big_body_count */
+    struct httpd_relay_body body;     /* of a request for them, while is_relaying_body */
+    bool is_relaying_body;
+    void *admission;            /* of a forwarded WebSocket's client */
+    struct upload_put *put;     /* upload in progress */
+    struct upload_get *get;     /* download in progress */
+    struct http_exchange *page; /* gets a file of the web client */
+    struct span page_rest;      /* what remains to be sent of it */
+    bool is_known;              /* it has served an authenticated client */
+    bool is_big_body;           /* counted in big_body_count */
     struct websocket socket;
     enum websocket_code code; /* WebSocket close code */
 };
-
-/* ---- Connection discovery ---------------------------------------------------------------- */
-
-void c2s_web_uri(const struct c2s *c, const struct redirect_node *node, const char *path,
-                 struct strbuf *out)
-{
-    const struct c2s_config *config = &c->service->config;
-    CLEANUP(strbuf_done) struct strbuf host = {0};
-    CLEANUP(arena_done) struct arena arena = {0};
-    if (edge_policy_has(&c->peer, EDGE_OUTSIDE))
-        strbuf_add_text(&host, edge_policy_read(im_view(config->im), &arena)->host);
-    else if (node) /* the node's name in the output of `presencectl dns` */
-        redirect_host(node->name, node->address, config->domain, &host);
-    else
-        strbuf_add_text(&host, config->domain);
-    const bool is_websocket = strcmp(path, C2S_WEB_PATH) == 0;
-    host_meta_uri(out, is_websocket ? "wss" : "https", strbuf_span(&host), config->web_port,
-                  path);
-}
-
-static void web_add_nodes(const struct c2s *c, bool is_json, struct strbuf *out)
-{
-    const struct redirect *redirect = c->service->config.redirect;
-    const struct redirect_node *nodes[PLACEMENT_NODES_MAX] = {NULL};
-    const size_t known = redirect && !edge_policy_has(&c->peer, EDGE_OUTSIDE)
-                             ? redirect_open(redirect, nodes)
-                             : 0;
-    const size_t count = known ? known : 1; /* without nodes, list the domain itself */
-    struct strbuf uris[2 * PLACEMENT_NODES_MAX] = {{0}};
-    struct host_meta_link links[2 * PLACEMENT_NODES_MAX];
-
-    for (size_t i = 0; i < 2 * count; i++) { /* WebSocket links first, then BOSH */
-        const bool is_bosh = i >= count;
-        c2s_web_uri(c, nodes[i % count], is_bosh ? C2S_WEB_PATH_BOSH : C2S_WEB_PATH, &uris[i]);
-        links[i] = (struct host_meta_link){is_bosh ? HOST_META_BOSH : HOST_META_WEBSOCKET,
-                                           strbuf_span(&uris[i])};
-    }
-    (is_json ? host_meta_json : host_meta_xrd)(out, links, 2 * count);
-    for (size_t i = 0; i < 2 * count; i++)
-        strbuf_done(&uris[i]);
-}
-
-static void web_add_public(const char *url, bool is_json, struct strbuf *out)
-{
-    CLEANUP(strbuf_done) struct strbuf socket = {0}, bosh = {0};
-    strbuf_printf(&socket, "wss%s" C2S_WEB_PATH, strchr(url, ':'));
-    strbuf_printf(&bosh, "%s" C2S_WEB_PATH_BOSH, url);
-    const struct host_meta_link links[] = {{HOST_META_WEBSOCKET, strbuf_span(&socket)},
-                                           {HOST_META_BOSH, strbuf_span(&bosh)}};
-    (is_json ? host_meta_json : host_meta_xrd)(out, links, COUNT_OF(links));
-}
-
-/* Serves host-meta, which any origin may read (XEP-0156, 4). */
-static void web_describe(const struct c2s *c, const struct sockaddr_storage *peer,
-                         struct http_exchange *x, bool is_json)
-{
-    const struct http_msg_field fields[] = {
-        {SPAN("access-control-allow-origin"), SPAN("*")},
-        {SPAN("cache-control"), SPAN("max-age=60")},
-        {SPAN("allow"), SPAN("GET, HEAD, OPTIONS")},
-        {SPAN("content-type"),
-         is_json ? SPAN("application/json") : SPAN("application/xrd+xml")},
-    };
-    const struct span method = x->request.method;
-    const bool is_read = span_is(method, "GET") || span_is(method, "HEAD");
-    CLEANUP(strbuf_done) struct strbuf body = {0};
-    /* Clients ask https://DOMAIN, which is on port 443 too. */
-    const char *url = public_url_read(im_view(c->service->config.im), &x->request.arena);
-    const bool is_public = edge_policy_has(peer, EDGE_PUBLIC) ||
-                           (url[0] && span_is(x->request.authority, c->service->config.domain));
-
-    if (is_read && is_public)
-        web_add_public(url, is_json, &body);
-    else if (is_read)
-        web_add_nodes(c, is_json, &body);
-    http_msg_head(x,
-                  is_read                      ? 200
-                  : span_is(method, "OPTIONS") ? 204
-                                               : 405,
-                  fields, is_read ? 4 : 3);
-    http_msg_body(x, strbuf_span(&body));
-    http_msg_end(x, NULL, 0);
-}
 
 /* ---- WebSocket upgrade ------------------------------------------------------------------- */
 
@@ -307,23 +224,38 @@ void c2s_web_drained(struct c2s *c)
         upload_get_drained(c->web->get);
 }
 
-/* Only the body of an upload is streamed; other bodies are buffered. */
+static void web_requested(struct http_exchange *x, void *arg);
+
+/* The body of an upload is streamed. One for the web services has their limits. */
 static bool web_opened(struct http_exchange *x, void *arg)
 {
     struct c2s *c = arg;
     const bool is_file = c->service->config.uploads && span_is(x->request.method, "PUT") &&
                          span_has_prefix(x->request.path, SPAN(UPLOAD_SLOT_PATH));
+    const struct sockaddr_storage peer = c2s_web_client_address(c, x);
     if (is_file)
         c->web->put = upload_put_begin(c, x);
-    return c->web->put != NULL;
+    c->web->is_relaying_body = c->service->config.relay &&
+                               edge_policy_has(&peer, EDGE_PUBLIC) &&
+                               edge_policy_is_public_service(&peer, x->request.path);
+    return c->web->put || c->web->is_relaying_body;
 }
 
 static void web_received(struct http_exchange *x, struct span bytes, void *arg)
 {
     const struct c2s *c = arg;
-    (void)x;
-    if (c->web->put)
-        upload_put_received(c->web->put, bytes);
+    struct c2s_web *w = c->web;
+    if (w->put) {
+        upload_put_received(w->put, bytes);
+    } else if (w->is_relaying_body && !span_is_none(bytes)) {
+        httpd_relay_add_body(c->service->config.relay, &w->body, x, bytes);
+    } else if (w->is_relaying_body) {
+        w->is_relaying_body = false;
+        if (httpd_relay_end_body(c->service->config.relay, &w->body))
+            web_requested(x, arg);
+        else
+            http_msg_answer(x, 503, "text/plain", SPAN("Too many large requests.\n"));
+    }
 }
 
 static void web_file(struct c2s *c, struct http_exchange *x)
@@ -341,6 +273,17 @@ static void web_file(struct c2s *c, struct http_exchange *x)
 
 /* ---- Requests --------------------------------------------------------------------------- */
 
+/* For other hosts, the port of the public URL serves only what reveals no node. */
+static bool web_is_misdirected(const struct c2s *c, const struct sockaddr_storage *peer,
+                               const struct http_msg *m)
+{
+    return edge_policy_has(&c->peer, EDGE_PUBLIC) && !edge_policy_has(peer, EDGE_PUBLIC) &&
+           !span_is(m->path, EDGE_POLICY_HEALTH_PATH) &&
+           !span_has_prefix(m->path, SPAN(UPLOAD_SLOT_PATH)) &&
+           !(span_is(m->authority, c->service->config.domain) &&
+             span_has_prefix(m->path, SPAN("/.well-known/host-meta")));
+}
+
 static void web_relay_answered(void *arg)
 {
     struct c2s *c = arg;
@@ -356,14 +299,16 @@ static void web_requested(struct http_exchange *x, void *arg)
     const struct sockaddr_storage peer = c2s_web_client_address(c, x);
     if (edge_policy_has(&peer, EDGE_DISABLED))
         http_msg_answer(x, 403, "text/plain", SPAN("Remote access is disabled.\n"));
+    else if (web_is_misdirected(c, &peer, &x->request))
+        http_msg_answer(x, 403, "text/plain", SPAN(EDGE_POLICY_OTHER_HOST_TEXT "\n"));
     else if (span_is(path, C2S_WEB_PATH))
         web_upgrade(c, &peer, x);
     else if (span_is(path, C2S_WEB_PATH_BOSH) || span_is(path, "/httpbinding"))
         web_bosh(c, &peer, x);
     else if (span_is(path, "/.well-known/host-meta"))
-        web_describe(c, &peer, x, false);
+        web_discovery_answer(c, &peer, x, false);
     else if (span_is(path, "/.well-known/host-meta.json"))
-        web_describe(c, &peer, x, true);
+        web_discovery_answer(c, &peer, x, true);
     else if (span_has_prefix(path, SPAN(UPLOAD_SLOT_PATH)))
         web_file(c, x);
     else if (chat_page_has(path))
@@ -383,6 +328,8 @@ static void web_cancelled(struct http_exchange *x, void *arg)
         c->web->call->arg = NULL;
     c->web->call = NULL;
     httpd_relay_cancel(STEAL(c->web->relayed));
+    if (c->web->is_relaying_body)
+        (void)httpd_relay_end_body(c->service->config.relay, &c->web->body);
     c->web->page = NULL;
     if (c->web->put)
         upload_put_cancel(c->web->put);
@@ -477,8 +424,9 @@ void c2s_web_received(struct c2s *c, struct span bytes)
     }
     web_limit_body(c);
     const int rc = http1_receive(w->http, bytes);
-    web_count_body(c, !w->is_known && http1_body_size(w->http) >
-                                          c->service->config.limits.sign_in_stanza_max);
+    web_count_body(c,
+                   !w->is_known && !w->is_relaying_body &&
+                       http1_body_size(w->http) > c->service->config.limits.sign_in_stanza_max);
     c2s_web_flush(c);
     if (rc < 0)
         bytestream_close(c->stream);

@@ -19,7 +19,6 @@ struct c2s;
 struct c2s_service;
 struct c2s_web; /* opaque */
 struct http_exchange;
-struct redirect_node;
 
 #define C2S_WEB_PATH      "/xmpp-websocket"
 #define C2S_WEB_PATH_BOSH "/http-bind" /* also /httpbinding, for Cisco clients */
@@ -59,7 +58,3 @@ void c2s_web_write(struct c2s *c, struct span elements);
 /* Sends the WebSocket close. is_stream_over: the stream has already ended; otherwise the client
  * should resume elsewhere. */
 void c2s_web_end(struct c2s *c, bool is_stream_over);
-
-/* Appends the URI of a path on a node. All nodes use the same port. */
-void c2s_web_uri(const struct c2s *c, const struct redirect_node *node, const char *path,
-                 struct strbuf *out);

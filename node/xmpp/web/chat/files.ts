@@ -11,7 +11,7 @@ interface Texture {
 
 export function useConnectedNodeForFiles(core: Core, stream: Stream): void {
   const bases = new Set([`${site.upload}/upload/`]);
-  if (site.isPublic) bases.add(`https://upload.${site.domain}:${site.nodeWebPort}/upload/`); // older links
+  bases.add(`https://upload.${site.domain}:${site.nodeWebPort}/upload/`); // links from before a public URL was set
   const relocate = (url: string) => {
     const current = `https://${stream.socket.server}/upload/`;
     const base = [...bases.add(current)].find((one) => url.startsWith(one));

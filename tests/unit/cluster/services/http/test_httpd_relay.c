@@ -124,9 +124,34 @@ static void every_request_is_answered_or_dropped_and_uncounted(void **state)
     }
 }
 
+static void bodies_are_cut_or_dropped_and_uncounted(void **state)
+{
+    static const char bytes[HTTPD_BODY_DEFAULT];
+    struct httpd_relay relay = {0};
+    struct httpd_relay_body body = {0};
+    struct http_exchange x = {0};
+    (void)state;
+    for (size_t i = 0; i < 100; i++)
+        httpd_relay_add_body(&relay, &body, &x, span_of(bytes, sizeof(bytes)));
+    assert_int_equal(x.request.body.size, HTTPD_RELAY_BODY_MAX + 1);
+    assert_true(httpd_relay_end_body(&relay, &body));
+    assert_int_equal(atomic_cell_get(&relay.unfinished_size), 0);
+
+    atomic_cell_set(&relay.unfinished_size, HTTPD_RELAY_SIZE_MAX);
+    for (size_t chunks = 1; chunks <= 3; chunks++) {
+        http_msg_done(&x.request);
+        for (size_t i = 0; i < chunks; i++)
+            httpd_relay_add_body(&relay, &body, &x, span_of(bytes, sizeof(bytes)));
+        assert_int_equal(x.request.body.size, chunks == 1 ? sizeof(bytes) : 0);
+        assert_int_equal(httpd_relay_end_body(&relay, &body), chunks == 1);
+        assert_int_equal(atomic_cell_get(&relay.unfinished_size), HTTPD_RELAY_SIZE_MAX);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_request_is_answered_or_dropped_and_uncounted)};
+        cmocka_unit_test(every_request_is_answered_or_dropped_and_uncounted),
+        cmocka_unit_test(bodies_are_cut_or_dropped_and_uncounted)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
