@@ -180,7 +180,8 @@ static int server_open_tls(struct admin_server *s, struct strbuf *why)
     if (rc < 0)
         return rc;
     s->home.tls = s->tls;
-    s->home.is_loopback = is_loopback(node->listeners.admin.address);
+    s->home.is_loopback =
+        !node->listeners.admin.is_public && is_loopback(node->listeners.admin.address);
     const struct listener_limits limits = {.connections_max = TCP_CONNECTIONS_MAX,
                                            .is_for_node = true};
     rc =

@@ -130,10 +130,13 @@ static bool preflight_listeners(const struct node_config *config, bool is_runnin
             continue;
         if (rc == UV_EADDRNOTAVAIL) {
             strbuf_printf(out,
-                          "%s: listeners.%s: %s is not an address of this machine\n"
-                          "%s: behind NAT, set `listen` to a local address or to \"::\" "
-                          "(presencectl setup --listen)\n",
-                          config->file, all[i].key, preflight_bound(l), config->file);
+                          "%s: listeners.%s: %s is not an address of this machine\n%s: %s\n",
+                          config->file, all[i].key, preflight_bound(l), config->file,
+                          strcmp(preflight_bound(l), config->addresses[0]) == 0
+                              ? "behind NAT, set `listen` to a local address or to \"::\" "
+                                "(presencectl setup --listen)"
+                              : "correct `listen` or the listener's `address`; for admin, "
+                                "`public: true` follows the node's addresses");
             return false;
         }
         /* The service may have CAP_NET_BIND_SERVICE. */

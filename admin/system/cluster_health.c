@@ -189,37 +189,29 @@ static void judge_cause(const struct cluster_node *nodes, size_t count,
         }
 }
 
-/* A node that cannot be found needs neither a restart nor a removal. Returns whether an address
- * is known to be the cause. Without a host name, one that does not answer may have moved. */
+/* A node that cannot be found needs neither a restart nor a removal, so the hint begins with
+ * its address where that may be the cause. Returns whether it does. */
 static bool judge_address(const struct cluster_node *node, struct cluster_health_word *word)
 {
+    const struct cluster_health_word former = *word;
     const struct span why = span_text(node->why);
+    const bool is_absent = span_equal(why, SPAN(NODE_CLIENT_NO_RESPONSE)) ||
+                           span_equal(why, span_text(err_name(UV_EHOSTUNREACH))) ||
+                           span_equal(why, span_text(err_name(UV_ENETUNREACH))) ||
+                           span_has_prefix(why, SPAN(NODE_CLIENT_UNTRUSTED)) ||
+                           span_has_prefix(why, SPAN(LINK_OTHER_NODE));
     if (node->is_up || node->is_removed || judge_is_impaired(node))
         return false;
-    if (node->name_trouble[0]) {
-        word_set(word->hint, "correct the host name of %s: %s", node->name, node->name_trouble);
-        return true;
-    }
-    if (span_has_prefix(why, SPAN(LINK_OTHER_NODE))) {
-        word_set(word->hint,
-                 "start %s; if it runs at another address, list that under `seeds` in this "
-                 "node's file",
-                 node->name);
-        return true;
-    }
-    if ((span_equal(why, SPAN(NODE_CLIENT_NO_RESPONSE)) ||
-         span_equal(why, span_text(err_name(UV_EHOSTUNREACH))) ||
-         span_equal(why, span_text(err_name(UV_ENETUNREACH))) ||
-         span_has_prefix(why, SPAN(NODE_CLIENT_UNTRUSTED))) &&
-        (!node->host[0] || name_lookup_is_literal(node->host)) &&
-        !strstr(word->hint, "`seeds`")) {
-        const struct cluster_health_word former = *word;
-        word_set(word->hint,
-                 "if addresses have changed, list a current one under `seeds` in each node "
-                 "file; otherwise %s",
+    if (node->name_trouble[0])
+        word_set(word->hint, "if %s runs, correct its host name, which%s; otherwise %s",
+                 node->name, node->name_trouble + strcspn(node->name_trouble, " "),
                  former.hint);
-    }
-    return false;
+    else if (is_absent && (!node->host[0] || name_lookup_is_literal(node->host)))
+        word_set(word->hint,
+                 "if addresses have changed, list a current one under `seeds` in each "
+                 "node file; otherwise %s",
+                 former.hint);
+    return strcmp(word->hint, former.hint) != 0;
 }
 
 static void judge_worst(const struct cluster_node *nodes, size_t count,

@@ -14,7 +14,7 @@ enum {
     CLUSTER_HEALTH_SILENT_MS = 5000,   /* each node reports once a second */
     CLUSTER_HEALTH_CLOCK_MS = 2000,    /* more clock skew puts messages out of order */
     CLUSTER_HEALTH_BEHIND_MAX = 20000, /* log entries; a few seconds on a busy cluster */
-    CLUSTER_HEALTH_TEXT_SIZE = 400,
+    CLUSTER_HEALTH_TEXT_SIZE = 480,
     CLUSTER_HEALTH_NOTES_MAX = 3,
 };
 

@@ -2,7 +2,6 @@
 #include "base/event/lone_job.h"
 
 #include <pthread.h>
-#include <stdatomic.h>
 
 #include "base/util/mem.h"
 
@@ -12,10 +11,8 @@ struct lone_job {
     pthread_t thread;
     void (*work)(void *arg), (*discard)(void *arg);
     void *arg;
-    atomic_int state;
+    atomic_int state, *abandoned_count;
 };
-
-static atomic_int lone_abandoned_count;
 
 static void *lone_main(void *arg)
 {
@@ -23,7 +20,7 @@ static void *lone_main(void *arg)
     job->work(job->arg);
     if (atomic_exchange(&job->state, LONE_DONE) == LONE_ABANDONED) {
         (void)pthread_detach(pthread_self());
-        atomic_fetch_sub(&lone_abandoned_count, 1);
+        atomic_fetch_sub(job->abandoned_count, 1);
         job->discard(job->arg);
         free(job);
     }
@@ -32,10 +29,18 @@ static void *lone_main(void *arg)
 
 struct lone_job *lone_job_start(void (*work)(void *arg), void *arg)
 {
+    static atomic_int abandoned_count;
+    return lone_job_start_counted(&abandoned_count, work, arg);
+}
+
+struct lone_job *lone_job_start_counted(atomic_int *abandoned_count, void (*work)(void *arg),
+                                        void *arg)
+{
     struct lone_job *job = mem_zeroed(1, sizeof(*job));
+    job->abandoned_count = abandoned_count;
     job->work = work;
     job->arg = arg;
-    if (atomic_load(&lone_abandoned_count) < LONE_JOB_ABANDONED_MAX &&
+    if (atomic_load(job->abandoned_count) < LONE_JOB_ABANDONED_MAX &&
         pthread_create(&job->thread, NULL, lone_main, job) == 0)
         return job;
     free(job);
@@ -57,7 +62,7 @@ void lone_job_abandon(struct lone_job *job, void (*discard)(void *arg))
 {
     job->discard = discard;
     if (atomic_exchange(&job->state, LONE_ABANDONED) == LONE_RUNNING) {
-        atomic_fetch_add(&lone_abandoned_count, 1);
+        atomic_fetch_add(job->abandoned_count, 1);
         return;
     }
     discard(job->arg);

@@ -5,6 +5,7 @@
  * Threads: any; each job has one caller. */
 #pragma once
 
+#include <stdatomic.h>
 #include <stdbool.h>
 
 struct lone_job; /* opaque */
@@ -13,6 +14,10 @@ enum { LONE_JOB_ABANDONED_MAX = 64 };
 
 /* NULL if no thread can be started, or LONE_JOB_ABANDONED_MAX abandoned jobs still run. */
 struct lone_job *lone_job_start(void (*work)(void *arg), void *arg);
+
+/* The same with a count of abandoned jobs of its own, which other kinds cannot exhaust. */
+struct lone_job *lone_job_start_counted(atomic_int *abandoned_count, void (*work)(void *arg),
+                                        void *arg);
 
 /* Whether work() has returned, after which the caller may read its results. */
 bool lone_job_is_done(const struct lone_job *job);

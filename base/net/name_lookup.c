@@ -57,6 +57,7 @@ static void name_lookup_polled(struct wheel_timer *timer, void *arg)
 struct name_lookup *name_lookup_start(struct loop *loop, const char *name,
                                       name_lookup_done_fn done, void *arg)
 {
+    static atomic_int abandoned_count;
     struct name_lookup *l = mem_zeroed(1, sizeof(*l) + strlen(name) + 1);
     memcpy(l->name, name, strlen(name) + 1);
     l->loop = loop;
@@ -64,7 +65,7 @@ struct name_lookup *name_lookup_start(struct loop *loop, const char *name,
     l->arg = arg;
     l->result.rc = UV_EAI_AGAIN;
     l->poll = (struct wheel_timer){.expired = name_lookup_polled, .arg = l};
-    l->job = lone_job_start(name_lookup_work, l);
+    l->job = lone_job_start_counted(&abandoned_count, name_lookup_work, l);
     loop_timer_after(loop, &l->poll, NAME_LOOKUP_POLL_MIN_MS);
     return l;
 }
@@ -78,6 +79,14 @@ void name_lookup_cancel(struct name_lookup *l)
         lone_job_abandon(l->job, free);
     else
         free(l);
+}
+
+bool name_lookup_has(const struct name_lookup_result *result, const char *address)
+{
+    for (size_t i = 0; i < result->count; i++)
+        if (strcmp(result->addresses[i], address) == 0)
+            return true;
+    return false;
 }
 
 bool name_lookup_is_literal(const char *text)

@@ -31,5 +31,7 @@ struct name_lookup *name_lookup_start(struct loop *loop, const char *name,
 /* done is not called. NULL is fine. */
 void name_lookup_cancel(struct name_lookup *l);
 
+bool name_lookup_has(const struct name_lookup_result *result, const char *address);
+
 /* Whether the text is an IP address, which needs no lookup. */
 bool name_lookup_is_literal(const char *text);

@@ -72,7 +72,10 @@ static void rejoin_answered(struct cluster_join *join, struct node_cert *cert, v
     (void)cert;
     r->rc = rejoin_judge(r, join);
     cluster_join_done(join);
-    if (r->rc != ERR_TIMEOUT || loop_now_ms(r->self.loop) >= r->until_ms) {
+    /* Not before each member was tried by name and by address. */
+    const bool is_over = loop_now_ms(r->self.loop) >= r->until_ms &&
+                         r->attempt_count >= 2 * (r->self.seed_count + r->members.count);
+    if (r->rc != ERR_TIMEOUT || is_over) {
         loop_stop(r->self.loop);
         return;
     }

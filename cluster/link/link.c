@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/net/dial.h"
+#include "base/sys/entropy.h"
 #include "base/util/backoff.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
@@ -37,6 +38,7 @@ struct lane {
 struct link {
     const struct link_home *home;
     uint64_t peer_id;
+    uint64_t nonce, former_nonce; /* for Hello */
     char *addresses[DIAL_ADDRESSES_MAX];
     size_t address_count;
     uint16_t port, dialed_port;
@@ -219,6 +221,8 @@ static void link_hello_answered(const struct node_call_answer *answer, void *arg
     struct link *l = arg;
     char why[WHY_SIZE];
     if (answer->status == RPC_STATUS_OK) {
+        l->former_nonce = l->nonce;
+        entropy_fill(&l->nonce, sizeof(l->nonce));
         link_go_up(l);
         return;
     }
@@ -254,6 +258,8 @@ static void link_opened(const struct node_subject *name, void *arg)
     }
     Link__Hello hello;
     link_hello_fill(l->home->self, &hello);
+    hello.nonce = l->nonce;
+    hello.former_nonce = l->former_nonce;
     node_call_start(node_call_new(l->home->loop, "/presenced.link.v1.LinkService/Greet",
                                   &hello.base, LINK_HELLO_TIMEOUT_MS, link_hello_answered, l),
                     l->client);
@@ -331,6 +337,7 @@ struct link *link_open(const struct link_home *home, uint64_t peer_id,
     struct link *l = mem_zeroed(1, sizeof(*l));
     l->home = home;
     l->peer_id = peer_id;
+    entropy_fill(&l->nonce, sizeof(l->nonce));
     link_set_addresses(l, addresses, count, port);
     l->turn_end = (struct message){.deliver = link_turn_ended, .discard = link_turn_discarded};
     l->pause = (struct wheel_timer){.expired = link_pause_ended, .arg = l};

@@ -37,7 +37,7 @@ struct link_server {
 struct link_server_conn {
     struct rpc_conn rpc; /* caller.node_id is 0 without a node certificate */
     struct node_subject name;
-    uint64_t epoch;
+    uint64_t epoch, nonce; /* of its Hello */
     uint64_t place; /* hash of where it runs: its source address, and those in its Hello */
     uint64_t received_ms;  /* of the last input */
     uint32_t ping_count;   /* ping intervals since the connection was accepted */
@@ -144,9 +144,12 @@ static bool caller_admits(struct link_server_conn *c, struct rpc_call *call,
         version > 0 ? config->events->judge(hello->node_id, config->arg) : LINK_SERVER_WELCOME;
     const struct link_server_conn *other =
         caller_of_node(caller_server(c), hello->node_id, &c->rpc);
+    const bool is_redial =
+        other && other->nonce != 0 &&
+        (other->nonce == hello->former_nonce || other->nonce == hello->nonce);
     /* A connection's epoch is 0 if its node had just started, so the first one wins a tie. */
-    const bool is_second =
-        other && other->epoch >= hello->epoch && other->place != caller_place(c, hello);
+    const bool is_second = other && !is_redial && other->epoch >= hello->epoch &&
+                           other->place != caller_place(c, hello);
     if (version < 0)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL, "%s", why.data);
     else if (verdict != LINK_SERVER_WELCOME)
@@ -176,6 +179,7 @@ static void method_hello(struct rpc_call *call, const ProtobufCMessage *request)
     if (other)
         rpc_conn_abort(&other->rpc);
     c->epoch = hello->epoch;
+    c->nonce = hello->nonce;
     c->place = caller_place(c, hello);
     c->rpc.caller.role = (enum rpc_role)LINK_SERVER_ROLE_NODE;
     Link__Welcome welcome = LINK__WELCOME__INIT;

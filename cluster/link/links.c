@@ -80,6 +80,16 @@ static void links_dial(struct links *l, struct member *m, const char *const *add
         m->link = link_open(&l->home, m->id, addresses, count, port);
 }
 
+/* What a member says of itself may be outdated. So it replaces the link's addresses only if it
+ * is new, and never those of a link that is up. */
+static void links_announce(struct links *l, struct member *m, const struct links_peer *peer)
+{
+    const bool is_new = member_addresses_announce(
+        &m->search->known, peer->host, peer->addresses, peer->address_count, peer->port);
+    if (!m->link || (is_new && !link_is_up(m->link)))
+        links_dial(l, m, peer->addresses, peer->address_count, peer->port);
+}
+
 /* ---- Searches ---------------------------------------------------------------------------- */
 
 /* A seed is needed while a link is down, unless it is known to be a node that we reach. */
@@ -95,21 +105,24 @@ static bool links_is_lost(const struct member_search *s, void *arg)
     return false;
 }
 
+static const char *links_linked(const struct member_search *s, void *arg)
+{
+    uint16_t port = 0;
+    return links_address(arg, s->id, &port);
+}
+
 static struct member *links_add(struct links *l, uint64_t id);
 
 /* This node's name leads to it at an address that it does not announce yet. */
-static void links_follow_own_name(struct links *l)
+static void links_follow_own_name(struct links *l, const char *address)
 {
-    struct member_search *s = l->own_name;
-    for (size_t i = 0; i < s->resolved.count; i++)
-        l->own_addresses[i] = s->resolved.addresses[i];
-    member_addresses_announce(&s->known, NULL, l->own_addresses, s->resolved.count,
-                              l->self.port);
-    for (size_t i = 0; i < s->known.announced_count; i++)
-        l->own_addresses[i] = s->known.announced[i];
+    struct member_addresses *own = &l->own_name->known;
+    member_addresses_move(own, address, &l->own_name->resolved);
+    for (size_t i = 0; i < own->announced_count; i++)
+        l->own_addresses[i] = own->announced[i];
     l->self.addresses = l->own_addresses;
-    l->self.address_count = s->known.announced_count;
-    log_info("cluster: this node has a new address", LOG_STR("address", l->own_addresses[0]));
+    l->self.address_count = own->announced_count;
+    log_info("cluster: this node has a new address", LOG_STR("address", address));
 }
 
 static void links_found(struct member_search *s, const struct member_addresses_endpoint *at,
@@ -117,9 +130,8 @@ static void links_found(struct member_search *s, const struct member_addresses_e
 {
     struct links *l = arg;
     if (s->found_id == l->self.name.node_id) {
-        if (s == l->own_name && s->resolved.count > 0 &&
-            !member_addresses_is_announced(&s->known, at->address))
-            links_follow_own_name(l);
+        if (s == l->own_name && !member_addresses_is_announced(&s->known, at->address))
+            links_follow_own_name(l, at->address);
         return;
     }
     struct member *m =
@@ -130,8 +142,8 @@ static void links_found(struct member_search *s, const struct member_addresses_e
     links_dial(l, m, (const char *const[]){at->address}, 1, at->port);
 }
 
-static const struct member_search_events links_search_events = {.is_lost = links_is_lost,
-                                                                .found = links_found};
+static const struct member_search_events links_search_events = {
+    .is_lost = links_is_lost, .linked = links_linked, .found = links_found};
 
 /* Finds or adds the member; NULL if there are too many. */
 static struct member *links_add(struct links *l, uint64_t id)
@@ -206,13 +218,14 @@ static void links_node_accepted(const Link__Hello *hello, const char *source, vo
 {
     struct links *l = arg;
     struct member *m = links_add(l, hello->node_id);
-    const char *const *addresses = (const char *const *)hello->addresses;
-    const size_t count = MIN(hello->n_addresses, DIAL_ADDRESSES_MAX);
-    if (m && count > 0 && hello->port > 0 && hello->port <= UINT16_MAX) {
-        member_addresses_announce(&m->search->known, hello->host[0] ? hello->host : NULL,
-                                  addresses, count, (uint16_t)hello->port);
+    const struct links_peer peer = {.addresses = (const char *const *)hello->addresses,
+                                    .address_count =
+                                        MIN(hello->n_addresses, DIAL_ADDRESSES_MAX),
+                                    .port = (uint16_t)hello->port,
+                                    .host = hello->host[0] ? hello->host : NULL};
+    if (m && peer.address_count > 0 && hello->port > 0 && hello->port <= UINT16_MAX) {
+        links_announce(l, m, &peer);
         links_hint(l, m->id, source, hello->port);
-        links_dial(l, m, addresses, count, (uint16_t)hello->port);
     }
     if (m && m->link)
         link_hurry(m->link);
@@ -348,7 +361,7 @@ int links_set_credentials(struct links *l, const struct tls_pem *pem, struct str
 {
     CLEANUP(links_free_tls) struct tls_context *server = NULL;
     CLEANUP(links_free_tls) struct tls_context *client = NULL;
-    struct node_subject name;
+    struct node_subject name = {0};
     struct tls_pem doubting = *pem;
     doubting.is_clock_doubted = true;
     pem = &doubting;
@@ -417,11 +430,8 @@ static void links_take_peer(struct links *l, const struct links_peer *peer, stru
     m->id = peer->id;
     if (!m->search)
         m->search = member_search_open(&l->home, m->id, &links_search_events);
-    if (!m->link || m->listed_place != place) {
-        member_addresses_announce(&m->search->known, peer->host ? peer->host : "",
-                                  peer->addresses, peer->address_count, peer->port);
-        links_dial(l, m, peer->addresses, peer->address_count, peer->port);
-    }
+    if (!m->link || m->listed_place != place)
+        links_announce(l, m, peer);
     m->listed_place = place;
     m->kept_until_ms = 0;
 }

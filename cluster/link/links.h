@@ -77,7 +77,7 @@ struct links_peer {
     const char *const *addresses; /* none: dialed only while connected to us */
     size_t address_count;         /* at most DIAL_ADDRESSES_MAX */
     uint16_t port;
-    const char *host; /* may be NULL */
+    const char *host; /* "": none; NULL: not known */
 };
 
 /* Returns 0, or the error from opening the port. */

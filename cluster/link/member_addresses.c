@@ -26,15 +26,19 @@ static bool addresses_has(const struct member_addresses_endpoint *list, size_t c
     return false;
 }
 
-void member_addresses_announce(struct member_addresses *m, const char *host,
+bool member_addresses_announce(struct member_addresses *m, const char *host,
                                const char *const *addresses, size_t count, uint16_t port)
 {
+    const struct member_addresses former = *m;
     if (host && strlen(host) < sizeof(m->host))
         memcpy(m->host, host, strlen(host) + 1);
     m->port = port;
     m->announced_count = 0;
+    memset(m->announced, 0, sizeof(m->announced));
     for (size_t i = 0; i < count && m->announced_count < MEMBER_ADDRESSES_ANNOUNCED_MAX; i++)
         m->announced_count += addresses_copy(m->announced[m->announced_count], addresses[i]);
+    return port != former.port ||
+           memcmp(m->announced, former.announced, sizeof(m->announced)) != 0;
 }
 
 bool member_addresses_is_announced(const struct member_addresses *m, const char *address)
@@ -43,6 +47,18 @@ bool member_addresses_is_announced(const struct member_addresses *m, const char 
         if (strcmp(m->announced[i], address) == 0)
             return true;
     return false;
+}
+
+void member_addresses_move(struct member_addresses *m, const char *address,
+                           const struct name_lookup_result *name)
+{
+    size_t at = 0;
+    while (at < m->announced_count &&
+           (!strchr(m->announced[at], ':') != !strchr(address, ':') ||
+            name_lookup_has(name, m->announced[at])))
+        at++;
+    if (at < MEMBER_ADDRESSES_ANNOUNCED_MAX && addresses_copy(m->announced[at], address))
+        m->announced_count = MAX(m->announced_count, at + 1);
 }
 
 bool member_addresses_hint(struct member_addresses *m, const char *address, uint32_t port)

@@ -29,11 +29,17 @@ struct member_addresses {
 };
 
 /* Replaces what the member says of itself, in its row or its Hello. host NULL keeps the present
- * one. Entries that are not IP addresses, and a host that is too long, are left out. */
-void member_addresses_announce(struct member_addresses *m, const char *host,
+ * one. Entries that are not IP addresses, and a host that is too long, are left out. Returns
+ * whether the addresses or the port have changed. */
+bool member_addresses_announce(struct member_addresses *m, const char *host,
                                const char *const *addresses, size_t count, uint16_t port);
 
 bool member_addresses_is_announced(const struct member_addresses *m, const char *address);
+
+/* Announces a new address of the name, in place of the first one of its IP family that the name
+ * does not have; otherwise at the end. */
+void member_addresses_move(struct member_addresses *m, const char *address,
+                           const struct name_lookup_result *name);
 
 /* Adds an address that another member has verified, or from which this one has connected; the
  * oldest hint makes room. False if it is known or invalid. */

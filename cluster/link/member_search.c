@@ -20,20 +20,12 @@ struct member_search_probe {
 
 /* ---- What is wrong with the name --------------------------------------------------------- */
 
-static bool search_is_resolved(const struct member_search *s, const char *address)
-{
-    for (size_t i = 0; i < s->resolved.count; i++)
-        if (strcmp(s->resolved.addresses[i], address) == 0)
-            return true;
-    return false;
-}
-
 /* Records the outcome for one address of the name, or with "" for its lookup. problem NULL:
  * none. The first problem stays until its own address has another outcome. */
 static void search_note(struct member_search *s, const char *address, const char *problem)
 {
     const uint64_t now_ms = loop_now_ms(s->home->loop);
-    if (address[0] && (!search_is_resolved(s, address) ||
+    if (address[0] && (!name_lookup_has(&s->resolved, address) ||
                        (s->trouble[0] && strcmp(s->trouble_address, address) != 0)))
         return;
     (void)snprintf(s->trouble_address, sizeof(s->trouble_address), "%s", address);
@@ -79,6 +71,16 @@ static void search_probe_opened(const struct node_subject *name, void *arg)
     s->events->found(s, &p->at, s->home->arg);
 }
 
+/* Silence at an announced address is not the name's fault: the node is down, has its links on
+ * another network, or is this one behind NAT. Unless its link is up at one that it does not
+ * know. */
+static bool search_should_answer(const struct member_search *s, const char *address)
+{
+    const char *linked = s->events->linked(s, s->home->arg);
+    return s->id != 0 && (!member_addresses_is_announced(&s->known, address) ||
+                          (linked && !member_addresses_is_announced(&s->known, linked)));
+}
+
 static void search_probe_closed(int rc, const char *why, void *arg)
 {
     struct member_search_probe *p = arg;
@@ -86,9 +88,9 @@ static void search_probe_closed(int rc, const char *why, void *arg)
     (void)rc;
     if (s && span_has_prefix(span_text(why), SPAN(NODE_CLIENT_UNTRUSTED)))
         search_note(s, p->at.address, "a node of another cluster answers");
-    else if (s && s->id != 0 && !member_addresses_is_announced(&s->known, p->at.address))
+    else if (s && search_should_answer(s, p->at.address))
         search_note(s, p->at.address, "no node of this cluster answers");
-    else if (s) /* the node is down, which is not the name's fault */
+    else if (s)
         search_note(s, p->at.address, NULL);
     free(p);
 }
@@ -128,16 +130,16 @@ static bool search_note_slow(struct member_search *s)
 static void search_resolved(const struct name_lookup_result *result, void *arg)
 {
     struct member_search *s = arg;
-    const bool is_lost = s->events->is_lost(s, s->home->arg);
+    const char *linked = s->events->linked(s, s->home->arg);
     s->lookup = NULL;
     s->resolved = *result;
-    if (!search_note_slow(s) && !search_is_resolved(s, s->trouble_address))
+    if (!search_note_slow(s) && !name_lookup_has(&s->resolved, s->trouble_address))
         search_note(s, "",
                     result->rc == UV_EAI_AGAIN ? "does not resolve: no name server answers"
                     : result->rc < 0           ? "does not resolve"
                                                : NULL);
     for (size_t i = 0; i < result->count; i++)
-        if (is_lost || !member_addresses_is_announced(&s->known, result->addresses[i]))
+        if (!linked || strcmp(linked, result->addresses[i]) != 0)
             search_probe(s, result->addresses[i], s->known.port);
         else
             search_note(s, result->addresses[i], NULL);

@@ -8,8 +8,8 @@
  *
  * While the member is lost, its name is resolved and all candidates are probed at each failed
  * dial, and every MEMBER_SEARCH_LOST_MS. Otherwise that happens every MEMBER_SEARCH_IDLE_MS,
- * and only for addresses of its name that it has not announced. So a wrong name is reported
- * before it is needed.
+ * and only for the addresses of its name at which the link is not up. So a wrong name is
+ * reported before it is needed.
  *
  * Threads: the loop's own thread only. */
 #pragma once
@@ -31,6 +31,8 @@ struct member_search;
 /* Called with the arg of link_home, never from inside member_search_*(). */
 struct member_search_events {
     bool (*is_lost)(const struct member_search *s, void *arg);
+    /* The IP address at which the link to the member is up, or NULL. */
+    const char *(*linked)(const struct member_search *s, void *arg);
     /* The member found_id has answered there. */
     void (*found)(struct member_search *s, const struct member_addresses_endpoint *at,
                   void *arg);

@@ -146,6 +146,9 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 *listeners.admin.port* (0 to 65535)
 	Listen port for administration, metrics and health; 0 lets the kernel choose. Default: 9443.
 
+*listeners.admin.public* (true, false)
+	Bind the admin listener as those for clients, instead of on loopback. Default: false.
+
 *listeners.link.enabled* (true, false)
 	Enable the listener for links between nodes. Default: true.
 

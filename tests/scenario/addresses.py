@@ -108,7 +108,7 @@ def the_hint_names_the_address_as_the_cause():
             said = one.ctl("cluster", "status", may_fail=True).stderr
             return "no quorum" in said and "does not resolve" in said and said
         status = wait_for("hint", final_hint, LIMIT_S)
-        expect("recover-lost-majority" not in status and "node remove" not in status, status)
+        expect("hint: if n2 runs, correct its host name" in status, status)
         expect("a host name does not lead to its node" in one.log.read_text(), one.tail())
 
 
@@ -201,11 +201,43 @@ def a_node_starts_before_its_name_resolves():
             cluster.network.publish(**{two.host: [former] if is_stale else []})
             two.start()
             cluster.wait_well(LIMIT_S)
-            if not is_stale:
-                wait_finding(two, "does not resolve")
+            wait_finding(one, "where no node of this cluster" if is_stale else "does not resolve")
             cluster.network.publish(**{two.host: [two.address]})
             cluster.wait_settled()
             wait_finding(one, two.host, is_there=False)
+
+
+@case
+def a_name_that_was_wrong_at_the_start_is_reported():
+    with cluster_of(3, listen="0.0.0.0") as cluster:
+        one, two, three = cluster.nodes
+        two.stop()
+        cluster.network.publish(**{two.host: [three.address]})
+        two.start()
+        wait_for("wrong row", lambda: cluster.rows(one)["n2"]["addresses"] == [three.address],
+                 LIMIT_S)
+        cluster.wait_well(LIMIT_S)
+        for node in cluster.nodes:
+            wait_finding(node, "where another node answers: n3")
+
+
+@case
+def a_redial_from_another_address_is_no_duplicate():
+    """Another machine takes the IPv4 address of n1, and resets the connections to it. The others
+    connect over IPv6 at once, while n1 still has their former connections."""
+    with cluster_of(3, listen="::") as cluster:
+        network, one = cluster.network, cluster.nodes[0]
+        ipv6 = {node: network.add_ipv6(node.address) for node in cluster.nodes}
+        network.publish(**{node.host: [node.address, ipv6[node]] for node in cluster.nodes})
+        one.stop()
+        one.start()
+        cluster.wait_settled()
+        former, one.address = one.address, network.new_address()
+        network.renumber({former: one.address})
+        network.at(network.clients, "ip", "address", "add", f"{former}/24", "dev", "eth0")
+        network.publish(**{one.host: [one.address, ipv6[one]]})
+        cluster.wait_settled()
+        expect("duplicate" not in one.log.read_text(), one.tail())
 
 
 @case
@@ -250,6 +282,9 @@ def peers_and_a_restored_cluster_follow_names():
         one, other, copy = (site.fresh(name) for name in ("n1", "p1", "r1"))
         peer(one.start(), other.start())
         restart_with(site, moved(site, [one, other]))
+        wait_state(one, "p1", "up", LIMIT_S)
+        wait_state(other, "n1", "up", LIMIT_S)
+        restart_with(site, exchanged([one, other]))
         wait_state(one, "p1", "up", LIMIT_S)
         wait_state(other, "n1", "up", LIMIT_S)
         backup = back_up(one.wait_clients())

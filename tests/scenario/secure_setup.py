@@ -103,11 +103,12 @@ setup() {
 setup || echo "first: $?"
 setup --listen nowhere || echo "second: $?"
 setup --listen 0.0.0.0
+grep admin /etc/presenced/n1.yaml
 ss -Hlnt
 """).stdout
     for text in ("192.0.2.1 is not an address of this machine", "setup --listen", "first: 1",
                  "--listen is not an IP address", "second: 2", "log in as alice", "0.0.0.0:5222",
-                 "0.0.0.0:9443", "127.0.0.1:5275"):
+                 "0.0.0.0:9443", "{public: true}", "127.0.0.1:5275"):
         expect(text in said, text, "is missing in", said)
 
 

@@ -17,6 +17,7 @@
 #include "admin/cli/core/cli_output.h"
 #include "base/net/tls_pem.h"
 #include "base/util/cleanup.h"
+#include "base/util/strbuf.h"
 
 #define INSTALL_FOLDER "/etc/presenced"
 #define INSTALL_USER   "presenced"
@@ -95,7 +96,9 @@ int cli_install_check(struct cli_install *node)
 
 /* ---- Files ------------------------------------------------------------------------------ */
 
-void cli_install_node_file(const struct cli_install *node, struct strbuf *out)
+/* has_address: as earlier releases wrote it, with the IP address for the console. */
+static void install_node_file(const struct cli_install *node, bool has_address,
+                              struct strbuf *out)
 {
     strbuf_printf(out, "# All keys: presenced.yaml(5).\nname: \"%s\"\n%s%s", node->name,
                   node->is_witness ? "role: witness\n" : "",
@@ -110,9 +113,10 @@ void cli_install_node_file(const struct cli_install *node, struct strbuf *out)
         strbuf_printf(out, "listen: \"%s\"\n", node->listen);
     if (!node->is_console_local || node->is_secure)
         strbuf_add_text(out, "listeners:\n");
-    if (!node->is_console_local)
-        strbuf_printf(out, "  admin: {address: \"%s\"}\n",
-                      node->listen ? node->listen : node->address);
+    if (!node->is_console_local && has_address)
+        strbuf_printf(out, "  admin: {address: \"%s\"}\n", node->address);
+    else if (!node->is_console_local)
+        strbuf_add_text(out, "  admin: {public: true}\n");
     if (node->is_secure)
         strbuf_add_text(out, "  sip: {enabled: false}\n");
 }
@@ -222,9 +226,10 @@ int cli_install_run(const struct cli_install *node)
                          "there is no user " INSTALL_USER);
         return CLI_EXIT_REFUSED;
     }
-    cli_install_node_file(node, &text);
     const bool is_new =
         !install_read(install_path(file, node, ".yaml"), &former) && errno == ENOENT;
+    install_node_file(node, !is_new && strstr(strbuf_span(&former).ptr, "admin: {address"),
+                      &text);
     if (!is_new && !span_equal(strbuf_span(&text), strbuf_span(&former))) {
         cli_output_error("edit that file and restart the node, or remove it",
                          "%s exists and has other settings", file);

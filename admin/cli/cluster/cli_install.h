@@ -5,8 +5,6 @@
 
 #include <stdbool.h>
 
-#include "base/util/strbuf.h"
-
 struct cli_install {
     const char *host, *name; /* validated: they are written into YAML and paths */
     const char *site;        /* likewise; NULL: none */
@@ -21,9 +19,6 @@ int cli_install_check(struct cli_install *node);
 
 /* Whether the certificate, which has passed that check, covers a host name or IP address. */
 bool cli_install_covers(const struct cli_install *node, const char *host);
-
-/* Adds the text of the node file. */
-void cli_install_node_file(const struct cli_install *node, struct strbuf *out);
 
 /* Writes the node file, the certificate and the key, has presenced check them, and enables and
  * starts the unit. Another node file of the same name is refused. If the check fails, a new

@@ -258,12 +258,12 @@ static void config_default_listener(struct node_config_listener *l,
     memcpy(l->bind, model->bind, sizeof(l->bind));
 }
 
-static struct node_config_listener config_model(const char *address, const char *first,
+static struct node_config_listener config_model(const char *address, const char *bound,
                                                 const char *second)
 {
     struct node_config_listener model = {0};
     (void)snprintf(model.address, sizeof(model.address), "%.45s", address);
-    (void)snprintf(model.bind, sizeof(model.bind), "%.45s%s%.45s", first, second ? " " : "",
+    (void)snprintf(model.bind, sizeof(model.bind), "%.45s%s%.45s", bound, second ? " " : "",
                    second ? second : "");
     return model;
 }
@@ -278,11 +278,11 @@ static void config_complete(struct node_config *config, const char *wildcard)
         &config->listeners.pws_http,      &config->listeners.peering,
         &config->listeners.federation,    &config->listeners.federation_tls,
         &config->listeners.public_web};
-    const char *first = wildcard[0] && !config->listen[0] ? wildcard : config->addresses[0];
-    const char *bound = config->listen[0] ? config->listen : first;
+    const char *address = wildcard[0] && !config->listen[0] ? wildcard : config->addresses[0];
+    const char *bound = config->listen[0] ? config->listen : address;
     const char *second =
         wildcard[0] || config->listen[0] ? NULL : config_second_address(config);
-    const struct node_config_listener outside = config_model(first, bound, second);
+    const struct node_config_listener outside = config_model(address, bound, second);
     config->name[strcspn(config->name, ".")] = '\0';
     config_apply_kind(config);
     const uint32_t link_port = config->listeners.link.port;
@@ -307,7 +307,8 @@ static void config_complete(struct node_config *config, const char *wildcard)
     const char *own = is_loopback ? bound : "127.0.0.1";
     const struct node_config_listener inside =
         config_model(own, own, !is_loopback && strchr(outside.bind, ':') ? "::1" : NULL);
-    config_default_listener(&config->listeners.admin, &inside);
+    config_default_listener(&config->listeners.admin,
+                            config->listeners.admin.is_public ? &outside : &inside);
     config_default_listener(&config->listeners.component, &inside);
 }
 

@@ -39,6 +39,7 @@ enum {
 
 struct node_config_listener {
     bool is_enabled;
+    bool is_public;   /* admin only: it binds as the listeners for clients do */
     bool is_optional; /* the node starts without it if the port is taken */
     uint32_t port;    /* 1..65535, or 0 to let the kernel choose (tests) */
     char address[NODE_CONFIG_ADDRESS_SIZE]; /* to advertise; never empty once read */

@@ -94,7 +94,8 @@ static bool target_is_own_address(const struct sip_incoming *request, struct spa
     if (request->trunk.size ? !sip_hop_is_other_address(&request->source, host)
                             : span_equal(host, request->message->from.uri.host))
         return true;
-    if (target_is_address(&search.hop, context->node->listeners.sip.address) ||
+    if (target_is_address(&search.hop, context->node->listen) ||
+        target_is_address(&search.hop, context->node->listeners.sip.address) ||
         target_is_address(&search.hop, context->node->listeners.sips.address))
         return true;
     (void)read_node_table(replica_view(context->replica), target_compare_addresses, &search);

@@ -199,6 +199,17 @@ static void the_missing_majority_is_named(void **state)
         "restart: n2 n3; " SERVICES_PROPOSE_RECOVERY_HINT
         ". Do the same if they log \"waiting to join again\", then run node join on them");
     assert_string_equal(h.nodes[1].why.hint, "restart n2; " SERVICES_PROPOSE_RECOVERY_HINT);
+
+    nodes[1].is_up = nodes[2].is_up = false;
+    (void)snprintf(nodes[1].name_trouble, sizeof(nodes[1].name_trouble),
+                   "a.b does not resolve");
+    (void)snprintf(nodes[2].why, sizeof(nodes[2].why), "no response");
+    cluster_health_judge(nodes, 3, false, &h);
+    assert_true(span_has_prefix(span_text(h.worst.hint),
+                                SPAN("if n2 runs, correct its host name, which does not "
+                                     "resolve; otherwise restart: n2 n3; ")));
+    assert_non_null(
+        strstr(h.nodes[2].why.hint, "`seeds` in each node file; otherwise restart n3"));
 }
 
 static void what_is_missing_by_design_is_noted(void **state)

@@ -69,11 +69,27 @@ static void an_announcement_replaces_the_last_one_within_limits(void **state)
     assert_string_equal(m.host, "");
 }
 
+static void a_new_address_replaces_only_a_former_one(void **state)
+{
+    static const char *const announced[] = {"10.0.0.1", "10.1.0.1"};
+    const struct name_lookup_result name = {.count = 3,
+                                            .addresses = {"::2", "10.0.0.2", "10.0.0.9"}};
+    struct member_addresses m = {0};
+    (void)state;
+    assert_true(member_addresses_announce(&m, "n1", announced, 2, 1));
+    assert_false(member_addresses_announce(&m, "n2", announced, 2, 1));
+    member_addresses_move(&m, "::2", &name);
+    expect_candidates(&m, "10.0.0.1/1 10.1.0.1/1 ::2/1");
+    member_addresses_move(&m, "10.0.0.2", &name);
+    expect_candidates(&m, "10.0.0.2/1 10.1.0.1/1 ::2/1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(hints_come_first_and_each_endpoint_once),
         cmocka_unit_test(an_announcement_replaces_the_last_one_within_limits),
+        cmocka_unit_test(a_new_address_replaces_only_a_former_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

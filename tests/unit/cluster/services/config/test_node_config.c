@@ -138,6 +138,41 @@ static void the_admin_listener_defaults_to_loopback(void **state)
     }
 }
 
+static void binding_and_advertising_are_separate(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *in, *link, *sip, *admin;
+    } rows[] = {
+        {"", "192.0.2.1 ::2", "192.0.2.1 ::2", "127.0.0.1 ::1"},
+        {"listen: 10.0.0.1", "10.0.0.1", "10.0.0.1", "127.0.0.1"},
+        {"listen: '::'", "::", "::", "127.0.0.1 ::1"},
+        {"listen: '::'\nlisteners: {admin: {public: true}, xmpp: {address: 10.0.0.2}}",
+         "::", "10.0.0.2", "::"},
+    };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct strbuf text = {0}, faults = {0};
+        strbuf_printf(&text,
+                      "name: n1\naddresses: [192.0.2.1, '::2']\ntls: {cert: c, key: k}\n%s\n",
+                      rows[i].in);
+        for (int pass = 0; pass < 2; pass++) { /* also as it is printed */
+            struct node_config *c = NULL;
+            const char *advertised[NODE_CONFIG_ADDRESSES_MAX];
+            assert_int_equal(node_config_parse("f", strbuf_span(&text), &c, &faults), 0);
+            assert_string_equal(c->listeners.link.bind, rows[i].link);
+            assert_string_equal(c->listeners.sip_wss.bind, rows[i].sip);
+            assert_string_equal(c->listeners.admin.bind, rows[i].admin);
+            assert_int_equal(node_config_link_addresses(c, advertised), 2);
+            assert_string_equal(advertised[0], "192.0.2.1");
+            strbuf_clear(&text);
+            node_keys_print(c, &text);
+            node_config_free(c);
+        }
+        strbuf_done(&text);
+        strbuf_done(&faults);
+    }
+}
+
 static void sip_over_websocket_follows_sips(void **state)
 {
     (void)state;
@@ -271,7 +306,7 @@ static void the_manual_names_every_key(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(cases) + 8];
+    struct CMUnitTest tests[COUNT_OF(cases) + 9];
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = config_case_holds,
@@ -279,6 +314,7 @@ int main(void)
     const struct CMUnitTest more[] = {
         cmocka_unit_test(defaults_depend_on_the_node_name),
         cmocka_unit_test(the_admin_listener_defaults_to_loopback),
+        cmocka_unit_test(binding_and_advertising_are_separate),
         cmocka_unit_test(sip_over_websocket_follows_sips),
         cmocka_unit_test(the_link_address_is_advertised_first),
         cmocka_unit_test(the_printed_config_reads_back),
