@@ -25,18 +25,24 @@ static bool check_sites_can_lose(struct check_report *report,
                                  const struct admin_status_nodes *all, const char *site,
                                  const char *fix)
 {
-    size_t voters = 0, left = 0;
+    size_t voters = 0, left = 0, full = 0;
     for (size_t i = 0; i < all->count; i++) {
         const struct cluster_node *node = &all->nodes[i];
         voters += node->is_voter;
         left += node->is_voter && observed_state_answers(node) && strcmp(node->site, site) != 0;
+        full += !node->is_witness && !node->is_removed && strcmp(node->site, site) != 0;
     }
-    if (left <= voters / 2)
+    if (full == 0)
+        check_report_add(report, "raft.sites", CHECK_REPORT_WARN,
+                         "add a full node in another site",
+                         "the data would not survive the loss of %s%s: it has all full nodes",
+                         site[0] ? "site " : "the unnamed site", site);
+    else if (left <= voters / 2)
         check_report_add(report, "raft.sites", CHECK_REPORT_WARN, fix,
                          "the quorum would not survive the loss of %s%s: %zu of %zu voters "
                          "would remain",
-                         site[0] ? "site " : "the nodes without a site", site, left, voters);
-    return left > voters / 2;
+                         site[0] ? "site " : "the unnamed site", site, left, voters);
+    return full > 0 && left > voters / 2;
 }
 
 void check_sites_quorum(struct check_report *report, const struct admin_status_nodes *all)
@@ -49,7 +55,8 @@ void check_sites_quorum(struct check_report *report, const struct admin_status_n
     }
     if (count < 2)
         return;
-    const char *fix = count == 2    ? "add a witness in a third site: presencectl node token"
+    const char *fix = count == 2
+                          ? "add a witness in a third site; a cluster has at most seven nodes"
                       : is_any_down ? "restart the nodes that are down"
                                     : "wait a moment: the votes are being spread";
     for (size_t i = 0; i < all->count; i++)

@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
+#include "replication/raft/trusted_time.h"
 #include "replication/read/read.h"
 #include "replication/read/read_group.h"
 #include "replication/read/read_node.h"
@@ -246,7 +247,7 @@ static bool node_view_is_healthy(const struct node_view *v, const Store__NodeRow
            !failover_is_taken_out((enum failover_state)row->condition) &&
            seen->report.is_ready && !seen->report.is_leaving && !seen->report.trouble[0] &&
            seen->report.behind <= VOTERS_BEHIND_MAX &&
-           llabs(seen->clock_ahead_ms) < VOTERS_SETTLE_MS &&
+           llabs(seen->clock_ahead_ms) < (long long)TRUSTED_TIME_TOLERANCE_US / 2000 &&
            seen->report.reached_count >= own->report.reached_count;
 }
 
@@ -261,6 +262,7 @@ size_t node_view_voters(const struct node_view *v,
                                  .group = node_view_group_name(v, row),
                                  .site = row->site,
                                  .is_healthy = node_view_is_healthy(v, row),
+                                 .is_lagging = seen && seen->report.behind > VOTERS_LAG_MAX,
                                  .is_witness = row->role == STORE__NODE_ROLE__NODE_WITNESS,
                                  .is_removed = row->is_removed,
                                  .is_alive = row->node_id == v->self || (seen && seen->is_up)};

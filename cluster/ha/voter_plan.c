@@ -143,25 +143,43 @@ static size_t voter_plan_count_sound(const struct voter_plan *p, uint32_t set)
     return count;
 }
 
-/* Higher is better. In order of importance: reliable, in the site with the fewest chosen nodes,
- * a full node, in the preferred site, already a voter, the leader. */
-static unsigned voter_plan_rank(const struct voter_plan *p, uint32_t chosen,
-                                const struct voter_plan_node *node)
+/* The round in which a node gets a vote: the number of chosen nodes in its site. Witnesses come
+ * last once a further one would make them a majority of `count`, which could accept no change.
+ */
+static size_t voter_plan_round(const struct voter_plan *p, uint32_t chosen, size_t count,
+                               const struct voter_plan_node *node)
 {
-    const size_t neighbours =
-        voter_plan_has_sites(p) ? voter_plan_size(chosen & voter_plan_site(p, node)) : 0;
-    return (unsigned)voter_plan_is_sound(p, node) << 8 |
-           (unsigned)(VOTER_PLAN_VOTERS_MAX - neighbours) << 4 |
-           (unsigned)!node->is_witness << 3 | (unsigned)voter_plan_is_preferred(p, node) << 2 |
-           (unsigned)voter_plan_is_voter(p, node->id) << 1 | (node->id == p->leader);
+    size_t witnesses = 1;
+
+    for (size_t i = 0; i < p->node_count; i++)
+        witnesses += (chosen >> i & 1) && p->nodes[i].is_witness;
+    if (node->is_witness && witnesses > count / 2)
+        return VOTER_PLAN_VOTERS_MAX;
+    return voter_plan_size(chosen & voter_plan_site(p, node));
 }
 
-static bool voter_plan_is_better(const struct voter_plan *p, uint32_t chosen,
+/* Higher is better. In order of importance: reliable, in an early round, a full node, in the
+ * preferred site, already a voter, alive, the leader. Rounds and liveness count only with
+ * sites. */
+static unsigned voter_plan_rank(const struct voter_plan *p, uint32_t chosen, size_t count,
+                                const struct voter_plan_node *node)
+{
+    const bool has_sites = voter_plan_has_sites(p);
+    const size_t round = has_sites ? voter_plan_round(p, chosen, count, node) : 0;
+    return (unsigned)voter_plan_is_sound(p, node) << 8 |
+           (unsigned)(VOTER_PLAN_VOTERS_MAX - round) << 5 | (unsigned)!node->is_witness << 4 |
+           (unsigned)voter_plan_is_preferred(p, node) << 3 |
+           (unsigned)voter_plan_is_voter(p, node->id) << 2 |
+           (unsigned)(has_sites && voter_plan_is_alive(p, node->id)) << 1 |
+           (node->id == p->leader);
+}
+
+static bool voter_plan_is_better(const struct voter_plan *p, uint32_t chosen, size_t count,
                                  const struct voter_plan_node *a,
                                  const struct voter_plan_node *b)
 {
-    const unsigned rank_a = voter_plan_rank(p, chosen, a),
-                   rank_b = voter_plan_rank(p, chosen, b);
+    const unsigned rank_a = voter_plan_rank(p, chosen, count, a);
+    const unsigned rank_b = voter_plan_rank(p, chosen, count, b);
     if (rank_a != rank_b)
         return rank_a > rank_b;
     const size_t group_a = voter_plan_count_group(p, chosen, a);
@@ -180,7 +198,7 @@ static uint32_t voter_plan_choose(const struct voter_plan *p, size_t count, size
             const struct voter_plan_node *node = &p->nodes[i];
             if (!(chosen >> i & 1) && voter_plan_is_candidate(p, node) &&
                 voter_plan_count_group(p, chosen, node) < group_max &&
-                (!best || voter_plan_is_better(p, chosen, node, best)))
+                (!best || voter_plan_is_better(p, chosen, count, node, best)))
                 best = node;
         }
         if (!best)

@@ -22,7 +22,8 @@
  * count as one.
  *
  * - The votes go to the sites in turn, so a witness in a third site votes. Full nodes come
- *   first in each round, and among them the preferred site.
+ *   first in each round, and among them the preferred site. Witnesses get no majority of the
+ *   votes while there are full nodes to take them.
  * - There are three voters instead of five if only that survives the loss of any site.
  * - After grace_ms the votes of a lost site go to the others, if three nodes remain: the
  *   cluster then survives one more failure. They return with the site.

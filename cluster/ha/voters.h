@@ -20,6 +20,7 @@ enum {
     VOTERS_SETTLE_MS = 10 * 1000,    /* uptime required of a returning node */
     VOTERS_HANDOVER_MS = 60 * 1000,  /* between one node's handovers to the preferred site */
     VOTERS_BEHIND_MAX = 1000,        /* log entries by which a healthy node may lag */
+    VOTERS_LAG_MAX = 20000,          /* and a standby that gets a vote */
 };
 
 /* When a node last went up or down, as seen by this node. */
@@ -43,6 +44,7 @@ struct voters_node {
     const char *group, *site;
     bool is_witness, is_removed, is_alive;
     bool is_healthy; /* fit to lead */
+    bool is_lagging; /* Raft remembers a catch-up for the whole term, also after an absence */
 };
 
 /* The next step, if any. Nodes beyond VOTER_PLAN_NODES_MAX are ignored. */

@@ -171,8 +171,9 @@ static void ask_mark(uv_work_t *work)
 
 static void ask_marked(uv_work_t *work, int status)
 {
+    struct file_service_ask *ask = CONTAINER_OF(work, struct file_service_ask, work);
     (void)status;
-    ask_answer(CONTAINER_OF(work, struct file_service_ask, work), ERR_NOT_FOUND);
+    ask_answer(ask, ask->rc);
 }
 
 static void ask_share(struct file_service_ask *ask);
@@ -185,6 +186,23 @@ static bool ask_has_remote(const struct node_view *view)
     return false;
 }
 
+/* Whether the cluster has other sites, and no leader that this node can see. */
+static bool ask_is_cut_off(const struct node_view *view)
+{
+    const struct node_view_sighting *own = node_view_sighting(view, view->self);
+    return own && own->report.leader_id == 0 && ask_has_remote(view);
+}
+
+/* Whether to wait further for a slow copy to another site. Trying the next node instead would
+ * add a copy on the same link. */
+static bool ask_is_patient(struct file_service_ask *ask)
+{
+    const uint64_t node = ask->nodes[ask->node_at];
+    const Store__NodeRow *row = node_view_find(ask->service->view, node);
+    return row && !row->is_down && file_service_is_remote(ask->service->view, node) &&
+           ask->retry_count++ < FILE_SERVICE_COPY_RETRIES;
+}
+
 static void ask_shared(const struct node_call_answer *answer, void *arg)
 {
     struct file_service_ask *ask = arg;
@@ -195,6 +213,8 @@ static void ask_shared(const struct node_call_answer *answer, void *arg)
         ask_answer(ask, 0);
     } else if (answer->status == RPC_STATUS_ALREADY_EXISTS) {
         ask_answer(ask, ERR_EXISTS);
+    } else if (answer->status == RPC_STATUS_DEADLINE_EXCEEDED && ask_is_patient(ask)) {
+        ask_share(ask);
     } else {
         ask->is_copied |= is_copied;
         ask->node_at++;
@@ -208,14 +228,22 @@ static void ask_shared(const struct node_call_answer *answer, void *arg)
 static void ask_give_up(struct file_service_ask *ask)
 {
     const struct node_view *view = ask->service->view;
-    const struct node_view_sighting *own = node_view_sighting(view, view->self);
-    if (own && own->report.leader_id == 0 && ask_has_remote(view))
-        ask_answer(ask, ERR_TIMEOUT);
-    else if (view->row_count > 1) /* a node that joins gets its copies anyway */
+    ask->rc = ask_is_cut_off(view) ? ERR_TIMEOUT : ERR_NOT_FOUND;
+    /* A node that joins gets its copies anyway. */
+    if (view->row_count > 1 && (ask->rc == ERR_NOT_FOUND || ask->is_copied))
         (void)uv_queue_work(loop_uv(ask->service->pulls.loop), &ask->work, ask_mark,
                             ask_marked);
     else
-        ask_answer(ask, ERR_NOT_FOUND);
+        ask_answer(ask, ask->rc);
+}
+
+/* Whether a node of another site is left to try. */
+static bool ask_reaches_remote(const struct file_service_ask *ask)
+{
+    for (size_t i = ask->node_at; i < ask->node_count; i++)
+        if (file_service_is_remote(ask->service->view, ask->nodes[i]))
+            return true;
+    return false;
 }
 
 static void ask_share(struct file_service_ask *ask)
@@ -223,8 +251,7 @@ static void ask_share(struct file_service_ask *ask)
     struct links *links = *ask->service->links;
     char id[FILE_STORE_ID_SIZE + 1] = "";
     if (!links || ask->node_at == ask->node_count ||
-        (ask->is_copied &&
-         !file_service_is_remote(ask->service->view, ask->nodes[ask->node_at]))) {
+        ((ask->is_copied || ask_is_cut_off(ask->service->view)) && !ask_reaches_remote(ask))) {
         ask_give_up(ask);
         return;
     }
@@ -241,7 +268,7 @@ static void ask_arrived(struct message *self, void *owner)
     const struct span id = span_of(ask->id, sizeof(ask->id));
     (void)owner;
     if (ask->op == FILE_SERVICE_SHARE) {
-        ask->node_at = 0;
+        ask->node_at = ask->retry_count = 0;
         ask->is_copied = false;
         ask->node_count = file_service_nodes(ask->service, id, ask->nodes);
         ask_share(ask);

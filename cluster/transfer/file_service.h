@@ -34,8 +34,9 @@ struct rpc_call;
 #define FILE_SERVICE_LIST "/presenced.link.v1.FileService/List"
 
 enum {
-    FILE_SERVICE_COPY_MS = 15000, /* timeout of a copy, which may still finish */
-    FILE_SERVICE_COPY_RATE = 128, /* plus the time that it takes at so many bytes per ms */
+    FILE_SERVICE_COPY_MS = 15000,  /* timeout of a copy, which may still finish */
+    FILE_SERVICE_COPY_RATE = 128,  /* plus the time that it takes at so many bytes per ms */
+    FILE_SERVICE_COPY_RETRIES = 8, /* timeouts that a node in another site is given */
 };
 
 struct file_service {
@@ -66,8 +67,8 @@ struct file_service_ask {
     uv_work_t work;
     struct file_service *service;
     uint64_t nodes[FILE_PULL_SOURCES_MAX]; /* left to ask */
-    size_t node_count, node_at;
-    bool is_copied; /* within this site */
+    size_t node_count, node_at, retry_count;
+    bool is_copied; /* within this site: the file must stay, whatever rc is */
 };
 
 void file_service_ask(struct file_service *service, struct file_service_ask *ask);

@@ -28,8 +28,8 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	Create a cluster on this new node.
 
 *cluster status*
-	Show each node's state (see *STATES*), Raft role (_leader_, _voter_, _standby_, _witness_ or
-	_joining_), lag, last contact and clock offset, followed by any problems and their fixes.
+	Show each node's state (see *STATES*), Raft role (_leader_, _voter_, _standby_, _witness_,
+	_standby-witness_ or _joining_), lag, last contact and clock offset, followed by any problems and their fixes.
 	*-o wide* shows more.
 
 *cluster wait* [--timeout _SECONDS_]

@@ -188,16 +188,19 @@ def distant_sites_are_cut_off_in_turn():
 def a_cut_off_site_acknowledges_no_upload():
     with contextlib.closing(SiteNetwork("abw")) as network, \
             contextlib.closing(Cluster(0, network=network)) as cluster:
-        node, _, _ = (add(cluster, name) for name in ("a1", "b1", "w"))
+        node, *_ = (add(cluster, name) for name in ("a1", "a2", "b1", "w"))
         node.add_users("alice")
         wait_votes(node, "abw")
-        put, _ = slot(signed_in(node, "alice"), b"data")
+        alice = signed_in(node, "alice")
+        first, *later = (slot(alice, b"data")[0] for _ in range(9))
         network.cut_site("a", from_clients=False)
         with network.among_clients():
-            expect(transfer(node, "PUT", put, b"data")[0] == 503)
+            expect(transfer(node, "PUT", first, b"data")[0] == 503)
+            # That took until the link had failed. The next ones are refused before any copy.
+            expect([transfer(node, "PUT", put, b"data")[0] for put in later] == [503] * 8)
             network.heal()
             cluster.wait_well(LIMIT_S)
-            expect(transfer(node, "PUT", put, b"data")[0] == 201)
+            expect([transfer(node, "PUT", put, b"data")[0] for put in later] == [201] * 8)
 
 
 @case

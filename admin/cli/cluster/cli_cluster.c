@@ -37,7 +37,7 @@ static const char *status_role(const Admin__NodeStatus *node)
         return "leader";
     if (strcmp(node->role, "witness") != 0)
         return node->vote;
-    return strcmp(node->vote, "standby") == 0 ? "witness (standby)" : node->role;
+    return strcmp(node->vote, "standby") == 0 ? "standby-witness" : node->role;
 }
 
 /* Time since the last contact with a node, by the clock of the reporting node. */

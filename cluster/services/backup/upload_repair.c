@@ -96,7 +96,8 @@ static int repair_copy_to(struct upload_repair *r, bool is_remote, const char *i
     size_t count = 0;
     int rc = ERR_CLOSED;
     for (size_t i = 1; i < r->census.node_count; i++)
-        if (!r->census.nodes[i].is_missing && repair_is_remote(&r->census, i) == is_remote)
+        if (!r->census.nodes[i].is_missing && repair_is_remote(&r->census, i) == is_remote &&
+            !(is_remote && r->census.nodes[i].is_down))
             nodes[count++] = r->census.nodes[i].id;
     file_service_order(span_text(id), nodes, count);
     for (size_t i = 0; rc < 0 && i < count && !atomic_cell_get(&r->is_closed); i++) {

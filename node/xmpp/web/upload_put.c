@@ -130,8 +130,9 @@ static void put_shared(struct file_service_ask *ask, void *owner)
 {
     struct upload_put *p = CONTAINER_OF(ask, struct upload_put, ask);
     (void)owner;
-    if (ask->rc == ERR_EXISTS || ask->rc == ERR_TIMEOUT) {
+    if (ask->rc == ERR_EXISTS || ask->rc == ERR_TIMEOUT)
         p->rc = ask->rc;
+    if (ask->rc == ERR_EXISTS || (ask->rc == ERR_TIMEOUT && !ask->is_copied)) {
         put_drop(p);
         return;
     }

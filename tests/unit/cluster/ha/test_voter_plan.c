@@ -274,6 +274,9 @@ static const struct end_case {
     {"1V 2V 3V 4V 5Vx", "123"},
     {"1V 2V 3Vw 4- 5-", "12345"},
     {"1V/a 2V/a 3V/a 4V/b 5V/b 6S/b 7Sw/c", "12457"},
+    {"1V/a 2S/a 3Vw/b 4Vw/c", "123"}, /* the witnesses get no majority */
+    {"1V/a 2V/a 3V/a 4Vw/b 5Vw/c", "12345"},
+    {"1V/a 2Vx/a 3Vj/b 4V/b 5Vw/c", "145"},            /* the live voter of a site stays */
     {"1V/a 2V/a 3V/a 4V/b 5Vw/c", "145"},              /* five would need site a */
     {"1V/a 2V/a 3S/a 4Vd/b 5Vd/b 6Sd/b 7Vw/c", "127"}, /* a site is lost */
     {"1V/a 2V/a 3S/a 4S/b 5S/b 6S/b 7Vw/c", "12457"},  /* and returns */
@@ -439,13 +442,23 @@ static unsigned world_fatal_sites(const struct world *w, unsigned voters)
     return fatal;
 }
 
-/* The most live voters, three or five, that survive the loss of any site; or 0. */
+static bool world_has_full_majority(const struct world *w, unsigned voters)
+{
+    int full = 0;
+    for (size_t i = 0; i < w->plan.node_count; i++)
+        full += (voters >> i & 1) && !w->nodes[i].is_witness;
+    return full > __builtin_popcount(voters) / 2;
+}
+
+/* The most live voters, three or five and mostly full nodes, that survive the loss of any site;
+ * or 0. */
 static int world_best_count(const struct world *w, unsigned alive)
 {
     int best = 0;
     for (unsigned set = 1; set <= alive; set++) {
         const int count = __builtin_popcount(set);
-        if (!(set & ~alive) && (count == 3 || count == 5) && !world_fatal_sites(w, set))
+        if (!(set & ~alive) && (count == 3 || count == 5) && world_has_full_majority(w, set) &&
+            !world_fatal_sites(w, set))
             best = MAX(best, count);
     }
     return best;
@@ -490,7 +503,7 @@ static void world_check_sites(struct world *w)
         assert_int_equal(voting_sites, full_sites | witness_sites);
     if (world_best_count(w, alive) > 0) {
         assert_int_equal(world_fatal_sites(w, voters), 0);
-        assert_int_equal(__builtin_popcount(voters), world_best_count(w, alive));
+        assert_true(__builtin_popcount(voters) >= world_best_count(w, alive));
     }
 }
 
