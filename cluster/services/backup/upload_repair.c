@@ -339,23 +339,23 @@ static void repair_check(struct check_report *report)
 {
     static const struct {
         enum file_mark mark;
-        const char *id;
         Admin__Finding__State state;
+        const char *id;
         const char *problem, *fix;
     } rows[] = {
-        {FILE_MARK_DAMAGED, "disk.uploads", CHECK_REPORT_FAIL,
+        {FILE_MARK_DAMAGED, CHECK_REPORT_FAIL, "disk.uploads",
          "damaged uploads that no intact copy has replaced",
          "start the nodes that are down and free up disk space; if no node has the file, "
          "delete it "
          "from uploads/damaged in data_dir"},
-        {FILE_MARK_DISPUTED, "disk.uploads", CHECK_REPORT_FAIL,
+        {FILE_MARK_DISPUTED, CHECK_REPORT_FAIL, "disk.uploads",
          "uploads without a checksum whose copies differ",
          "compare the nodes' copies, and move the wrong one to uploads/damaged in its "
          "data_dir"},
-        {FILE_MARK_SINGLE, "disk.upload_copies", CHECK_REPORT_WARN,
+        {FILE_MARK_SINGLE, CHECK_REPORT_WARN, "disk.upload_copies",
          "uploads without a second copy",
          "start the nodes that are down, or free up disk space on them"},
-        {FILE_MARK_ONE_SITE, "disk.upload_sites", CHECK_REPORT_WARN,
+        {FILE_MARK_ONE_SITE, CHECK_REPORT_WARN, "disk.upload_sites",
          "uploads that would not survive the loss of this node's site",
          "they are copied once a node of another site is up and has disk space"},
     };
