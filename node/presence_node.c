@@ -120,14 +120,8 @@ static void node_try_serving(void *arg)
     if (node_phase_of(node) != NODE_WAITING ||
         !(status.is_ready || node_may_serve_alone(node, &status)))
         return;
-    const int found = read_cluster(replica_view(node->replica), &cluster);
-    if (found <= 0 && node->is_waiting_logged)
-        return;
-    if (found <= 0) {
-        node->is_waiting_logged = true;
-        log_info("node: waiting for presencectl cluster init");
-        return;
-    }
+    if (read_cluster(replica_view(node->replica), &cluster) <= 0)
+        return; /* the log has begun, and the cluster's first command follows */
     CLEANUP(strbuf_done) struct strbuf why = {0};
     /* The node may have joined since its start. */
     const int loaded = node_store_load_settings(node->replica, &why);

@@ -23,8 +23,7 @@ struct presence_node {
     struct atomic_cell phase;    /* enum node_phase; set by the main thread, read by admin */
     struct atomic_cell stall_ms; /* set by the monitor, read by the cluster thread */
     enum presence_node_exit exit;
-    bool is_waiting_logged; /* the wait for `cluster init` was logged */
-    bool was_ready;         /* the replica has caught up once */
+    bool was_ready; /* the replica has caught up once */
     struct node_rejoin rejoin;
     bool has_lost_secret; /* formation.secret_file has become unusable */
     struct node_report report;

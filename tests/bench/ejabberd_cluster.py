@@ -66,6 +66,7 @@ class Member(Ejabberd):
         cookie.touch(0o600)
         cookie.write_text(self.cluster.cookie)
         daemon = self.erlang(self.home, (
+            "+zdbbl", 262144,  # KB; ejabberd drops stanzas to a node whose buffer is full
             "-name", self.node, "-start_epmd", "false", "-erl_epmd_port", DISTRIBUTION_PORT,
             "-kernel", "inet_dist_use_interface", f"{{{self.address.replace('.', ',')}}}",
             "-eval", " ".join(f'{expressions}, file:write_file("{done}", <<>>).'.split())))

@@ -70,6 +70,10 @@ def run(cluster: Any, scenario: str, **options: object) -> Figures:
     figures: Figures = cluster.load.run(cluster, scenario, {**DAILY, **options}, 1800)
     if figures["code"]:
         raise machine.Failed(f"{scenario}: {figures['trouble']}")
+    if figures.get("missing"):
+        if cluster.kind == "presenced":
+            raise machine.Failed(f"{scenario}: {figures['missing']} stanzas are missing")
+        print(f"# {cluster.kind} left out {figures['missing']} stanzas", flush=True)
     return figures
 
 
@@ -83,7 +87,14 @@ def day(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]
             for side, cluster in clusters.items():
                 machine.wait_quiet(3, 0.15)
                 rounds[side].append(
-                    run(cluster, "workday", users=users, group=group, count=options.count)
+                    run(
+                        cluster,
+                        "workday",
+                        users=users,
+                        group=group,
+                        count=options.count,
+                        inflight=8,
+                    )
                 )
     for side, runs in rounds.items():
         for name in CPU_TARGETS:

@@ -112,7 +112,7 @@ def fan_out():
 def a_working_day_and_a_large_room():
     def report_of(scenario, *options):
         code, report, trouble = ended(started("release", scenario, "--users", USERS, *options))
-        expect(code == 0, scenario, "ended with", code, report, trouble)
+        expect(code == 0 and not report.get("missing"), scenario, code, report, trouble)
         return report
     report_of("befriend", "--group", GROUP)
     day = report_of("workday", "--group", GROUP, "--count", 4, "--sm", "on")

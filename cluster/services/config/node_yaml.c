@@ -132,7 +132,7 @@ static const struct node_yaml_list *key_list(const struct yaml_reader *r, size_t
     return index >= scalars && index < key_count(r) ? &r->schema->lists[index - scalars] : NULL;
 }
 
-static const char *key_name(const struct yaml_reader *r, size_t index)
+static const char *key_text(const struct yaml_reader *r, size_t index)
 {
     const struct node_yaml_list *list = key_list(r, index);
     return list ? list->key : r->schema->table->keys[index].name;
@@ -142,7 +142,7 @@ static const char *key_name(const struct yaml_reader *r, size_t index)
 static size_t key_index(const struct yaml_reader *r, const char *name)
 {
     size_t index = 0;
-    while (index < key_count(r) && strcmp(key_name(r, index), name) != 0)
+    while (index < key_count(r) && strcmp(key_text(r, index), name) != 0)
         index++;
     return index;
 }
@@ -167,7 +167,7 @@ static void report_unknown(struct yaml_reader *r, const char *prefix, const yaml
     size_t count = 0;
     const size_t size = strlen(prefix);
     for (size_t i = 0; i < key_count(r); i++) {
-        const char *name = key_name(r, i);
+        const char *name = key_text(r, i);
         if (strncmp(name, prefix, size) != 0)
             continue;
         (void)snprintf(words[count], NODE_YAML_NAME_MAX, "%.*s", (int)strcspn(name + size, "."),
@@ -436,7 +436,7 @@ static void read_variable(struct yaml_reader *r, const char *entry)
         return;
     CLEANUP(strbuf_done) struct strbuf why = {0};
     size_t index = 0;
-    while (index < key_count(r) && !variable_is_for(name, key_name(r, index)))
+    while (index < key_count(r) && !variable_is_for(name, key_text(r, index)))
         index++;
     if (index == key_count(r))
         strbuf_add_text(&why, "the node file has no such key");

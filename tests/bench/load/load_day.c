@@ -12,7 +12,7 @@ enum {
     DAY_EVENTS_WAIT_US = 50000,
     DAY_QUIET_US = 300000, /* longer than the server's batching delays */
     DAY_QUIET_MAX_US = 60000000,
-    DAY_STALL_US = 15000000,
+    DAY_STALL_US = 5000000, /* then what an operation lacks counts as missing */
 };
 
 #define DAY_DEVICES "eu.siacs.conversations.axolotl.devicelist"
@@ -99,6 +99,8 @@ static void day_stanza(struct load_world *w, struct load_client *c, struct span 
              ? day_contains(stanza, "code='110'") || day_contains(stanza, "code=\"110\"")
              : span_is(load_scan_attribute(stanza, "id"), "prepare")))
         d->entering--;
+    if (span_is(type, "result") && span_is(load_scan_attribute(stanza, "id"), "configure"))
+        d->is_configuring = false;
     if (day_contains(stanza, d->marker))
         day_count(d, &d->marked);
     else if (c == d->actor && is_presence)
@@ -189,10 +191,8 @@ int load_day_create(struct load_world *w, struct load_client *c, const char *roo
 {
     struct load_day *d = w->scenario;
     int rc = load_day_enter(w, c, room);
-    if (rc == 0)
-        rc = load_day_await_entering(w, 0);
     load_client_send(c,
-                     "<iq type='set' id='prepare' to='%s@conference.%s'><query "
+                     "<iq type='set' id='configure' to='%s@conference.%s'><query "
                      "xmlns='http://jabber.org/protocol/muc#owner'><x xmlns='jabber:x:data' "
                      "type='submit'><field var='FORM_TYPE'><value>"
                      "http://jabber.org/protocol/muc#roomconfig</value></field>"
@@ -200,8 +200,9 @@ int load_day_create(struct load_world *w, struct load_client *c, const char *roo
                      "</field></x></query></iq>",
                      room, w->options->domain,
                      has_broadcast ? "<value>participant</value><value>visitor</value>" : "");
-    d->entering++;
-    return rc < 0 ? rc : load_day_await_entering(w, 0);
+    for (d->is_configuring = true; rc == 0 && d->is_configuring;)
+        rc = w->failed ? ERR_DENIED : load_world_turn(w, UINT64_MAX);
+    return rc;
 }
 
 /* ---- Operations and phases ---- */
@@ -220,15 +221,11 @@ int load_day_finish(struct load_world *w, uint64_t begun_us)
 {
     struct load_day *d = w->scenario;
     int rc = 0;
-    while (rc == 0 && (d->marked > 0 || d->presences > 0)) {
+    while (rc == 0 && (d->marked > 0 || d->presences > 0) &&
+           w->crowd.hub.now_us < d->last_us + DAY_STALL_US)
         rc = w->failed ? ERR_DENIED : load_world_turn(w, UINT64_MAX);
-        if (rc == 0 && w->crowd.hub.now_us > d->last_us + DAY_STALL_US)
-            rc = ERR_TIMEOUT;
-    }
-    if (rc < 0)
-        (void)fprintf(stderr,
-                      "xmpp_load: operation %u lacks %u marked stanzas and %u presences\n",
-                      d->operation_count - 1, d->marked, d->presences);
+    d->missing += d->marked + d->presences;
+    load_report_number(w, "missing", d->missing);
     while (rc == 0 && d->events > 0 && w->crowd.hub.now_us < d->last_us + DAY_EVENTS_WAIT_US)
         rc = load_world_turn(w, d->last_us + DAY_EVENTS_WAIT_US);
     load_histogram_add(&d->phase.latency, d->last_us - begun_us);

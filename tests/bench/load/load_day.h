@@ -15,11 +15,13 @@ struct load_day {
     uint32_t operation_count;
     const struct load_client *actor;
     /* The operation lasts until these have arrived: */
-    uint32_t marked;    /* stanzas with the marker, at anyone */
-    uint32_t presences; /* other presences, at the actor */
-    uint32_t events;    /* PEP events at the actor; a server may leave them out */
-    uint64_t last_us;   /* when the last of them did */
-    uint32_t entering;  /* joins and other requests of the preparation without an answer */
+    uint32_t marked;     /* stanzas with the marker, at anyone */
+    uint32_t presences;  /* other presences, at the actor */
+    uint32_t events;     /* PEP events at the actor; a server may leave them out */
+    uint64_t last_us;    /* when the last of them did */
+    uint32_t missing;    /* marked stanzas and presences that never came, in all */
+    uint32_t entering;   /* joins and other requests of the preparation without an answer */
+    bool is_configuring; /* a new room */
     struct load_day_phase {
         struct load_histogram latency;
         uint64_t cpu_us, stanzas;

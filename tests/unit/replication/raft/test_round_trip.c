@@ -27,7 +27,7 @@ static void distance_counts_and_a_busy_moment_does_not(void **state)
     }
 }
 
-static void witnesses_and_former_members_are_told_apart(void **state)
+static void witnesses_and_former_members_count_separately(void **state)
 {
     struct round_trip t = {0};
     (void)state;
@@ -48,7 +48,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(distance_counts_and_a_busy_moment_does_not),
-        cmocka_unit_test(witnesses_and_former_members_are_told_apart),
+        cmocka_unit_test(witnesses_and_former_members_count_separately),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
