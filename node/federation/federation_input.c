@@ -11,6 +11,7 @@
 #include "node/federation/federation_route.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/presence.h"
+#include "node/im/presence/last_items.h"
 #include "node/im/remote/remote_presence.h"
 #include "node/im/room/rooms.h"
 #include "node/xmpp/core/xmpp_iq.h"
@@ -262,7 +263,8 @@ static void foreign_presence(const struct federation_input *in)
     /* XEP-0163, 4.3.4: without the contact's presence, only a probe shows a login. */
     if (in->stanza.type == STANZA_PROBE &&
         !federation_pep_follows(in->context, address_bare(&in->to), in->stanza.from))
-        federation_pep_send_last(in->context, address_bare(&in->to), in->stanza.from, false);
+        last_items_send_remote(in->context->worker, address_bare(&in->to), in->stanza.from,
+                               false);
 }
 
 /* ---- Dispatch --------------------------------------------------------------------------- */

@@ -6,6 +6,7 @@
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
 #include "node/im/presence/domain_item.h"
+#include "node/im/presence/last_items.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/pep/pep_batch.h"
@@ -13,7 +14,6 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/caps.h"
 #include "replication/read/read.h"
-#include "replication/read/read_item.h"
 #include "replication/read/read_node.h"
 
 struct pep_resource {
@@ -34,40 +34,6 @@ struct federation_pep_wait {
     uint64_t until_ms;
     bool is_subscribed; /* its user has subscribed meanwhile */
 };
-
-/* ---- Last items ------------------------------------------------------------------------- */
-
-struct pep_nodes {
-    struct arena arena;
-    char *names[FEDERATION_PEP_NODES_MAX];
-    size_t count;
-};
-
-static bool pep_add_node(struct span node, const Store__ItemNodeRow *row, void *arg)
-{
-    struct pep_nodes *nodes = arg;
-
-    if (row->options && row->options->last != STORE__ITEM_LAST__LAST_NEVER)
-        nodes->names[nodes->count++] = arena_text(&nodes->arena, node);
-    return nodes->count < FEDERATION_PEP_NODES_MAX;
-}
-
-void federation_pep_send_last(struct federation_context *c, struct span user, struct span to,
-                              bool is_subscribed)
-{
-    Peering__LastItemsRequest request = PEERING__LAST_ITEMS_REQUEST__INIT;
-    struct pep_nodes nodes = {.count = 0};
-
-    if (!pep_notify_is_trusted(c->view, user, to))
-        return;
-    (void)read_item_nodes(c->view, user, pep_add_node, &nodes);
-    request.from = arena_text(&nodes.arena, to);
-    request.to = arena_text(&nodes.arena, user);
-    request.nodes = nodes.names;
-    request.n_nodes = nodes.count;
-    pep_notify_answer_remote(c->worker, &request, is_subscribed);
-    arena_done(&nodes.arena);
-}
 
 /* ---- Capabilities ----------------------------------------------------------------------- */
 
@@ -97,7 +63,7 @@ static void pep_send_initial(struct federation_pep *pep, struct span user,
 
     if (span_is_none(caps->hash) || pep->wait_count == FEDERATION_PEP_WAITING_MAX ||
         pep_is_cached(c, r->caps)) {
-        federation_pep_send_last(c, user, address, false);
+        last_items_send_remote(c->worker, user, address, false);
         return;
     }
     xmpp_iq_write(&(struct xmpp_iq){.worker = c->worker},
@@ -134,8 +100,8 @@ void federation_pep_tick(struct federation_pep *pep)
             at = &(*at)->next;
             continue;
         }
-        federation_pep_send_last(c, span_text((*at)->user), span_text((*at)->address),
-                                 (*at)->is_subscribed);
+        last_items_send_remote(c->worker, span_text((*at)->user), span_text((*at)->address),
+                               (*at)->is_subscribed);
         pep_end_wait(pep, at);
     }
 }
@@ -265,7 +231,7 @@ void federation_pep_granted(struct federation_pep *pep, struct span user, struct
     pep_key(user, to, &key);
     const struct pep_contact *contact = hashmap_find(&pep->contacts, strbuf_span(&key));
     if (!contact || contact->is_incomplete) {
-        federation_pep_send_last(pep->context, user, to, true);
+        last_items_send_remote(pep->context->worker, user, to, true);
         return;
     }
     for (size_t i = 0; i < contact->count; i++) {
@@ -276,7 +242,7 @@ void federation_pep_granted(struct federation_pep *pep, struct span user, struct
         if (wait)
             wait->is_subscribed = true;
         else
-            federation_pep_send_last(pep->context, user, span_text(address), true);
+            last_items_send_remote(pep->context->worker, user, span_text(address), true);
     }
 }
 

@@ -18,7 +18,6 @@ enum {
     FEDERATION_PEP_RESOURCES_MAX = 16,    /* a contact with more resources are not filtered */
     FEDERATION_PEP_WAITING_MAX = 1000,    /* capabilities requests */
     FEDERATION_PEP_ANSWER_MS = 5000,
-    FEDERATION_PEP_NODES_MAX = 64, /* of one user, whose last items are sent */
 };
 
 struct federation_pep_wait;
@@ -49,11 +48,7 @@ void federation_pep_address(const struct federation_pep *pep, const struct packe
 /* Forgets all presence. It can be used again. */
 void federation_pep_done(struct federation_pep *pep);
 
-/* The following functions work on any node. user: bare. */
-
-/* Whether the leader records the contact's presence for the user. */
+/* Whether the leader records the contact's presence for the user, a bare JID. Works on any
+ * node. */
 bool federation_pep_follows(const struct federation_context *c, struct span user,
                             struct span contact);
-/* Sends the user's last items to a JID. is_subscribed: it has just subscribed to the user. */
-void federation_pep_send_last(struct federation_context *c, struct span user, struct span to,
-                              bool is_subscribed);

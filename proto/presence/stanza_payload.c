@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/presence/stanza_payload.h"
 
+#include "base/util/cleanup.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"
 
@@ -97,6 +98,83 @@ void stanza_payload_write_presence(const struct presence_state *s, struct strbuf
     if (named)
         strbuf_printf(out, "<activities xmlns='" STANZA_PAYLOAD_RPID "'><%s/></activities>",
                       named->rpid);
+}
+
+void stanza_payload_write_published(const struct presence_state *s, struct strbuf *out)
+{
+    stanza_payload_write_presence(s, out);
+    stanza_payload_leaf(out, "priority", SPAN_NONE, SPAN("-1"));
+}
+
+const char *stanza_payload_show(struct span payload)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct span show =
+        stanza_payload_text(stanza_payload_parse(payload, &arena), "show", &arena, NULL);
+    for (size_t i = 0; i < STANZA_PAYLOAD_ACTIVITIES; i++)
+        if (span_is(show, stanza_payload_activities[i].show))
+            return stanza_payload_activities[i].show;
+    return "available";
+}
+
+/* The children of a presence, as bits. */
+enum {
+    STANZA_PAYLOAD_SHOW = 1, /* and <activities/> */
+    STANZA_PAYLOAD_STATUS = 2,
+    STANZA_PAYLOAD_OTHER = 4,
+    STANZA_PAYLOAD_STATE = STANZA_PAYLOAD_SHOW | STANZA_PAYLOAD_STATUS,
+};
+
+static void stanza_payload_copy(const struct xml_node *parent, unsigned parts,
+                                struct strbuf *out)
+{
+    for (const struct xml_node *n = xml_node_child(parent, NULL, NULL); n;
+         n = xml_node_next(n, NULL, NULL)) {
+        unsigned part = STANZA_PAYLOAD_OTHER;
+        if (xml_node_is(n, "status", STANZA_PAYLOAD_CLIENT))
+            part = STANZA_PAYLOAD_STATUS;
+        else if (xml_node_is(n, "show", STANZA_PAYLOAD_CLIENT) ||
+                 xml_node_is(n, "activities", STANZA_PAYLOAD_RPID))
+            part = STANZA_PAYLOAD_SHOW;
+        if (part & parts)
+            xml_writer_node(out, n, SPAN(STANZA_PAYLOAD_CLIENT));
+    }
+}
+
+bool stanza_payload_compose(struct span payload, struct span state, struct strbuf *out)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct xml_node *own = stanza_payload_parse(payload, &arena);
+    const struct xml_node *other = stanza_payload_parse(state, &arena);
+    const bool is_dnd = span_is(stanza_payload_text(own, "show", &arena, NULL), "dnd");
+    unsigned replaced = is_dnd ? 0 : STANZA_PAYLOAD_SHOW;
+    if (stanza_payload_text(other, "status", &arena, NULL).size &&
+        !(is_dnd && stanza_payload_text(own, "status", &arena, NULL).size))
+        replaced |= STANZA_PAYLOAD_STATUS;
+    if (!replaced)
+        return false;
+    stanza_payload_copy(other, replaced, out);
+    stanza_payload_copy(own, ~replaced, out);
+    return true;
+}
+
+bool stanza_payload_decompose(struct span payload, struct span state, struct span former,
+                              struct strbuf *out)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct xml_node *own = stanza_payload_parse(payload, &arena);
+    const struct xml_node *other = stanza_payload_parse(state, &arena);
+    static const char *const names[] = {"show", "status"};
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        const struct span text = stanza_payload_text(other, names[i], &arena, NULL);
+        if (text.size == 0 ||
+            !span_equal(text, stanza_payload_text(own, names[i], &arena, NULL)))
+            return false;
+    }
+    strbuf_add_text(out, "");
+    stanza_payload_copy(stanza_payload_parse(former, &arena), STANZA_PAYLOAD_STATE, out);
+    stanza_payload_copy(own, STANZA_PAYLOAD_OTHER, out);
+    return true;
 }
 
 static struct span stanza_payload_id(const struct xml_node *parent, const char *name,

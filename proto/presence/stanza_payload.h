@@ -20,6 +20,21 @@ void stanza_payload_read_presence(struct span payload, struct span lang, struct 
 
 /* Appends the person's state. A call or a meeting without a note gets a status text. */
 void stanza_payload_write_presence(const struct presence_state *s, struct strbuf *out);
+/* The same with priority -1, for a resource that takes no messages. */
+void stanza_payload_write_published(const struct presence_state *s, struct strbuf *out);
+
+/* The value of <show/>, or "available". Static. */
+const char *stanza_payload_show(struct span payload);
+
+/* Appends the payload with the <show/>, <status/> and <activities/> of `state`, another
+ * payload. A state without a status keeps the payload's. The payload's own "dnd" outranks the
+ * state, and only gains its status. Returns false, and appends nothing, if nothing changes. */
+bool stanza_payload_compose(struct span payload, struct span state, struct strbuf *out);
+
+/* If the payload repeats the <show/> and <status/> of a state that has both, appends it with
+ * those of `former` instead, and returns true. */
+bool stanza_payload_decompose(struct span payload, struct span state, struct span former,
+                              struct strbuf *out);
 
 /* XEP-0085, reduced to the states of RFC 3994. */
 enum stanza_payload_typing {

@@ -23,17 +23,20 @@ struct packet;
 struct presence;
 
 enum actor_msg_kind {
-    ACTOR_MSG_PACKET,   /* a transient packet */
-    ACTOR_MSG_BOUNCE,   /* a packet from this user bounced; see reason */
-    ACTOR_MSG_PRESENCE, /* another entity's presence */
-    ACTOR_MSG_PROBE,    /* presence->from (full JID) probes this user */
-    ACTOR_MSG_WITHDRAW, /* presence->from (full JID) may have missed a revocation by this user
-                         */
-    ACTOR_MSG_EVENT,    /* a PACKET_EVENT from a contact that this user is subscribed to */
-    ACTOR_MSG_TAKEN,    /* a session was sent the early copy of this user's message */
-    ACTOR_MSG_RESERVE,  /* asks the user's sessions to reserve a number for the packet */
-    ACTOR_MSG_RESERVED, /* a session's answer */
-    ACTOR_MSG_RELEASED, /* the message for the reservation `by` never entered the log */
+    ACTOR_MSG_PACKET,    /* a transient packet */
+    ACTOR_MSG_BOUNCE,    /* a packet from this user bounced; see reason */
+    ACTOR_MSG_PRESENCE,  /* another entity's presence */
+    ACTOR_MSG_PROBE,     /* presence->from (full JID) probes this user */
+    ACTOR_MSG_WITHDRAW,  /* presence->from (full JID) may have missed a revocation by this user
+                          */
+    ACTOR_MSG_EVENT,     /* a PACKET_EVENT from a contact that this user is subscribed to */
+    ACTOR_MSG_TAKEN,     /* a session was sent the early copy of this user's message */
+    ACTOR_MSG_RESERVE,   /* asks the user's sessions to reserve a number for the packet */
+    ACTOR_MSG_RESERVED,  /* a session's answer */
+    ACTOR_MSG_RELEASED,  /* the message for the reservation `by` never entered the log */
+    ACTOR_MSG_BLOCKED,   /* presence->from has blocked this user */
+    ACTOR_MSG_UNBLOCKED, /* presence->from has unblocked this user */
+    ACTOR_MSG_HIDDEN, /* unavailable presence of a resource that this user has just blocked */
 };
 
 struct actor_msg {

@@ -59,7 +59,8 @@ void live_session_done(struct live_session *l)
     live_session_forget_watched(l);
     live_session_forget_directed(l);
     presence_unref(l->shown);
-    l->shown = NULL;
+    presence_unref(l->composed);
+    l->shown = l->composed = NULL;
     free(l->address);
     l->address = NULL;
     free(l->events);
@@ -111,10 +112,10 @@ void live_session_direct(struct live_session *l, struct span to, bool is_availab
 void live_session_inherit(struct live_session *l, struct live_session *former)
 {
     struct span to;
-    if (!l->shown) {
-        l->shown = former->shown;
+    if (!l->shown && !former->is_suspended) {
+        l->shown = STEAL(former->shown);
+        l->composed = STEAL(former->composed);
         l->is_hidden = former->is_hidden;
-        former->shown = NULL;
     }
     for (size_t position = 0; hashmap_next(&former->directed, &position, &to, NULL);)
         live_session_direct(l, to, true);

@@ -31,7 +31,8 @@ struct live_session {
     uint64_t bound_us;            /* wall clock */
     uint64_t bound_index;         /* its node's applied index at bind */
     uint64_t last_put;            /* log index of its newest stored message */
-    struct presence *shown;       /* presence that contacts see, or NULL */
+    struct presence *shown;       /* the client's own presence, or NULL */
+    struct presence *composed;    /* `shown` with a call or meeting (occupation.h), or NULL */
     uint64_t presence_n;          /* n of the stanza that set it */
     uint64_t safe;                /* a safe count that holds on a node with this record */
     uint64_t local_n;             /* its last stanza that was accepted without a quorum */
@@ -45,6 +46,7 @@ struct live_session {
     bool has_client;         /* false: its stream is lost */
     bool is_replaced;        /* a newer session with the same JID will take over */
     bool is_hidden;          /* contacts see another session with the same JID */
+    bool is_suspended;       /* its node is lost and it cannot resume, so it appears offline */
     bool is_receiver;        /* takes messages without showing presence */
     bool has_marks;          /* its messages need send marks */
     bool has_carbons, wants_roster, wants_blocks;
@@ -84,6 +86,14 @@ void live_session_set_address(struct live_session *l, struct span bare, struct s
 
 /* Frees its members. */
 void live_session_done(struct live_session *l);
+
+/* The presence that others see, or NULL. */
+static inline struct presence *live_session_visible(const struct live_session *l)
+{
+    if (l->is_suspended)
+        return NULL;
+    return l->composed ? l->composed : l->shown;
+}
 
 /* Whether it receives messages to the bare JID (RFC 6121, 8.5.2.1). */
 static inline bool live_session_takes_messages(const struct live_session *l)

@@ -51,6 +51,8 @@ struct user {
     struct message reap;
     struct user *evict_next; /* in the worker's cache eviction list */
     bool is_reaping, is_loaded, is_evicting;
+    bool is_occupied;       /* `published` also applies to the sessions (occupation.h) */
+    uint64_t occupied_ms;   /* loop time of the last change of that */
     uint64_t changed_index; /* log index of the last roster or block list change seen here */
     uint64_t probed_ms;     /* when a session here last probed the contacts */
 };

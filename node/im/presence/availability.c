@@ -13,6 +13,8 @@
 #include "node/im/hub/hub_contact.h"
 #include "node/im/message/announcement.h"
 #include "node/im/message/inbox.h"
+#include "node/im/presence/occupation.h"
+#include "node/im/presence/subscription_notify.h"
 #include "node/im/remote/remote_presence.h"
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/session_output.h"
@@ -65,6 +67,14 @@ static void availability_send(struct user *u, const struct live_session *l, stru
         actor_msg_send(w, n);
 }
 
+/* A client gets its own presence as it sent it, so that it does not adopt a call's. */
+static void availability_send_current(struct user *u, const struct live_session *l,
+                                      struct span to, uint64_t after_index)
+{
+    availability_send(u, l, to, span_is(to, l->address) ? l->shown : live_session_visible(l),
+                      after_index, true);
+}
+
 struct availability_fan {
     struct user *user;
     struct live_session *live;
@@ -109,9 +119,12 @@ static void availability_broadcast(struct user *u, struct live_session *l, uint6
                                          .after_index = l->last_put}};
     actor_msg_fan_open(&a.fan);
     user_each_subscriber(u, availability_fan_out, &a);
-    if (u->sessions)
+    if (u->sessions && p != l->composed)
         actor_msg_fan_add(&a.fan, l->bare);
     actor_msg_fan_close(&a.fan);
+    for (const struct session *s = u->sessions; s && p == l->composed; s = s->next)
+        if (s->live.is_available)
+            availability_send_current(u, l, session_info_address(s), 0);
     if (l->session)
         fanout_limit_add(l->session, user_contact_count(u));
 }
@@ -138,7 +151,8 @@ static void availability_undirect(struct user *u, struct live_session *l,
 static bool availability_has_successor(const struct user *u, const struct live_session *l)
 {
     for (const struct live_session *other = u->live_sessions; other; other = other->next)
-        if (other != l && other->shown && span_equal(other->resource, l->resource) &&
+        if (other != l && live_session_visible(other) &&
+            span_equal(other->resource, l->resource) &&
             (live_session_is_newer(other, l) || !l->is_available))
             return true;
     return false;
@@ -154,10 +168,10 @@ static void availability_hide_others(struct user *u, const struct live_session *
 void availability_reveal(struct user *u)
 {
     for (struct live_session *l = u->live_sessions; l; l = l->next)
-        if (l->is_hidden && l->shown && !availability_has_successor(u, l)) {
+        if (l->is_hidden && live_session_visible(l) && !availability_has_successor(u, l)) {
             l->is_hidden = false;
             availability_hide_others(u, l);
-            availability_broadcast(u, l, 0, l->shown);
+            availability_broadcast(u, l, 0, live_session_visible(l));
             presentity_changed(u->worker, l->bare);
         }
 }
@@ -169,29 +183,11 @@ struct availability_arrival {
     struct actor_msg_fan probes;
 };
 
-static bool availability_show_request(struct span contact, const Store__RosterRow *row,
-                                      void *arg)
-{
-    struct session *s = arg;
-    if (row->is_pending_in && !user_blocks(s->user, contact)) {
-        const struct presence fields = {
-            .kind = PRESENCE_ASK,
-            .from = contact,
-            .to = s->live.bare,
-            .body = span_of(row->pending_body.data ? (const char *)row->pending_body.data : "",
-                            row->pending_body.len)};
-        struct presence *ask = presence_new(&fields);
-        session_output_presence(s, ask);
-        presence_unref(ask);
-    }
-    return true;
-}
-
 static bool availability_arrive(struct span contact, const Store__RosterRow *row, void *arg)
 {
     struct availability_arrival *a = arg;
     struct session *s = a->session;
-    availability_show_request(contact, row, s);
+    subscription_notify_pending(contact, row, s);
     if (!im_worker_reaches(s->worker, contact) || user_blocks(s->user, contact) ||
         span_equal(contact, s->live.bare))
         return true;
@@ -236,14 +232,27 @@ static void availability_arrived(struct session *s)
         s, {.from = s->worker, .kind = ACTOR_MSG_PROBE, .presence = requester}};
     for (const struct live_session *other = availability_resources(s->user); other;
          other = other->next)
-        if (other != &s->live && other->shown && !availability_has_successor(s->user, other))
-            session_output_presence(s, other->shown);
+        if (other != &s->live && live_session_visible(other) &&
+            !availability_has_successor(s->user, other))
+            session_output_presence(s, live_session_visible(other));
     s->user->probed_ms = im_worker_now_ms(s->worker);
     actor_msg_fan_open(&arrival.probes);
     read_roster_subscriptions(im_view(s->worker->im), s->live.bare, availability_arrive,
                               &arrival);
     actor_msg_fan_close(&arrival.probes);
     presence_unref(requester);
+}
+
+/* left: the unavailable presence to send, or NULL for one without a payload. */
+static void availability_announce_gone(struct user *u, struct live_session *l, uint64_t n,
+                                       const struct presence *left)
+{
+    struct presence *gone = availability_made(l, left, SPAN_NONE);
+    recent_changes_left(&u->worker->recent, span_text(l->address), im_worker_now_ms(u->worker));
+    availability_broadcast(u, l, n, gone);
+    if (!l->is_suspended)
+        availability_undirect(u, l, gone);
+    presence_unref(gone);
 }
 
 /* Sets and broadcasts the session's presence, and takes over the reference to `shown`. If
@@ -254,7 +263,11 @@ static void availability_show(struct user *u, struct live_session *l, uint64_t n
 {
     struct presence *former = l->shown;
     const bool is_hidden = availability_has_successor(u, l);
+    const bool was_visible = live_session_visible(l) != NULL;
     l->shown = shown;
+    l->is_suspended = false;
+    if (l != u->published)
+        (void)occupation_compose(u, l);
     l->changed_ms = im_worker_now_ms(u->worker);
     l->is_hidden = is_hidden;
     if (is_hidden) {
@@ -262,34 +275,59 @@ static void availability_show(struct user *u, struct live_session *l, uint64_t n
             availability_reveal(u);
     } else if (shown) {
         availability_hide_others(u, l);
-        availability_broadcast(u, l, n, shown);
-    } else if (former || hashmap_count(&l->directed)) {
-        recent_changes_left(&u->worker->recent, span_text(l->address), l->changed_ms);
-        struct presence *gone = availability_made(l, left, SPAN_NONE);
-        availability_broadcast(u, l, n, gone);
-        availability_undirect(u, l, gone);
-        presence_unref(gone);
+        availability_broadcast(u, l, n, live_session_visible(l));
+    } else if (was_visible || hashmap_count(&l->directed)) {
+        availability_announce_gone(u, l, n, left);
     }
     presence_unref(former);
     if (l != u->published)
         presentity_changed(u->worker, l->bare);
 }
 
-void availability_publish(struct user *u, struct span body)
+void availability_suspend(struct user *u, struct live_session *l, bool is_suspended)
 {
-    if (!u->published && !span_is_none(body)) {
+    if (!l->shown || l->is_suspended == is_suspended)
+        return;
+    if (!is_suspended) {
+        availability_show(u, l, 0, presence_ref(l->shown), NULL);
+        return;
+    }
+    l->is_suspended = true;
+    if (!l->is_hidden)
+        availability_announce_gone(u, l, 0, NULL);
+    availability_reveal(u);
+    presentity_changed(u->worker, l->bare);
+}
+
+/* A call or meeting has begun, changed or ended. */
+static void availability_recompose(struct user *u)
+{
+    u->occupied_ms = im_worker_now_ms(u->worker);
+    for (struct live_session *l = u->live_sessions; l; l = l->next)
+        if (occupation_compose(u, l) && !l->is_hidden && !l->is_suspended)
+            availability_broadcast(u, l, 0, live_session_visible(l));
+}
+
+void availability_publish(struct user *u, struct span body, bool is_occupied)
+{
+    const bool was_occupied = u->is_occupied;
+    if (u->published ? span_equal(u->published->shown->body, body) : span_is_none(body))
+        return;
+    if (!u->published) {
         u->published = mem_zeroed(1, sizeof(*u->published));
         live_session_set_address(u->published, user_name(u), SPAN(PRESENTITY_RESOURCE));
     }
     struct live_session *l = u->published;
     const struct presence fields = {.kind = PRESENCE_AVAILABLE, .priority = -1, .body = body};
-    if (l && span_is_none(body)) {
-        availability_show(u, l, 0, NULL, NULL);
+    u->is_occupied = is_occupied;
+    availability_show(
+        u, l, 0, span_is_none(body) ? NULL : availability_made(l, &fields, SPAN_NONE), NULL);
+    if (is_occupied || was_occupied)
+        availability_recompose(u);
+    if (span_is_none(body)) {
         live_session_done(l);
         free(STEAL(u->published));
         user_release(u);
-    } else if (l && !(l->shown && span_equal(l->shown->body, body))) {
-        availability_show(u, l, 0, availability_made(l, &fields, SPAN_NONE), NULL);
     }
 }
 
@@ -299,7 +337,7 @@ void availability_receive(struct session *s)
     live_send_update(s, 0, NULL);
     inbox_flush(s);
     spool_backlog_flush(s->worker, s->live.bare);
-    read_roster_subscriptions(im_view(s->worker->im), s->live.bare, availability_show_request,
+    read_roster_subscriptions(im_view(s->worker->im), s->live.bare, subscription_notify_pending,
                               s);
 }
 
@@ -313,7 +351,11 @@ void availability_set(struct session *s, uint64_t n, struct presence *p)
     l->presence_n = n;
     l->is_available = p->kind == PRESENCE_AVAILABLE;
     if (l->is_available) {
-        availability_show(s->user, l, n, availability_made(l, p, SPAN_NONE), NULL);
+        CLEANUP(strbuf_done) struct strbuf own = {0};
+        struct presence fields = *p;
+        if (occupation_strip(s->user, p->body, l->shown ? l->shown->body : SPAN(""), &own))
+            fields.body = strbuf_span(&own);
+        availability_show(s->user, l, n, availability_made(l, &fields, SPAN_NONE), NULL);
         if (is_first)
             availability_arrived(s);
         if (l->shown->priority >= 0 && !s->flushed_to)
@@ -438,7 +480,7 @@ static void availability_answer_left(struct span address, void *arg)
 {
     const struct availability_request *q = arg;
     for (const struct live_session *l = availability_resources(q->user); l; l = l->next)
-        if (l->shown && span_equal(l->resource, im_resource(address)))
+        if (live_session_visible(l) && span_equal(l->resource, im_resource(address)))
             return; /* the resource is available again */
     const struct presence gone = {.kind = PRESENCE_UNAVAILABLE, .from = address, .to = q->from};
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
@@ -454,13 +496,19 @@ static void availability_note_left(struct span address, void *arg)
     *(bool *)arg = true;
 }
 
+static bool availability_is_news(const struct user *u, const struct live_session *l,
+                                 uint64_t since_ms)
+{
+    return live_session_visible(l) && MAX(l->changed_ms, u->occupied_ms) >= since_ms;
+}
+
 /* Whether a probe could be answered at all. This is checked first, because it reads no row. */
 static bool availability_has_news(struct im_worker *w, struct span user, uint64_t since_ms)
 {
     const struct user *u = user_find(w, user);
     bool has_left = false;
     for (const struct live_session *l = u ? availability_resources(u) : NULL; l; l = l->next)
-        if (l->shown && l->changed_ms >= since_ms)
+        if (availability_is_news(u, l, since_ms))
             return true;
     if (since_ms)
         recent_changes_each_left(&w->recent, user, since_ms, availability_note_left, &has_left);
@@ -479,9 +527,9 @@ void availability_probed(struct im_worker *w, struct span user, struct span from
     const bool may_see = is_self || user_has_subscriber(u, im_bare(from));
     if (may_see && !user_blocks(u, from)) {
         for (const struct live_session *l = availability_resources(u); l; l = l->next)
-            if (l->shown && l->changed_ms >= since_ms &&
+            if (availability_is_news(u, l, since_ms) &&
                 (since_ms || !span_is(from, l->address)) && !availability_has_successor(u, l))
-                availability_send(u, l, from, l->shown, 0, true);
+                availability_send_current(u, l, from, 0);
         if (since_ms)
             recent_changes_each_left(&w->recent, user, since_ms, availability_answer_left,
                                      (void *)&q);
@@ -491,60 +539,28 @@ void availability_probed(struct im_worker *w, struct span user, struct span from
     user_release(u);
 }
 
-/* ---- Subscription and block list changes ------------------------------------------------ */
+/* ---- Subscription changes --------------------------------------------------------------- */
 
 void availability_granted(struct user *u, struct span contact, uint64_t index)
 {
     if (user_blocks(u, contact))
         return;
     for (const struct live_session *l = availability_resources(u); l; l = l->next)
-        if (l->shown && !availability_has_successor(u, l))
-            availability_send(u, l, contact, l->shown, index, true);
+        if (live_session_visible(l) && !availability_has_successor(u, l))
+            availability_send_current(u, l, contact, index);
 }
 
 void availability_revoked(struct user *u, struct span contact, uint64_t index)
 {
     for (const struct live_session *l = availability_resources(u); l; l = l->next)
-        if (l->shown)
+        if (live_session_visible(l))
             availability_send(u, l, contact, NULL, index, true);
 }
 
-/* XEP-0191, 3.1: whether a block list entry matches the bare JID. */
-static bool availability_covers(struct span entry, struct span bare)
+void availability_withdraw(struct user *u, const struct live_session *l, struct span to,
+                           uint64_t index)
 {
-    if (span_equal(entry, bare))
-        return true;
-    const size_t at = span_index(bare, '@');
-    return at < bare.size && span_equal(entry, span_from(bare, at + 1));
-}
-
-struct availability_change {
-    struct user *user;
-    struct span entry; /* a block list entry */
-    uint64_t index;
-};
-
-static void availability_hide(struct span contact, struct user_contact c, void *arg)
-{
-    const struct availability_change *change = arg;
-    if (c.is_from && availability_covers(change->entry, contact) &&
-        user_blocks(change->user, contact))
-        availability_revoked(change->user, contact, change->index);
-}
-
-/* Sends unavailable presence to the JIDs that a new entry blocks. A JID that a later feed row
- * has already unblocked is skipped, so it sees no gap. */
-static void availability_block_one(struct user *u, struct span entry, uint64_t index)
-{
-    struct availability_change change = {u, entry, index};
-    struct span to;
-    void *value = NULL;
-    user_each_contact(u, availability_hide, &change);
-    for (struct live_session *l = u->live_sessions; l; l = l->next)
-        for (size_t position = 0; hashmap_next(&l->directed, &position, &to, &value);)
-            if ((span_equal(entry, to) || availability_covers(entry, im_bare(to))) &&
-                user_blocks(u, to))
-                availability_send(u, l, to, NULL, index, true);
+    availability_send(u, l, to, NULL, index, true);
 }
 
 void availability_ask(struct user *u, struct span contact)
@@ -559,42 +575,4 @@ void availability_ask(struct user *u, struct span contact)
         n->presence = presence_new(&fields);
         actor_msg_send(u->worker, n);
     }
-}
-
-static void availability_unhide(struct span contact, struct user_contact c, void *arg)
-{
-    const struct availability_change *change = arg;
-    struct user *u = change->user;
-    if (!availability_covers(change->entry, contact) || user_blocks(u, contact) ||
-        !im_worker_reaches(u->worker, contact))
-        return;
-    if (c.is_from)
-        availability_granted(u, contact, change->index);
-    if (c.is_to)
-        availability_ask(u, contact);
-}
-
-void availability_blocked(struct user *u, const Store__FeedRow *change, uint64_t index)
-{
-    for (size_t i = 0; i < change->n_added; i++)
-        availability_block_one(u, span_text(change->added[i]), index);
-    for (size_t i = 0; i < change->n_removed; i++) {
-        struct availability_change removed = {u, span_text(change->removed[i]), index};
-        user_each_contact(u, availability_unhide, &removed);
-    }
-}
-
-void availability_subscription(struct user *u, const Store__FeedRow *row)
-{
-    for (struct session *s = u->sessions; s; s = s->next)
-        if (s->live.is_available || s->live.is_receiver)
-            availability_subscription_to(s, row);
-}
-
-void availability_subscription_to(struct session *s, const Store__FeedRow *row)
-{
-    struct presence *p = presence_of_row(row, s->live.bare);
-    if (p)
-        session_output_presence(s, p);
-    presence_unref(p);
 }

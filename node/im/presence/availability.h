@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Presence routing (RFC 6121, 4): broadcast, probes, directed presence and its cleanup, and the
- * effects of blocking. Presence is never written to the store.
+/* Presence routing (RFC 6121, 4): broadcast, probes, and directed presence and its cleanup.
+ * Presence is never written to the store.
  *
  * Each node notifies the watchers that it serves, whichever node serves the sender.
  *
@@ -12,7 +12,6 @@
 
 #include "base/util/span.h"
 #include "node/im/core/presence.h"
-#include "presenced/store/v1/store.pb-c.h"
 
 struct im_worker;
 struct live_session;
@@ -27,8 +26,12 @@ void availability_show_again(struct session *s, struct span body);
 /* Returns NULL; or, for a federated full JID, the packet that the caller sends instead. */
 struct packet *availability_direct(struct session *s, uint64_t n, struct presence *p);
 
-/* Shows the user's publications as a resource (presentity.h). SPAN_NONE: there are none. */
-void availability_publish(struct user *u, struct span body);
+/* Shows the user's publications as a resource (presentity.h). SPAN_NONE: there are none.
+ * is_occupied: the sessions show them too (occupation.h). */
+void availability_publish(struct user *u, struct span body, bool is_occupied);
+
+/* Shows a lost node's session as offline, or as it was before. */
+void availability_suspend(struct user *u, struct live_session *l, bool is_suspended);
 
 /* See session_receive(). */
 void availability_receive(struct session *s);
@@ -64,9 +67,6 @@ void availability_ask(struct user *u, struct span contact);
 void availability_granted(struct user *u, struct span contact, uint64_t index);
 void availability_revoked(struct user *u, struct span contact, uint64_t index);
 
-/* Applies a block list change. The cache already holds the new list. */
-void availability_blocked(struct user *u, const Store__FeedRow *change, uint64_t index);
-
-/* Delivers a contact's subscription stanza to the user's available sessions. */
-void availability_subscription(struct user *u, const Store__FeedRow *row);
-void availability_subscription_to(struct session *s, const Store__FeedRow *row);
+/* Sends unavailable presence of one session to a recipient of its directed presence. */
+void availability_withdraw(struct user *u, const struct live_session *l, struct span to,
+                           uint64_t index);

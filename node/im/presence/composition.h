@@ -48,7 +48,7 @@ struct composition {
     bool is_client_dnd; /* and one of them has set DND */
 };
 
-enum { COMPOSITION_INPUTS_MAX = 64 }; /* further inputs are ignored */
+enum { COMPOSITION_INPUTS_MAX = 80 }; /* further inputs are ignored */
 
 /* inputs: publications in the order of their last change, and then sessions. */
 struct composition composition_merge(const struct composition_input *inputs, size_t count,

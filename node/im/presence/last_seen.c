@@ -53,7 +53,7 @@ static void last_seen_answer(struct message *m, void *owner)
 static bool last_seen_is_online(const struct user *u)
 {
     for (const struct live_session *l = u ? u->live_sessions : NULL; l; l = l->next)
-        if (l->shown)
+        if (live_session_visible(l))
             return true;
     return false;
 }

@@ -128,9 +128,9 @@ static void presentity_send(struct im_worker *w, struct presence fields, struct 
 static void presentity_send_resource(struct im_worker *w, const struct live_session *l,
                                      struct span watchers)
 {
-    if (!l || !l->shown || l->is_hidden)
+    if (!l || !live_session_visible(l) || l->is_hidden)
         return;
-    struct presence fields = *l->shown;
+    struct presence fields = *live_session_visible(l);
     fields.temporary = PRESENCE_TEMPORARY;
     presentity_send(w, fields, watchers);
 }
@@ -283,7 +283,7 @@ static size_t presentity_read_sessions(const struct user *u, struct arena *arena
 {
     size_t count = 0;
     for (const struct live_session *l = u ? u->live_sessions : NULL; l; l = l->next) {
-        if (!l->shown || l->is_hidden || count == PRESENTITY_SESSIONS_MAX)
+        if (!live_session_visible(l) || l->is_hidden || count == PRESENTITY_SESSIONS_MAX)
             continue;
         presentity_read_session(l->shown, arena, &ret_sessions[count]);
         size_t at = count;
@@ -325,10 +325,12 @@ static void presentity_compose(struct im_worker *w, struct span user)
     const struct composition c =
         composition_merge(inputs, count, w->settings.shows_offline_phone);
     if (c.published) {
-        stanza_payload_write_presence(c.published, &payload);
-        availability_publish(u ? u : user_made(w, user), strbuf_span(&payload));
+        const bool is_occupied =
+            presence_state_summary(c.published->activities) >= PRESENCE_STATE_BUSY;
+        stanza_payload_write_published(c.published, &payload);
+        availability_publish(u ? u : user_made(w, user), strbuf_span(&payload), is_occupied);
     } else if (u) {
-        availability_publish(u, SPAN_NONE);
+        availability_publish(u, SPAN_NONE, false);
     }
     if (is_wanted)
         hub_link_composed(w, user, &c);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Presentity (RFC 2778): composes a user's presence when a session or publication has changed,
  * and passes it on. XMPP contacts see the publications as one more resource, whose negative
- * priority keeps messages away from it. Hubs get the composed state of the users they watch.
+ * priority keeps messages away from it; a call or meeting also shows in the other resources
+ * (occupation.h). Hubs get the composed state of the users they watch.
  *
  * A temporary watcher (temporary_presence.h) holds a lease, which its probes renew. It gets the
  * list of all available resources after each probe and each change; the list is empty unless

@@ -254,7 +254,7 @@ static int publication_admit(struct im_worker *w, const struct publication_reque
             (!oldest || (publication_has_call(oldest) && !publication_has_call(p))))
             oldest = p;
     }
-    if (count < PUBLICATION_PER_USER_MAX || request->lifetime_s == 0)
+    if (count < PUBLICATION_SHARE_MAX || request->lifetime_s == 0)
         return 0;
     if (!withdrawn && !oldest)
         return ERR_TOO_BIG;

@@ -19,8 +19,11 @@ struct im_worker;
 struct record_table;
 
 enum {
-    PUBLICATION_ETAG_SIZE = 32,    /* hexadecimal digits */
-    PUBLICATION_PER_USER_MAX = 16, /* a further one replaces an old one of the same source */
+    PUBLICATION_ETAG_SIZE = 32, /* hexadecimal digits */
+    /* A user's phones have this many, and all other sources as many. A further one replaces an
+     * old one. */
+    PUBLICATION_SHARE_MAX = 16,
+    PUBLICATION_PER_USER_MAX = 2 * PUBLICATION_SHARE_MAX,
 };
 
 /* How the state of a request relates to earlier ones. */
@@ -54,7 +57,7 @@ struct publication_request {
     /* For a copy of another user's publication, as of a shared line: the entity tag that the
      * original got. A copy that does not exist yet is created. */
     struct span copied_etag;
-    uint64_t device; /* names the SIP device that publishes; 0: none */
+    uint64_t device; /* names the SIP device, or the server of a PBX, that publishes; 0: none */
 };
 
 /* etag: NUL-terminated, borrowed. rc is 0 or one of:
@@ -93,7 +96,7 @@ struct publication_info {
     enum composition_origin origin;
     struct presence_state *state;
     uint32_t expires_s; /* from now */
-    uint64_t owner_node;
+    uint64_t owner_node, device;
     bool is_owned; /* by this node */
 };
 /* Visits the user's publications, or with SPAN_NONE all of this worker, except those of

@@ -190,6 +190,17 @@ static void remote_peer_withdraw(struct im_worker *w, struct remote_peer *peer,
     hashmap_done(&all);
 }
 
+void remote_peer_each_shown(struct im_worker *w, uint64_t peer, struct span user,
+                            void (*each)(struct span address, void *arg), void *arg)
+{
+    const struct hashmap *shown = &remote_peer_of(w, peer)->shown;
+    struct span key;
+
+    for (size_t at = 0; hashmap_next(shown, &at, &key, NULL);)
+        if (key.size > user.size && key.ptr[user.size] == '\0' && span_has_prefix(key, user))
+            each(span_from(key, user.size + 1), arg);
+}
+
 struct remote_peer_probes {
     struct user *user;
     uint64_t peer;

@@ -31,6 +31,11 @@ void remote_peer_spread(struct im_worker *w, uint64_t peer, struct span frame,
 void remote_peer_spread_here(struct im_worker *w, uint64_t peer, struct span frame,
                              uint64_t after_index);
 
+/* Visits the peer's resources that a user was shown as available. It scans those of all users.
+ */
+void remote_peer_each_shown(struct im_worker *w, uint64_t peer, struct span user,
+                            void (*each)(struct span address, void *arg), void *arg);
+
 /* Call several times a second. Withdraws the presence of peers that were silent for
  * outage_ms. */
 void remote_peer_watch(struct im_worker *w, uint64_t outage_ms);

@@ -49,7 +49,7 @@ void remote_presence_reject_probe(struct im_worker *w, struct span user, struct 
 
 void remote_presence_seen(struct user *u, const struct presence *p)
 {
-    if (im_peer_of(u->worker->im, p->from)) /* tracked by remote_peer.h */
+    if (im_peer_of(u->worker->im, p->from) > ROUTING_FEDERATION) /* tracked by remote_peer.h */
         return;
     if (p->kind == PRESENCE_UNAVAILABLE)
         hashmap_remove(&u->seen_remote, p->from);

@@ -13,6 +13,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/session/session_teardown.h"
+#include "proto/presence/stanza_payload.h"
 
 /* A query in progress. It has its own message instead of using the request's, because deliver()
  * needs the struct im. */
@@ -26,11 +27,11 @@ struct session_query {
 static void session_query_add(struct admin_hooks_ask *ask, const struct live_session *l)
 {
     const struct session *s = l->session;
-    struct frontend_description about = {"", "", "", l->is_available ? "available" : ""};
+    const struct presence *visible = l->is_available ? live_session_visible(l) : NULL;
+    struct frontend_description about = {"", "", "", ""};
     if (s && s->frontend && s->frontend->describe)
         s->frontend->describe(s->arg, &about);
-    if (!about.show[0] && l->is_available) /* the front end has no <show/> value */
-        about.show = "available";
+    about.show = visible ? stanza_payload_show(visible->body) : "";
     struct admin_hooks_session row = {
         .user = im_command_text(l->bare),
         .resource = im_command_text(l->resource),

@@ -14,6 +14,7 @@
 #include "node/im/message/delivery.h"
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
+#include "node/im/presence/subscription_notify.h"
 #include "node/im/room/room_catchup.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/session_output.h"
@@ -257,7 +258,7 @@ static bool takeover_change(uint64_t index, const Store__FeedRow *row,
         session_output_block_change(s, row);
     else if (row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION && s->live.is_available &&
              takeover_is_open(s, row))
-        availability_subscription_to(s, row);
+        subscription_notify_session(s, row);
     return true;
 }
 
@@ -286,6 +287,7 @@ void takeover_catch_up(struct session *s, const Store__SessionRow *row,
 {
     const uint64_t changes_after = recent_changes_index(&s->worker->recent, since_ms);
     takeover_messages(s, row, sent, changes_after);
+    availability_suspend(s->user, &s->live, false);
     takeover_changes(s, row->bind_index, since_ms);
     room_catchup_changes(s, changes_after);
     if (s->live.is_available)

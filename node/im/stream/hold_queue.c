@@ -78,7 +78,8 @@ static bool hold_queue_is_old_news(const struct session *s, const struct actor_m
     if (msg->kind != ACTOR_MSG_PRESENCE || msg->is_directed)
         return false;
     for (const struct live_session *l = s->user->live_sessions; l; l = l->next)
-        if (l->shown && !l->is_hidden && l->shown != msg->presence &&
+        if (live_session_visible(l) && !l->is_hidden &&
+            live_session_visible(l) != msg->presence &&
             span_equal(l->resource, s->live.resource))
             return true;
     return user_blocks(s->user, actor_msg_user(msg));

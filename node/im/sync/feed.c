@@ -15,7 +15,9 @@
 #include "node/im/message/delivery.h"
 #include "node/im/message/trace.h"
 #include "node/im/presence/availability.h"
+#include "node/im/presence/block_change.h"
 #include "node/im/presence/pep_notify.h"
+#include "node/im/presence/subscription_notify.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/room/occupancy.h"
 #include "node/im/room/room_catchup.h"
@@ -137,7 +139,7 @@ static void feed_block(struct user *u, uint64_t index, const Store__FeedRow *row
     for (struct session *s = u->sessions; s; s = s->next)
         if (s->live.wants_blocks)
             session_output_block_change(s, row);
-    availability_blocked(u, row, index);
+    block_change_apply(u, row, index);
 }
 
 /* The store has ended a session, or a newer session took its resource. If that bind is in
@@ -190,7 +192,7 @@ static void feed_user_row(struct user *u, uint64_t index, const Store__FeedRow *
         feed_roster(u, index, row);
         break;
     case STORE__FEED_ROW__KIND__SUBSCRIPTION:
-        availability_subscription(u, row);
+        subscription_notify_user(u, row);
         break;
     case STORE__FEED_ROW__KIND__BLOCK:
         u->changed_index = index;

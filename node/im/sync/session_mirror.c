@@ -25,7 +25,11 @@
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-enum { SESSION_MIRROR_SUCCESSOR_MS = 2 * LIVE_SESSION_SUCCESSOR_MS };
+enum {
+    SESSION_MIRROR_SUCCESSOR_MS = 2 * LIVE_SESSION_SUCCESSOR_MS,
+    /* After the loss of a node. Noticing that takes up to 8 s, and the next sweep 2 s. */
+    SESSION_MIRROR_SUSPEND_MS = 40000,
+};
 
 static struct span session_mirror_id(const struct live_session *l)
 {
@@ -47,7 +51,7 @@ static bool session_mirror_is_successor(const struct live_session *l)
 /* Call after a change. Most mirrors end by a log entry, and need no sweep. */
 static void session_mirror_watch(struct im_worker *w, const struct live_session *l)
 {
-    if (l->is_replaced || l->epoch == 0 || session_mirror_is_successor(l))
+    if (l->is_replaced || l->epoch == 0 || l->is_suspended || session_mirror_is_successor(l))
         w->has_expiring_mirrors = true;
 }
 
@@ -156,7 +160,7 @@ void session_mirror_keep(struct session *s, bool is_replaced)
     l->is_replaced = is_replaced;
     l->has_client = false;
     live_session_set_address(l, s->live.bare, s->live.resource);
-    s->live.shown = NULL;
+    s->live.shown = s->live.composed = NULL;
     s->live.directed = (struct hashmap){0};
     l->watched = (struct hashmap){0}; /* the next owner reports them */
     s->live.events = NULL;
@@ -495,9 +499,34 @@ static void session_mirror_sweep_successor(struct im_worker *w, struct live_sess
     session_mirror_watch(w, l);
 }
 
+/* The mirror stays, because its node may only be cut off, or the quorum may return in time for
+ * a resumption. */
+static void session_mirror_sweep_lost(struct im_worker *w, struct live_session *l)
+{
+    const uint64_t lost_ms = im_worker_peer_lost_ms(w, l->node_id, l->node_epoch);
+    const bool may_resume = l->epoch && l->has_marks && !w->outage.is_lasting;
+    if (l->is_suspended ? im_worker_has_peer(w, l->node_id, l->node_epoch)
+                        : !may_resume && lost_ms &&
+                              im_worker_now_ms(w) - lost_ms >= SESSION_MIRROR_SUSPEND_MS)
+        availability_suspend(user_find(w, l->bare), l, !l->is_suspended);
+}
+
+/* Whether the sessions of a lost node may still be there. */
+static bool session_mirror_has_lost_node(const struct im_worker *w)
+{
+    for (size_t i = 0; i < w->live_receive.peer_count; i++) {
+        const struct live_receive_peer *peer = &w->live_receive.peers[i];
+        const uint64_t lost_ms = MAX(peer->lost_ms, peer->former_lost_ms);
+        if (lost_ms && im_worker_now_ms(w) - lost_ms <= w->settings.resume_window_ms)
+            return true;
+    }
+    return false;
+}
+
 void session_mirror_sweep(struct im_worker *w, bool is_log_skipped)
 {
-    if (!w->has_expiring_mirrors && !is_log_skipped && !w->outage.is_total)
+    if (!w->has_expiring_mirrors && !is_log_skipped && !w->outage.is_lasting &&
+        !session_mirror_has_lost_node(w))
         return;
     w->has_expiring_mirrors = false;
     const size_t count = hashmap_count(&w->copies);
@@ -505,10 +534,12 @@ void session_mirror_sweep(struct im_worker *w, bool is_log_skipped)
     size_t over_count = 0;
     void *value = NULL;
     for (size_t position = 0; hashmap_next(&w->copies, &position, NULL, &value);)
-        if (session_mirror_is_over(w, value, is_log_skipped))
+        if (session_mirror_is_over(w, value, is_log_skipped)) {
             over[over_count++] = value;
-        else
+        } else {
+            session_mirror_sweep_lost(w, value);
             session_mirror_sweep_successor(w, value);
+        }
     for (size_t i = 0; i < over_count; i++)
         session_mirror_end(w, over[i]);
     free((void *)over);
