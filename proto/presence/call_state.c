@@ -142,3 +142,13 @@ struct presence_state *call_state_with_ended(const struct presence_state *former
     }
     return presence_state_with_dialogs(next, dialogs, count);
 }
+
+bool call_state_has_call(const struct presence_state *state)
+{
+    uint32_t activities =
+        state->activities | call_state_activities(state->dialogs, state->dialog_count);
+    for (size_t i = 0; i < state->tuple_count; i++)
+        activities |= state->tuples[i].activities;
+    return activities &
+           (PRESENCE_STATE_ON_THE_PHONE | PRESENCE_STATE_BUSY | PRESENCE_STATE_ALERTING);
+}

@@ -34,3 +34,6 @@ struct presence_state *call_state_without(const struct presence_state *state,
  * terminated. These stay until a new dialog begins, so a late notification still has them. */
 struct presence_state *call_state_with_ended(const struct presence_state *former,
                                              struct presence_state *next);
+
+/* Whether a phone's state reports a call, by an activity or a dialog. "busy" counts as one. */
+bool call_state_has_call(const struct presence_state *state);

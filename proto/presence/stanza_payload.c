@@ -229,10 +229,3 @@ void stanza_payload_write_message(const struct stanza_payload_message *m, struct
         strbuf_printf(out, "<%s xmlns='" STANZA_PAYLOAD_STATES "'/>",
                       m->typing == STANZA_PAYLOAD_TYPING_ACTIVE ? "composing" : "active");
 }
-
-void stanza_payload_write_error(const char *condition, struct strbuf *out)
-{
-    strbuf_printf(
-        out, "<error type='cancel'><%s xmlns='urn:ietf:params:xml:ns:xmpp-stanzas'/></error>",
-        condition);
-}

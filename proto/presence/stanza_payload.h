@@ -55,6 +55,3 @@ struct stanza_payload_message {
 void stanza_payload_read_message(struct span payload, struct arena *arena,
                                  struct stanza_payload_message *ret_message);
 void stanza_payload_write_message(const struct stanza_payload_message *m, struct strbuf *out);
-
-/* Appends a stanza error that is not to be retried. condition: see RFC 6120, 8.3.3. */
-void stanza_payload_write_error(const char *condition, struct strbuf *out);

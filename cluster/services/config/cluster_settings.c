@@ -407,6 +407,11 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(struct cluster_settings, sip_has_blf_pickup, "sip.blf_pickup", "false",
                   "Whether busy lamps get the caller and the dialog identifiers that call "
                   "pickup needs."),
+    SETTINGS_BOOL(
+        struct cluster_settings, sip_details_need_trunk, "sip.call_details_for_trunks_only",
+        "false",
+        "On a telephony cluster: whether only the destinations of its trunks get callers "
+        "and dialog identifiers. Otherwise any trusted peer that asks does."),
     SETTINGS_TEXT(struct cluster_settings, sip_contact_host, "sip.contact_host", "",
                   "HOST[:PORT] in the Contact of SIP dialogs, which should lead to every node; "
                   "empty: each node's own address."),

@@ -208,6 +208,7 @@ struct cluster_settings {
     uint32_t sip_user_registrations_max;
     uint32_t sip_blf_watchers; /* enum cluster_settings_blf */
     bool sip_forwards_requests, sip_has_registration_presence, sip_has_blf_pickup;
+    bool sip_details_need_trunk;
     char sip_contact_host[CLUSTER_SETTINGS_URL_SIZE];
 };
 

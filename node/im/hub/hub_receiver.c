@@ -45,6 +45,7 @@ struct hub_receiver_session {
 struct hub_receiver_call {
     struct hub_link_call call;
     uint64_t id, seq;
+    bool is_refused, is_first;
     const char *protocol;
     size_t size;
     char text[]; /* start: user, resource and address, NUL-terminated; otherwise a stanza */
@@ -199,7 +200,9 @@ static void hub_receiver_confirm_run(struct hub_link_call *call)
     const struct hub_receiver_call *c = CONTAINER_OF(call, struct hub_receiver_call, call);
     const struct hub_receiver_session *s =
         hashmap_find(&call->link->receivers, hub_receiver_key(&c->id));
-    if (s && s->session)
+    if (s && s->session && c->is_refused)
+        session_refused(s->session, c->seq, c->is_first);
+    else if (s && s->session)
         session_delivered(s->session, c->seq);
 }
 
@@ -228,11 +231,13 @@ static void hub_receiver_drop_first(struct hub_receiver *r)
     free(item);
 }
 
-static void hub_receiver_confirm(struct hub_receiver *r)
+static void hub_receiver_confirm(struct hub_receiver *r, bool is_refused, bool is_first)
 {
     struct hub_receiver_call *c = hub_receiver_call_new(r->id, SPAN_NONE);
     c->call.run = hub_receiver_confirm_run;
     c->seq = r->first->seq;
+    c->is_refused = is_refused;
+    c->is_first = is_first;
     hub_link_post(r->link, &c->call);
     hub_receiver_drop_first(r);
     r->is_busy = false;
@@ -250,7 +255,7 @@ static void hub_receiver_pump(struct hub_receiver *r)
         else if (r->first->subscriber)
             r->config.subscription_request(r->config.arg, span_text(r->first->subscriber));
         else
-            hub_receiver_confirm(r);
+            hub_receiver_confirm(r, false, false);
     }
     r->is_pumping = false;
     if (r->is_stopped)
@@ -313,7 +318,13 @@ struct hub_receiver *hub_receiver_start(struct im_hub *hub,
 
 void hub_receiver_next(struct hub_receiver *r)
 {
-    hub_receiver_confirm(r);
+    hub_receiver_confirm(r, false, false);
+    hub_receiver_pump(r);
+}
+
+void hub_receiver_refuse(struct hub_receiver *r, bool is_first)
+{
+    hub_receiver_confirm(r, true, is_first);
     hub_receiver_pump(r);
 }
 

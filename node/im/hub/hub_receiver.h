@@ -33,5 +33,8 @@ struct hub_receiver *hub_receiver_start(struct im_hub *hub,
 /* The current message or request is handled. The next may be passed on at once. */
 void hub_receiver_next(struct hub_receiver *r);
 
+/* The same, but the client has refused the message: see session_refused(). */
+void hub_receiver_refuse(struct hub_receiver *r, bool is_first);
+
 /* Frees it. Messages that were not handled stay in the inbox. Accepts NULL. */
 void hub_receiver_stop(struct hub_receiver *r);

@@ -108,6 +108,17 @@ void inbox_spread(struct user *u)
         log_error("im: inbox cannot be read", LOG_SPAN("user", user_name(u)), LOG_RC(rc));
 }
 
+void inbox_pass_on(const struct session *refuser, uint64_t index, bool to_receivers)
+{
+    /* A client on another node may have confirmed the row. */
+    if (read_inbox_has(im_view(refuser->worker->im), refuser->live.bare, index) != 1)
+        return;
+    for (struct session *s = refuser->user->sessions; s; s = s->next)
+        if (s != refuser && live_session_takes_messages(&s->live) &&
+            (to_receivers || !s->live.is_receiver))
+            session_output_inbox(s, index);
+}
+
 static bool inbox_route_row(uint64_t index, const Store__InboxRow *row, void *arg)
 {
     const struct inbox_walk *walk = arg;

@@ -6,6 +6,9 @@
  * the feed. A row in flight to another session is not sent again. */
 #pragma once
 
+#include <stdbool.h>
+#include <stdint.h>
+
 struct session;
 struct user;
 
@@ -16,6 +19,10 @@ void inbox_flush(struct session *s);
 
 /* Sends rows that no session holds to all sessions that accept messages. */
 void inbox_spread(struct user *u);
+
+/* Sends a row that a session has refused, and no other holds, to the other sessions that accept
+ * messages. Those without presence get it only with to_receivers. */
+void inbox_pass_on(const struct session *refuser, uint64_t index, bool to_receivers);
 
 /* A session that held rows resumed on another node: delivers here the rows not meant for it. */
 void inbox_route(struct user *u);

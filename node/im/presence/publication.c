@@ -232,9 +232,34 @@ static struct publication *publication_find(const struct im_worker *w,
     return p;
 }
 
-static bool publication_has_call(const struct publication *p)
+/* Of a full share, the oldest publication with the lowest of these is replaced. */
+enum publication_value {
+    PUBLICATION_UNSHOWN,
+    PUBLICATION_REGISTRATION,
+    PUBLICATION_IDLE,
+    PUBLICATION_OTHERS_IDLE, /* a line of another PBX */
+    PUBLICATION_BUSY,
+    PUBLICATION_KEPT,
+};
+
+static bool publication_is_busy(const struct presence_state *state)
 {
-    return p->state && call_state_activities(p->state->dialogs, p->state->dialog_count);
+    return call_state_has_call(state) || (state->activities & PRESENCE_STATE_DND);
+}
+
+static enum publication_value publication_value(const struct publication *p,
+                                                const struct publication_request *request)
+{
+    const bool is_own = span_is(request->source, p->source);
+    if (!publication_shown(p))
+        return PUBLICATION_UNSHOWN;
+    if (p->origin == COMPOSITION_REGISTRATION)
+        return PUBLICATION_REGISTRATION;
+    if (p->origin != COMPOSITION_PHONE)
+        return is_own ? PUBLICATION_IDLE : PUBLICATION_KEPT;
+    if (!publication_is_busy(p->state))
+        return is_own ? PUBLICATION_IDLE : PUBLICATION_OTHERS_IDLE;
+    return is_own && publication_is_busy(request->state) ? PUBLICATION_BUSY : PUBLICATION_KEPT;
 }
 
 /* Checks a new publication, and makes room for it. */
@@ -244,21 +269,21 @@ static int publication_admit(struct im_worker *w, const struct publication_reque
         return request->is_untagged && request->lifetime_s == 0 ? 0 : ERR_INVALID;
     if (!user_is_enabled(w->im, request->user))
         return ERR_NOT_FOUND;
-    const struct publication *withdrawn = NULL, *oldest = NULL;
+    const struct publication *least = NULL;
     size_t count = 0;
     for (const struct publication *p = hashmap_find(&w->publications.users, request->user); p;
-         p = p->next, count++) {
-        if (!publication_shown(p) || (!withdrawn && p->origin == COMPOSITION_REGISTRATION))
-            withdrawn = p;
-        if (span_is(request->source, p->source) &&
-            (!oldest || (publication_has_call(oldest) && !publication_has_call(p))))
-            oldest = p;
+         p = p->next) {
+        if ((p->origin == COMPOSITION_PHONE) != (request->origin == COMPOSITION_PHONE))
+            continue;
+        count++;
+        if (!least || publication_value(p, request) < publication_value(least, request))
+            least = p;
     }
     if (count < PUBLICATION_SHARE_MAX || request->lifetime_s == 0)
         return 0;
-    if (!withdrawn && !oldest)
+    if (publication_value(least, request) == PUBLICATION_KEPT)
         return ERR_TOO_BIG;
-    publication_drop(w, withdrawn ? withdrawn : oldest);
+    publication_drop(w, least);
     return 0;
 }
 
@@ -495,6 +520,7 @@ static void publication_visit(const struct im_worker *w, const struct publicatio
             .expires_s =
                 r->expires_ms > now_ms ? (uint32_t)((r->expires_ms - now_ms) / 1000) : 0,
             .owner_node = r->owner_node,
+            .device = p->device,
             .is_owned = record_table_is_owner(w->publications.table, r)};
         if (publication_shown(p) && p->origin != COMPOSITION_REGISTRATION)
             each(arg, &info);

@@ -3,12 +3,14 @@
 
 #include <stdlib.h>
 
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_command.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/message/inbox.h"
 #include "node/im/presence/availability.h"
 #include "node/im/room/rooms.h"
 #include "node/im/session/binding.h"
@@ -340,6 +342,22 @@ void session_delivered(struct session *s, uint64_t seq)
     if (s->outbound.has_acks || s->is_ending)
         return;
     (void)session_output_confirmed(s, outbound_queue_confirm(&s->outbound, seq));
+    session_output_pump(s);
+}
+
+void session_refused(struct session *s, uint64_t seq, bool is_first)
+{
+    if (s->outbound.has_acks || s->is_ending)
+        return;
+    (void)session_output_confirmed(s, outbound_queue_confirm(&s->outbound, seq - 1));
+    struct outbound_queue_item *item = outbound_queue_confirm(&s->outbound, seq);
+    const uint64_t index = item ? item->message : 0;
+    if (index && user_row(s->user, index)->is_done) /* another device has it */
+        (void)session_output_confirmed(s, STEAL(item));
+    else if (index && user_row_drop(s->user, index))
+        inbox_pass_on(s, index, is_first);
+    if (item)
+        outbound_queue_item_free(item);
     session_output_pump(s);
 }
 

@@ -184,6 +184,10 @@ int session_acked(struct session *s, uint32_t h);
 
 /* Without stream management: TCP has acknowledged everything up to seq. */
 void session_delivered(struct session *s, uint64_t seq);
+/* The same, but the device has refused that stanza. A stored message stays in the inbox, and
+ * goes to the user's other clients. is_first: also to other receivers, which may refuse it in
+ * turn. */
+void session_refused(struct session *s, uint64_t seq, bool is_first);
 
 /* Stanzas written and not acknowledged. */
 size_t session_unacked(const struct session *s);

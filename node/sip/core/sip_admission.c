@@ -339,6 +339,7 @@ static void admission_take_trunk(struct sip_incoming *request,
     request->admitted = SIP_ADMIT_TRUNK;
     request->trunk = arena_copy(&request->arena, span_text(name ? name : address.data));
     request->is_gateway = verdict->gateway != NULL;
+    request->is_destination = verdict->trunk != NULL;
     request->is_sender_foreign = sip_target_find(request, &request->message->from.uri,
                                                  &request->sender) == SIP_TARGET_FOREIGN;
 }

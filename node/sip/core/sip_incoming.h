@@ -19,6 +19,7 @@ struct sip_incoming {
      * address. NUL-terminated. */
     struct span trunk;
     bool is_gateway;
+    bool is_destination;    /* of one of this cluster's SIP trunks */
     bool is_sender_foreign; /* From is in a domain that is not ours */
     /* A prepared bare address. For a user: the authenticated one, which From also names. For a
      * trunk: the URI in From, mapped like a target; SPAN_NONE if it is not an address. */

@@ -13,37 +13,66 @@
 enum {
     SOURCES_MAX = 4096, /* further ones that are not gateways are not watched */
     SOURCES_PROBES_PER_TIMEOUT = 6,
+    SOURCES_SERVER_MS = 2000, /* between probes of a server, so that a restart is noticed */
 };
 
-struct probe {
-    struct source *source;
-    struct strbuf next_hop; /* empty: not in use */
-    struct sip_client_call *call;
-    struct wheel_timer timer;
-    bool is_known, is_up;
-    char error[120];
-};
-
+/* A gateway, or one server that has published a call. */
 struct source {
     struct sip_sources *all;
-    struct probe gateway, publisher;
-    struct sip_hop flow;     /* of the publisher */
+    uint64_t server;        /* 0: a gateway */
+    uint64_t answerer;      /* of a gateway: the server that last answered */
+    struct strbuf next_hop; /* empty: not in use */
+    struct sip_hop flow;    /* of a server */
+    struct sip_client_call *call;
+    struct wheel_timer timer;
+    uint64_t sent_ms;        /* of the call */
     uint64_t calls_until_ms; /* when the last of its calls expires */
     uint64_t heard_ms;       /* or when it was last reported as dead */
-    bool has_answered, is_dead;
+    bool is_known, is_up, has_answered, is_dead, republishes;
+    char error[120];
     char name[];
 };
 
 struct sip_sources {
     struct sip_context *context;
-    struct hashmap by_name;
-    void (*dead)(void *arg, struct span name);
+    struct hashmap by_key; /* the server's number, then the name */
+    sip_sources_dead_fn dead;
     void *arg;
 };
 
 uint64_t sip_sources_interval_ms(const struct sip_context *context)
 {
     return context->settings->sip_phone_source_timeout_ms / SOURCES_PROBES_PER_TIMEOUT;
+}
+
+/* Even, and so distinct from the numbers of devices (sip_device.h). */
+static uint64_t sources_server_of(const struct sip_hop *hop)
+{
+    uint64_t number = 0;
+    for (size_t i = 0; i < sizeof(hop->address); i++)
+        number = number * 257 + hop->address[i] + 1;
+    return number << 1;
+}
+
+static struct span sources_key(struct span name, uint64_t server, struct strbuf *key)
+{
+    strbuf_add(key, span_of(&server, sizeof(server)));
+    strbuf_add(key, name);
+    return strbuf_span(key);
+}
+
+static struct source *sources_find(const struct sip_sources *all, struct span name,
+                                   uint64_t server)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    return hashmap_find(&all->by_key, sources_key(name, server, &key));
+}
+
+/* The gateway of a server, if that answers at the server's address; else NULL. */
+static struct source *sources_sponsor(const struct source *source)
+{
+    struct source *gateway = sources_find(source->all, span_text(source->name), 0);
+    return gateway && gateway->is_up && gateway->answerer == source->server ? gateway : NULL;
 }
 
 /* ---- Probes ----------------------------------------------------------------------------- */
@@ -54,146 +83,191 @@ static void source_heard(struct source *source)
     source->is_dead = false;
 }
 
-/* error: NULL after a response. */
-static void probe_finish(struct probe *probe, const char *error)
+static void source_die(struct source *source)
 {
-    struct source *source = probe->source;
+    if (!source->is_dead)
+        log_warn("phone: a source of line state is dead; its calls are ended",
+                 LOG_STR("source", source->name), LOG_STR("at", source->next_hop.data));
+    source_heard(source);
+    source->is_dead = true;
+    source->all->dead(source->all->arg, span_text(source->name), source->server);
+}
 
-    if (probe == &source->gateway && error && (probe->is_up || !probe->is_known))
+/* error: NULL after a response. */
+static void probe_finish(struct source *source, const char *error)
+{
+    if (!source->server && error && (source->is_up || !source->is_known))
         log_warn("phone: a gateway does not answer OPTIONS", LOG_STR("gateway", source->name),
                  LOG_STR("why", error));
-    else if (probe == &source->gateway && !error && !probe->is_up)
+    else if (!source->server && !error && !source->is_up)
         log_info("phone: a gateway answers", LOG_STR("gateway", source->name));
-    probe->is_known = true;
-    probe->is_up = !error;
+    source->is_known = true;
+    source->is_up = !error;
     if (error) {
-        (void)snprintf(probe->error, sizeof(probe->error), "OPTIONS: %s", error);
+        (void)snprintf(source->error, sizeof(source->error), "OPTIONS: %s", error);
         return;
     }
     source->has_answered = true;
     source_heard(source);
 }
 
-static void probe_responded(const struct sip_client_result *result, void *arg)
+static void probe_soon(struct source *source)
 {
-    struct probe *probe = arg;
-
-    probe->call = NULL;
-    probe_finish(probe, result->response ? NULL : result->error);
+    loop_timer_after(source->all->context->loop, &source->timer, 0);
 }
 
-static void probe_stop(struct probe *probe)
+/* Nothing listens at a server's hop. If its gateway is at another port of that address, the
+ * gateway's probe decides. */
+static void probe_refused(struct source *server)
 {
-    wheel_cancel(loop_wheel(probe->source->all->context->loop), &probe->timer);
-    sip_client_cancel(STEAL(probe->call));
-    strbuf_done(&probe->next_hop);
-    *probe = (struct probe){.source = probe->source, .timer = probe->timer};
+    if (!server || !server->next_hop.size || !server->has_answered || server->is_up ||
+        server->is_dead || server->republishes)
+        return;
+    struct source *gateway = sources_sponsor(server);
+    if (gateway)
+        probe_soon(gateway);
+    else
+        source_die(server);
+}
+
+static void probe_responded(const struct sip_client_result *result, void *arg)
+{
+    struct source *source = arg;
+
+    source->call = NULL;
+    probe_finish(source, result->response ? NULL : result->error);
+    if (result->response)
+        source->answerer = sources_server_of(&result->hop);
+    else if (result->status == 503 && source->has_answered)
+        probe_refused(source->server ? source
+                                     : sources_find(source->all, span_text(source->name),
+                                                    source->answerer));
+}
+
+static void probe_stop(struct source *source)
+{
+    wheel_cancel(loop_wheel(source->all->context->loop), &source->timer);
+    sip_client_cancel(STEAL(source->call));
+    strbuf_done(&source->next_hop);
+    source->is_known = source->is_up = false;
+    source->error[0] = '\0';
 }
 
 static void probe_send(struct wheel_timer *timer, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf from = {0};
-    struct probe *probe = arg;
-    struct source *source = probe->source;
+    struct source *source = arg;
     struct sip_context *context = source->all->context;
-    const bool is_publisher = probe == &source->publisher;
+    const uint64_t now_ms = loop_now_ms(context->loop);
+    const uint64_t interval_ms = sip_sources_interval_ms(context);
 
-    if (is_publisher && loop_now_ms(context->loop) > source->calls_until_ms) {
-        probe_stop(probe);
+    if (source->server && now_ms > source->calls_until_ms) {
+        probe_stop(source);
         return;
     }
-    if (probe->call) {
-        sip_client_cancel(probe->call);
-        probe_finish(probe, "no answer");
+    loop_timer_after(context->loop, timer,
+                     source->server ? MIN(interval_ms, SOURCES_SERVER_MS) : interval_ms);
+    if (source->call && now_ms - source->sent_ms < interval_ms)
+        return;
+    if (source->call) {
+        sip_client_cancel(source->call);
+        probe_finish(source, "no answer");
     }
     strbuf_printf(&from, "sip:presenced@%s", context->domain);
     const struct sip_client_request request = {.method = SIP_MSG_OPTIONS,
-                                               .uri = strbuf_span(&probe->next_hop),
+                                               .uri = strbuf_span(&source->next_hop),
                                                .from = strbuf_span(&from),
-                                               .flow = is_publisher ? &source->flow : NULL};
-    probe->call = sip_client_send(context, &request, probe_responded, probe);
-    loop_timer_after(context->loop, timer, sip_sources_interval_ms(context));
-}
-
-static void probe_soon(struct probe *probe)
-{
-    struct loop *loop = probe->source->all->context->loop;
-    loop_timer_after(loop, &probe->timer, 0);
+                                               .flow = source->server ? &source->flow : NULL};
+    source->sent_ms = now_ms;
+    source->call = sip_client_send(context, &request, probe_responded, source);
 }
 
 /* ---- Sources ---------------------------------------------------------------------------- */
 
-static struct source *source_new(struct sip_sources *all, struct span name)
+static struct source *source_new(struct sip_sources *all, struct span name, uint64_t server)
 {
+    CLEANUP(strbuf_done) struct strbuf key = {0};
     struct source *source = mem_zeroed(1, sizeof(*source) + name.size + 1);
 
     source->all = all;
-    source->gateway = (struct probe){.source = source,
-                                     .timer = {.expired = probe_send, .arg = &source->gateway}};
-    source->publisher = (struct probe){
-        .source = source, .timer = {.expired = probe_send, .arg = &source->publisher}};
+    source->server = server;
+    source->timer = (struct wheel_timer){.expired = probe_send, .arg = source};
     memcpy(source->name, name.ptr, name.size);
-    (void)hashmap_set(&all->by_name, name, source);
+    (void)hashmap_set(&all->by_key, sources_key(name, server, &key), source);
     return source;
 }
 
-void sip_sources_heard(const struct sip_incoming *request, uint32_t call_s)
+static void source_set_flow(struct source *source, const struct sip_incoming *request)
 {
-    struct sip_sources *all = request->context->sources;
-    struct source *source = hashmap_find(&all->by_name, request->trunk);
-
-    if (!source && call_s && hashmap_count(&all->by_name) < SOURCES_MAX)
-        source = source_new(all, request->trunk);
-    if (!source)
-        return;
-    source_heard(source);
-    const uint64_t until_ms = source->heard_ms + call_s * UINT64_C(1000);
-    if (until_ms > source->calls_until_ms)
-        source->calls_until_ms = until_ms;
-    struct probe *probe = &source->publisher;
-    if (!call_s || (probe->next_hop.size &&
-                    memcmp(&source->flow, &request->source, sizeof(source->flow)) == 0))
-        return;
     /* The source port of a connection is not one on which the peer listens. */
     struct sip_hop hop = source->flow = request->source;
     if (hop.transport != SIP_HOP_UDP)
         hop.port = request->message->via.port     ? request->message->via.port
                    : hop.transport == SIP_HOP_TLS ? 5061
                                                   : 5060;
-    if (probe->next_hop.size == 0)
-        probe_soon(probe);
-    strbuf_clear(&probe->next_hop);
-    strbuf_add_text(&probe->next_hop, "sip:");
-    sip_hop_format(&probe->next_hop, &hop);
-    strbuf_printf(&probe->next_hop, ";transport=%s",
+    if (source->next_hop.size == 0)
+        probe_soon(source);
+    strbuf_clear(&source->next_hop);
+    strbuf_add_text(&source->next_hop, "sip:");
+    sip_hop_format(&source->next_hop, &hop);
+    strbuf_printf(&source->next_hop, ";transport=%s",
                   sip_hop_transport_name((enum sip_hop_transport)hop.transport));
+}
+
+uint64_t sip_sources_heard(const struct sip_incoming *request, uint32_t call_s,
+                           bool republishes)
+{
+    struct sip_sources *all = request->context->sources;
+    const uint64_t server = sources_server_of(&request->source);
+    struct source *source = sources_find(all, request->trunk, server);
+    struct source *gateway = sources_find(all, request->trunk, 0);
+
+    if (gateway && !(source && source->has_answered))
+        source_heard(gateway);
+    if (!source && call_s && hashmap_count(&all->by_key) < SOURCES_MAX)
+        source = source_new(all, request->trunk, server);
+    if (!source)
+        return server;
+    source_heard(source);
+    source->republishes = republishes;
+    source->calls_until_ms =
+        MAX(source->calls_until_ms, source->heard_ms + call_s * UINT64_C(1000));
+    if (call_s && (!source->next_hop.size ||
+                   memcmp(&source->flow, &request->source, sizeof(source->flow)) != 0))
+        source_set_flow(source, request);
+    return server;
+}
+
+bool sip_sources_is_watched(const struct sip_context *context, struct span name,
+                            uint64_t server)
+{
+    const struct source *source = server ? sources_find(context->sources, name, server) : NULL;
+    return source && source->next_hop.size && source->has_answered;
 }
 
 void sip_sources_set_gateway(struct sip_context *context, struct span name,
                              struct span next_hop)
 {
-    struct source *source = hashmap_find(&context->sources->by_name, name);
+    struct source *source = sources_find(context->sources, name, 0);
 
-    source = source ? source : source_new(context->sources, name);
-    probe_stop(&source->gateway);
+    source = source ? source : source_new(context->sources, name, 0);
+    probe_stop(source);
     if (next_hop.size == 0)
         return;
-    strbuf_add(&source->gateway.next_hop, next_hop);
-    probe_soon(&source->gateway);
+    strbuf_add(&source->next_hop, next_hop);
+    probe_soon(source);
 }
 
 struct sip_sources_status sip_sources_gateway_status(const struct sip_context *context,
                                                      struct span name)
 {
-    const struct source *source = hashmap_find(&context->sources->by_name, name);
+    const struct source *source = sources_find(context->sources, name, 0);
 
-    return source ? (struct sip_sources_status){source->gateway.is_known, source->gateway.is_up,
-                                                source->gateway.error}
+    return source ? (struct sip_sources_status){source->is_known, source->is_up, source->error}
                   : (struct sip_sources_status){.error = ""};
 }
 
-void sip_sources_observe(struct sip_context *context, void (*dead)(void *arg, struct span name),
-                         void *arg)
+void sip_sources_observe(struct sip_context *context, sip_sources_dead_fn dead, void *arg)
 {
     context->sources->dead = dead;
     context->sources->arg = arg;
@@ -203,28 +277,25 @@ void sip_sources_observe(struct sip_context *context, void (*dead)(void *arg, st
 
 static void sources_tick(void *state)
 {
+    CLEANUP(strbuf_done) struct strbuf key = {0};
     struct sip_sources *all = state;
     const uint64_t now_ms = loop_now_ms(all->context->loop);
-    struct source *unused = NULL;
+    const struct source *unused = NULL;
     void *value = NULL;
 
-    for (size_t at = 0; hashmap_next(&all->by_name, &at, NULL, &value);) {
+    for (size_t at = 0; hashmap_next(&all->by_key, &at, NULL, &value);) {
         struct source *source = value;
-        if (!source->gateway.next_hop.size && !source->publisher.next_hop.size) {
+        if (!source->next_hop.size)
             unused = source;
-        } else if (source->has_answered && !source->gateway.is_up && !source->publisher.is_up &&
-                   now_ms - source->heard_ms >=
-                       all->context->settings->sip_phone_source_timeout_ms) {
-            if (!source->is_dead)
-                log_warn("phone: a source of line state is dead; its calls are ended",
-                         LOG_STR("source", source->name));
-            source->is_dead = true;
-            source->heard_ms = now_ms;
-            all->dead(all->arg, span_text(source->name));
-        }
+        else if (source->has_answered && !source->is_up &&
+                 now_ms - source->heard_ms >=
+                     all->context->settings->sip_phone_source_timeout_ms &&
+                 !sources_sponsor(source))
+            source_die(source);
     }
     if (unused)
-        free(hashmap_remove(&all->by_name, span_text(unused->name)));
+        free(hashmap_remove(&all->by_key,
+                            sources_key(span_text(unused->name), unused->server, &key)));
 }
 
 static void *sources_open(struct sip_context *context)
@@ -237,15 +308,13 @@ static void *sources_open(struct sip_context *context)
 static void sources_close(void *state)
 {
     struct sip_sources *all = state;
-    void *value = NULL;
+    void *source = NULL;
 
-    for (size_t at = 0; hashmap_next(&all->by_name, &at, NULL, &value);) {
-        struct source *source = value;
-        probe_stop(&source->gateway);
-        probe_stop(&source->publisher);
+    for (size_t at = 0; hashmap_next(&all->by_key, &at, NULL, &source);) {
+        probe_stop(source);
         free(source);
     }
-    hashmap_done(&all->by_name);
+    hashmap_done(&all->by_key);
     free(all);
 }
 

@@ -2,22 +2,35 @@
 /* Watches the sources of line state with OPTIONS (RFC 3261, 11), so that the calls of a dead
  * one can be ended.
  *
- * A source is named like the trunk of a request (sip_incoming.h). A gateway is probed at its
- * address, and any source at the hop from which it last published a call. Probes are a sixth of
- * sip.phone_source_timeout apart, and any response counts. A source is dead when it has
- * answered before and has then sent nothing for that timeout, so a peer that ignores OPTIONS
- * keeps its calls. Each node decides for itself. */
+ * A source is named like the trunk of a request (sip_incoming.h), and may have several servers,
+ * each with its IP address. A gateway is probed at its address, a sixth of
+ * sip.phone_source_timeout apart. A server is probed, at least every 2 s, at the hop from which
+ * it last published a call. Any response counts.
+ *
+ * One that has answered before is dead when it has sent nothing for that timeout, or at once
+ * when a probe is refused, as during a restart. So a peer that ignores OPTIONS keeps its calls.
+ * Each node decides for itself. */
 #pragma once
 
 #include "node/sip/core/sip_incoming.h"
 
+/* server: see sip_sources_heard(); 0 for a gateway, whose death ends the calls of those servers
+ * that are not watched themselves. */
+typedef void (*sip_sources_dead_fn)(void *arg, struct span name, uint64_t server);
+
 /* Sets the one handler of dead sources. It is called again after each further timeout, but not
  * once the modules are closing. */
-void sip_sources_observe(struct sip_context *context, void (*dead)(void *arg, struct span name),
-                         void *arg);
+void sip_sources_observe(struct sip_context *context, sip_sources_dead_fn dead, void *arg);
 
-/* Notes a trunk's PUBLISH. call_s: the lifetime of the call that it reports, else 0. */
-void sip_sources_heard(const struct sip_incoming *request, uint32_t call_s);
+/* Notes a trunk's PUBLISH, and returns a number for its server that is the same on all nodes.
+ * call_s: the lifetime of the call that it reports, else 0. republishes: the source replaces
+ * its state after a restart, so a refused probe ends nothing. */
+uint64_t sip_sources_heard(const struct sip_incoming *request, uint32_t call_s,
+                           bool republishes);
+
+/* Whether this node probes the server, and it has ever answered. */
+bool sip_sources_is_watched(const struct sip_context *context, struct span name,
+                            uint64_t server);
 
 /* Probes a gateway at this next hop (sip_client.h); SPAN_NONE stops that. */
 void sip_sources_set_gateway(struct sip_context *context, struct span name,

@@ -16,7 +16,6 @@
 #include "node/im/hub/hub_receiver.h"
 #include "node/im/hub/hub_send.h"
 #include "node/sip/im/sip_approval.h"
-#include "node/sip/im/sip_bounce.h"
 #include "node/sip/registrar/sip_bindings.h"
 #include "node/sip/transport/sip_connection.h"
 #include "proto/sip/body/message_body.h"
@@ -29,7 +28,8 @@ enum {
     SIP_DELIVERY_RETRY_MAX_MS = 300000,
     SIP_DELIVERY_PROBE_MS = 4000,
     SIP_DELIVERY_ATTEMPTS = 3,
-    SIP_DELIVERY_AGENT_MAX = 64, /* bytes of User-Agent that are compared */
+    SIP_DELIVERY_REFUSED_MAX = 10000, /* further messages may be offered again */
+    SIP_DELIVERY_AGENT_MAX = 64,      /* bytes of User-Agent that are compared */
 };
 
 /* One binding. */
@@ -40,22 +40,27 @@ struct sip_delivery {
     struct hub_receiver *receiver;
     struct sip_client_call *call, *probe;
     struct sip_approval *approvals;
-    struct sip_bounce *bounce;
+    struct hashmap refused; /* by the hash of a message: one of the refusals below */
     struct wheel_timer retry;
     struct wheel_timer step; /* during a call, for the probe; else for the next attempt */
     uint64_t retry_ms;
     uint32_t cseq;
     bool is_proxied, refuses_typing, accepts_cpim, needs_cpim;
-    bool has_refused; /* the last text was bounced */
+    bool has_refused;  /* the last text was refused */
+    bool has_deferred; /* since the receiver started */
 
-    /* The current message. */
+    /* The current message; NULL if there is none. */
     const struct packet *packet;
-    uint64_t hash;     /* recognizes it when the receiver starts again */
-    unsigned failures; /* that count toward a bounce */
+    uint64_t hash;         /* recognizes it when the receiver starts again */
+    uint64_t counted_hash; /* of the message that has these failures */
+    unsigned failures;     /* that count toward a refusal */
     bool is_text, is_cpim, wants_receipt;
     bool is_alive;        /* the probe was answered */
     bool used_connection; /* it was written to the client's own connection */
 };
+
+/* After a temporary error, the message gets one more attempt at each REGISTER. */
+static const char sip_delivery_final = 'f', sip_delivery_deferred = 'd';
 
 static void sip_delivery_end_attempt(struct sip_delivery *d)
 {
@@ -68,7 +73,8 @@ static void sip_delivery_stop(struct sip_delivery *d)
 {
     wheel_cancel(loop_wheel(d->context->loop), &d->retry);
     sip_delivery_end_attempt(d);
-    sip_bounce_cancel(STEAL(d->bounce));
+    d->packet = NULL;
+    d->has_deferred = false;
     hub_receiver_stop(STEAL(d->receiver));
 }
 
@@ -85,29 +91,34 @@ static void sip_delivery_pause(void *arg)
 
 static void sip_delivery_next(struct sip_delivery *d)
 {
-    d->hash = d->retry_ms = 0;
+    (void)hashmap_remove(&d->refused, span_of(&d->hash, sizeof(d->hash)));
+    d->hash = d->counted_hash = d->retry_ms = 0;
+    d->packet = NULL;
     d->used_connection = false;
     hub_receiver_next(d->receiver);
 }
 
-static void sip_delivery_bounced(void *arg, bool is_returned)
+static const char *sip_delivery_refusal(const struct sip_delivery *d)
 {
-    struct sip_delivery *d = arg;
-    d->bounce = NULL;
-    if (is_returned)
-        sip_delivery_next(d);
-    else
-        sip_delivery_pause(d);
+    return hashmap_find(&d->refused, span_of(&d->hash, sizeof(d->hash)));
 }
 
-/* Returns the message to its sender, and goes on with the next. */
-static void sip_delivery_bounce(struct sip_delivery *d, unsigned status)
+/* Leaves the message for the user's other clients, and goes on with the next. */
+static void sip_delivery_refuse(struct sip_delivery *d, const char *refusal)
 {
-    d->has_refused = true;
-    d->bounce = sip_bounce_send(d->context->hub, d->packet, span_text(d->user), status,
-                                sip_delivery_bounced, d);
-    if (!d->bounce)
-        sip_delivery_next(d);
+    const bool is_remembered = hashmap_count(&d->refused) < SIP_DELIVERY_REFUSED_MAX;
+    const bool is_first = is_remembered && !sip_delivery_refusal(d);
+    if (is_first || sip_delivery_refusal(d))
+        (void)hashmap_set(&d->refused, span_of(&d->hash, sizeof(d->hash)), UNCONST(refusal));
+    if (is_first) {
+        d->has_refused = true;
+        d->retry_ms = 0;
+    }
+    d->has_deferred = d->has_deferred || refusal == &sip_delivery_deferred;
+    d->hash = 0;
+    d->packet = NULL;
+    d->used_connection = false;
+    hub_receiver_refuse(d->receiver, is_first);
 }
 
 /* For a client without IMDN, its 200 is the receipt. Only a sender who may see the user's
@@ -173,13 +184,13 @@ static bool sip_delivery_takes_no_text(const struct sip_client_result *result)
 }
 
 /* After a failure of a client that is alive. One that has refused the previous message too
- * probably refuses all, as on Do Not Disturb, so its inbox is not returned at once. */
-static void sip_delivery_count(struct sip_delivery *d, unsigned status)
+ * probably refuses all, as on Do Not Disturb, so its inbox is not worked through at once. */
+static void sip_delivery_count(struct sip_delivery *d)
 {
     d->used_connection = false;
-    if (d->has_refused ? d->retry_ms == SIP_DELIVERY_RETRY_MAX_MS
-                       : ++d->failures >= SIP_DELIVERY_ATTEMPTS)
-        sip_delivery_bounce(d, status);
+    if (sip_delivery_refusal(d) || (d->has_refused ? d->retry_ms == SIP_DELIVERY_RETRY_MAX_MS
+                                                   : ++d->failures >= SIP_DELIVERY_ATTEMPTS))
+        sip_delivery_refuse(d, &sip_delivery_deferred);
     else if (d->has_refused)
         sip_delivery_pause(d);
     else
@@ -198,7 +209,7 @@ static void sip_delivery_probed(const struct sip_client_result *result, void *ar
     if (!d->is_alive)
         sip_delivery_pause(d);
     else
-        sip_delivery_count(d, 480);
+        sip_delivery_count(d);
 }
 
 static void sip_delivery_probe(struct sip_delivery *d)
@@ -233,13 +244,14 @@ static void sip_delivery_answered(const struct sip_client_result *result, void *
         d->used_connection = false;
         sip_delivery_stop(d);
     } else if (sip_delivery_is_final(d, status) || (status == 408 && d->is_alive)) {
-        sip_delivery_bounce(d, status); /* 408: it ignores this message, as PJSIP a long one */
+        /* 408: it ignores this message, as PJSIP a long one. */
+        sip_delivery_refuse(d, &sip_delivery_final);
     } else if (!result->response || !d->is_text) {
         sip_delivery_pause(d);
     } else if (!sip_delivery_has_reached(d, result)) {
         sip_delivery_probe(d);
     } else {
-        sip_delivery_count(d, status);
+        sip_delivery_count(d);
     }
 }
 
@@ -332,11 +344,15 @@ static void sip_delivery_message(void *arg, const struct packet *p)
     struct sip_delivery *d = arg;
     const uint64_t hash =
         (hashmap_hash(p->from) * 31 + hashmap_hash(p->id)) * 31 + hashmap_hash(p->body);
-    d->failures = hash == d->hash ? d->failures : 0;
     d->hash = hash;
     d->packet = p;
-    if (d->failures >= SIP_DELIVERY_ATTEMPTS)
-        sip_delivery_bounce(d, 480);
+    if (!sip_delivery_refusal(d)) { /* refused messages come first after each restart */
+        d->failures = hash == d->counted_hash ? d->failures : 0;
+        d->counted_hash = hash;
+    }
+    if (sip_delivery_refusal(d) ? sip_delivery_refusal(d) == &sip_delivery_final
+                                : d->failures >= SIP_DELIVERY_ATTEMPTS)
+        sip_delivery_refuse(d, &sip_delivery_final);
     else
         sip_delivery_attempt(d);
 }
@@ -409,8 +425,9 @@ static void sip_delivery_refreshed(void *data, void *arg)
 {
     (void)arg;
     struct sip_delivery *d = data;
-    if (d->receiver)
+    if (d->receiver && (d->packet || !d->has_deferred))
         return;
+    sip_delivery_stop(d);
     /* Some clients close the connection over a message, and register again. */
     d->failures += d->used_connection;
     d->used_connection = false;
@@ -424,6 +441,7 @@ static void sip_delivery_removed(void *data, bool is_moved, void *arg)
     struct sip_delivery *d = data;
     sip_delivery_stop(d);
     sip_approval_cancel(&d->approvals);
+    hashmap_done(&d->refused);
     free(d->id);
     free(d->user);
     free(d->address);

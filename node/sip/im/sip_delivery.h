@@ -2,10 +2,11 @@
 /* Delivers a user's messages and subscription requests to each registered SIP client.
  *
  * The node that owns a binding sends one MESSAGE at a time (RFC 3428, 8), beginning with the
- * inbox. A message leaves the inbox when the client accepts it, or when it is bounced. Failures
- * count toward a bounce only if the client is alive; while it is out of reach, its messages
- * wait. To tell the two apart, a MESSAGE without a response is followed by OPTIONS.
- * Subscription requests go to sip_approval.h. */
+ * inbox. A message leaves the inbox when a client accepts it. One that this client refuses
+ * stays there for the user's other clients, and its sender gets no error. Failures count toward
+ * a refusal only if the client is alive; while it is out of reach, its messages wait. To tell
+ * the two apart, a MESSAGE without a response is followed by OPTIONS. Subscription requests go
+ * to sip_approval.h. */
 #pragma once
 
 #include "node/sip/core/sip_incoming.h"

@@ -57,7 +57,7 @@ void gateway_link_update(struct gateway_link *link, const struct gateway_link_us
     struct gateway_backend *backend = hashmap_find(&link->backends, address);
 
     if (link->shared.gateway->subscribe && user->id && user->is_responsible &&
-        user->is_signed_in)
+        user->is_followed)
         link_add_targets(link, user, &targets);
     if (backend && !gateway_backend_has_targets(backend, strbuf_span(&targets))) {
         (void)hashmap_remove(&link->backends, address);

@@ -32,7 +32,8 @@ struct gateway_link_user {
     const char *telephone_number;
     struct phone_line_list lines;
     bool is_responsible; /* false: another node handles the user */
-    bool is_signed_in, is_dnd;
+    bool is_followed;    /* somebody may see the user's calls */
+    bool is_dnd;
     bool was_dnd;   /* the gateway may still have DND set */
     bool retries;   /* retry a subscription that the gateway refused */
     bool refreshes; /* also refresh the others, which the gateway may have lost */

@@ -6,16 +6,20 @@
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/telephony/phone/phone_line.h"
 #include "node/im/hub/im_hub.h"
 #include "node/sip/phone/gateway_link.h"
+#include "node/sip/presence/sip_lamp.h"
+#include "node/sip/presence/sip_subscription.h"
 #include "replication/replica.h"
 
 enum {
     /* Paces the work for many users, such as after a gateway is added: 2,500 a second. */
     GATEWAY_STEP_USERS = 50,
     GATEWAY_STEP_MS = 20,
+    GATEWAY_LIST_USERS = 2000, /* read from the directory each second */
     GATEWAY_RETRY_MS = 600000, /* refused subscriptions are tried again */
 };
 
@@ -25,6 +29,7 @@ struct gateway_user {
     /* DND ended while another node was responsible, which may have failed before it notified
      * the gateway. Until this time the gateway may still have it set. */
     uint64_t dnd_until_ms;
+    uint64_t lamp_until_ms; /* when the last lamp that shows the user expires */
     char address[];
 };
 
@@ -35,7 +40,10 @@ struct gateway_users {
     struct gateway_link **links;
     size_t count;
     uint64_t gateway_version, user_version, retried_ms;
-    struct hashmap users; /* signed-in or queued users, while there are gateways */
+    struct hashmap users; /* followed or queued users, while there are gateways */
+    bool follows_all, is_listing;
+    struct strbuf listed; /* the name of the last user read from the directory */
+    size_t list_count;
     struct gateway_user *queue, **queue_end;
     struct wheel_timer step;
 };
@@ -57,7 +65,8 @@ static bool gateway_has_user(const char *gateway, const Admin__EndUser *user,
     return !is_assigned;
 }
 
-static void gateway_user_update(struct gateway_users *g, struct gateway_user *user)
+/* Returns whether the user's calls are followed. */
+static bool gateway_user_update(struct gateway_users *g, struct gateway_user *user)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct statedb_view *view = replica_view(g->context->replica);
@@ -73,6 +82,9 @@ static void gateway_user_update(struct gateway_users *g, struct gateway_user *us
     const struct phone_line_list lines = is_responsible
                                              ? phone_line_by_user(view, address, &arena)
                                              : (struct phone_line_list){0};
+    const bool is_followed =
+        user->is_signed_in || (entry && directory_user_has_im(entry) &&
+                               (g->follows_all || now_ms < user->lamp_until_ms));
     for (size_t i = 0; i < g->count; i++) {
         const bool is_own = entry && gateway_has_user(g->gateways[i]->name, entry, lines);
         gateway_link_update(g->links[i],
@@ -82,7 +94,7 @@ static void gateway_user_update(struct gateway_users *g, struct gateway_user *us
                                 .telephone_number = entry ? entry->telephone_number : "",
                                 .lines = lines,
                                 .is_responsible = is_responsible,
-                                .is_signed_in = is_own && user->is_signed_in,
+                                .is_followed = is_own && is_followed,
                                 .is_dnd = is_own && user->is_dnd,
                                 .was_dnd = is_own && was_dnd,
                                 .retries = user->retries,
@@ -94,6 +106,7 @@ static void gateway_user_update(struct gateway_users *g, struct gateway_user *us
         user->dnd_until_ms = 0;
     user->was_dnd = user->is_dnd;
     user->retries = user->refreshes = false;
+    return is_followed;
 }
 
 static void gateway_users_step(struct wheel_timer *timer, void *arg)
@@ -107,8 +120,7 @@ static void gateway_users_step(struct wheel_timer *timer, void *arg)
         if (!g->queue)
             g->queue_end = &g->queue;
         user->is_queued = false;
-        gateway_user_update(g, user);
-        if (!user->is_signed_in && !user->dnd_until_ms)
+        if (!gateway_user_update(g, user) && !user->dnd_until_ms)
             free(hashmap_remove(&g->users, span_text(user->address)));
     }
     if (g->queue)
@@ -129,22 +141,41 @@ static void gateway_user_queue(struct gateway_users *g, struct gateway_user *use
         loop_timer_after(loop, &g->step, 0);
 }
 
-static void gateway_user_changed(void *arg, struct span address, bool is_signed_in, bool is_dnd)
+/* Finds the user, or adds and queues it. */
+static struct gateway_user *gateway_user_of(struct gateway_users *g, struct span address)
 {
-    struct gateway_users *g = arg;
     struct gateway_user *user = hashmap_find(&g->users, address);
 
     if (!user) {
         user = mem_zeroed(1, sizeof(*user) + address.size + 1);
         memcpy(user->address, address.ptr, address.size);
         (void)hashmap_set(&g->users, address, user);
+        gateway_user_queue(g, user);
     }
+    return user;
+}
+
+static void gateway_user_watched(void *arg, struct span address, uint64_t until_ms)
+{
+    struct gateway_users *g = arg;
+    struct gateway_user *user = gateway_user_of(g, address);
+
+    if (user->lamp_until_ms <= loop_now_ms(g->context->loop))
+        gateway_user_queue(g, user);
+    user->lamp_until_ms = MAX(user->lamp_until_ms, until_ms);
+}
+
+static void gateway_user_changed(void *arg, struct span address, bool is_signed_in, bool is_dnd)
+{
+    struct gateway_users *g = arg;
+    struct gateway_user *user = gateway_user_of(g, address);
+
     user->retries |= is_signed_in && !user->is_signed_in;
     user->is_signed_in = is_signed_in;
     user->is_dnd = is_signed_in && is_dnd;
     /* DND does not wait behind other users. */
     if (user->is_dnd != user->was_dnd)
-        gateway_user_update(g, user);
+        (void)gateway_user_update(g, user);
     gateway_user_queue(g, user);
 }
 
@@ -167,11 +198,53 @@ static void gateway_users_nodes_changed(void *arg)
     gateway_users_queue_all(arg, false, false);
 }
 
+static bool gateway_users_take_listed(const void *object, void *arg)
+{
+    const Admin__EndUser *entry = object;
+    struct gateway_users *g = arg;
+
+    if (directory_user_has_im(entry))
+        (void)gateway_user_of(g, span_text(entry->address));
+    strbuf_clear(&g->listed);
+    strbuf_add_text(&g->listed, entry->name);
+    return ++g->list_count < GATEWAY_LIST_USERS;
+}
+
+/* Adds the next users of the directory. */
+static void gateway_users_list(struct gateway_users *g)
+{
+    CLEANUP(strbuf_done) struct strbuf after = g->listed;
+
+    g->listed = (struct strbuf){0};
+    g->list_count = 0;
+    (void)object_store_list(replica_view(g->context->replica), &kinds_directory_user, SPAN(""),
+                            strbuf_span(&after), gateway_users_take_listed, g);
+    g->is_listing = g->list_count == GATEWAY_LIST_USERS;
+    if (!g->is_listing)
+        strbuf_done(&g->listed);
+}
+
+static void gateway_users_observe(struct gateway_users *g)
+{
+    struct sip_notifier *notifier = g->context->notifier;
+    const struct record *record = NULL;
+
+    im_hub_observe(g->context->hub, &(struct im_hub_observer){gateway_user_changed,
+                                                              gateway_users_nodes_changed, g});
+    notifier->lamp_watches = gateway_user_watched;
+    notifier->lamp_arg = g;
+    for (size_t at = 0; (record = record_table_next(notifier->table, &at));)
+        sip_lamp_report(notifier, record);
+}
+
 static void gateway_users_stop_observing(struct gateway_users *g)
 {
     void *user = NULL;
 
     im_hub_observe(g->context->hub, NULL);
+    g->context->notifier->lamp_watches = NULL;
+    g->is_listing = false;
+    strbuf_done(&g->listed);
     wheel_cancel(loop_wheel(g->context->loop), &g->step);
     for (size_t at = 0; hashmap_next(&g->users, &at, NULL, &user);)
         free(user);
@@ -204,9 +277,7 @@ static void gateway_users_reload(struct gateway_users *g)
         if (!g->links[i])
             g->links[i] = gateway_link_new(g->context, g->gateways[i]);
     if (g->count > 0 && former_count == 0)
-        im_hub_observe(
-            g->context->hub,
-            &(struct im_hub_observer){gateway_user_changed, gateway_users_nodes_changed, g});
+        gateway_users_observe(g);
     else if (g->count == 0 && former_count > 0)
         gateway_users_stop_observing(g);
 }
@@ -230,10 +301,17 @@ static void gateway_users_tick(void *state)
     bool has_returned = false;
     for (size_t i = 0; i < g->count; i++)
         has_returned |= gateway_link_tick(g->links[i]);
-    if (retries || has_returned || (user_version != g->user_version && !g->queue)) {
+    const bool follows_all = g->count > 0 && g->context->settings->shows_offline_phone;
+    const bool is_settled = !g->queue && !g->is_listing;
+    if (retries || has_returned || follows_all != g->follows_all ||
+        (user_version != g->user_version && is_settled)) {
         g->user_version = user_version;
+        g->is_listing = g->follows_all = follows_all;
+        strbuf_done(&g->listed);
         gateway_users_queue_all(g, retries, has_returned);
     }
+    if (g->is_listing)
+        gateway_users_list(g);
 }
 
 static void *gateway_users_open(struct sip_context *context)

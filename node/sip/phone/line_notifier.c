@@ -9,6 +9,7 @@
 #include "base/util/hex.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/telephony/phone/phone_state.h"
 #include "node/im/core/im_command.h"
 #include "node/sip/core/sip_client.h"
@@ -258,9 +259,10 @@ static const char *line_notifier_type(const struct sip_msg *message)
 }
 
 static struct line_dialog *line_dialog_new(struct line_notifier *n,
-                                           const struct sip_msg *message, const char *type,
+                                           const struct sip_incoming *request, const char *type,
                                            const struct phone_state_target *target)
 {
+    const struct sip_msg *message = request->message;
     struct line_dialog *d = mem_zeroed(1, sizeof(*d));
     struct strbuf event = {0};
     uint8_t random[LINE_TAG_BYTES];
@@ -279,7 +281,9 @@ static struct line_dialog *line_dialog_new(struct line_notifier *n,
         .route = im_command_text(message->record_route),
         .event = strbuf_steal(&event),
         .type = type,
-        .is_central = sip_msg_header(message, PHONE_STATE_SCOPE_HEADER).size > 0,
+        .is_central =
+            sip_msg_header(message, PHONE_STATE_SCOPE_HEADER).size > 0 &&
+            (request->is_destination || !n->context->settings->sip_details_need_trunk),
         .flags = line_notifier_flags(replica_view(n->context->replica), target)};
     struct presence_state *calls =
         line_notifier_calls(replica_view(n->context->replica), target);
@@ -320,7 +324,7 @@ static struct line_dialog *line_notifier_begin(struct line_notifier *n,
     else if (hashmap_count(&n->by_tag) >= LINE_DIALOGS_MAX)
         sip_incoming_reply_status(request, 503, "too many subscriptions");
     else
-        return line_dialog_new(n, message, type, &target);
+        return line_dialog_new(n, request, type, &target);
     return NULL;
 }
 

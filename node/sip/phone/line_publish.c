@@ -187,7 +187,8 @@ static bool line_change_stage(struct line_change *c, const struct line_commit *c
     }
     if (c->calls)
         line_state_set_calls(&c->state, c->calls, &c->request->arena);
-    sip_sources_heard(c->request, c->state.flags & LINE_PUBLISH_CALL ? commit->expires : 0);
+    (void)sip_sources_heard(c->request,
+                            c->state.flags & LINE_PUBLISH_CALL ? commit->expires : 0, false);
     c->state.publisher = arena_text(&c->request->arena, c->request->trunk);
     c->state.expires_us = wallclock_us() + commit->expires * 1000000ULL;
     for (size_t i = 0; commit->expires > 0 && i < lines.count; i++)
@@ -294,8 +295,10 @@ static bool line_publish_end_call(const void *object, void *arg)
     return !object_batch_is_full(&dead->batch);
 }
 
-static void line_publish_source_died(void *arg, struct span name)
+/* A PBX is named by its address here, so a source has one server. */
+static void line_publish_source_died(void *arg, struct span name, uint64_t server)
 {
+    (void)server;
     const struct line_publisher *publisher = arg;
     struct replica *replica = publisher->context->replica;
     struct dead_source dead = {.name = name};

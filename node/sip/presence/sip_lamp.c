@@ -5,6 +5,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/telephony/phone/phone_users.h"
 #include "node/im/core/user.h"
+#include "node/sip/presence/sip_subscription.h"
 #include "proto/auth/address.h"
 #include "proto/sip/sip_address.h"
 #include "replication/read/read.h"
@@ -99,4 +100,38 @@ struct dialog_info_view sip_lamp_view(const struct sip_context *context,
                                      .count = is_blocked ? 0 : state->dialog_count,
                                      .line = line,
                                      .has_details = context->settings->sip_has_blf_pickup};
+}
+
+struct lamp_report {
+    const struct sip_notifier *notifier;
+    uint64_t until_ms;
+};
+
+static bool lamp_report_user(struct span user, const Store__RosterRow *row, void *arg)
+{
+    const struct lamp_report *r = arg;
+    if (user.size && (!row || row->is_to))
+        r->notifier->lamp_watches(r->notifier->lamp_arg, user, r->until_ms);
+    return true;
+}
+
+void sip_lamp_report(const struct sip_notifier *notifier, const struct record *record)
+{
+    struct lamp_report report = {notifier, record->expires_ms};
+    struct sip_dialog dialog;
+    if (!notifier->lamp_watches)
+        return;
+    sip_dialog_unpack(record->value, &dialog);
+    if (dialog.package == SIP_DIALOG_LINE)
+        lamp_report_user(dialog.presentity, NULL, &report);
+    if (dialog.package == SIP_DIALOG_LAMP_ROSTER)
+        (void)read_roster_subscriptions(replica_view(notifier->context->replica),
+                                        dialog.subscriber, lamp_report_user, &report);
+    for (struct span rest = dialog.members;
+         dialog.package == SIP_DIALOG_LAMP_LIST && rest.size;) {
+        const struct span line = span_first(rest, span_index(rest, '\n'));
+        const struct span target = span_from(line, span_index(line, ' ') + 1);
+        lamp_report_user(span_first(target, span_index(target, ' ')), NULL, &report);
+        rest = span_from(rest, line.size + 1);
+    }
 }

@@ -26,3 +26,9 @@ void sip_lamp_authorize(const struct sip_context *context, struct watcher *watch
  * subscriber whom any of its users blocks. */
 struct dialog_info_view sip_lamp_view(const struct sip_context *context,
                                       const struct watcher *watcher, struct span line);
+
+struct record;
+struct sip_notifier;
+
+/* If the record is the subscription of lamps, passes their users to notifier->lamp_watches. */
+void sip_lamp_report(const struct sip_notifier *notifier, const struct record *record);

@@ -164,15 +164,6 @@ static bool sip_publish_read(struct publish_wait *wait, bool is_dialog)
     return true;
 }
 
-static bool sip_publish_has_call(const struct presence_state *state)
-{
-    uint32_t activities = state->activities;
-    for (size_t i = 0; i < state->tuple_count; i++)
-        activities |= state->tuples[i].activities;
-    return activities &
-           (PRESENCE_STATE_ON_THE_PHONE | PRESENCE_STATE_BUSY | PRESENCE_STATE_ALERTING);
-}
-
 static void sip_publish_handle(struct sip_incoming *request, void *state)
 {
     CLEANUP(strbuf_done) struct strbuf source = {0};
@@ -206,9 +197,10 @@ static void sip_publish_handle(struct sip_incoming *request, void *state)
     if (m->body.size > 0 && !sip_publish_read(wait, is_dialog))
         return;
     if (is_trunk && !is_client) /* a refresh has no state, and may be that of a call */
-        sip_sources_heard(request, !change->state || sip_publish_has_call(change->state)
-                                       ? change->lifetime_s
-                                       : 0);
+        change->device = sip_sources_heard(
+            request,
+            !change->state || call_state_has_call(change->state) ? change->lifetime_s : 0,
+            change->key.size > 0);
     strbuf_add(&source, request->trunk.size ? request->trunk : SPAN("sip"));
     strbuf_add_text(&source, is_dialog ? "/dialog" : "");
     change->source = arena_copy(&request->arena, strbuf_span(&source));
@@ -219,6 +211,7 @@ static void sip_publish_handle(struct sip_incoming *request, void *state)
 
 struct dead_source {
     struct sip_context *context;
+    uint64_t server;
     char name[];
 };
 
@@ -228,9 +221,12 @@ static void sip_publish_end_call(void *arg, const struct publication_info *info)
 {
     const struct dead_source *dead = arg;
     const struct span name = span_text(dead->name), rest = span_from(info->source, name.size);
-    if (info->origin == COMPOSITION_PHONE && info->is_owned &&
+    const bool is_its = dead->server
+                            ? info->device == dead->server
+                            : !sip_sources_is_watched(dead->context, name, info->device);
+    if (info->origin == COMPOSITION_PHONE && info->is_owned && is_its &&
         span_has_prefix(info->source, name) && (rest.size == 0 || span_is(rest, "/dialog")) &&
-        sip_publish_has_call(info->state))
+        call_state_has_call(info->state))
         hub_publish(dead->context->hub,
                     &(struct publication_request){.user = info->user,
                                                   .origin = info->origin,
@@ -239,10 +235,11 @@ static void sip_publish_end_call(void *arg, const struct publication_info *info)
                     NULL, NULL);
 }
 
-static void sip_publish_source_died(void *arg, struct span name)
+static void sip_publish_source_died(void *arg, struct span name, uint64_t server)
 {
     struct dead_source *dead = mem_zeroed(1, sizeof(*dead) + name.size + 1);
     dead->context = arg;
+    dead->server = server;
     memcpy(dead->name, name.ptr, name.size);
     hub_publish_list(dead->context->hub, SPAN_NONE, sip_publish_end_call, free, dead);
 }

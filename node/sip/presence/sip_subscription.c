@@ -187,6 +187,7 @@ void sip_subscription_store(struct sip_subscription *s, struct sip_dialog *dialo
     s->record = record_table_put(s->notifier->table, subscription_tag(s), strbuf_span(bytes),
                                  lifetime_ms + SIP_DIALOG_GRACE_MS);
     s->record->data = s;
+    sip_lamp_report(s->notifier, s->record);
 }
 
 void sip_subscription_confirm(struct sip_subscription *s, uint32_t reserved_cseq)
@@ -279,6 +280,7 @@ static void subscription_changed(void *arg, struct record *record)
     struct sip_notifier *notifier = arg;
     struct sip_dialog dialog;
     subscription_moved(notifier, record);
+    sip_lamp_report(notifier, record);
     sip_dialog_unpack(record->value, &dialog);
     if ((dialog.flags & SIP_DIALOG_HANDOVER) && notifier->table &&
         sip_follow_is_registered(notifier->context, &dialog, true))

@@ -25,6 +25,9 @@ struct sip_notifier {
     struct sip_pidf_cache *cache;
     uint32_t lamp_policy; /* the settings that the lamps were last notified under */
     struct strbuf headers, body, content_type; /* of the NOTIFY being built */
+    /* A lamp on any node shows the user's calls until that loop time. May be NULL. */
+    void (*lamp_watches)(void *arg, struct span user, uint64_t until_ms);
+    void *lamp_arg;
     struct metric *gauge, *owned_gauge, *adopted, *dropped;
 };
 

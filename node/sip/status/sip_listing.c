@@ -6,6 +6,7 @@
 #include "node/sip/presence/sip_lamp.h"
 #include "node/sip/presence/sip_package.h"
 #include "node/sip/registrar/sip_bindings.h"
+#include "proto/presence/call_state.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -90,13 +91,18 @@ static void listing_add_publication(void *arg, const struct publication_info *in
     const uint64_t user = sip_package_hash(0, info->user);
     query->ordinal = user == query->last_user ? query->ordinal + 1 : 0;
     query->last_user = user;
-    sip_admin_add(query,
-                  &(struct sip_admin_row){.user = info->user,
-                                          .id = query->ordinal,
-                                          .source = info->source,
-                                          .state = span_text(presence_state_name(info->state)),
-                                          .node_id = info->owner_node,
-                                          .expires_s = info->expires_s});
+    /* A phone reports a call as closed and busy. */
+    const bool is_call = info->origin == COMPOSITION_PHONE &&
+                         !presence_state_is_open(info->state) &&
+                         call_state_has_call(info->state);
+    sip_admin_add(query, &(struct sip_admin_row){
+                             .user = info->user,
+                             .id = query->ordinal,
+                             .source = info->source,
+                             .state = span_text(is_call ? "on-the-phone"
+                                                        : presence_state_name(info->state)),
+                             .node_id = info->owner_node,
+                             .expires_s = info->expires_s});
 }
 
 static void listing_done(void *arg)

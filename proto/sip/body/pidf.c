@@ -31,6 +31,7 @@ static const struct pidf_word pidf_spaces[] = {
     {"urn:cisco:params:xml:ns:pidf:ext", SPACE_RPID},
     {"urn:ietf:params:xml:ns:pidf:ext", SPACE_RPID},
     {"urn:ietf:params:xml:ns:pidf:rpid:status", SPACE_RPID},
+    {"urn:ietf:params:xml:ns:pidf:status:rpid-status", SPACE_RPID},
     {"urn:ietf:params:xml:ns:pidf:rpid:rpid-person", SPACE_RPID},
     {"urn:ietf:params:xml:ns:pidf:person", SPACE_MODEL},
     {PIDF_NS_CAPS, SPACE_CAPS},

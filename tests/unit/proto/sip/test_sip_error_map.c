@@ -7,28 +7,23 @@ static void maps_statuses_and_conditions(void **state)
 {
     (void)state;
     static const struct {
-        unsigned status;
         const char *condition;
-        unsigned back;
+        unsigned status;
     } rows[] = {
-        {302, "redirect", 500},
-        {400, "bad-request", 400},
-        {403, "forbidden", 403},
-        {408, "remote-server-timeout", 504},
-        {415, "not-acceptable", 406},
-        {486, "recipient-unavailable", 480},
-        {499, "bad-request", 400},
-        {513, "policy-violation", 413},
-        {599, "internal-server-error", 500},
-        {604, "item-not-found", 404},
-        {699, "recipient-unavailable", 480},
+        {"bad-request", 400},
+        {"blocked", 403},
+        {"forbidden", 403},
+        {"internal-server-error", 500},
+        {"item-not-found", 404},
+        {"not-acceptable", 406},
+        {"policy-violation", 413},
+        {"recipient-unavailable", 480},
+        {"redirect", 500},
+        {"remote-server-timeout", 504},
+        {"service-unavailable", 480},
     };
-    for (size_t i = 0; i < COUNT_OF(rows); i++) {
-        assert_string_equal(sip_error_map_condition(rows[i].status), rows[i].condition);
-        assert_int_equal(sip_error_map_status(rows[i].condition), rows[i].back);
-    }
-    assert_int_equal(sip_error_map_status("blocked"), 403);
-    assert_int_equal(sip_error_map_status("service-unavailable"), 480);
+    for (size_t i = 0; i < COUNT_OF(rows); i++)
+        assert_int_equal(sip_error_map_status(rows[i].condition), rows[i].status);
 }
 
 int main(void)

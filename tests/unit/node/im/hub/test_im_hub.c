@@ -175,7 +175,7 @@ static void the_publication_limit_evicts_only_from_the_same_source(void **state)
     char first[sizeof(answer.etag)];
     assert_int_equal(publish_with(N1, NULL, 0, 60), 0);
     memcpy(first, answer.etag, sizeof(first));
-    for (int i = 0; i < PUBLICATION_PER_USER_MAX; i++)
+    for (int i = 0; i < PUBLICATION_SHARE_MAX; i++)
         assert_int_equal(publish_with(N1, NULL, 0, 60), 0);
     assert_int_equal(publish_with(N1, first, -1, 60), ERR_EXISTS);
     assert_int_equal(
