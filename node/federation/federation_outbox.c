@@ -167,9 +167,13 @@ sender_route(struct federation_outbox *o, struct federation_pair pair, const cha
         route = federation_route_new(&o->owner, pair);
         (void)hashmap_set(&o->routes, strbuf_span(&key), route);
     }
-    if (!route)
-        metric_add(c->bounced, 1);
     return route;
+}
+
+static struct federation_route *sender_route_to_watch(void *arg, struct federation_pair pair)
+{
+    const char *error = NULL;
+    return sender_route(arg, pair, &error);
 }
 
 struct sender_scan {
@@ -187,6 +191,7 @@ static bool sender_take_item(const Store__PeerOutboxRow *row, size_t size, void 
     (void)size;
 
     o->position = item->position;
+    metric_add(o->owner.context->bounced, !route);
     if (route)
         federation_route_add_item(route, item);
     else
@@ -233,6 +238,7 @@ static void sender_add_transient(struct federation_outbox *o, struct federation_
         return;
     sender_read_queue(o); /* items committed earlier go first */
     struct federation_route *route = sender_route(o, pair, &error);
+    metric_add(o->owner.context->bounced, !route);
     if (route)
         federation_route_add_transient(route, stanza);
     else
@@ -280,7 +286,10 @@ static void sender_packet(void *arg, const struct packet *p, const char *reason)
 
 static void sender_received(void *arg, const Peering__Presence *presence)
 {
-    federation_pep_presence(&((struct federation_outbox *)arg)->pep, presence);
+    struct federation_outbox *o = arg;
+
+    federation_liveness_presence(&o->liveness, presence);
+    federation_pep_presence(&o->pep, presence);
 }
 
 static void sender_presence(void *arg, const struct presence *p)
@@ -348,6 +357,8 @@ static void sender_start(struct federation_outbox *o)
         return;
     replica_listen(im_replica(c->im), o->wakeup);
     o->pep.context = c;
+    o->liveness =
+        (struct federation_liveness){.pep = &o->pep, .route = sender_route_to_watch, .arg = o};
     o->owner.finished = sender_finished;
     o->owner.has_changed = true;
     o->flush = (struct wheel_timer){.expired = sender_flush, .arg = o};
@@ -387,6 +398,8 @@ void federation_outbox_tick(struct federation_outbox *o, bool is_slow_tick)
     federation_pep_tick(&o->pep);
     if (is_slow_tick)
         sender_sweep(o, false);
+    if (is_slow_tick && o->gate)
+        federation_liveness_tick(&o->liveness);
     if (!o->is_reporting &&
         (stored_max != wanted_max || (o->gate && is_slow_tick && o->owner.has_changed)))
         sender_report(o, wanted_max, &arena);
@@ -409,6 +422,7 @@ void federation_outbox_stop(struct federation_outbox *o)
     remote_domain_close(STEAL(o->gate));
     replica_unlisten(im_replica(c->im), o->wakeup);
     wakeup_close(STEAL(o->wakeup));
+    federation_liveness_done(&o->liveness);
     federation_pep_done(&o->pep);
     sender_sweep(o, true);
     sender_flush(&o->flush, o);

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "base/util/hashmap.h"
+#include "node/federation/federation_liveness.h"
 #include "node/federation/federation_pep.h"
 #include "node/federation/federation_route.h"
 
@@ -23,6 +24,7 @@ struct federation_outbox {
     struct strbuf delivered;    /* positions that have not been proposed yet */
     struct strbuf failed;       /* the same with their errors */
     struct federation_pep pep;
+    struct federation_liveness liveness;
     struct wheel_timer flush;
     size_t proposals;
     bool is_reporting;

@@ -16,17 +16,6 @@
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 
-struct pep_resource {
-    char *address;
-    char *caps; /* the ID in the cache; NULL: it has announced none, and wants no events */
-};
-
-struct pep_contact {
-    struct pep_resource *resources;
-    size_t count;
-    bool is_incomplete; /* it had too many resources */
-};
-
 /* A resource that gets the last items once its capabilities are known. */
 struct federation_pep_wait {
     struct federation_pep_wait *next;
@@ -43,8 +32,8 @@ static bool pep_is_cached(const struct federation_context *c, const char *caps)
     return domain_item_get(c->im, SPAN(XMPP_NS_CAPS), span_text(caps), &interests);
 }
 
-static bool pep_wants(const struct federation_context *c, const struct pep_resource *r,
-                      const struct packet *event)
+static bool pep_wants(const struct federation_context *c,
+                      const struct federation_pep_resource *r, const struct packet *event)
 {
     CLEANUP(strbuf_done) struct strbuf interests = {0};
 
@@ -55,7 +44,7 @@ static bool pep_wants(const struct federation_context *c, const struct pep_resou
 
 /* Sends the resource the last items, after asking for its capabilities if necessary. */
 static void pep_send_initial(struct federation_pep *pep, struct span user,
-                             const struct pep_resource *r, const struct caps *caps)
+                             const struct federation_pep_resource *r, const struct caps *caps)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct federation_context *c = pep->context;
@@ -115,6 +104,12 @@ static void pep_key(struct span user, struct span contact, struct strbuf *out)
     strbuf_add(out, im_bare(contact));
 }
 
+void federation_pep_split_key(struct span key, struct span *ret_user, struct span *ret_contact)
+{
+    *ret_user = span_first(key, span_index(key, '\0'));
+    *ret_contact = span_from(key, ret_user->size + 1);
+}
+
 bool federation_pep_follows(const struct federation_context *c, struct span user,
                             struct span contact)
 {
@@ -131,13 +126,13 @@ bool federation_pep_follows(const struct federation_context *c, struct span user
 
 /* Removes the resource with a full JID; all of them for a bare JID or SPAN_NONE. Returns
  * whether the contact has none left, and was freed. */
-static bool pep_remove(struct pep_contact *contact, struct span address)
+static bool pep_remove(struct federation_pep_contact *contact, struct span address)
 {
     const bool is_all = span_is_none(address) || span_is_none(im_resource(address));
     size_t left = 0;
 
     for (size_t i = 0; i < contact->count; i++) {
-        struct pep_resource *r = &contact->resources[i];
+        struct federation_pep_resource *r = &contact->resources[i];
         if (!is_all && !span_is(address, r->address)) {
             contact->resources[left++] = *r;
             continue;
@@ -154,7 +149,8 @@ static bool pep_remove(struct pep_contact *contact, struct span address)
 }
 
 /* Finds or adds a resource. NULL: the contact has too many. */
-static struct pep_resource *pep_resource_of(struct pep_contact *contact, struct span address)
+static struct federation_pep_resource *pep_resource_of(struct federation_pep_contact *contact,
+                                                       struct span address)
 {
     for (size_t i = 0; i < contact->count; i++)
         if (span_is(address, contact->resources[i].address))
@@ -166,23 +162,25 @@ static struct pep_resource *pep_resource_of(struct pep_contact *contact, struct 
     contact->resources =
         mem_resized(contact->resources, contact->count + 1, sizeof(*contact->resources));
     contact->resources[contact->count] =
-        (struct pep_resource){.address = mem_text(address.ptr, address.size)};
+        (struct federation_pep_resource){.address = mem_text(address.ptr, address.size)};
     return &contact->resources[contact->count++];
 }
 
 /* Presence without capabilities keeps the earlier ones (XEP-0115, 8.4). */
-static void pep_available(struct federation_pep *pep, struct pep_contact *contact,
+static void pep_available(struct federation_pep *pep, struct federation_pep_contact *contact,
                           struct span user, const Peering__Presence *presence)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf name = {0};
-    struct pep_resource *r = pep_resource_of(contact, span_text(presence->from));
+    struct federation_pep_resource *r = pep_resource_of(contact, span_text(presence->from));
     const struct xml_node *content =
         r && presence->body.len
             ? pep_batch_content(&arena, span_of(presence->body.data, presence->body.len))
             : NULL;
     struct caps caps;
 
+    if (r)
+        r->heard_ms = loop_now_ms(pep->context->loop);
     if (!content || !caps_find(content, &caps))
         return;
     xmpp_caps_name(&caps, &name);
@@ -200,7 +198,7 @@ static void pep_presence_to(struct federation_pep *pep, struct span user,
     const struct span from = span_text(presence->from);
 
     pep_key(user, from, &key);
-    struct pep_contact *contact = hashmap_find(&pep->contacts, strbuf_span(&key));
+    struct federation_pep_contact *contact = hashmap_find(&pep->contacts, strbuf_span(&key));
     if (presence->kind != PEERING__PRESENCE__KIND__AVAILABLE) {
         if (contact && pep_remove(contact, from))
             (void)hashmap_remove(&pep->contacts, strbuf_span(&key));
@@ -229,7 +227,8 @@ void federation_pep_granted(struct federation_pep *pep, struct span user, struct
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     pep_key(user, to, &key);
-    const struct pep_contact *contact = hashmap_find(&pep->contacts, strbuf_span(&key));
+    const struct federation_pep_contact *contact =
+        hashmap_find(&pep->contacts, strbuf_span(&key));
     if (!contact || contact->is_incomplete) {
         last_items_send_remote(pep->context->worker, user, to, true);
         return;
@@ -255,13 +254,14 @@ void federation_pep_address(const struct federation_pep *pep, const struct packe
     const bool is_bare = span_is_none(im_resource(event->to));
 
     pep_key(event->from, event->to, &key);
-    const struct pep_contact *contact = hashmap_find(&pep->contacts, strbuf_span(&key));
+    const struct federation_pep_contact *contact =
+        hashmap_find(&pep->contacts, strbuf_span(&key));
     if (!contact || contact->is_incomplete) {
         send(event, arg);
         return;
     }
     for (size_t i = 0; i < contact->count; i++) {
-        const struct pep_resource *r = &contact->resources[i];
+        const struct federation_pep_resource *r = &contact->resources[i];
         struct packet copy = *event;
         copy.to = span_text(r->address);
         if ((is_bare || span_equal(event->to, copy.to)) && pep_wants(pep->context, r, event))

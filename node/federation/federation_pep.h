@@ -22,6 +22,18 @@ enum {
 
 struct federation_pep_wait;
 
+struct federation_pep_resource {
+    char *address;
+    char *caps; /* the ID in the cache; NULL: it has announced none, and wants no events */
+    uint64_t heard_ms; /* its last presence */
+};
+
+struct federation_pep_contact {
+    struct federation_pep_resource *resources;
+    size_t count;
+    bool is_incomplete; /* it had too many resources */
+};
+
 /* Initialize context; zero the rest. */
 struct federation_pep {
     struct federation_context *context;
@@ -44,6 +56,9 @@ void federation_pep_tick(struct federation_pep *pep);
 /* Calls send() with a copy of the event for each recipient. */
 void federation_pep_address(const struct federation_pep *pep, const struct packet *event,
                             void (*send)(const struct packet *event, void *arg), void *arg);
+
+/* The two bare JIDs in a key of `contacts`. */
+void federation_pep_split_key(struct span key, struct span *ret_user, struct span *ret_contact);
 
 /* Forgets all presence. It can be used again. */
 void federation_pep_done(struct federation_pep *pep);

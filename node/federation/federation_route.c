@@ -43,6 +43,7 @@ struct federation_entry {
     struct presence *presence;
     bool is_for_room; /* of a queued item */
     bool is_ping_reply;
+    bool is_keepalive; /* no stanza: it is not counted */
     size_t size;
     char bytes[]; /* of a transient stanza */
 };
@@ -96,7 +97,7 @@ void federation_route_bounce(struct federation_context *c,
 
 static void outgoing_free_entry(struct federation_route *r, struct federation_entry *e)
 {
-    r->count--;
+    r->count -= !e->is_keepalive;
     r->owner->transient_size -= e->size;
     packet_unref(e->packet);
     presence_unref(e->presence);
@@ -109,7 +110,7 @@ static void outgoing_finish(struct federation_route *r, struct federation_entry 
 {
     struct federation_context *c = r->owner->context;
 
-    metric_add(error ? c->bounced : c->sent, 1);
+    metric_add(error ? c->bounced : c->sent, !e->is_keepalive);
     if (e->position)
         r->owner->finished(r->owner, e->position, error);
     else if (error)
@@ -255,6 +256,7 @@ static void outgoing_ready(const char *authentication, void *arg)
     entropy_fill(&r->ping_token, sizeof(r->ping_token));
     r->wanted = r->pinged = r->answered = r->written;
     r->answers_pings = false;
+    r->heard_ms = outgoing_now(r);
     outgoing_set_status(r, authentication, "");
     outgoing_run(r);
 }
@@ -265,11 +267,12 @@ static void outgoing_ended(enum federation_client_outcome outcome, const char *w
     const bool was_ready = outcome == FEDERATION_CLIENT_CLOSED;
 
     r->client = NULL;
+    r->broken_ms = was_ready ? outgoing_now(r) : r->broken_ms;
     r->unsent = r->first;
     r->retry_ms = outgoing_now(r) + r->backoff_ms;
     r->backoff_ms =
         backoff_next(r->backoff_ms, OUTGOING_BACKOFF_MIN_MS, OUTGOING_BACKOFF_MAX_MS);
-    outgoing_set_status(r, NULL, was_ready && !r->first ? "" : why);
+    outgoing_set_status(r, NULL, was_ready && !r->count ? "" : why);
     if (outcome == FEDERATION_CLIENT_NO_SUCH_DOMAIN)
         outgoing_fail(r, "remote-server-not-found", true);
     else if (!was_ready)
@@ -291,6 +294,7 @@ static void outgoing_connect(struct federation_route *r)
 
 static void outgoing_disconnect(struct federation_route *r, const char *why)
 {
+    r->broken_ms = r->authentication ? outgoing_now(r) : r->broken_ms;
     if (r->authentication)
         outgoing_confirm(r, !r->answers_pings || !outgoing_has_waited(r, OUTGOING_PROMPT_MS));
     federation_client_close(STEAL(r->client));
@@ -341,7 +345,7 @@ void federation_route_take_pong(struct federation_route *r, struct span text)
         return;
     r->answers_pings = true;
     r->answered = position;
-    r->waiting_ms = outgoing_now(r);
+    r->heard_ms = r->waiting_ms = outgoing_now(r);
     outgoing_confirm(r, false);
     outgoing_run(r);
 }
@@ -398,11 +402,28 @@ void federation_route_add_transient(struct federation_route *r,
     outgoing_run(r);
 }
 
+void federation_route_keep_alive(struct federation_route *r)
+{
+    r->used_ms = outgoing_now(r);
+    if (r->first)
+        return;
+    struct federation_entry *e = mem_zeroed(1, sizeof(*e) + 1);
+    e->queued_us = monoclock_wall_us();
+    e->is_keepalive = true;
+    e->size = 1;
+    e->bytes[0] = ' '; /* RFC 6120, 4.6.1 */
+    r->owner->transient_size += e->size;
+    outgoing_append(r, e);
+    outgoing_run(r);
+}
+
 bool federation_route_tick(struct federation_route *r)
 {
     const uint64_t expiry_us = r->owner->context->settings.expiry_ms * 1000;
     const uint64_t now_us = monoclock_earliest_us();
 
+    if (r->authentication && !r->answers_pings) /* only TCP tells whether it is alive */
+        r->heard_ms = outgoing_now(r);
     /* After a change of leader, old items get one attempt. */
     while (r->first && r->first == r->unsent && r->first->queued_us + expiry_us < now_us &&
            (r->error.size || outgoing_now(r) - r->used_ms > expiry_us / 1000)) {
@@ -436,6 +457,7 @@ struct federation_route *federation_route_new(struct federation_route_owner *own
     r->local = mem_text(pair.local.ptr, pair.local.size);
     r->remote = mem_text(pair.remote.ptr, pair.remote.size);
     r->changed_us = monoclock_wall_us();
+    r->heard_ms = outgoing_now(r);
     r->timer = (struct wheel_timer){.expired = outgoing_timer, .arg = r};
     return r;
 }

@@ -49,6 +49,8 @@ struct federation_route {
     uint64_t ping_token; /* random; tells this stream's pings from others */
     uint64_t waiting_ms; /* since then an answer is due */
     bool answers_pings;
+    uint64_t heard_ms;  /* when the server was last known to be alive, or the route was made */
+    uint64_t broken_ms; /* when a ready stream last ended; 0: never */
     uint64_t used_ms, retry_ms, backoff_ms;
     struct wheel_timer timer;
 };
@@ -77,6 +79,9 @@ void federation_route_bounce(struct federation_context *c,
 
 /* Takes the answer to a ping. text: its ID after the prefix. */
 void federation_route_take_pong(struct federation_route *route, struct span text);
+
+/* Keeps the route connected, and pings the server, unless stanzas wait that do the same. */
+void federation_route_keep_alive(struct federation_route *route);
 
 /* Call about once a second. Returns false once the route has been unused for ten minutes. */
 bool federation_route_tick(struct federation_route *route);

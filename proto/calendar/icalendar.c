@@ -9,6 +9,7 @@
 #include <unicode/ustring.h>
 
 #include "base/util/hashmap.h"
+#include "base/util/macros.h"
 #include "base/util/utc_time.h"
 
 enum {
@@ -16,7 +17,8 @@ enum {
     ICALENDAR_WORK_MAX = 400000,     /* occurrences */
     ICALENDAR_RULE_WORK = 1000,      /* a rule can take long without any occurrence */
     ICALENDAR_ZONE_RULES_MAX = 64,
-    ICALENDAR_FIRST_YEAR = 1970,              /* of a rule that is not yearly */
+    ICALENDAR_RANGES_MAX = 16,   /* further ones change only their own occurrence */
+    ICALENDAR_FIRST_YEAR = 1970, /* of a rule that is not yearly */
     ICALENDAR_MARGIN_S = 2 * BUSY_TIME_DAY_S, /* more than any UTC offset */
 };
 
@@ -27,6 +29,24 @@ enum {
     for (icalcompiter at = icalcomponent_begin_component(parent, kind);                        \
          ((c) = icalcompiter_deref(&at)); (void)icalcompiter_next(&at))
 
+struct icalendar_time {
+    struct icaltimetype local; /* without a zone */
+    icaltimezone *zone;
+};
+
+struct icalendar_event {
+    struct icalendar_time start;
+    int64_t days, seconds; /* its length: days in local time, and then exact seconds */
+    bool is_override, is_busy;
+};
+
+/* An override with RANGE=THISANDFUTURE. It moves the later occurrences as far as its own, and
+ * gives them its length and status (RFC 5545, 3.8.4.4). */
+struct icalendar_range {
+    int64_t from_s; /* the original start of its own occurrence */
+    struct icalendar_event event;
+};
+
 struct icalendar_object {
     struct icalendar_reader *reader;
     struct busy_time *busy;
@@ -36,17 +56,9 @@ struct icalendar_object {
      * UID (RFC 4791, 4.1). */
     struct hashmap excluded;
     icaltimezone *all_day_zone; /* of the series, if that consists of dates */
-};
-
-struct icalendar_time {
-    struct icaltimetype local; /* without a zone */
-    icaltimezone *zone;
-};
-
-struct icalendar_event {
-    struct icalendar_time start;
-    int64_t days, seconds; /* its length: days in local time, and then exact seconds */
-    bool is_override;
+    struct icalendar_range ranges[ICALENDAR_RANGES_MAX];
+    size_t range_count;
+    int64_t advance_s; /* the furthest that a range moves occurrences toward the past */
 };
 
 /* ---- Time zones ------------------------------------------------------------------------- */
@@ -257,7 +269,7 @@ static void icalendar_set_end(struct icalendar_event *e, struct icalendar_time e
 }
 
 /* Exchange names a day of an all-day series by its midnight in some time zone. */
-static void icalendar_exclude(struct icalendar_object *object, struct icalendar_time time)
+static int64_t icalendar_exclude(struct icalendar_object *object, struct icalendar_time time)
 {
     const bool is_midnight = !time.local.hour && !time.local.minute && !time.local.second;
 
@@ -265,23 +277,54 @@ static void icalendar_exclude(struct icalendar_object *object, struct icalendar_
         time.zone = object->all_day_zone;
     const int64_t start_s = icalendar_instant_s(time);
     (void)hashmap_set(&object->excluded, span_of(&start_s, sizeof(start_s)), object);
+    return start_s;
+}
+
+/* The instant as a local time of the zone. */
+static int64_t icalendar_local_in(int64_t instant_s, icaltimezone *zone)
+{
+    return icalendar_local_s(icaltime_from_timet_with_zone((time_t)instant_s, 0, zone));
+}
+
+/* The range that applies to the occurrence with this original start, or NULL. */
+static const struct icalendar_range *icalendar_range_of(const struct icalendar_object *object,
+                                                        int64_t start_s)
+{
+    const struct icalendar_range *found = NULL;
+    for (const struct icalendar_range *r = object->ranges;
+         r < object->ranges + object->range_count; r++)
+        if (r->from_s < start_s && (!found || r->from_s > found->from_s))
+            found = r;
+    return found;
 }
 
 static void icalendar_add(const struct icalendar_object *object,
-                          const struct icalendar_event *e, int64_t local_s)
+                          const struct icalendar_event *e, int64_t original_s)
 {
     const struct busy_time_period window = object->busy->window;
-    int64_t last_day_s = local_s + e->days * BUSY_TIME_DAY_S;
+    icaltimezone *zone = e->start.zone;
+    const bool is_override = e->is_override;
+    const struct icalendar_range *range =
+        object->range_count && !is_override
+            ? icalendar_range_of(object, icalendar_utc_s(original_s, zone))
+            : NULL;
+    int64_t local_s = original_s;
 
-    if (local_s > window.end_s + ICALENDAR_MARGIN_S ||
+    if (range) {
+        e = &range->event;
+        local_s += icalendar_local_in(icalendar_instant_s(e->start), zone) -
+                   icalendar_local_in(range->from_s, zone);
+    }
+    int64_t last_day_s = local_s + e->days * BUSY_TIME_DAY_S;
+    if (!e->is_busy || local_s > window.end_s + ICALENDAR_MARGIN_S ||
         last_day_s + e->seconds < window.start_s - ICALENDAR_MARGIN_S)
         return;
     if (last_day_s > window.end_s + ICALENDAR_MARGIN_S)
         last_day_s = window.end_s + ICALENDAR_MARGIN_S;
-    const int64_t start_s = icalendar_utc_s(local_s, e->start.zone);
-    if (e->is_override || !hashmap_find(&object->excluded, span_of(&start_s, sizeof(start_s))))
-        busy_time_add(object->busy, start_s,
-                      icalendar_utc_s(last_day_s, e->start.zone) + e->seconds);
+    const int64_t key_s = icalendar_utc_s(original_s, zone);
+    if (is_override || !hashmap_find(&object->excluded, span_of(&key_s, sizeof(key_s))))
+        busy_time_add(object->busy, icalendar_utc_s(local_s, zone),
+                      icalendar_utc_s(last_day_s, zone) + e->seconds);
 }
 
 /* The rule runs on local times without a zone, so UNTIL is converted to one. */
@@ -289,7 +332,7 @@ static void icalendar_add_rule(const struct icalendar_object *object,
                                const struct icalendar_event *e, struct icalrecurrencetype rule)
 {
     struct icaltimetype limit = icaltime_from_timet_with_zone(
-        (time_t)(object->busy->window.end_s + ICALENDAR_MARGIN_S), 0, NULL);
+        (time_t)(object->busy->window.end_s + ICALENDAR_MARGIN_S + object->advance_s), 0, NULL);
     struct icaltimetype until = rule.until;
     const int count = rule.count;
 
@@ -335,26 +378,54 @@ static void icalendar_add_date(const struct icalendar_object *object, struct ica
     icalendar_add(object, &e, icalendar_local_s(e.start.local));
 }
 
-static void icalendar_add_event(struct icalendar_object *object, icalcomponent *event)
+/* False if the event has no valid start or length. */
+static bool icalendar_read_event(const struct icalendar_object *object, icalcomponent *event,
+                                 struct icalendar_event *e)
 {
     icalproperty *start = icalcomponent_get_first_property(event, ICAL_DTSTART_PROPERTY);
     icalproperty *end = icalcomponent_get_first_property(event, ICAL_DTEND_PROPERTY);
     icalproperty *duration = icalcomponent_get_first_property(event, ICAL_DURATION_PROPERTY);
 
-    if (!start || !icalendar_is_busy(object->reader, event))
-        return;
-    struct icalendar_event e = {
+    if (!start)
+        return false;
+    *e = (struct icalendar_event){
         .start = icalendar_time_of(object, start, icalproperty_get_dtstart(start)),
-        .is_override = icalcomponent_get_first_property(event, ICAL_RECURRENCEID_PROPERTY)};
-    if (e.start.local.month < 1 || e.start.local.month > 12 || e.start.local.day < 1 ||
-        e.start.local.day > 31)
-        return;
-    e.days = e.start.local.is_date ? 1 : 0;
+        .is_override = icalcomponent_get_first_property(event, ICAL_RECURRENCEID_PROPERTY),
+        .is_busy = icalendar_is_busy(object->reader, event)};
+    if (e->start.local.month < 1 || e->start.local.month > 12 || e->start.local.day < 1 ||
+        e->start.local.day > 31)
+        return false;
+    e->days = e->start.local.is_date ? 1 : 0;
     if (end)
-        icalendar_set_end(&e, icalendar_time_of(object, end, icalproperty_get_dtend(end)));
+        icalendar_set_end(e, icalendar_time_of(object, end, icalproperty_get_dtend(end)));
     else if (duration)
-        icalendar_set_duration(&e, icalproperty_get_duration(duration));
-    if (e.days < 0)
+        icalendar_set_duration(e, icalproperty_get_duration(duration));
+    return e->days >= 0;
+}
+
+/* id: the event's RECURRENCE-ID. */
+static void icalendar_note_override(struct icalendar_object *object, icalcomponent *event,
+                                    icalproperty *id)
+{
+    icalparameter *range = icalproperty_get_first_parameter(id, ICAL_RANGE_PARAMETER);
+    struct icalendar_range r = {
+        .from_s = icalendar_exclude(
+            object, icalendar_time_of(object, id, icalproperty_get_recurrenceid(id)))};
+
+    if (!range || icalparameter_get_range(range) != ICAL_RANGE_THISANDFUTURE ||
+        object->range_count == ICALENDAR_RANGES_MAX ||
+        !icalendar_read_event(object, event, &r.event))
+        return;
+    object->ranges[object->range_count++] = r;
+    object->advance_s = MAX(object->advance_s, r.from_s - icalendar_instant_s(r.event.start));
+}
+
+static void icalendar_add_event(struct icalendar_object *object, icalcomponent *event)
+{
+    struct icalendar_event e;
+
+    if ((!object->range_count && !icalendar_is_busy(object->reader, event)) ||
+        !icalendar_read_event(object, event, &e))
         return;
     EACH_PROPERTY(p, event, ICAL_EXDATE_PROPERTY)
     {
@@ -366,7 +437,7 @@ static void icalendar_add_event(struct icalendar_object *object, icalcomponent *
             time.local.month = date.month;
             time.local.day = date.day;
         }
-        icalendar_exclude(object, time);
+        (void)icalendar_exclude(object, time);
     }
     icalendar_add(object, &e, icalendar_local_s(e.start.local));
     if (e.is_override)
@@ -397,8 +468,7 @@ static void icalendar_add_events(struct icalendar_object *object)
     {
         icalproperty *p = icalcomponent_get_first_property(event, ICAL_RECURRENCEID_PROPERTY);
         if (p)
-            icalendar_exclude(object,
-                              icalendar_time_of(object, p, icalproperty_get_recurrenceid(p)));
+            icalendar_note_override(object, event, p);
     }
     EACH_COMPONENT(event, object->root, ICAL_VEVENT_COMPONENT)
     {

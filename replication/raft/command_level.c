@@ -76,6 +76,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "message", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "sent_us", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "undelivered", 3},
+    {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "push_devices", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_change__descriptor, "acknowledged", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__item__descriptor, "comparison", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_change__descriptor, "mesh", 3},

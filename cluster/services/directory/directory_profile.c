@@ -185,8 +185,8 @@ static struct span profile_name(const struct statedb_view *view, struct span add
 
 struct span directory_profile_roster_name(const struct statedb_view *view,
                                           enum cluster_settings_visibility mode,
-                                          struct span user, struct span contact,
-                                          bool is_subscribed, struct arena *arena)
+                                          struct span contact, bool is_subscribed,
+                                          struct arena *arena)
 {
     CLEANUP(arena_done) struct arena scratch = {0};
 
@@ -194,8 +194,5 @@ struct span directory_profile_roster_name(const struct statedb_view *view,
         (mode == CLUSTER_SETTINGS_VISIBILITY_CONTACTS && !is_subscribed))
         return SPAN("");
     const struct span name = profile_name(view, contact, &scratch);
-    /* NOLINTNEXTLINE(readability-suspicious-call-argument): the contact's list */
-    if (name.size == 0 || read_is_blocked(view, contact, user) != 0)
-        return SPAN("");
-    return arena_copy(arena, name);
+    return name.size ? arena_copy(arena, name) : SPAN("");
 }

@@ -61,5 +61,5 @@ enum cluster_settings_visibility directory_profile_roster_mode(const struct stat
  * is_subscribed: the user sees the contact's presence. */
 struct span directory_profile_roster_name(const struct statedb_view *view,
                                           enum cluster_settings_visibility mode,
-                                          struct span user, struct span contact,
-                                          bool is_subscribed, struct arena *arena);
+                                          struct span contact, bool is_subscribed,
+                                          struct arena *arena);

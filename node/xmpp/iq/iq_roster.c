@@ -7,6 +7,7 @@
 #include "base/util/strbuf.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "node/im/core/im.h"
+#include "node/im/stream/session_output.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_render.h"
 #include "node/xmpp/core/xmpp_session_state.h"
@@ -42,8 +43,7 @@ static bool roster_add_row(struct span contact, const Store__RosterRow *row, voi
     item->name = row->name[0]
                      ? arena_copy(listing->arena, item->name)
                      : directory_profile_roster_name(xmpp_iq_view(listing->iq), listing->mode,
-                                                     listing->iq->requester, contact,
-                                                     row->is_to, listing->arena);
+                                                     contact, row->is_to, listing->arena);
     for (size_t i = 0; i < item->group_count; i++)
         item->groups[i] = arena_copy(listing->arena, item->groups[i]);
     roster_stanza_add_item(listing->arena, listing->query, item);
@@ -111,9 +111,39 @@ static bool roster_is_supplied_name(const struct xmpp_iq *iq,
 
     store__roster_row__free_unpacked(row, NULL);
     return item->name.size > 0 &&
-           span_equal(item->name, directory_profile_roster_name(
-                                      view, directory_profile_roster_mode(view), iq->requester,
-                                      item->jid, is_subscribed, iq->arena));
+           span_equal(item->name,
+                      directory_profile_roster_name(view, directory_profile_roster_mode(view),
+                                                    item->jid, is_subscribed, iq->arena));
+}
+
+/* The ticket is the contact, a NUL, and that of the request. A client may have removed a
+ * group's member from its own copy already, so the item is pushed again. */
+static void roster_removed(struct session *s, struct span ticket, int rc,
+                           const Store__Result *result)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const struct statedb_view *view = im_view(im_worker_im(session_worker(s)));
+    const struct span contact = span_first(ticket, span_index(ticket, '\0'));
+    const struct span request = span_from(ticket, contact.size + 1);
+    Store__RosterRow supplied;
+    Store__UserRow *row = NULL;
+    uint64_t version = 0;
+
+    if (rc < 0 || strcmp(result->reason, "not-allowed") != 0 ||
+        read_roster_supplied(view, session_user(s), contact, &arena, &supplied) < 0) {
+        xmpp_iq_done(s, request, rc, result);
+        return;
+    }
+    strbuf_add_text(&text, "The contact comes from a directory group");
+    for (size_t i = 0; i < supplied.n_groups; i++)
+        strbuf_printf(&text, "%s%s", i ? ", " : ": ", supplied.groups[i]);
+    xmpp_iq_refuse_with(s, request,
+                        stanza_error_node(&arena, STANZA_ERROR_NOT_ALLOWED, text.data));
+    if (read_user(view, session_user(s), &row) == 1 &&
+        read_roster_version(view, session_user(s), row, &version) == 0)
+        session_output_roster(s, contact, version);
+    store__user_row__free_unpacked(row, NULL);
 }
 
 static void roster_set(struct xmpp_iq *iq, const struct xml_node *payload)
@@ -130,12 +160,15 @@ static void roster_set(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED);
         return;
     }
-    xmpp_iq_ticket(iq, &ticket);
     if (item->subscription == ROSTER_STANZA_REMOVE) {
+        strbuf_add(&ticket, item->jid);
+        strbuf_add_byte(&ticket, '\0');
+        xmpp_iq_ticket(iq, &ticket);
         session_roster_remove(iq->xmpp->session, iq->n, item->jid, strbuf_span(&ticket),
-                              xmpp_iq_done);
+                              roster_removed);
         return;
     }
+    xmpp_iq_ticket(iq, &ticket);
     const struct session_roster_item set = {
         .contact = item->jid,
         .name = roster_is_supplied_name(iq, item) ? SPAN("") : item->name,

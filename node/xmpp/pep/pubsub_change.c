@@ -11,6 +11,8 @@
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/pep/iq_pubsub.h"
 #include "node/xmpp/pep/pep_batch.h"
+#include "replication/apply/user/apply_item.h"
+#include "replication/read/read_item.h"
 
 enum { PUBSUB_ID_SIZE = 16 }; /* characters of a generated id */
 
@@ -116,6 +118,20 @@ struct span pubsub_change_new_id(struct arena *arena)
     return arena_copy(arena, hex_write(span_of(random, sizeof(random)), id));
 }
 
+/* XEP-0060, 4.3: whether the node is transient and sends no payloads, and so takes no items. */
+static bool pubsub_change_is_itemless(const struct xmpp_iq *iq, struct span owner,
+                                      const struct pubsub_stanza *request)
+{
+    Store__ItemNodeRow *node = NULL;
+
+    if (read_item_node(xmpp_iq_view(iq), owner, request->node, &node) != 1)
+        return request->options.is_volatile && request->options.omits_payloads;
+    const bool is_itemless =
+        node->options->is_volatile && (node->options->fields & APPLY_ITEM_OMITS_PAYLOADS);
+    store__item_node_row__free_unpacked(node, NULL);
+    return is_itemless;
+}
+
 void pubsub_change_request(struct xmpp_iq *iq, const struct pubsub_stanza *request,
                            Store__PubsubChange *service)
 {
@@ -141,6 +157,15 @@ void pubsub_change_request(struct xmpp_iq *iq, const struct pubsub_stanza *reque
     }
     if (request->options.omits_payloads && !xmpp_iq_require_level(iq, 2))
         return;
+    if (is_publish && pubsub_change_is_itemless(iq, service ? iq->to.domain : iq->requester,
+                                                request) == (request->item_count > 0)) {
+        /* XEP-0060, 7.1.3.6 */
+        const struct pubsub_stanza_refusal refusal = {
+            STANZA_ERROR_BAD_REQUEST, request->item_count ? "item-forbidden" : "item-required",
+            NULL};
+        xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &refusal));
+        return;
+    }
     for (size_t i = 0; i < request->item_count; i++) {
         id = request->items[i].id.size ? request->items[i].id : pubsub_change_new_id(iq->arena);
         if (is_publish)
@@ -150,9 +175,14 @@ void pubsub_change_request(struct xmpp_iq *iq, const struct pubsub_stanza *reque
             pep_batch_add(&steps, STORE__ITEM_STEP__KIND__RETRACT, request->node, id)->is_told =
                 request->is_notified;
     }
-    if (request->item_count == 0)
+    if (request->item_count == 0 && is_publish)
+        pep_batch_add(&steps, STORE__ITEM_STEP__KIND__PUBLISH, request->node,
+                      SPAN(PUBSUB_STANZA_NO_ITEM))
+            ->options = request->options.fields ? options : NULL;
+    else if (request->item_count == 0)
         pep_batch_add(&steps, node_steps[request->kind], request->node, SPAN_NONE)->options =
             options;
-    const bool names_node = is_publish || (service && request->kind == PUBSUB_STANZA_CREATE);
+    const bool names_node =
+        (is_publish && id.size) || (service && request->kind == PUBSUB_STANZA_CREATE);
     pubsub_change_commit(iq, &steps, names_node ? request->node : SPAN_NONE, id);
 }

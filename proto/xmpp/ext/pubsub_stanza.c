@@ -261,8 +261,6 @@ static int pubsub_publish_parse(struct pubsub_reading *r)
 
     if (rc < 0)
         return rc;
-    if (r->request->item_count == 0)
-        return pubsub_refuse(r->refusal, STANZA_ERROR_BAD_REQUEST, "item-required");
     return pubsub_options_parse(xml_node_child(r->payload, "publish-options", XMPP_NS_PUBSUB),
                                 r->arena, &r->request->options, r->refusal);
 }
@@ -416,6 +414,8 @@ static void pubsub_add_item(struct arena *arena, struct xml_node *items, const c
 {
     struct xml_node *item = xml_node_new_span(arena, span_text(name), items->ns);
 
+    if (payload.size == 0 && span_is(id, PUBSUB_STANZA_NO_ITEM))
+        return;
     xml_node_set(arena, item, "id", id);
     if (!span_is_none(payload))
         xml_node_add_raw(arena, item, payload);

@@ -9,6 +9,9 @@
 #include "proto/xmpp/core/rsm.h"
 #include "proto/xmpp/core/stanza_error.h"
 
+/* The ID under which a publication without an item is handled. Such an item is not rendered. */
+#define PUBSUB_STANZA_NO_ITEM "urn:presenced:no-item"
+
 enum pubsub_stanza_kind {
     PUBSUB_STANZA_PUBLISH,
     PUBSUB_STANZA_RETRACT,

@@ -157,7 +157,7 @@ static void move_hand_over(struct apply_move_send *m, const Store__UserRow *acco
     apply_move_send_rest(m);
     Store__UserRow *kept = m->row->started_us ? apply_user(a, span_text(m->user)) : NULL;
     if (kept) {
-        sent->account->n_verifiers = sent->n_undelivered = 0;
+        sent->account->n_verifiers = sent->n_undelivered = sent->n_push_devices = 0;
         m->row->account = sent;
         apply_users_end_sessions(a, m->user);
         kept->is_im_disabled = true;

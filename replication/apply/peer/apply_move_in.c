@@ -10,6 +10,7 @@
 #include "replication/apply/peer/apply_compare_subscriptions.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_inbound.h"
+#include "replication/apply/peer/apply_move_push.h"
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_peer_accounts.h"
@@ -169,6 +170,8 @@ static bool arrival_account(struct apply *a, Store__PeerMoveRow *row,
     apply_homes_claim(a, peer, &entry);
     apply_outbox_peer_put(a, peer);
     apply_move_in_account(a, part);
+    if (row->move_id)
+        apply_move_push_store(a, part);
     return true;
 }
 

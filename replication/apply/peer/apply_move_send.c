@@ -2,6 +2,7 @@
 #include "replication/apply/peer/apply_move_send.h"
 
 #include "base/util/cleanup.h"
+#include "replication/apply/peer/apply_move_push.h"
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_peer_accounts.h"
@@ -254,6 +255,8 @@ Peering__MovePart *apply_move_send_account(struct apply_move_send *m,
     part->undelivered = arena_zeroed(a->arena, (inbox.count + 1) * sizeof(uint64_t));
     for (; part->n_undelivered < inbox.count; part->n_undelivered++)
         part->undelivered[part->n_undelivered] = sending_index_at(inbox, part->n_undelivered);
+    if (m->row->move_id)
+        apply_move_push_add(a, account, part);
     sending_queue(m, part);
 
     keyspace_text(&a->key, a->group, user);

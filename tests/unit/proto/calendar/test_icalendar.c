@@ -11,6 +11,7 @@
 #define BERLIN        ";TZID=Europe/Berlin:"
 #define SERIES(rule)  "DTSTART" BERLIN "20260321T090000\nDURATION:PT1H\nRRULE:FREQ=" rule "\n"
 #define NOON_IN(zone) "DTSTART;TZID=" zone ":20260328T120000\nDURATION:PT1H\n"
+#define FROM(start)   "RECURRENCE-ID;RANGE=THISANDFUTURE" BERLIN start "\n"
 #define SUNDAYS       "DTSTART;VALUE=DATE:20260322\nRRULE:FREQ=WEEKLY\n"
 #define ZONE(rule)                                                                             \
     "BEGIN:VTIMEZONE\nTZID:W. Europe Standard Time\n"                                          \
@@ -83,6 +84,25 @@ static const struct row {
     {"moved occurrence",
      EVENT(SERIES("DAILY")) EVENT("RECURRENCE-ID" BERLIN "20260328T090000\n" NINE),
      "28T09-28T10 29T07-29T08 "},
+    {"a series moved from an earlier day on, across the change of time",
+     EVENT(SERIES("DAILY"))
+         EVENT(FROM("20260325T090000") "DTSTART" BERLIN "20260325T140000\nDURATION:PT2H\n"),
+     "28T13-28T15 29T12-29T14 "},
+    {"a series moved into the window from a later day",
+     EVENT(SERIES("WEEKLY"))
+         EVENT(FROM("20260404T090000") "DTSTART:20260321T120000Z\nDURATION:PT1H\n"),
+     "28T08-28T09 28T12-28T13 "},
+    {"the later of two moves counts",
+     EVENT(FROM("20260327T090000") "DTSTART" BERLIN "20260327T110000\nDURATION:PT1H\n")
+         EVENT(FROM("20260323T090000") "DTSTART" BERLIN "20260323T150000\nDURATION:PT1H\n")
+             EVENT(SERIES("DAILY")),
+     "28T10-28T11 29T09-29T10 "},
+    {"an occurrence of a moved series is excluded by its original start",
+     EVENT(SERIES("DAILY") "EXDATE" BERLIN "20260328T090000\n")
+         EVENT(FROM("20260325T090000") "DTSTART" BERLIN "20260325T140000\nDURATION:PT1H\n"),
+     "29T12-29T13 "},
+    {"a series cancelled from one day on",
+     EVENT(SERIES("DAILY")) EVENT(FROM("20260328T090000") "STATUS:CANCELLED\n" NINE), ""},
     {"cancelled occurrence",
      EVENT("RECURRENCE-ID:20260328T080000Z\nSTATUS:CANCELLED\n" NINE) EVENT(SERIES("DAILY")),
      "29T07-29T08 "},
