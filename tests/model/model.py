@@ -29,6 +29,7 @@ RULES = (
     ("sender", "sender", "TROUBLES=2"),
     ("sender_with_new_words", "sender", "TROUBLES=2 PRESENCE=0 NEW_WORDS"),
     ("early", "early", ""),
+    ("receipt", "receipt", "TROUBLES=2"),
 )
 RULES_LONG = (
     ("receiver_2_reservations", "receiver", "TROUBLES=2 RESERVATIONS=2"),
@@ -51,6 +52,8 @@ MUTANTS = {
                "one_mirror", "shown_again"),
     "sender_with_new_words": ("unfenced_put",),
     "early": ("no_end", "acked_copy", "unnamed_copy", "put_in_flight"),
+    "receipt": ("no_end", "confirmed_by_node", "no_fallback", "overtaken_receipt", "eager_receipt",
+                "stale_confirmation"),
 }
 
 
