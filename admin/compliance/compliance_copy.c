@@ -7,6 +7,7 @@
 #include "replication/read/read_address.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_room.h"
 
 enum {
     COPY_DELAY_US = 10000000,   /* between a message's times in this cluster and at a peer */
@@ -108,7 +109,8 @@ static int copy_find_owner(const struct statedb_view *view, uint64_t position,
                            const Store__MessageRow *m, struct arena *arena,
                            struct span *ret_owner, struct span *ret_other)
 {
-    struct span to = address_bare_of(span_text(m->to));
+    struct span to =
+        address_bare_of(span_text(read_room_is_private(m) ? m->room->only_user : m->to));
     struct span from = address_bare_of(span_text(m->from));
     int rc = read_address_now(view, position, arena, &to);
 

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 #include "proto/archive/message_content.h"
+#include "proto/auth/address.h"
 #include "proto/auth/upload_slot.h"
 #include "proto/http/http_params.h"
 #include "replication/read/read_archive.h"
@@ -64,7 +65,7 @@ void compliance_message_of_record(uint64_t position, const Store__ComplianceRow 
 }
 
 void compliance_message_of_archive(uint64_t position, const Store__MessageRow *row,
-                                   struct compliance_message *ret_message)
+                                   struct arena *arena, struct compliance_message *ret_message)
 {
     recorded_message *m = &ret_message->m;
 
@@ -81,7 +82,9 @@ void compliance_message_of_archive(uint64_t position, const Store__MessageRow *r
     m->lang = row->lang;
     m->is_retracted = row->is_retracted || (row->room && row->room->is_retracted);
     if (row->room) {
-        m->room = row->to; /* private messages are not archived */
+        m->room = arena_text(arena, address_bare_of(span_text(row->to)));
+        if (row->room->only_user[0] && !row->is_past)
+            m->to = row->room->only_user;
         m->nick = row->room->nick;
     }
 }

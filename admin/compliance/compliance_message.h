@@ -18,7 +18,7 @@ struct compliance_message {
 void compliance_message_of_record(uint64_t position, const Store__ComplianceRow *row,
                                   struct arena *arena, struct compliance_message *ret_message);
 void compliance_message_of_archive(uint64_t position, const Store__MessageRow *row,
-                                   struct compliance_message *ret_message);
+                                   struct arena *arena, struct compliance_message *ret_message);
 
 /* Whether its text, or the name of a transferred file, has the words. */
 bool compliance_message_has_words(const struct compliance_message *c,

@@ -125,7 +125,7 @@ static int scan_envelope(bool is_recorded, uint64_t position, struct span value,
     if (is_recorded)
         compliance_message_of_record(position, row, arena, ret_message);
     else
-        compliance_message_of_archive(position, row, ret_message);
+        compliance_message_of_archive(position, row, arena, ret_message);
     return 0;
 }
 

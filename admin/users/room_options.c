@@ -27,6 +27,7 @@ static const struct options_field {
     {.name = "change_subject", .stored = "is_subject_free"},
     {.name = "allow_invites", .stored = "is_invite_free"},
     {.name = "max_occupants", .stored = "occupants_max"},
+    {.name = "large_above", .stored = "large_above"},
 };
 enum { OPTIONS_FIELDS = COUNT_OF(options_fields) };
 
@@ -69,6 +70,35 @@ static char *options_subject(const Store__RoomSubject *stored, struct arena *are
     return arena_text(arena, text.size ? text : SPAN(""));
 }
 
+static const char *const options_roles[] = {"none", "visitor", "participant", "moderator"};
+enum { OPTIONS_ROLES = COUNT_OF(options_roles), OPTIONS_ALL_HIDDEN = (1 << OPTIONS_ROLES) - 2 };
+
+static char *options_broadcast(uint32_t hidden, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+
+    for (unsigned role = OPTIONS_ROLES - 1; role > 0; role--)
+        if (!(hidden >> role & 1))
+            strbuf_printf(&text, "%s%s", text.size ? "," : "", options_roles[role]);
+    return arena_text(arena, text.size ? strbuf_span(&text) : span_text(options_roles[0]));
+}
+
+static bool options_take_broadcast(const char *text, uint32_t *ret_hidden)
+{
+    *ret_hidden = OPTIONS_ALL_HIDDEN;
+    do {
+        const size_t size = strcspn(text, ", ");
+        unsigned role = 0;
+        while (role < OPTIONS_ROLES && !span_is(span_of(text, size), options_roles[role]))
+            role++;
+        if (role == OPTIONS_ROLES)
+            return false;
+        *ret_hidden &= ~(1U << role);
+        text += size + strspn(text + size, ", ");
+    } while (*text);
+    return true;
+}
+
 Admin__RoomOptions *room_options_of(const Store__RoomRow *row, struct arena *arena)
 {
     Admin__RoomOptions *options = object_value_new(&admin__room_options__descriptor, arena);
@@ -79,6 +109,7 @@ Admin__RoomOptions *room_options_of(const Store__RoomRow *row, struct arena *are
             options_copy(options, f->name, row->config, f->stored, f->is_inverted, arena);
     options->private_messages =
         arena_text(arena, span_text(read_room_private_messages(row->config)));
+    options->presence_broadcast = options_broadcast(row->config->hidden_roles, arena);
     options->subject = options_subject(row->subject, arena);
     return options;
 }
@@ -107,6 +138,11 @@ static bool options_take_field(const Admin__RoomOptions *options, const char *na
          f++)
         if (strcmp(f->name, name) == 0)
             options_copy(change->config, f->stored, options, name, f->is_inverted, arena);
+    if (strcmp(name, "presence_broadcast") == 0 &&
+        !options_take_broadcast(text, &change->config->hidden_roles))
+        return object_value_fail(ret_error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "presence_broadcast must be none, or a list of moderator, "
+                                 "participant and visitor");
     return strcmp(name, "private_messages") != 0 ||
            read_room_parse_private_messages(text, change->config) ||
            object_value_fail(
@@ -122,6 +158,12 @@ bool room_options_take(const Admin__RoomOptions *options, char *const *fields, s
 
     if (!options)
         options = object_value_new(type, arena);
+    /* Roles without a size hold at any size. */
+    bool has_roles = count == 0 && options->presence_broadcast[0];
+    for (size_t i = 0; i < count; i++)
+        has_roles = has_roles || strcmp(fields[i], "presence_broadcast") == 0;
+    if (has_roles)
+        change->config->large_above = 0;
     for (size_t i = 0; i < (count ? count : type->n_fields); i++) {
         const char *name = count ? fields[i] : type->fields[i].name;
         if ((count || !object_value_is_empty(options, name)) &&

@@ -5,6 +5,7 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
 #include "node/im/remote/remote_peer.h"
@@ -100,6 +101,7 @@ struct export_room {
     const Peering__RoomUpdate *update;
     const Store__RoomRow *row; /* NULL if the room is gone */
     struct strbuf *out;
+    bool is_archive_off;
 };
 
 static void export_to_occupant(struct export_room *r, struct xml_node *n,
@@ -115,6 +117,7 @@ static void export_event(struct export_room *r, Store__FeedRow__Kind kind,
     const Store__RoomOccupantRow *about = event.occupant;
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
     const struct packet sight = {.room = span_text(r->update->room),
+                                 .is_archive_off = r->is_archive_off,
                                  .is_own = about && strcmp(about->nick, recipient->nick) == 0 &&
                                            span_equal(im_bare(span_text(about->address)),
                                                       im_bare(span_text(recipient->address))),
@@ -182,6 +185,9 @@ static void export_room_update(const struct statedb_view *view,
 
     (void)read_room(view, span_text(update->room), &row);
     r.row = row;
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, view);
+    r.is_archive_off = !settings.has_archive;
     if (stanza && stanza->occupant) {
         p = remote_peer_packet_of(stanza, stanza->occupant->host_index);
         struct packet fields = *p;

@@ -14,6 +14,7 @@
 #include "node/im/remote/remote_domain.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/im/remote/remote_presence.h"
+#include "node/im/room/room_status.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/sync/feed.h"
 #include "node/im/sync/group_push.h"
@@ -25,6 +26,7 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
     const unsigned count = w->im->config.worker_count;
     temporary_presence_open(w);
     group_push_open(w);
+    room_status_open(w);
     feed_load_settings(w);
     drain_open(&w->drain, w);
     feed_load_nodes(w);
@@ -132,6 +134,7 @@ void im_lifecycle_close_worker(struct im *im, unsigned index, void (*closed)(voi
     publication_close(w);
     temporary_presence_close(w);
     presentity_close(w);
+    room_status_close(w);
     orphans_close(&w->orphans);
     degraded_mode_close(&w->outage);
     push_trigger_close(&w->unreached);
@@ -150,6 +153,7 @@ void im_lifecycle_free(struct im *im)
     for (unsigned i = 0; i < im->config.worker_count; i++) {
         pool_free(im->workers[i]->searches);
         remote_domain_done(im->workers[i]);
+        room_table_done(&im->workers[i]->statuses);
         free(im->workers[i]);
     }
     free((void *)im->workers);

@@ -232,6 +232,17 @@ static bool item_needs_level_3(Peering__Item *item)
     return command_level(STORE_COMMAND(PEER_CHANGE, peer_change, &change)) >= 3;
 }
 
+/* Below level 3, a mirror shows every occupant. */
+static void item_downgrade_room(Store__RoomConfig *config, Store__RoomOccupantRow *occupant)
+{
+    if (config)
+        config->hidden_roles = config->large_above = 0;
+    if (occupant) {
+        occupant->is_hidden = false;
+        occupant->n = 0;
+    }
+}
+
 bool peering_item_downgrade(Peering__Item *item)
 {
     if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST)
@@ -240,8 +251,13 @@ bool peering_item_downgrade(Peering__Item *item)
         return !item->position || !item_needs_level_3(item);
     Peering__RoomUpdate *update = item->room_update;
     update->sequence = update->sent_us = update->request = 0;
-    if (update->event)
-        update->event->is_fault = false;
+    item_downgrade_room(update->config, NULL);
+    for (size_t i = 0; i < update->n_recipients; i++)
+        item_downgrade_room(NULL, update->recipients[i]);
+    if (update->event) {
+        update->event->is_fault = update->event->was_shown = false;
+        item_downgrade_room(update->event->config, update->event->occupant);
+    }
     return update->digest == 0;
 }
 

@@ -28,6 +28,7 @@
 #include "replication/read/read_archive.h"
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_item.h"
+#include "replication/read/read_room.h"
 
 /* The parts of an export, in order. A cursor has the format "PART NUMBER NODE". */
 enum portable_part {
@@ -303,7 +304,7 @@ static bool writer_waiting(uint64_t index, const Store__InboxRow *row, void *arg
     if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE ||
         read_message(w->view, index, &message) != 1)
         return true;
-    struct packet *p = packet_of_row(message, index);
+    struct packet *p = packet_of_row(read_room_private_for(message, w->user, &w->arena), index);
     store__message_row__free_unpacked(message, NULL);
     struct xml_node *n = xmpp_render_plain(&w->arena, p, p->from);
     delay_add(&w->arena, n, address_domain_of(w->user), p->stamp_us);

@@ -55,6 +55,15 @@ int read_prefs(const struct statedb_view *view, struct span user,
 int read_session(const struct statedb_view *view, struct span session_id,
                  Store__SessionRow **ret_row);
 /* Active sessions, of one user or of all. */
+/* The client's h when it resumed away from the owner of an epoch; 0 if it is no longer
+ * known. */
+static inline uint64_t read_session_h_of(const Store__SessionRow *row, uint64_t epoch)
+{
+    const uint64_t claims = row->epoch - epoch; /* claims since that epoch */
+    if (epoch >= row->epoch || claims > 1 + row->n_former_claim_h)
+        return 0;
+    return claims == 1 ? row->claim_h : row->former_claim_h[claims - 2];
+}
 typedef bool (*read_session_fn)(const Store__SessionRow *row, void *arg);
 int read_sessions_of(const struct statedb_view *view, struct span user, read_session_fn each,
                      void *arg);

@@ -6,6 +6,7 @@
 #include "base/util/mem.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
+#include "replication/read/read_room.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
@@ -354,7 +355,8 @@ static int archive_walk(const struct archive_range *r, bool is_backwards, archiv
             going = rc;
         if (rc != 1)
             continue; /* trimmed since the scan began */
-        if (archive_describe(r, index, m, &row))
+        CLEANUP(arena_done) struct arena arena = {0};
+        if (archive_describe(r, index, read_room_private_for(m, r->user, &arena), &row))
             going = each(&row, arg);
         store__message_row__free_unpacked(m, NULL);
     }

@@ -6,6 +6,7 @@
 #include "base/util/decimal.h"
 #include "base/util/strbuf.h"
 #include "replication/read/read.h"
+#include "replication/read/read_compliance.h"
 #include "replication/read/read_core.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_team.h"
@@ -147,6 +148,8 @@ static bool read_room_take_default(struct span name, const Store__SettingRow *ro
         (void)read_room_parse_private_messages(row->value, c);
     else if (span_is(name, "max_occupants"))
         (void)decimal_u32(span_text(row->value), &c->occupants_max);
+    else if (span_is(name, "large_above"))
+        (void)decimal_u32(span_text(row->value), &c->large_above);
     else if (span_is(name, "language"))
         c->lang = arena_text(d->arena, span_text(row->value));
     return true;
@@ -156,8 +159,51 @@ int read_room_defaults(const struct statedb_view *view, struct arena *arena,
                        Store__RoomConfig *ret_config)
 {
     store__room_config__init(ret_config);
-    return read_settings(view, read_room_take_default,
-                         &(struct read_room_defaults){arena, ret_config});
+    ret_config->large_above = READ_ROOM_LARGE_ABOVE;
+    const int rc = read_settings(view, read_room_take_default,
+                                 &(struct read_room_defaults){arena, ret_config});
+    uint32_t level = 0;
+    const int level_rc = read_node_level(view, &level);
+    if (level < READ_ROOM_LEVEL)
+        ret_config->large_above = 0;
+    return level_rc < 0 ? level_rc : rc;
+}
+
+/* ---- Messages --------------------------------------------------------------------------- */
+
+bool read_room_is_history(const Store__MessageRow *m)
+{
+    static const char reactions[] = "<reactions xmlns='urn:xmpp:reactions:0'";
+
+    if (m->room && (m->room->is_subject || m->room->is_retracted || m->room->only_user[0]))
+        return false;
+    return !(m->kind & READ_COMPLIANCE_NO_CONTENT) &&
+           !(m->body.len && memmem(m->body.data, m->body.len, reactions, strlen(reactions)));
+}
+
+const Store__MessageRow *read_room_private_for(const Store__MessageRow *m, struct span user,
+                                               struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const struct span from = span_text(m->from), to = span_text(m->to);
+
+    if (!read_room_is_private(m))
+        return m;
+    Store__MessageRow *own = arena_zeroed(arena, sizeof(*own));
+    *own = *m;
+    own->room = NULL;
+    if (!span_equal(span_first(from, span_index(from, '/')), user)) {
+        strbuf_printf(&text, "%.*s/%s", (int)span_index(to, '/'), m->to, m->room->nick);
+        own->from = arena_text(arena, strbuf_span(&text));
+        own->to = arena_text(arena, user);
+        strbuf_clear(&text);
+    }
+    if (m->body.len)
+        strbuf_add(&text, span_of(m->body.data, m->body.len));
+    strbuf_add_text(&text, "<x xmlns='http://jabber.org/protocol/muc#user'/>"); /* 7.5 */
+    own->body =
+        (ProtobufCBinaryData){text.size, (uint8_t *)arena_text(arena, strbuf_span(&text))};
+    return own;
 }
 
 /* ---- Members ---------------------------------------------------------------------------- */

@@ -18,6 +18,12 @@ struct statedb_view;
 /* Rooms are NAME@conference.DOMAIN. */
 #define READ_ROOM_SERVICE "conference."
 
+enum {
+    READ_ROOM_LEVEL = 3, /* of hidden occupants, limits by people, archived private messages */
+    READ_ROOM_LARGE_ABOVE = 200,    /* the default of rooms.default_large_above */
+    READ_ROOM_HISTORY_LOOKS = 1000, /* messages without content that a history passes over */
+};
+
 int read_room(const struct statedb_view *view, struct span room, Store__RoomRow **ret_row);
 /* The row of a destroyed room whose name is still reserved. The other reads skip such rows. */
 int read_room_tombstone(const struct statedb_view *view, struct span room,
@@ -35,6 +41,34 @@ static inline bool read_room_archives(const Store__RoomRow *row, bool is_off)
         row->archive && row->archive->kind != STORE__ARCHIVE_POLICY__KIND__STANDARD;
     return read_room_is_held(row) || (!row->config->is_passing && (!is_off || has_policy));
 }
+
+/* Whether the presence of occupants with this role is not broadcast (XEP-0045, 7.2.3). */
+static inline bool read_room_hides(const Store__RoomRow *row, Store__RoomRole role)
+{
+    return (row->config->hidden_roles >> role & 1) ||
+           (row->is_large && role != STORE__ROOM_ROLE__ROLE_MODERATOR);
+}
+
+/* Whether the room relays chat states and markers from an occupant with this role. */
+static inline bool read_room_relays_states(const Store__RoomRow *row, Store__RoomRole role)
+{
+    return !read_room_hides(row, role) &&
+           !read_room_hides(row, STORE__ROOM_ROLE__ROLE_PARTICIPANT);
+}
+
+/* Whether an archived message belongs in the history for a new occupant (XEP-0045, 7.2.13).
+ * Subjects, retracted messages, reactions and markers do not. */
+bool read_room_is_history(const Store__MessageRow *m);
+
+static inline bool read_room_is_private(const Store__MessageRow *m)
+{
+    return m->room && m->room->only_user[0];
+}
+
+/* A private message as one of its users knows it: an ordinary message from or to room/nick,
+ * without the other's JID. Returns any other message as it is. */
+const Store__MessageRow *read_room_private_for(const Store__MessageRow *m, struct span user,
+                                               struct arena *arena);
 
 /* The configuration of a new room, from the settings rooms.default_*. Texts are in the arena.
  * Returns 0 or an error. */

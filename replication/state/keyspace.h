@@ -64,6 +64,7 @@
  *                 'k' room\0 nick\0                     the address that reserved the nick
  *                 'o' room\0 session:16                 RoomOccupantRow
  *                 'n' room\0 nick\0                     RoomNickRow
+ *                 'p' room\0 user\0                     u64: the user's sessions in the room
  *                 's' session:16                        RoomSessionRow
  *                 'v' room\0                            RoomVcard
  *                 't' until:u64 room                    empty: when a tombstone expires
@@ -205,6 +206,7 @@ enum keyspace_room {
     KEYSPACE_ROOM_RESERVED = 'k',
     KEYSPACE_ROOM_OCCUPANT = 'o',
     KEYSPACE_ROOM_NICK = 'n',
+    KEYSPACE_ROOM_PERSON = 'p',
     KEYSPACE_ROOM_SESSION = 's',
     KEYSPACE_ROOM_VCARD = 'v',
     KEYSPACE_ROOM_TOMBSTONE = 't',

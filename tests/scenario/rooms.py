@@ -450,7 +450,7 @@ def only_changes_are_announced():
     room, owner, guest = crowd("Owner", "Guest")
     done(configure(owner, room))
     done(configure(owner, room, presencebroadcast=["visitor", "moderator", "participant"]))
-    refused(configure(owner, room, presencebroadcast="moderator", roomname="No"), "not-acceptable")
+    refused(configure(owner, room, presencebroadcast="owner", roomname="No"), "not-acceptable")
     say(owner, room, "fence")
     expect(guest.until(lambda e: e.tag == CLIENT + "message").findtext(CLIENT + "body") == "fence")
     done(configure(owner, room, roomname="Yes"))

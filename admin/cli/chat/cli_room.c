@@ -111,6 +111,10 @@ static int cli_room_list(struct cli_command *command)
         {"private-messages", "WHO", "anyone, participants, moderators or none.",               \
          "private_messages"},                                                                  \
         {"max-occupants", "NUMBER", "0: the setting rooms.occupants_max.", "max_occupants"},   \
+        {"presence-broadcast", "ROLES", "Who is seen: moderator,participant,visitor or none.", \
+         "presence_broadcast"},                                                                \
+        {"large-above", "NUMBER", "With more people, only moderators are seen; 0: never.",     \
+         "large_above"},                                                                       \
         {"password-stdin", NULL, "Read the room's password from standard input.", NULL},       \
     {                                                                                          \
         "team", "TEAM", "Make a team's users members. May be repeated.", NULL                  \

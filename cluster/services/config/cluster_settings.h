@@ -85,7 +85,7 @@ enum cluster_settings_keepalive {
 struct cluster_settings_room {
     bool is_persistent, is_listed, is_members_only, is_moderated, is_non_anonymous;
     bool is_archived, may_change_subject, may_invite;
-    uint32_t private_messages, occupants_max;
+    uint32_t private_messages, occupants_max, large_above;
     char language[36];
 };
 
@@ -140,7 +140,7 @@ struct cluster_settings {
     uint32_t rooms_create;     /* enum cluster_settings_create */
     uint32_t rooms_max;        /* rooms.count_max, per cluster */
     uint32_t rooms_made_max;   /* rooms created by one user */
-    uint32_t rooms_occupants_max; /* sessions per room */
+    uint32_t rooms_occupants_max; /* people per room */
     uint32_t rooms_entered_max;   /* rooms.per_user_max: rooms per session */
     uint32_t rooms_history_max;   /* history messages sent on join */
     struct cluster_settings_room room_defaults;

@@ -63,6 +63,9 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
     case ACTOR_MSG_RESERVED:
         hold_queue_reserved(w, span_of(n->sender_id, SESSION_ID_SIZE), n->n, n->count, &n->by);
         break;
+    case ACTOR_MSG_ROOM:
+        w->statuses.deliver(w, n);
+        break;
     case ACTOR_MSG_RELEASED:
         send_marks_release(w, &n->by);
         break;
@@ -168,7 +171,8 @@ static void actor_msg_own(struct actor_msg *n)
 
 int actor_msg_post(struct im *im, struct im_worker *from, struct actor_msg *n)
 {
-    n->worker = im_worker_for(im, actor_msg_user(n));
+    if (n->kind != ACTOR_MSG_ROOM)
+        n->worker = im_worker_for(im, actor_msg_user(n));
     if (n->worker == from) {
         loop_later(from->loop, &n->message);
         return 0;
@@ -208,7 +212,8 @@ static void actor_msg_keep(struct im_worker *from, struct actor_msg *n)
 
 void actor_msg_send(struct im_worker *from, struct actor_msg *n)
 {
-    n->worker = im_worker_for(from->im, actor_msg_user(n));
+    if (n->kind != ACTOR_MSG_ROOM)
+        n->worker = im_worker_for(from->im, actor_msg_user(n));
     if (from->outboxes[n->worker->index].count) {
         actor_msg_keep(from, n); /* queue behind earlier presence to keep the order */
         return;

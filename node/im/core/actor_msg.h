@@ -33,6 +33,7 @@ enum actor_msg_kind {
     ACTOR_MSG_TAKEN,     /* a session was sent the early copy of this user's message */
     ACTOR_MSG_RESERVE,   /* asks the user's sessions to reserve a number for the packet */
     ACTOR_MSG_RESERVED,  /* a session's answer */
+    ACTOR_MSG_ROOM,      /* a status or chat state in a room (room_status.h), for `worker` */
     ACTOR_MSG_RELEASED,  /* the message for the reservation `by` never entered the log */
     ACTOR_MSG_BLOCKED,   /* presence->from has blocked this user */
     ACTOR_MSG_UNBLOCKED, /* presence->from has unblocked this user */
@@ -49,6 +50,7 @@ struct actor_msg {
     uint64_t after_index;
     const char *reason; /* static */
     uint64_t since_ms;  /* probe: see availability_probed() */
+    bool is_held;       /* ACTOR_MSG_ROOM: it waits for a message of its sender */
     bool is_directed;   /* presence: deliver regardless of subscription */
     /* ACTOR_MSG_TAKEN and ACTOR_MSG_RESERVED: stanza n of session sender_id, and the recipient
      * and its sequence number. */

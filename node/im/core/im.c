@@ -62,6 +62,7 @@ int im_new(const struct im_config *config, struct im **ret_im)
         im->workers[i]->im = im;
         im->workers[i]->index = i;
         im->workers[i]->loop = im->loops[i];
+        room_table_init(&im->workers[i]->statuses);
     }
     *ret_im = im;
     return 0;

@@ -21,6 +21,7 @@
 #include "node/im/presence/publication.h"
 #include "node/im/presence/temporary_presence.h"
 #include "node/im/room/room_catchup.h"
+#include "node/im/room/room_table.h"
 #include "node/im/session/drain.h"
 #include "node/im/session/orphans.h"
 #include "node/im/spool/spool_backlog.h"
@@ -81,6 +82,8 @@ struct im_worker {
     struct push_trigger unreached;
     struct hashmap rooms; /* JID to struct occupancy_room, for rooms with local occupants */
     struct room_catchup_log absences;
+    struct room_table statuses;
+    struct wheel_timer status_retry; /* a status for remote occupants was not stored */
     struct trace trace;
     struct publication_store publications;
     struct presentity_queue presentities;
@@ -92,7 +95,8 @@ struct im_worker {
     bool has_expiring_mirrors; /* session_mirror_sweep() may find one */
     bool has_spool;            /* all nodes can apply spooled messages */
     bool has_level_2;          /* all nodes know mirrored safe counts and reserved marks */
-    bool is_alone;             /* no other node of the cluster serves users */
+    bool has_level_3; /* all nodes know statuses and send marks that are not in the log */
+    bool is_alone;    /* no other node of the cluster serves users */
     void (*closed)(void *arg);
     void *closed_arg;
     struct message closing;

@@ -65,6 +65,34 @@ void live_session_done(struct live_session *l)
     l->address = NULL;
     free(l->events);
     l->events = NULL;
+    live_session_drop_marks(l);
+}
+
+void live_session_add_mark(struct live_session *l, uint64_t seq, uint64_t message)
+{
+    l->mark_seqs = mem_resized(l->mark_seqs, l->mark_count + 1, sizeof(seq));
+    l->mark_messages = mem_resized(l->mark_messages, l->mark_count + 1, sizeof(message));
+    l->mark_seqs[l->mark_count] = seq;
+    l->mark_messages[l->mark_count++] = message;
+}
+
+void live_session_confirm_marks(struct live_session *l, uint64_t h)
+{
+    size_t count = 0;
+    for (; count < l->mark_count && l->mark_seqs[count] <= h; count++)
+        l->position = MAX(l->position, l->mark_messages[count]);
+    l->mark_count -= count;
+    for (size_t i = 0; count > 0 && i < l->mark_count; i++) {
+        l->mark_seqs[i] = l->mark_seqs[count + i];
+        l->mark_messages[i] = l->mark_messages[count + i];
+    }
+}
+
+void live_session_drop_marks(struct live_session *l)
+{
+    free(STEAL(l->mark_seqs));
+    free(STEAL(l->mark_messages));
+    l->mark_count = 0;
 }
 
 /* Returns the slot for an event: its existing one, a free one, or that of the oldest event.
@@ -218,6 +246,10 @@ void live_session_pack(const struct live_session *l, const struct presence *left
     m.local_n = l->local_n;
     m.has_marks = l->has_marks;
     m.group_index = l->group_index;
+    m.mark_seqs = l->mark_seqs;
+    m.mark_messages = l->mark_messages;
+    m.n_mark_seqs = m.n_mark_messages = l->mark_count;
+    m.position = l->position;
     uint64_t events[LIVE_SESSION_EVENTS_MAX], seqs[LIVE_SESSION_EVENTS_MAX];
     for (size_t i = 0; i < l->event_count; i++) {
         events[i] = l->events[i].number;
@@ -325,6 +357,10 @@ void live_session_take(struct live_session *l, const Live__Session *m)
     l->local_n = m->local_n;
     l->has_marks = m->has_marks;
     l->group_index = m->group_index;
+    l->position = MAX(l->position, m->position);
+    live_session_drop_marks(l);
+    for (size_t i = 0; i < m->n_mark_seqs && i < m->n_mark_messages; i++)
+        live_session_add_mark(l, m->mark_seqs[i], m->mark_messages[i]);
     l->has_client = m->has_client;
     l->is_receiver = m->is_receiver;
     l->has_carbons = m->has_carbons;

@@ -52,6 +52,11 @@ struct live_session {
     bool has_carbons, wants_roster, wants_blocks;
     struct live_session_event *events; /* array of LIVE_SESSION_EVENTS_MAX, or NULL */
     size_t event_count;
+    /* Mirrored send marks (send_marks.h), by sequence number; and the newest message of those
+     * that the client has confirmed. */
+    uint64_t *mark_seqs, *mark_messages;
+    size_t mark_count;
+    uint64_t position;
 };
 
 /* A temporary presence subscription (temporary_presence.h). A mirror has only its expiry. */
@@ -77,6 +82,12 @@ enum { LIVE_SESSION_EVENTS_MAX = 16 }; /* the newest are kept */
 void live_session_add_event(struct live_session *l, uint64_t number, uint64_t seq);
 /* Whether a client that has received h stanzas has the event. */
 bool live_session_has_event(const struct live_session *l, uint64_t number, uint64_t h);
+
+void live_session_add_mark(struct live_session *l, uint64_t seq, uint64_t message);
+/* The client has h stanzas: replaces the marks up to there by the position. */
+void live_session_confirm_marks(struct live_session *l, uint64_t h);
+/* Call when the numbers change, with the epoch. */
+void live_session_drop_marks(struct live_session *l);
 
 /* Limit on recipients of directed presence. A record must fit one note, which xmpp_body.c
  * checks at compile time. */

@@ -28,6 +28,8 @@ struct packet *packet_new(const struct packet *fields)
                           fields->nick.size + fields->body.size + fields->early.size + SPANS);
     *p = *fields;
     p->ref_count = 1;
+    p->rendering = NULL;
+    p->event = NULL;
     char *at = (char *)(p + 1);
     at = span_place(at, &p->from);
     at = span_place(at, &p->to);
@@ -113,8 +115,10 @@ void packet_unref(struct packet *p)
     if (!p)
         return;
     assert(p->ref_count > 0);
-    if (--p->ref_count == 0)
-        free(p);
+    if (--p->ref_count > 0)
+        return;
+    free(p->rendering);
+    free(p);
 }
 
 uint32_t packet_stored_kind(const struct packet *p)

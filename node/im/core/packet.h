@@ -54,6 +54,13 @@ enum packet_wrap { PACKET_WRAP_NONE, PACKET_WRAP_CARBON_SENT, PACKET_WRAP_CARBON
 
 enum { PACKET_SENDER_SIZE = 16 }; /* bytes of a session id */
 
+/* A front end's rendering of a shared packet, without the recipient's address. */
+struct packet_rendering {
+    unsigned kind;      /* the front end's own */
+    size_t size, to_at; /* to_at: where the address belongs */
+    char text[];
+};
+
 struct packet {
     uint32_t ref_count;
     enum packet_kind kind;
@@ -75,8 +82,14 @@ struct packet {
     bool is_subject;       /* sets the room's subject */
     bool is_own;           /* PACKET_ROOM: concerns the recipient itself */
     bool is_address_shown; /* PACKET_ROOM: the recipient may see the real JID */
-    struct span body;      /* opaque payload without the envelope */
-    uint64_t index;        /* log index, the stanza id of a stored message; 0 if transient */
+    bool is_archive_off;   /* PACKET_ROOM: the setting archive.enabled is off */
+    bool is_shared;        /* many occupants get it, and only their addresses differ */
+    /* Two caches, which a copy does not inherit. The packet owns the first. The second is the
+     * body of a PACKET_ROOM, while its creator has that at hand. */
+    struct packet_rendering *rendering;
+    const Store__FeedRow *event;
+    struct span body; /* opaque payload without the envelope */
+    uint64_t index;   /* log index, the stanza id of a stored message; 0 if transient */
     uint64_t
         host_index; /* of a room message: its stanza id in the hosting peer cluster, or 0 */
     const char *refusal; /* static; a stored message that is shown as an error (frontend.h) */

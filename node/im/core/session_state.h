@@ -54,6 +54,7 @@ struct session {
     struct early_delivery early;
     struct pep_notify eventing;
     struct occupancy *attendances; /* its room occupancies */
+    struct hashmap rooms_left;     /* set of the rooms that it has left (occupancy.h) */
     uint64_t flushed_to;           /* inbox rows up to here were flushed; 0: not flushed */
     uint64_t queried_to;           /* it may have seen archive rows up to here; 0: no query */
 
@@ -75,6 +76,8 @@ struct session {
     unsigned claim_count; /* claims in flight; not freed until they finish */
 
     bool is_window_closed;
+    bool has_unsent_marks; /* its mirrored send marks wait for the end of the loop iteration */
+    bool knows_muc;        /* its client joins rooms with the MUC element */
     bool is_pumping, is_diverting;
     bool may_resend;     /* its user failed to resume a session just before it was bound */
     bool is_in_progress; /* in the worker's list */

@@ -103,6 +103,12 @@ static void hub_receiver_render_packet(void *arg, const struct packet *p, enum p
     if (p->kind > PACKET_CHAT || wrap != PACKET_WRAP_NONE)
         return;
     packet_borrow_row(p, &row);
+    CLEANUP(strbuf_done) struct strbuf occupant = {0};
+    if (p->room.size) { /* a private message from the inbox must not show its sender's JID */
+        strbuf_printf(&occupant, "%s/%s", p->room.ptr, packet_borrowed(p->nick));
+        row.message.from = occupant.data;
+        row.message.room = NULL;
+    }
     row.message.stamp_us = is_delayed ? p->stamp_us : 0;
     strbuf_add_byte(out, HUB_RECEIVER_MESSAGE);
     char *buffer = strbuf_reserve(out, store__message_row__get_packed_size(&row.message));

@@ -306,6 +306,8 @@ static void availability_recompose(struct user *u)
     for (struct live_session *l = u->live_sessions; l; l = l->next)
         if (occupation_compose(u, l) && !l->is_hidden && !l->is_suspended)
             availability_broadcast(u, l, 0, live_session_visible(l));
+    for (struct session *s = u->sessions; s; s = s->next)
+        u->worker->statuses.refresh(s, SPAN_NONE);
 }
 
 void availability_publish(struct user *u, struct span body, bool is_occupied)

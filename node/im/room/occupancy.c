@@ -11,9 +11,11 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
 #include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
 #include "node/im/room/room_catchup.h"
 #include "node/im/room/room_join.h"
 #include "node/im/stream/session_output.h"
+#include "replication/commit_interest.h"
 #include "replication/read/read_room.h"
 
 /* ---- Room and occupant lookup ----------------------------------------------------------- */
@@ -46,6 +48,7 @@ static struct occupancy_room *occupancy_made_room(struct im_worker *w, struct sp
     room->name = mem_text(name.ptr, name.size);
     occupancy_read_row(w, room);
     hashmap_set(&w->rooms, name, room);
+    commit_interest_set(w->statuses.rooms, hashmap_hash(name), true);
     return room;
 }
 
@@ -70,6 +73,7 @@ static struct occupancy *occupancy_add(struct session *s, struct span room,
         at->next_entered = s->attendances;
         s->attendances = at;
     }
+    occupancy_set_left(s, room, false);
     free(at->nick);
     at->nick = mem_text(row->nick, strlen(row->nick));
     at->role = row->role;
@@ -84,12 +88,28 @@ static void occupancy_remove(struct occupancy *at)
     CHAIN_REMOVE(&room->first, at, next);
     if (!room->first) {
         hashmap_remove(&at->session->worker->rooms, span_text(room->name));
+        commit_interest_set(at->session->worker->statuses.rooms,
+                            hashmap_hash(span_text(room->name)), false);
+        hashmap_done(&room->shown);
         occupancy_free_row(room);
         free(room->name);
         free(room);
     }
     free(at->nick);
     free(at);
+}
+
+void occupancy_set_left(struct session *s, struct span room, bool has_left)
+{
+    if (!has_left)
+        (void)hashmap_remove(&s->rooms_left, room);
+    if (!has_left || !s->knows_muc)
+        return;
+    if (hashmap_count(&s->rooms_left) > s->worker->settings.rooms_entered_max) {
+        hashmap_done(&s->rooms_left);
+        s->rooms_left = (struct hashmap){0};
+    }
+    (void)hashmap_set(&s->rooms_left, room, s);
 }
 
 void occupancy_forget(struct session *s)
@@ -116,6 +136,58 @@ void occupancy_restore(struct session *s)
         log_error("im: rooms of a session cannot be read", LOG_SPAN("user", s->live.bare));
 }
 
+/* ---- Occupants whose presence is broadcast ------------------------------------------------
+ */
+
+struct occupancy_walk {
+    struct occupancy_room *room;
+    read_room_occupant_fn each;
+    void *arg;
+};
+
+static bool occupancy_found(const Store__RoomOccupantRow *row, void *arg)
+{
+    const struct occupancy_walk *walk = arg;
+    if (row->is_hidden)
+        walk->room->has_shown = true;
+    else
+        (void)walk->each(row, walk->arg);
+    return true;
+}
+
+static bool occupancy_note_shown(const Store__RoomOccupantRow *row, void *arg)
+{
+    struct occupancy_room *room = arg;
+    const struct span id = span_of(row->session_id.data, row->session_id.len);
+    if (row->is_hidden || row->role == STORE__ROOM_ROLE__ROLE_NONE)
+        (void)hashmap_remove(&room->shown, id);
+    else
+        (void)hashmap_set(&room->shown, id, room);
+    return true;
+}
+
+void occupancy_each_shown(const struct occupancy *at, read_room_occupant_fn each, void *arg)
+{
+    const struct statedb_view *view = im_view(at->session->worker->im);
+    struct occupancy_walk walk = {at->room, each, arg};
+    const struct span name = span_text(at->room->name);
+    struct span id;
+
+    if (!at->room->has_shown) {
+        if (read_room_occupants(view, name, occupancy_found, &walk) < 0 ||
+            (at->room->has_shown &&
+             read_room_occupants(view, name, occupancy_note_shown, at->room) < 0))
+            log_error("im: occupants cannot be read", LOG_SPAN("room", name));
+        return;
+    }
+    for (size_t position = 0; hashmap_next(&at->room->shown, &position, &id, NULL);) {
+        Store__RoomOccupantRow *row = NULL;
+        if (read_room_occupant(view, name, id, &row) == 1)
+            (void)occupancy_found(row, &walk);
+        store__room_occupant_row__free_unpacked(row, NULL);
+    }
+}
+
 /* ---- Notifying occupants ---------------------------------------------------------------- */
 
 /* The view that one occupant has of a row. */
@@ -140,7 +212,47 @@ static struct occupancy_sight occupancy_sight_of(const struct occupancy *at,
     return sight;
 }
 
-static struct packet *occupancy_packet(const Store__FeedRow *row, struct occupancy_sight sight)
+/* Whether only the sessions with the occupant's nick get the row. */
+static bool occupancy_is_concealed(const Store__FeedRow *row)
+{
+    return row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT &&
+           row->room->occupant->is_hidden && !row->room->was_shown;
+}
+
+/* A row with its occupant's current status. Do not copy it. */
+struct occupancy_current {
+    Store__FeedRow row;
+    Store__RoomEvent event;
+    Store__RoomOccupantRow occupant;
+    struct strbuf body;
+};
+
+static void occupancy_current_done(struct occupancy_current *c)
+{
+    strbuf_done(&c->body);
+}
+
+static const Store__FeedRow *occupancy_current(const struct im_worker *w,
+                                               const Store__FeedRow *row,
+                                               struct occupancy_current *c)
+{
+    if (row->kind != STORE__FEED_ROW__KIND__ROOM_OCCUPANT || row->room->occupant->peer ||
+        row->room->cause >= STORE__ROOM_EVENT__CAUSE__LEFT)
+        return row;
+    c->row = *row;
+    c->event = *row->room;
+    c->occupant = *row->room->occupant;
+    c->row.room = &c->event;
+    c->event.occupant = &c->occupant;
+    (void)room_table_show(
+        &im_worker_of(w->im, im_bare(span_text(c->occupant.address)))->statuses,
+        span_text(row->user), &c->occupant, &c->body);
+    return &c->row;
+}
+
+/* The packet borrows the row until occupancy_release(). */
+static struct packet *occupancy_packet(const struct im_worker *w, const Store__FeedRow *row,
+                                       struct occupancy_sight sight)
 {
     CLEANUP(strbuf_done) struct strbuf subject = {0}, body = {0};
     const size_t size = store__feed_row__get_packed_size(row);
@@ -153,55 +265,122 @@ static struct packet *occupancy_packet(const Store__FeedRow *row, struct occupan
                       is_former ? row->room->former_nick : row->room->occupant->nick);
     }
     store__feed_row__pack(row, (uint8_t *)strbuf_reserve(&body, size));
-    return packet_new(&(struct packet){.kind = PACKET_ROOM,
-                                       .class = PACKET_PASS,
-                                       .is_important = sight.is_own,
-                                       .is_own = sight.is_own,
-                                       .is_address_shown = sight.is_address_shown,
-                                       .from = span_text(row->user),
-                                       .room = span_text(row->user),
-                                       .origin_id = is_news ? strbuf_span(&subject) : SPAN_NONE,
-                                       .body = span_of(body.data, size)});
+    struct packet *p =
+        packet_new(&(struct packet){.kind = PACKET_ROOM,
+                                    .is_archive_off = !w->settings.has_archive,
+                                    .class = PACKET_PASS,
+                                    .is_important = sight.is_own,
+                                    .is_own = sight.is_own,
+                                    .is_address_shown = sight.is_address_shown,
+                                    .from = span_text(row->user),
+                                    .room = span_text(row->user),
+                                    .origin_id = is_news ? strbuf_span(&subject) : SPAN_NONE,
+                                    .body = span_of(body.data, size)});
+    p->event = row;
+    return p;
+}
+
+static void occupancy_release(struct packet *p)
+{
+    if (p)
+        p->event = NULL;
+    packet_unref(p);
 }
 
 void occupancy_notify(const struct occupancy *at, const Store__FeedRow *row)
 {
-    struct packet *p = occupancy_packet(row, occupancy_sight_of(at, row));
+    CLEANUP(occupancy_current_done) struct occupancy_current current = {0};
+    const struct im_worker *w = at->session->worker;
+    const struct occupancy_sight sight = occupancy_sight_of(at, row);
+
+    if (occupancy_is_concealed(row) && !sight.is_own)
+        return;
+    struct packet *p = occupancy_packet(w, occupancy_current(w, row, &current), sight);
     session_output_packet(at->session, p, PACKET_WRAP_NONE, false, false);
-    packet_unref(p);
+    occupancy_release(p);
+}
+
+/* Fills in the row for an occupant's presence. */
+static Store__FeedRow *occupancy_presence(const struct occupancy_room *room,
+                                          const Store__RoomOccupantRow *occupant,
+                                          struct occupancy_current *c)
+{
+    store__feed_row__init(&c->row);
+    store__room_event__init(&c->event);
+    c->occupant = *occupant;
+    c->event.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
+    c->event.occupant = &c->occupant;
+    c->row.kind = STORE__FEED_ROW__KIND__ROOM_OCCUPANT;
+    c->row.user = room->name;
+    c->row.room = &c->event;
+    return &c->row;
 }
 
 void occupancy_notify_occupant(const struct occupancy *at, const Store__RoomOccupantRow *row)
 {
-    Store__FeedRow feed = STORE__FEED_ROW__INIT;
-    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
-    event.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
-    event.occupant = UNCONST(row);
-    feed.kind = STORE__FEED_ROW__KIND__ROOM_OCCUPANT;
-    feed.user = at->room->name;
-    feed.room = &event;
-    occupancy_notify(at, &feed);
+    struct occupancy_current presence;
+    occupancy_notify(at, occupancy_presence(at->room, row, &presence));
+}
+
+/* The local occupant after `at`, or the first. user: NULL, or the only user who is of interest.
+ */
+static const struct occupancy *occupancy_next(const struct occupancy_room *room,
+                                              const struct user *user,
+                                              const struct occupancy *at)
+{
+    if (!user)
+        return at ? at->next : room->first;
+    const struct occupancy *next = NULL;
+    for (const struct session *s = at ? at->session->next : user->sessions; s && !next;
+         s = s->next)
+        next = occupancy_find(s, span_text(room->name));
+    return next;
 }
 
 /* Sends a row to all local occupants but `except`. Occupants with the same view share one
  * packet. An affiliation change of a non-occupant consists of a real JID, so it goes only to
  * occupants who may see those. */
-static void occupancy_notify_all(const struct occupancy_room *room, const Store__FeedRow *row,
-                                 const struct session *except)
+static void occupancy_send_all(const struct im_worker *w, const struct occupancy_room *room,
+                               const Store__FeedRow *row, const struct session *except)
 {
     struct packet *packets[4] = {NULL};
-    for (const struct occupancy *at = room->first; at; at = at->next) {
+    const bool is_concealed = occupancy_is_concealed(row);
+    const struct user *user =
+        is_concealed ? hashmap_find(&w->users, im_bare(span_text(row->room->occupant->address)))
+                     : NULL;
+
+    if (is_concealed && !user)
+        return;
+    for (const struct occupancy *at = NULL; (at = occupancy_next(room, user, at));) {
         const struct occupancy_sight sight = occupancy_sight_of(at, row);
         struct packet **p = &packets[(sight.is_own ? 2 : 0) + (sight.is_address_shown ? 1 : 0)];
-        if (at->session == except ||
+        if (at->session == except || (is_concealed && !sight.is_own) ||
             (row->kind == STORE__FEED_ROW__KIND__ROOM_AFFILIATED && !sight.is_address_shown))
             continue;
         if (!*p)
-            *p = occupancy_packet(row, sight);
+            *p = occupancy_packet(w, row, sight);
+        (*p)->is_shared = true;
         session_output_packet(at->session, *p, PACKET_WRAP_NONE, false, false);
     }
     for (size_t i = 0; i < 4; i++)
-        packet_unref(packets[i]);
+        occupancy_release(packets[i]);
+}
+
+static void occupancy_notify_all(const struct occupancy_room *room, const Store__FeedRow *row,
+                                 const struct session *except)
+{
+    CLEANUP(occupancy_current_done) struct occupancy_current current = {0};
+    const struct im_worker *w = room->first->session->worker;
+    occupancy_send_all(w, room, occupancy_current(w, row, &current), except);
+}
+
+void occupancy_notify_status(const struct im_worker *w, const struct occupancy_room *room,
+                             const Store__RoomOccupantRow *row, struct span body)
+{
+    struct occupancy_current presence;
+    const Store__FeedRow *feed = occupancy_presence(room, row, &presence);
+    presence.occupant.body = (ProtobufCBinaryData){body.size, UNCONST(body.ptr)};
+    occupancy_send_all(w, room, feed, NULL);
 }
 
 /* ---- Occupants -------------------------------------------------------------------------- */
@@ -211,17 +390,12 @@ static void occupancy_notify_all(const struct occupancy_room *room, const Store_
 static void occupancy_notify_rest(const struct im_worker *w, const struct occupancy_room *room,
                                   const char *nick, const struct session *except)
 {
-    Store__FeedRow row = STORE__FEED_ROW__INIT;
-    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
-    if (read_room_nick(im_view(w->im), span_text(room->name), span_text(nick),
-                       &event.occupant) != 1)
+    Store__RoomOccupantRow *rest = NULL;
+    struct occupancy_current presence;
+    if (read_room_nick(im_view(w->im), span_text(room->name), span_text(nick), &rest) != 1)
         return;
-    event.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
-    row.kind = STORE__FEED_ROW__KIND__ROOM_OCCUPANT;
-    row.user = room->name;
-    row.room = &event;
-    occupancy_notify_all(room, &row, except);
-    store__room_occupant_row__free_unpacked(event.occupant, NULL);
+    occupancy_notify_all(room, occupancy_presence(room, rest, &presence), except);
+    store__room_occupant_row__free_unpacked(rest, NULL);
 }
 
 static void occupancy_left(const struct im_worker *w, const struct occupancy_room *room,
@@ -234,8 +408,10 @@ static void occupancy_left(const struct im_worker *w, const struct occupancy_roo
         occupancy_notify_rest(w, room, row->room->occupant->nick, s);
     else
         occupancy_notify_all(room, row, s);
-    if (own)
-        occupancy_remove(own);
+    if (!own)
+        return;
+    occupancy_set_left(own->session, span_text(room->name), true);
+    occupancy_remove(own);
 }
 
 /* A nick change is sent as unavailable presence for the old nick, then presence for the new
@@ -256,18 +432,36 @@ static void occupancy_renamed(const struct im_worker *w, const struct occupancy_
     occupancy_notify_all(room, &now, NULL);
 }
 
-static void occupancy_occupant(struct im_worker *w, const Store__FeedRow *row)
+/* Keeps up with an occupant who has not left. */
+static void occupancy_refresh(struct im_worker *w, struct session *s, const Store__FeedRow *row)
+{
+    const struct span name = span_text(row->user);
+    const struct occupancy_room *room = occupancy_find_room(w, name);
+
+    if (s)
+        w->statuses.refresh(s, name);
+    if (!room || !row->room->occupant->peer ||
+        row->room->cause != STORE__ROOM_EVENT__CAUSE__ENTERED || !room->row ||
+        room->row->host_peer)
+        return;
+    for (const struct occupancy *at = room->first; at; at = at->next)
+        w->statuses.refresh(at->session, name);
+}
+
+static void occupancy_occupant(struct im_worker *w, uint64_t index, const Store__FeedRow *row)
 {
     const Store__RoomEvent *event = row->room;
     const Store__RoomOccupantRow *occupant = event->occupant;
     const struct span name = span_text(row->user);
-    const struct occupancy_room *room = occupancy_find_room(w, name);
-    struct session *s = hashmap_find(
-        &w->sessions, span_of(occupant->session_id.data, occupant->session_id.len));
+    const struct span id = span_of(occupant->session_id.data, occupant->session_id.len);
+    struct occupancy_room *room = occupancy_find_room(w, name);
+    struct session *s = hashmap_find(&w->sessions, id);
     struct occupancy *own = s && room ? occupancy_find(s, name) : NULL;
     const bool is_out = event->cause >= STORE__ROOM_EVENT__CAUSE__LEFT;
     const bool enters = event->cause == STORE__ROOM_EVENT__CAUSE__ENTERED;
 
+    if (room && room->has_shown)
+        (void)occupancy_note_shown(occupant, room);
     if (own && !is_out)
         (void)occupancy_add(s, name, occupant); /* update its nick and role */
     if (room && is_out)
@@ -278,6 +472,10 @@ static void occupancy_occupant(struct im_worker *w, const Store__FeedRow *row)
         occupancy_notify_all(room, row, enters ? s : NULL);
     if (s && enters)
         room_join_show(occupancy_add(s, name, occupant), event);
+    if (is_out)
+        room_table_remove(&w->statuses, id, name, index);
+    else
+        occupancy_refresh(w, s, row);
 }
 
 /* ---- Rooms ------------------------------------------------------------------------------ */
@@ -297,6 +495,7 @@ static void occupancy_destroyed(struct occupancy_room *room, const Store__FeedRo
         event.occupant = &occupant;
         own.room = &event;
         occupancy_notify(at, &own);
+        occupancy_set_left(at->session, span_text(room->name), true);
         occupancy_remove(at); /* removing the last one frees the room */
     }
 }
@@ -304,6 +503,7 @@ static void occupancy_destroyed(struct occupancy_room *room, const Store__FeedRo
 void occupancy_notify_outsider(struct session *s, const Store__FeedRow *row)
 {
     struct occupancy_room room = {.name = row->user};
+    occupancy_set_left(s, span_text(row->user), true);
     occupancy_notify(
         &(struct occupancy){.room = &room, .session = s, .nick = row->room->occupant->nick},
         row);
@@ -321,7 +521,7 @@ void occupancy_row(struct im_worker *w, uint64_t index, const Store__FeedRow *ro
     }
     if (row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT) {
         if (row->room && row->room->occupant)
-            occupancy_occupant(w, row);
+            occupancy_occupant(w, index, row);
         return;
     }
     struct occupancy_room *room = occupancy_find_room(w, span_text(row->user));
@@ -348,9 +548,11 @@ bool occupancy_is_meant(const struct occupancy *at, const Store__MessageRow *mes
                                   (span_is_none(nick) || span_is(nick, at->nick)));
 }
 
-void occupancy_deliver_message(const struct occupancy_room *room,
-                               const Store__MessageRow *message, struct packet *p)
+void occupancy_deliver_message(struct occupancy_room *room, const Store__MessageRow *message,
+                               struct packet *p)
 {
+    p->is_shared = !read_room_is_private(message);
+    room->last_message = p->index;
     for (const struct occupancy *at = room->first; at; at = at->next)
         if (occupancy_is_meant(at, message))
             session_output_packet(at->session, p, PACKET_WRAP_NONE, false, true);

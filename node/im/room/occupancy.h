@@ -2,10 +2,11 @@
 /* Room occupancy (XEP-0045): which sessions of this worker are in which rooms, and delivery of
  * room events to them.
  *
- * All events come from the change feed, in log order. The replicated state has the full
- * occupant lists; this is the local subset, so a row about any other room costs one lookup. A
- * room message is sent like an inbox message, under its log index and with a send mark if the
- * session is resumable, so missed messages are known exactly (room_catchup.h).
+ * Events come from the change feed, in log order, except those of room_status.h. The replicated
+ * state has the full occupant lists; this is the local subset, so a row about any other room
+ * costs one lookup. A room message is sent like an inbox message, under its log index and with
+ * a send mark if the session is resumable, so missed messages are known exactly
+ * (room_catchup.h).
  *
  * Threads: the owning worker. */
 #pragma once
@@ -13,8 +14,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/util/hashmap.h"
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/read_room.h"
 
 struct im_worker;
 struct packet;
@@ -25,6 +28,10 @@ struct occupancy_room {
     char *name;
     Store__RoomRow *row; /* as of the last configuration change; NULL if the room is gone */
     struct occupancy *first;
+    uint64_t last_message; /* log index of the newest that was delivered */
+    /* If the room has hidden occupants: the session ids of the others, as a set. */
+    struct hashmap shown;
+    bool has_shown;
 };
 
 /* One session's occupancy of one room. */
@@ -43,8 +50,8 @@ struct occupancy {
 void occupancy_row(struct im_worker *w, uint64_t index, const Store__FeedRow *row);
 /* For a ROOM_MESSAGE row: find the room, then deliver its message p to the local occupants. */
 struct occupancy_room *occupancy_find_room(const struct im_worker *w, struct span room);
-void occupancy_deliver_message(const struct occupancy_room *room,
-                               const Store__MessageRow *message, struct packet *p);
+void occupancy_deliver_message(struct occupancy_room *room, const Store__MessageRow *message,
+                               struct packet *p);
 /* Whether this occupant is a recipient of the message. */
 bool occupancy_is_meant(const struct occupancy *at, const Store__MessageRow *message);
 
@@ -56,6 +63,17 @@ void occupancy_restore(struct session *s);
  * occupants are notified through the log. */
 void occupancy_forget(struct session *s);
 
+/* Sets whether the session has left the room, or has asked to. Presence without the MUC element
+ * is then a late status, not a join. It remembers as many rooms as it may be in. */
+void occupancy_set_left(struct session *s, struct span room, bool has_left);
+
+/* Visits the room's occupants whose presence is broadcast. In a large room, it does not read
+ * the others more than once. */
+void occupancy_each_shown(const struct occupancy *at, read_room_occupant_fn each, void *arg);
+
+/* Sends the local occupants a status from room_status.h. */
+void occupancy_notify_status(const struct im_worker *w, const struct occupancy_room *room,
+                             const Store__RoomOccupantRow *row, struct span body);
 /* Sends an occupant an event about itself or another occupant. row: ROOM_OCCUPANT or another
  * room row of the feed. */
 void occupancy_notify(const struct occupancy *at, const Store__FeedRow *row);

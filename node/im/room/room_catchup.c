@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/sys/log.h"
+#include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
@@ -25,7 +26,7 @@ static bool room_catchup_is_departure(const Store__FeedRow *row)
         return true;
     return row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT && row->room &&
            row->room->occupant &&
-           (row->room->cause >= STORE__ROOM_EVENT__CAUSE__LEFT ||
+           (row->room->cause >= STORE__ROOM_EVENT__CAUSE__LEFT || row->room->was_shown ||
             row->room->cause == STORE__ROOM_EVENT__CAUSE__RENAMED);
 }
 
@@ -67,13 +68,16 @@ void room_catchup_log_done(struct room_catchup_log *log)
     *log = (struct room_catchup_log){0};
 }
 
-static bool room_catchup_has_nick(const struct session *s, struct span room, struct span nick)
+/* Whether the occupant sees somebody with this nick. */
+static bool room_catchup_has_nick(const struct occupancy *at, struct span room,
+                                  struct span nick)
 {
     Store__RoomOccupantRow *row = NULL;
-    const int rc = read_room_nick(im_view(s->worker->im), room, nick, &row);
-    if (row)
-        store__room_occupant_row__free_unpacked(row, NULL);
-    return rc == 1;
+    const bool is_seen =
+        read_room_nick(im_view(at->session->worker->im), room, nick, &row) == 1 &&
+        (!row->is_hidden || span_is(nick, at->nick));
+    store__room_occupant_row__free_unpacked(row, NULL);
+    return is_seen;
 }
 
 static void room_catchup_notify_departure(struct session *s, const Store__FeedRow *row)
@@ -86,10 +90,11 @@ static void room_catchup_notify_departure(struct session *s, const Store__FeedRo
         span_equal(span_of(who->session_id.data, who->session_id.len), session_info_id(s));
 
     if (at && row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT &&
-        !room_catchup_has_nick(s, room,
+        !room_catchup_has_nick(at, room,
                                span_text(is_renamed ? row->room->former_nick : who->nick))) {
         occupancy_notify(at, row);
-    } else if (!at && is_own && !is_renamed) { /* it was removed and has not rejoined */
+    } else if (!at && is_own && !is_renamed &&
+               !row->room->was_shown) { /* it was removed and has not rejoined */
         occupancy_notify_outsider(s, row);
     }
 }
@@ -126,7 +131,13 @@ struct room_catchup_walk {
 static bool room_catchup_occupant(const Store__RoomOccupantRow *row, void *arg)
 {
     const struct room_catchup_walk *walk = arg;
-    if (row->changed > walk->after)
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+    struct im_worker *owner =
+        im_worker_of(walk->at->session->worker->im, im_bare(span_text(row->address)));
+    Store__RoomOccupantRow now = *row;
+    const uint64_t position =
+        room_table_show(&owner->statuses, span_text(walk->at->room->name), &now, &body);
+    if (row->changed > walk->after || (position && position >= walk->after))
         occupancy_notify_occupant(walk->at, row);
     return true;
 }
@@ -136,10 +147,15 @@ void room_catchup_changes(struct session *s, uint64_t after)
     room_catchup_departures(s, after, NULL);
     for (const struct occupancy *at = s->attendances; at; at = at->next_entered) {
         struct room_catchup_walk walk = {at, after};
-        if (!at->is_welcomed &&
-            read_room_occupants(im_view(s->worker->im), span_text(at->room->name),
-                                room_catchup_occupant, &walk) < 0)
-            log_error("im: occupants cannot be read", LOG_STR("room", at->room->name));
+        Store__RoomOccupantRow *own = NULL;
+        if (at->is_welcomed)
+            continue;
+        occupancy_each_shown(at, room_catchup_occupant, &walk);
+        if (read_room_occupant(im_view(s->worker->im), span_text(at->room->name),
+                               session_info_id(s), &own) == 1 &&
+            own->is_hidden)
+            (void)room_catchup_occupant(own, &walk);
+        store__room_occupant_row__free_unpacked(own, NULL);
     }
 }
 
@@ -245,7 +261,9 @@ void room_catchup_show(struct room_catchup *a, uint64_t before)
             continue; /* erased */
         struct packet *p = packet_of_row(row, index);
         const struct occupancy *at = occupancy_find(s, p->room);
-        if (at && occupancy_is_meant(at, row))
+        /* A private message may have come from the inbox. */
+        if (at && occupancy_is_meant(at, row) &&
+            !(read_room_is_private(row) && outbound_queue_has_message(&s->outbound, index)))
             session_output_packet(s, p, PACKET_WRAP_NONE, true, true);
         packet_unref(p);
         store__message_row__free_unpacked(row, NULL);
@@ -266,6 +284,12 @@ void room_catchup_resync(struct im_worker *w)
     const struct takeover_sent sent = {.position = w->feed.position};
     const uint64_t position = w->feed.position;
     void *value = NULL;
+    for (size_t at = 0; hashmap_next(&w->rooms, &at, NULL, &value);) {
+        struct occupancy_room *room = value;
+        hashmap_done(&room->shown);
+        room->shown = (struct hashmap){0};
+        room->has_shown = false;
+    }
     w->feed.position = UINT64_MAX; /* include all rows in the store */
     for (size_t at = 0; hashmap_next(&w->sessions, &at, NULL, &value);) {
         struct session *s = value;
@@ -274,6 +298,7 @@ void room_catchup_resync(struct im_worker *w)
         room_catchup_open(&missed, s, &sent, position);
         room_catchup_close(&missed);
         room_catchup_changes(s, position);
+        w->statuses.refresh(s, SPAN_NONE);
     }
     w->feed.position = position;
 }

@@ -42,9 +42,7 @@ static bool room_join_occupant(const Store__RoomOccupantRow *row, void *arg)
 static void room_join_occupants(const struct occupancy *at, uint64_t limit)
 {
     struct room_join_roll roll = {.at = at, .limit = limit};
-    if (read_room_occupants(room_join_view(at), span_text(at->room->name), room_join_occupant,
-                            &roll) < 0)
-        log_error("im: occupants cannot be read", LOG_STR("room", at->room->name));
+    occupancy_each_shown(at, room_join_occupant, &roll);
     hashmap_done(&roll.nicks);
 }
 
@@ -76,20 +74,21 @@ struct room_join_history {
     const struct takeover_sent *sent; /* messages that the client has, or NULL */
     struct packet **packets;          /* newest first */
     size_t count, size, size_max;
+    size_t left; /* messages that still fit, including those that the client has */
 };
 
 static bool room_join_message(const struct read_archive_row *row, void *arg)
 {
     struct room_join_history *history = arg;
-    const Store__RoomMessage *about = row->message->room;
-    if ((about && (about->is_subject || about->is_retracted || *about->only_user)) ||
-        (history->sent && takeover_has(history->sent, row->index)))
+    if (!read_room_is_history(row->message))
         return true;
+    if (history->sent && takeover_has(history->sent, row->index))
+        return --history->left > 0;
     if (row->message->body.len > history->size_max - history->size)
         return false;
     history->size += row->message->body.len;
     history->packets[history->count++] = packet_of_row(row->message, row->index);
-    return true;
+    return --history->left > 0;
 }
 
 static void room_join_history(const struct occupancy *at, const Store__RoomHistory *wanted,
@@ -109,6 +108,8 @@ static void room_join_history(const struct occupancy *at, const Store__RoomHisto
     if (query.max == 0 || history.size_max == 0)
         return;
     history.packets = (struct packet **)mem_zeroed(query.max, sizeof(void *));
+    history.left = query.max;
+    query.max += READ_ROOM_HISTORY_LOOKS;
     if (read_archive(room_join_view(at), span_text(at->room->name), &query, room_join_message,
                      &history, &is_complete) < 0)
         log_error("im: room history cannot be read", LOG_STR("room", at->room->name));

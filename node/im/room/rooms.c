@@ -11,6 +11,7 @@
 #include "node/im/core/packet.h"
 #include "node/im/core/session_state.h"
 #include "node/im/room/occupancy.h"
+#include "node/im/room/room_status.h"
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_input.h"
@@ -65,6 +66,17 @@ void rooms_enter(struct session *s, uint64_t n, const struct rooms_entry *entry,
                  struct span ticket, session_done_fn done)
 {
     const struct im_settings *settings = &s->worker->settings;
+    const struct occupancy *at = occupancy_find(s, entry->room);
+    if (!entry->is_joining && hashmap_find(&s->rooms_left, entry->room)) {
+        pending_op_finish(s, n);
+        session_input_continue(s);
+        return;
+    }
+    if (!entry->is_joining && at && span_is(entry->nick, at->nick) &&
+        room_status_set(s, n, entry->room, entry->body))
+        return;
+    occupancy_set_left(s, entry->room, false);
+    s->knows_muc = s->knows_muc || entry->is_joining;
     Store__Command *command = rooms_command(STORE__COMMAND__BODY_ROOM_ENTER);
     Store__RoomEnter *enter = mem_zeroed(1, sizeof(*enter));
     store__room_enter__init(enter);
@@ -73,6 +85,7 @@ void rooms_enter(struct session *s, uint64_t n, const struct rooms_entry *entry,
     enter->password = im_command_text(entry->password);
     enter->body = im_command_bytes(entry->body);
     enter->is_joining = entry->is_joining;
+    enter->is_update = at && !entry->is_joining && s->knows_muc && s->worker->has_level_3;
     enter->may_create = settings->may_create_rooms;
     enter->secret = rooms_secret();
     enter->rooms_max = settings->rooms_max;
@@ -99,6 +112,11 @@ void rooms_leave(struct session *s, uint64_t n, struct span room, struct span bo
     if (body.size <= APPLY_OUTBOX_ITEM_MAX)
         leave->body = im_command_bytes(body);
     command->room_leave = leave;
+    for (const struct occupancy *at = s->attendances; at && room.size == 0;
+         at = at->next_entered)
+        occupancy_set_left(s, span_text(at->room->name), true);
+    if (room.size)
+        occupancy_set_left(s, room, true);
     if (room.size)
         rooms_reach(s, room, 1);
     session_input_command(s, n, command, ticket, done);

@@ -2,7 +2,8 @@
 /* Client operations on multi-user chat rooms (XEP-0045). Rooms are replicated state
  * (replication/apply/chat/apply_room.h): every node applies room events in the same order and
  * notifies its own clients from the feed (occupancy.h). These functions only propose; the
- * caller's client sees the effect through the feed, like all other occupants.
+ * caller's client sees the effect through the feed, like all other occupants. A change of
+ * status usually needs no entry (room_status.h).
  *
  * A room is named by its bare JID and an occupant by room/nick, both normalized. Send messages
  * with session_send() in a packet whose `room` is set. `to` is the room (all occupants),
@@ -40,7 +41,8 @@ struct rooms_entry {
     bool is_joining;                   /* RoomEnter.is_joining */
     const Store__RoomHistory *history; /* requested history; NULL for the default */
 };
-/* Joins a room. For an occupant, changes the nick or the presence. */
+/* Joins a room. For an occupant, changes the nick or the presence. Without is_joining, it is
+ * dropped if the session has left the room (occupancy_set_left()). */
 void rooms_enter(struct session *s, uint64_t n, const struct rooms_entry *entry,
                  struct span ticket, session_done_fn done);
 /* Leaves a room, or all rooms if room is SPAN_NONE. body: the final presence payload. */

@@ -132,8 +132,11 @@ static void resumption_claimed(struct session_request *r)
     r->session = NULL;
     s->claim_count--;
     s->is_resuming = false;
-    if (row)
+    if (row) {
         s->live.epoch = row->epoch;
+        live_session_confirm_marks(&s->live, r->h);
+        live_session_drop_marks(&s->live);
+    }
     if (s->is_ending) {
         if (row)
             store__session_row__free_unpacked(row, NULL);
@@ -213,6 +216,7 @@ static void resumption_taken_over(struct session_request *r)
         return;
     }
     const uint64_t since_ms = takeover_since(r->user, copy);
+    takeover_merge_marks(copy, row, &r->sent);
     struct session *s = takeover_session(r->user, copy, row);
     log_info("im: session resumed on this node", LOG_SPAN("address", session_info_address(s)));
     takeover_catch_up(s, row, &r->sent, since_ms);

@@ -53,6 +53,7 @@ void session_teardown_free(struct session *s)
         proposal_release(&s->ending->proposal);
         free(s->ending);
     }
+    hashmap_done(&s->rooms_left);
     free(s->confirmed);
     free(s);
     w->pending--;

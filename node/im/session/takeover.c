@@ -48,6 +48,7 @@ struct session *takeover_session(struct user *u, struct live_session *copy,
     outbound_queue_restore(&s->outbound, row->client_h);
     s->safe_stored = s->safe_applied = row->safe;
     s->acked_stored = row->client_h;
+    s->knows_muc = true; /* nearly every client does */
     s->is_resumable = s->is_resumable_stored = s->live.has_marks = true;
     s->flushed_to = live_session_takes_messages(&s->live) ? row->position : 0;
     u->pending++;
@@ -111,6 +112,31 @@ static bool takeover_was_to_get(const struct takeover_sent *sent, uint64_t messa
     while (i < sent->count && sent->messages[i] != message)
         i++;
     return i < sent->count;
+}
+
+/* The marks of an older epoch have that epoch's numbers, and a later owner has sent what the
+ * client lacked of them. */
+void takeover_merge_marks(struct live_session *copy, Store__SessionRow *row,
+                          struct takeover_sent *sent)
+{
+    const uint64_t h = read_session_h_of(row, copy->epoch);
+
+    sent->position = MAX(sent->position, copy->position);
+    sent->messages = mem_resized(sent->messages, sent->count + copy->mark_count + 1,
+                                 sizeof(*sent->messages));
+    for (size_t i = 0; i < copy->mark_count; i++) {
+        const uint64_t message = copy->mark_messages[i];
+        if (copy->mark_seqs[i] <= h) {
+            memmove(sent->messages + 1, sent->messages, sent->count++ * sizeof(message));
+            sent->messages[0] = message;
+            sent->had_count++;
+        } else if (copy->epoch + 1 == row->epoch && !takeover_was_to_get(sent, message)) {
+            sent->messages[sent->count++] = message;
+        }
+    }
+    live_session_confirm_marks(copy, h);
+    live_session_drop_marks(copy);
+    row->position = MAX(row->position, copy->position);
 }
 
 /* ---- Messages --------------------------------------------------------------------------- */
@@ -290,6 +316,7 @@ void takeover_catch_up(struct session *s, const Store__SessionRow *row,
     availability_suspend(s->user, &s->live, false);
     takeover_changes(s, row->bind_index, since_ms);
     room_catchup_changes(s, changes_after);
+    s->worker->statuses.refresh(s, SPAN_NONE);
     if (s->live.is_available)
         availability_ask_since(s, since_ms);
     pep_notify_take_over(s, row->bind_index, since_ms);

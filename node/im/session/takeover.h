@@ -38,6 +38,11 @@ struct takeover_sent {
 void takeover_read_sent(const struct im_worker *w, const Store__SessionRow *row, uint64_t h,
                         struct takeover_sent *ret_sent);
 
+/* Moves the mirror's send marks (send_marks.h) to `sent`, and advances the positions as the
+ * claim would have for marks in the log. row: the session row after the claim. */
+void takeover_merge_marks(struct live_session *copy, Store__SessionRow *row,
+                          struct takeover_sent *sent);
+
 /* Queues the stanzas that the client has missed. row: the session row after the claim.
  * since_ms: loop time, from takeover_since() of the mirror. */
 void takeover_catch_up(struct session *s, const Store__SessionRow *row,

@@ -93,6 +93,11 @@ void hold_queue_post(struct session *s, struct actor_msg *msg)
     }
     if (msg->after_index < s->live.last_put)
         msg->after_index = s->live.last_put;
+    if (msg->kind == ACTOR_MSG_ROOM) {
+        s->worker->statuses.publish(s, msg);
+        actor_msg_free(msg);
+        return;
+    }
     if (msg->kind != ACTOR_MSG_PACKET) {
         actor_msg_send(s->worker, msg);
         return;

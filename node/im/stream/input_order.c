@@ -20,6 +20,15 @@ uint64_t input_order_pending(const struct session *s, uint64_t after)
     return 0;
 }
 
+bool input_order_has_only_joins(const struct session *s)
+{
+    TAILQ_EACH (op, &s->ops, entry)
+        if (op->command && op->command->body_case != STORE__COMMAND__BODY_ROOM_ENTER &&
+            op->command->body_case != STORE__COMMAND__BODY_ROOM_LEAVE)
+            return false;
+    return true;
+}
+
 /* Refers to the session by id, because reading the feed may end it. */
 struct input_order_reply {
     struct message message;

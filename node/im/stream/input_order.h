@@ -6,6 +6,7 @@
  * Threads: the session's worker. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"
@@ -15,6 +16,9 @@ struct session;
 /* The stanza number of the newest pending change after stanza `after`, or 0. Messages do not
  * count. Nor does leaving a room, which waits for a quorum instead of being refused. */
 uint64_t input_order_pending(const struct session *s, uint64_t after);
+
+/* Whether every pending change is a join or a leave of a room. */
+bool input_order_has_only_joins(const struct session *s);
 
 /* Like session_write(), but queued after the stanzas that the log entry at index causes. */
 void input_order_write_after(struct session *s, uint64_t index, struct span wire);

@@ -429,6 +429,7 @@ struct outbound_queue_item *outbound_queue_resume(struct outbound_queue *o, uint
     o->unasked_count = 0;
     for (struct outbound_queue_item *item = o->sent.head; item; item = item->next) {
         item->seq = ++seq;
+        item->is_mirrored = false;
         item->is_written = item->is_mark_asked = item->is_marked = item->is_mark_waived = false;
         o->unasked_count += item->message != 0;
     }

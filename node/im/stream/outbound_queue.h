@@ -72,6 +72,7 @@ struct outbound_queue_item {
     bool can_wait;                     /* CSI may hold it */
     bool is_room;                      /* a room event */
     bool is_groupchat;                 /* a room message */
+    bool is_mirrored; /* its send mark is in the session's mirrors, not in the log */
     bool is_mark_asked, is_marked, is_mark_waived, is_written;
 };
 

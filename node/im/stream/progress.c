@@ -113,12 +113,17 @@ static bool progress_may_mirror(const struct session *s)
            s->inbound.proposed_n <= s->safe_applied && s->inbound.refused_n <= s->safe_applied;
 }
 
-void progress_presence(struct session *s, uint64_t n)
+void progress_transient(struct session *s, uint64_t n)
 {
     const bool follows = s->inbound.safe == n - 1 || s->live.safe == n - 1;
-    const bool leaves_rooms = !s->live.is_available && s->attendances; /* a stored change */
-    if (follows && !leaves_rooms && progress_may_mirror(s) && !hold_queue_has_held(s, n))
+    if (follows && progress_may_mirror(s) && !hold_queue_has_held(s, n))
         s->live.safe = n;
+}
+
+void progress_presence(struct session *s, uint64_t n)
+{
+    if (s->live.is_available || !s->attendances) /* leaving its rooms is a stored change */
+        progress_transient(s, n);
 }
 
 static bool progress_is_wanted(const struct session *s)

@@ -51,6 +51,8 @@ void progress_touch(struct session *s);
 void progress_safe_moved(struct session *s);
 /* Call before stanza n, a broadcast presence, is sent to the other nodes. */
 void progress_presence(struct session *s, uint64_t n);
+/* The same for a status or chat state in a room. */
+void progress_transient(struct session *s, uint64_t n);
 /* The client confirmed an inbox row. is_marked: its send mark and client_h already imply
  * that. */
 void progress_confirm(struct session *s, uint64_t index, bool is_marked);

@@ -15,6 +15,7 @@
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
+#include "replication/replica_time.h"
 
 enum { RETRY_MS = 100 };
 
@@ -27,11 +28,14 @@ struct send_marks_flight {
 };
 
 static void send_marks_propose(struct send_marks *m);
+static void send_marks_mirror(struct send_marks *m);
+static void send_marks_overdue(struct wheel_timer *t, void *arg);
 
 static void send_marks_ask(struct send_marks *m)
 {
-    if (m->is_turn_asked || m->flight_count == SEND_MARKS_FLIGHTS_MAX || m->count == 0 ||
-        wheel_is_set(&m->retry))
+    const bool may_propose =
+        m->flight_count < SEND_MARKS_FLIGHTS_MAX && m->count > 0 && !wheel_is_set(&m->retry);
+    if (m->is_turn_asked || (!may_propose && m->unsent.size == 0))
         return;
     m->is_turn_asked = true;
     loop_at_turn_end(m->worker->loop, &m->turn);
@@ -42,7 +46,9 @@ static void send_marks_turn(struct message *message, void *owner)
     (void)owner;
     struct send_marks *m = CONTAINER_OF(message, struct send_marks, turn);
     m->is_turn_asked = false;
-    send_marks_propose(m);
+    send_marks_mirror(m);
+    if (!wheel_is_set(&m->retry))
+        send_marks_propose(m);
 }
 
 static void send_marks_turn_discard(struct message *message)
@@ -198,6 +204,7 @@ void send_marks_open(struct send_marks *m, struct im_worker *w)
     m->turn.discard = send_marks_turn_discard;
     m->retry.expired = send_marks_retry;
     m->retry.arg = m;
+    m->overdue = (struct wheel_timer){.expired = send_marks_overdue, .arg = m};
 }
 
 static void send_marks_add_to(struct send_marks *m, const struct session *s,
@@ -209,10 +216,11 @@ static void send_marks_add_to(struct send_marks *m, const struct session *s,
     send_marks_ask(m);
 }
 
-void send_marks_add(struct send_marks *m, const struct session *s, uint64_t seq,
-                    uint64_t message)
+static void send_marks_commit(struct session *s, struct outbound_queue_item *item)
 {
-    send_marks_add_to(m, s, (struct send_marks_mark){.seq = seq, .message = message});
+    item->is_mirrored = false;
+    send_marks_add_to(&s->worker->marks, s,
+                      (struct send_marks_mark){.seq = item->seq, .message = item->message});
 }
 
 void send_marks_add_early(struct send_marks *m, const struct session *s, uint64_t seq,
@@ -225,9 +233,109 @@ void send_marks_add_early(struct send_marks *m, const struct session *s, uint64_
 void send_marks_done(struct send_marks *m)
 {
     wheel_cancel(loop_wheel(m->worker->loop), &m->retry);
+    wheel_cancel(loop_wheel(m->worker->loop), &m->overdue);
+    strbuf_done(&m->unsent);
     free(m->waiting);
     m->waiting = NULL;
     m->count = m->capacity = 0;
+}
+
+/* ---- Mirrored marks --------------------------------------------------------------------- */
+
+static bool send_marks_may_mirror(const struct session *s,
+                                  const struct outbound_queue_item *item)
+{
+    const struct im_worker *w = s->worker;
+    const struct live_session *l = &s->live;
+    const struct packet *p = item->packet;
+    return p && p->room.size && p->kind == PACKET_GROUPCHAT && !item->bounce &&
+           span_equal(p->to, p->room) && w->has_level_3 && l->epoch && !w->outage.is_on &&
+           w->peer_count == w->other_node_count && !w->marks.is_slow &&
+           (l->mark_count == 0 || l->mark_seqs[l->mark_count - 1] < item->seq);
+}
+
+void send_marks_add(struct session *s, struct outbound_queue_item *item)
+{
+    struct send_marks *m = &s->worker->marks;
+    if (!send_marks_may_mirror(s, item)) {
+        send_marks_commit(s, item);
+        return;
+    }
+    live_session_add_mark(&s->live, item->seq, item->message);
+    item->is_mirrored = true;
+    item->is_marked = s->worker->is_alone;
+    if (item->is_marked || s->has_unsent_marks)
+        return;
+    s->has_unsent_marks = true;
+    strbuf_add(&m->unsent, session_info_id(s));
+    send_marks_ask(m);
+}
+
+static void send_marks_watch(struct send_marks *m)
+{
+    struct im_worker *w = m->worker;
+    m->due_count = m->sent_count;
+    loop_timer_after(w->loop, &m->overdue,
+                     SEND_MARKS_MIRROR_MS + 2 * replica_time_round_trip_ms(im_replica(w->im)));
+}
+
+static void send_marks_mirror(struct send_marks *m)
+{
+    struct im_worker *w = m->worker;
+    if (m->unsent.size == 0)
+        return;
+    for (size_t at = 0; at < m->unsent.size; at += SESSION_ID_SIZE) {
+        struct session *s =
+            hashmap_find(&w->sessions, span_of(m->unsent.data + at, SESSION_ID_SIZE));
+        if (s)
+            s->has_unsent_marks = false;
+        if (!s || s->live.mark_count == 0)
+            continue;
+        m->sent_count++;
+        live_send_marks(s, s->live.mark_seqs[s->live.mark_count - 1]);
+    }
+    strbuf_clear(&m->unsent);
+    live_send_flush(&w->live_send);
+    if (m->sent_count > m->answered_count && !wheel_is_set(&m->overdue))
+        send_marks_watch(m);
+}
+
+static void send_marks_settle_mirrored(struct session *s, uint64_t seq, bool is_taken)
+{
+    for (struct outbound_queue_item *item = s->outbound.unwritten; item && item->seq <= seq;
+         item = item->next) {
+        if (item->is_mirrored && is_taken)
+            item->is_marked = true;
+        else if (item->is_mirrored && !item->is_marked)
+            send_marks_commit(s, item);
+    }
+}
+
+void send_marks_mirrored(struct send_marks *m, struct session *s, uint64_t seq, bool is_taken)
+{
+    const struct im_worker *w = m->worker;
+    if (++m->answered_count == m->sent_count) {
+        m->is_slow = false;
+        wheel_cancel(loop_wheel(w->loop), &m->overdue);
+    }
+    if (!s)
+        return;
+    send_marks_settle_mirrored(s, seq, is_taken && w->peer_count == w->other_node_count);
+    session_output_pump(s);
+}
+
+static void send_marks_overdue(struct wheel_timer *t, void *arg)
+{
+    struct send_marks *m = arg;
+    void *value = NULL;
+    (void)t;
+    m->is_slow = m->answered_count < m->due_count;
+    if (!m->is_slow) {
+        send_marks_watch(m);
+        return;
+    }
+    for (size_t position = 0; hashmap_next(&m->worker->sessions, &position, NULL, &value);)
+        send_marks_settle_mirrored(value, UINT64_MAX, false);
 }
 
 /* ---- Reservations ----------------------------------------------------------------------- */

@@ -8,7 +8,13 @@
  * That entry may commit at any later time, so a reserved number goes to no other stanza until a
  * cancellation is applied. The first other stanza that is queued proposes one. Without a quorum
  * nothing can be cancelled, so the session waits for the copy from the sender's spool, which
- * takes the number. tests/model/receiver.pml has the rules. */
+ * takes the number.
+ *
+ * A room's message has no inbox row to delete, so its mark can stay out of the log: it is part
+ * of the session's record (live_session.h), and the message is written once every other full
+ * node has that. While a node is down or slow, the marks are committed instead.
+ *
+ * tests/model/receiver.pml has the rules. */
 #pragma once
 
 #include <stdbool.h>
@@ -17,6 +23,7 @@
 
 #include "base/event/mailbox.h"
 #include "base/event/wheel.h"
+#include "base/util/strbuf.h"
 #include "node/im/core/packet.h"
 #include "node/im/session/session.h"
 
@@ -25,6 +32,7 @@ struct outbound_queue_item;
 
 enum {
     SEND_MARKS_BATCH_MAX = 1024,
+    SEND_MARKS_MIRROR_MS = 100, /* beyond the round trip; a node that takes longer is slow */
     SEND_MARKS_SPOOL_WAIT_MS = 4000, /* the sender's node may notice the outage later */
     SEND_MARKS_FLIGHTS_MAX = 4, /* batches; a slow disk makes them larger, not more numerous */
 };
@@ -52,11 +60,18 @@ struct send_marks {
     struct message turn; /* proposes at the end of the loop iteration */
     bool is_turn_asked;
     struct wheel_timer retry;
+    struct strbuf unsent; /* ids of the sessions with has_unsent_marks */
+    /* Totals of records: sent, answered, and sent when `overdue` was set. */
+    uint64_t sent_count, answered_count, due_count;
+    struct wheel_timer overdue;
+    bool is_slow; /* until all are answered */
 };
 
 void send_marks_open(struct send_marks *m, struct im_worker *w);
-void send_marks_add(struct send_marks *m, const struct session *s, uint64_t seq,
-                    uint64_t message);
+/* Requests the mark of a numbered item. */
+void send_marks_add(struct session *s, struct outbound_queue_item *item);
+/* The answer to live_send_marks(). s: NULL if the session is gone or has another epoch. */
+void send_marks_mirrored(struct send_marks *m, struct session *s, uint64_t seq, bool is_taken);
 void send_marks_add_early(struct send_marks *m, const struct session *s, uint64_t seq,
                           uint64_t message);
 void send_marks_done(struct send_marks *m); /* nothing may be in flight */

@@ -260,7 +260,7 @@ void session_output_pump(struct session *s)
             break;
         action = outbound_queue_step(&s->outbound, &item);
         if (action == OUTBOUND_QUEUE_MARK)
-            send_marks_add(&s->worker->marks, s, item->seq, item->message);
+            send_marks_add(s, item);
         else if (action == OUTBOUND_QUEUE_WRITE)
             session_output_write(s, item);
     } while (action != OUTBOUND_QUEUE_NOTHING);
@@ -271,12 +271,15 @@ void session_output_pump(struct session *s)
 uint64_t session_output_confirmed(struct session *s, struct outbound_queue_item *items)
 {
     uint64_t refused_n = 0;
+    live_session_confirm_marks(&s->live, s->outbound.acked_seq);
     while (items) {
         struct outbound_queue_item *item = items;
         items = item->next;
-        if (item->message || item->early)
+        if ((item->message && !item->is_mirrored) || item->early)
             s->acked_marked = s->outbound.acked_seq;
-        if (item->message) {
+        if (item->is_mirrored) {
+            (void)user_row_drop(s->user, item->message);
+        } else if (item->message) {
             user_row_confirm(s->user, item->message);
             progress_confirm(s, item->message, item->is_marked);
         }

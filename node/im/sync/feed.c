@@ -93,6 +93,7 @@ void feed_load_nodes(struct im_worker *w)
     (void)read_node_level(im_view(w->im), &level);
     w->has_spool = config->spool && level >= 1;
     w->has_level_2 = level >= 2;
+    w->has_level_3 = level >= 3;
     drain_follow(&w->drain, nodes.is_drained && nodes.has_failover_target);
     if (config->nodes_changed)
         config->nodes_changed(config->arg);
@@ -260,7 +261,7 @@ static void feed_room(struct feed_walk *walk, uint64_t index, const Store__FeedR
         occupancy_row(w, index, row);
         return;
     }
-    const struct occupancy_room *room = occupancy_find_room(w, span_text(row->user));
+    struct occupancy_room *room = occupancy_find_room(w, span_text(row->user));
     if (room && message)
         occupancy_deliver_message(room, message, feed_walk_packet(walk, index, message));
 }
@@ -386,6 +387,7 @@ static void feed_resync(struct im_worker *w, uint64_t index)
         user_refresh(u);
         read_inbox(im_view(w->im), user_name(u), w->feed.position, feed_catch_up_row, u);
     }
+    room_table_sweep(&w->statuses, im_view(w->im), index);
     room_catchup_resync(w);
     feed_load_settings(w);
     feed_load_nodes(w);

@@ -46,11 +46,15 @@ static struct span live_receive_session_id(const Live__Note *note)
         id = &note->session->session_id;
     else if (note->body_case == LIVE__NOTE__BODY_DIRECTED)
         id = &note->directed->session_id;
+    else if (note->body_case == LIVE__NOTE__BODY_ROOM_STATUS)
+        id = &note->room_status->session_id;
     return id ? span_of(id->data, id->len) : SPAN_NONE;
 }
 
 static uint64_t live_receive_epoch(const Live__Note *note)
 {
+    if (note->body_case == LIVE__NOTE__BODY_ROOM_STATUS)
+        return note->room_status->epoch;
     return note->body_case == LIVE__NOTE__BODY_SESSION ? note->session->epoch
                                                        : note->directed->epoch;
 }

@@ -25,6 +25,7 @@ enum { LIVE_SEND_AGAIN_MS = 200 };
 struct live_send_effect {
     char session_id[SESSION_ID_SIZE];
     uint64_t n;
+    uint64_t marks_epoch; /* if set, n is the number of a send mark */
 };
 
 /* A batch of notes for one node, or for all. */
@@ -167,7 +168,7 @@ bool live_send_wait(struct live_send *o, uint64_t to, uint64_t last_post,
     return true;
 }
 
-/* Each effect of the batch is a session's safe count. */
+/* Each effect of the batch is a session's safe count or its send marks. */
 static void live_send_safe_returned(struct im_worker *w, const struct live_send_post *p,
                                     bool is_taken)
 {
@@ -175,6 +176,11 @@ static void live_send_safe_returned(struct im_worker *w, const struct live_send_
         const struct live_send_effect *effect = &p->effects[i];
         struct session *s =
             hashmap_find(&w->sessions, span_of(effect->session_id, SESSION_ID_SIZE));
+        if (effect->marks_epoch) {
+            send_marks_mirrored(&w->marks, s && s->live.epoch == effect->marks_epoch ? s : NULL,
+                                effect->n, is_taken);
+            continue;
+        }
         if (!s || !is_taken)
             continue; /* the count goes to the log instead */
         s->is_safe_sent = false;
@@ -277,8 +283,8 @@ static void live_send_add_effect(struct live_send_post *p, const struct live_ses
         p->effects = mem_resized(p->effects, p->effect_capacity, sizeof(*p->effects));
     }
     struct live_send_effect *effect = &p->effects[p->effect_count++];
+    *effect = (struct live_send_effect){.n = n};
     memcpy(effect->session_id, l->id, SESSION_ID_SIZE);
-    effect->n = n;
 }
 
 /* ---- Notes ------------------------------------------------------------------------------ */
@@ -329,6 +335,56 @@ void live_send_safe(struct session *s)
         live_send_add_effect(p, &s->live, s->inbound.safe);
 }
 
+void live_send_marks(struct session *s, uint64_t seq)
+{
+    struct strbuf note = {0};
+    s->live.version++;
+    live_session_pack(&s->live, NULL, live_send_after(s), &note);
+    struct live_send_post *p = live_send_add(s->worker, 0, true, &note);
+    if (!p) {
+        send_marks_mirrored(&s->worker->marks, s, seq, false);
+        return;
+    }
+    live_send_add_effect(p, &s->live, seq);
+    p->effects[p->effect_count - 1].marks_epoch = s->live.epoch;
+}
+
+static void live_send_pack_status(const struct live_session *l, Live__RoomStatus *status,
+                                  uint64_t after_index, struct strbuf *out)
+{
+    Live__Note note = LIVE__NOTE__INIT;
+    note.after_index = after_index;
+    note.body_case = LIVE__NOTE__BODY_ROOM_STATUS;
+    note.room_status = status;
+    live_session_pack_for(l->bare, &note, out);
+}
+
+void live_send_room_status(struct session *s, uint64_t n, Live__RoomStatus *status,
+                           uint64_t after_index)
+{
+    struct strbuf note = {0};
+    if (live_send_is_alone(s->worker))
+        return;
+    live_send_pack_status(&s->live, status, after_index, &note);
+    live_send_session_note(s, n, &note);
+}
+
+/* They precede the session's record, whose safe count may cover them. */
+static void live_send_statuses(struct im_worker *w, uint64_t to, const struct live_session *l,
+                               uint64_t since_ms)
+{
+    const struct span id = span_of(l->id, SESSION_ID_SIZE);
+    for (const struct room_table_entry *e = room_table_first(&w->statuses, id); e;
+         e = e->next) {
+        struct strbuf note = {0};
+        Live__RoomStatus status = room_table_note(id, e);
+        if (e->changed_ms < since_ms)
+            continue;
+        live_send_pack_status(l, &status, e->after, &note);
+        (void)live_send_add(w, to, false, &note);
+    }
+}
+
 void live_send_directed(struct session *s, uint64_t n, const struct presence *p)
 {
     struct strbuf note = {0};
@@ -342,6 +398,7 @@ void live_send_directed(struct session *s, uint64_t n, const struct presence *p)
 static void live_send_mirror(struct im_worker *w, uint64_t to, const struct live_session *l)
 {
     struct strbuf note = {0};
+    live_send_statuses(w, to, l, 0);
     live_session_pack(l, NULL, (struct live_session_after){.index = l->last_put}, &note);
     (void)live_send_add(w, to, false, &note);
 }
@@ -464,14 +521,18 @@ void live_send_all_sessions(struct im_worker *w, uint64_t to, uint64_t orphans_s
         struct strbuf note = {0};
         if (to == 0)
             break;
+        live_send_statuses(w, to, &s->live, 0);
         live_session_pack(&s->live, NULL, live_send_after(s), &note);
         (void)live_send_add(w, to, false, &note);
     }
     for (size_t position = 0; hashmap_next(&w->copies, &position, NULL, &value);) {
         const struct live_session *l = value;
-        if (l->changed_ms >= orphans_since_ms &&
-            !im_worker_has_peer(w, l->node_id, l->node_epoch))
+        if (im_worker_has_peer(w, l->node_id, l->node_epoch))
+            continue;
+        if (l->changed_ms >= orphans_since_ms)
             live_send_mirror(w, to, l);
+        else
+            live_send_statuses(w, to, l, orphans_since_ms);
     }
 }
 

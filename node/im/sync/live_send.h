@@ -80,6 +80,13 @@ void live_send_directed(struct session *s, uint64_t n, const struct presence *p)
  * every other full node has it. */
 void live_send_safe(struct session *s);
 
+/* Sends the session's record with its send marks up to seq. send_marks_mirrored() reports
+ * whether every other full node has it. */
+void live_send_marks(struct session *s, uint64_t seq);
+/* Sends a status or chat state in a room. n: as for live_send_update(). */
+void live_send_room_status(struct session *s, uint64_t n, Live__RoomStatus *status,
+                           uint64_t after_index);
+
 /* Notifies a session's owner that its presence is older than one seen here. */
 void live_send_correct(struct im_worker *w, const struct live_session *l);
 

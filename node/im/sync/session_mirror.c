@@ -165,6 +165,8 @@ void session_mirror_keep(struct session *s, bool is_replaced)
     l->watched = (struct hashmap){0}; /* the next owner reports them */
     s->live.events = NULL;
     s->live.event_count = 0;
+    s->live.mark_seqs = s->live.mark_messages = NULL;
+    s->live.mark_count = 0;
     session_mirror_add(w, s->user, l);
     session_mirror_watch(w, l);
 }
@@ -293,6 +295,8 @@ static void session_mirror_direct(struct im_worker *w, const Live__Directed *m)
         hashmap_find(&w->copies, span_of(m->session_id.data, m->session_id.len));
     struct presence *p = live_session_presence(m->presence);
     if (l && p && !span_is_none(p->to) && live_session_is_older(l, m->epoch, m->version)) {
+        if (l->epoch != m->epoch)
+            live_session_drop_marks(l);
         l->epoch = m->epoch;
         l->version = m->version;
         availability_copied_directed(user_find(w, l->bare), l, p);
@@ -453,6 +457,9 @@ void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note
         break;
     case LIVE__NOTE__BODY_RELEASED:
         session_mirror_released(w, note->released);
+        break;
+    case LIVE__NOTE__BODY_ROOM_STATUS:
+        w->statuses.receive(w, note);
         break;
     case LIVE__NOTE__BODY_TRACE:
         trace_receive(w, from, note);

@@ -13,6 +13,8 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/muc/muc_message.h"
 #include "proto/xmpp/muc/muc_presence.h"
+#include "replication/read/read_archive_id.h"
+#include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
 
 /* ---- Conversions ------------------------------------------------------------------------- */
@@ -72,9 +74,16 @@ static struct span muc_secret(const Store__RoomRow *row)
 
 /* ---- Occupants -------------------------------------------------------------------------- */
 
+/* A peer's room follows the setting of that cluster. */
+static bool muc_is_logged(const struct packet *p, const Store__RoomRow *row)
+{
+    return row ? read_room_archives(row, p->is_archive_off && !row->host_peer)
+               : !p->is_archive_off;
+}
+
 /* Status codes of an occupant's presence: the reason for leaving, and additional codes in the
  * occupant's own presence. */
-static unsigned muc_event_status(const Store__RoomEvent *event, bool is_own,
+static unsigned muc_event_status(const Store__RoomEvent *event, const struct packet *p,
                                  const Store__RoomRow *row)
 {
     static const unsigned causes[] = {
@@ -89,14 +98,14 @@ static unsigned muc_event_status(const Store__RoomEvent *event, bool is_own,
 
     if (event->is_fault)
         status |= MUC_STATUS_FAULT;
-    if (!is_own)
+    if (!p->is_own)
         return status;
     status |= MUC_STATUS_SELF;
     if (event->cause != STORE__ROOM_EVENT__CAUSE__ENTERED)
         return status;
     if (config && config->is_open)
         status |= MUC_STATUS_SHOWS_ADDRESSES;
-    if (!config || !config->is_passing)
+    if (muc_is_logged(p, row))
         status |= MUC_STATUS_LOGGED;
     return status | (event->is_created ? MUC_STATUS_CREATED : 0);
 }
@@ -108,8 +117,9 @@ static struct xml_node *muc_occupant(struct arena *arena, const struct packet *p
     const Store__RoomOccupantRow *who = event->occupant;
     const bool is_renamed = event->cause == STORE__ROOM_EVENT__CAUSE__RENAMED;
     const bool is_destroyed = feed->kind == STORE__FEED_ROW__KIND__ROOM_DESTROYED;
-    const bool is_out =
-        is_renamed || is_destroyed || event->cause >= STORE__ROOM_EVENT__CAUSE__LEFT;
+    const bool is_hidden = who->is_hidden && !p->is_own; /* it appears to leave */
+    const bool is_out = is_hidden || is_renamed || is_destroyed ||
+                        event->cause >= STORE__ROOM_EVENT__CAUSE__LEFT;
     const struct span from = muc_render_address(
         arena, p->room, span_text(is_renamed ? event->former_nick : who->nick));
     const struct span address = muc_text(arena, who->address);
@@ -120,12 +130,12 @@ static struct xml_node *muc_occupant(struct arena *arena, const struct packet *p
         .nick = is_renamed ? muc_text(arena, who->nick) : SPAN_NONE,
         .actor = muc_text(arena, event->actor),
         .reason = is_destroyed ? SPAN_NONE : muc_text(arena, event->reason),
-        .status = muc_event_status(event, p->is_own, row)};
+        .status = muc_event_status(event, p, row)};
     struct xml_node *n =
         stanza_new(arena, STANZA_PRESENCE, is_out ? STANZA_UNAVAILABLE : STANZA_AVAILABLE, from,
                    SPAN_NONE, SPAN_NONE);
 
-    if (who->body.len && !is_renamed)
+    if (who->body.len && !is_renamed && !is_hidden)
         xml_node_add_raw(arena, n, arena_copy(arena, span_of(who->body.data, who->body.len)));
     muc_add_occupant_id(arena, n, muc_secret(row), address);
     struct xml_node *x = muc_presence_add(arena, n, &item);
@@ -153,14 +163,15 @@ static struct xml_node *muc_unanswered(struct arena *arena, const struct packet 
 /* ---- Room notifications ------------------------------------------------------------------ */
 
 /* XEP-0045, 10.2.1 */
-static unsigned muc_change_status(const Store__RoomConfig *former, const Store__RoomRow *row)
+static unsigned muc_change_status(const struct packet *p, const Store__RoomConfig *former,
+                                  const Store__RoomRow *row)
 {
     const Store__RoomConfig *now = row ? row->config : NULL;
     unsigned status = MUC_STATUS_CONFIGURED;
     if (!former || !now)
         return status;
     if (former->is_passing != now->is_passing)
-        status |= now->is_passing ? MUC_STATUS_NOT_LOGGED : MUC_STATUS_LOGGED;
+        status |= muc_is_logged(p, row) ? MUC_STATUS_LOGGED : MUC_STATUS_NOT_LOGGED;
     if (former->is_open != now->is_open)
         status |= now->is_open ? MUC_STATUS_NOT_ANONYMOUS : MUC_STATUS_SEMI_ANONYMOUS;
     return status;
@@ -176,8 +187,8 @@ static struct xml_node *muc_notice(struct arena *arena, const struct packet *p,
                    SPAN_NONE, SPAN_NONE);
 
     if (is_change) {
-        muc_message_add_status(arena, n,
-                               muc_change_status(feed->room ? feed->room->config : NULL, row));
+        muc_message_add_status(
+            arena, n, muc_change_status(p, feed->room ? feed->room->config : NULL, row));
     } else if (who) { /* XEP-0045, 9.3 and similar: affiliation change of a non-occupant */
         const struct muc_presence_item item = {.affiliation =
                                                    muc_render_affiliation(who->affiliation),
@@ -227,7 +238,7 @@ struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
 
     if (p->is_subject && p->body.size == 0)
         muc_message_add_subject(arena, n, SPAN(""));
-    /* Private messages are not archived. */
+    /* Private messages are not in the room's archive. */
     if (p->index && p->class == PACKET_KEEP && !is_private)
         stanza_id_add(arena, n, p->room,
                       decimal_text(arena, p->host_index ? p->host_index : p->index));
@@ -252,19 +263,23 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
 {
     Store__RoomRow *own = NULL;
     const Store__RoomRow *row = rooms_row(f->worker, p->room, &own);
-    Store__FeedRow *feed = NULL;
+    Store__FeedRow *unpacked = NULL;
     struct xml_node *n = NULL;
 
-    if (p->kind == PACKET_ROOM)
-        feed = store__feed_row__unpack(NULL, p->body.size, (const uint8_t *)p->body.ptr);
+    if (p->kind == PACKET_ROOM && !p->event)
+        unpacked = store__feed_row__unpack(NULL, p->body.size, (const uint8_t *)p->body.ptr);
+    const Store__FeedRow *feed = p->event ? p->event : unpacked;
     n = feed ? muc_render_event(arena, p, feed, row)
              : muc_render_stored(arena, p, muc_secret(row));
     xml_node_set(arena, n, "to", session_info_address(f->session));
+    if (p->index && p->class == PACKET_KEEP && !span_is_none(im_resource(p->to)) &&
+        read_node_has_level(im_view(f->im), READ_ROOM_LEVEL))
+        stanza_id_add(arena, n, span_text(f->user),
+                      read_archive_id_text(arena, f->archive_tag, p->index));
     *ret_kind = span_is(n->name, "presence")   ? STANZA_PRESENCE
                 : feed || packet_is_message(p) ? STANZA_MESSAGE
                                                : STANZA_IQ;
-    if (feed)
-        store__feed_row__free_unpacked(feed, NULL);
+    store__feed_row__free_unpacked(unpacked, NULL);
     if (own)
         store__room_row__free_unpacked(own, NULL);
     return n;

@@ -18,8 +18,8 @@ struct xmpp_session;
 struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
                             const struct packet *p, enum stanza_kind *ret_kind);
 
-/* Renders a room's feed row, without `to`. Only room, is_own and is_address_shown of p are
- * used. row may be NULL. */
+/* Renders a room's feed row, without `to`. Only room, is_own, is_address_shown and
+ * is_archive_off of p are used. row may be NULL. */
 struct xml_node *muc_render_event(struct arena *arena, const struct packet *p,
                                   const Store__FeedRow *feed, const Store__RoomRow *row);
 

@@ -5,6 +5,7 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
+#include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "node/im/core/im.h"
@@ -142,10 +143,54 @@ struct xml_node *xmpp_render_stored(struct arena *arena, const struct packet *p,
     return n;
 }
 
+/* Renders a room's stanza for the first of its recipients, and keeps it without `to`. */
+static struct packet_rendering *render_shared(const struct xmpp_session *f,
+                                              const struct packet *p)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    enum stanza_kind kind = STANZA_MESSAGE;
+
+    render_node(&out, muc_render(&arena, f, p, &kind));
+    /* A value has no apostrophe, so each pair of them ends an attribute. */
+    const char *start = strchr(out.data, ' '), *end = NULL;
+    for (;; start = end) {
+        end = strchr(strchr(start, '\'') + 1, '\'') + 1;
+        if (strncmp(start, " to=", strlen(" to=")) == 0)
+            break;
+    }
+    const size_t to_at = (size_t)(start - out.data), rest = out.size - (size_t)(end - out.data);
+    struct packet_rendering *r = mem_zeroed(1, sizeof(*r) + to_at + rest);
+    r->kind = kind;
+    r->size = to_at + rest;
+    r->to_at = to_at;
+    memcpy(r->text, out.data, to_at);
+    memcpy(r->text + to_at, end, rest);
+    return r;
+}
+
+static void render_for_occupant(const struct xmpp_session *f, struct packet *p,
+                                struct strbuf *out)
+{
+    if (!p->rendering)
+        p->rendering = render_shared(f, p);
+    const struct packet_rendering *r = p->rendering;
+    strbuf_add(out, span_of(r->text, r->to_at));
+    xml_writer_attr(out, "to", session_info_address(f->session));
+    strbuf_add(out, span_of(r->text + r->to_at, r->size - r->to_at));
+    metric_add(f->metrics->stanzas[r->kind][XMPP_METRICS_OUT], 1);
+    if (p->index)
+        xmpp_metrics_delivered(f->metrics, p->stamp_us);
+}
+
 void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap,
                         bool is_delayed, struct strbuf *out)
 {
     const struct xmpp_session *f = arg;
+    if (p->is_shared && !is_delayed) {
+        render_for_occupant(f, UNCONST(p), out);
+        return;
+    }
     CLEANUP(arena_done) struct arena arena = {0};
     const struct span owner = span_text(f->user);
     const bool is_of_room = !span_is_none(p->room);

@@ -148,6 +148,7 @@ static void disco_room_info(struct xmpp_iq *iq, const Store__RoomRow *row)
     struct muc_config config;
 
     muc_iq_owner_show(row->config, &config);
+    config.is_archived = read_room_archives(row, !im_worker_settings(iq->worker)->has_archive);
     const struct muc_info info = {.config = &config,
                                   .name = config.name.size ? config.name : iq->to.local,
                                   .occupant_count = row->occupant_count,

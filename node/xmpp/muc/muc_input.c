@@ -7,6 +7,7 @@
 #include "base/util/strbuf.h"
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
+#include "node/im/room/room_status.h"
 #include "node/im/room/rooms.h"
 #include "node/xmpp/core/xmpp_body.h"
 #include "node/xmpp/core/xmpp_session_state.h"
@@ -119,8 +120,8 @@ static enum packet_class muc_class(const struct xmpp_iq *in)
                                                                               : PACKET_QUEUE;
 }
 
-/* Sends a message through the log. The caller sets to, kind, class, body and any flags. */
-static void muc_send(struct xmpp_iq *in, struct packet fields)
+/* The caller sets to, kind, class, body and any flags. is_state: it is only a chat state. */
+static void muc_send(struct xmpp_iq *in, struct packet fields, bool is_state)
 {
     struct session *session = in->xmpp->session;
     const struct span origin_id = stanza_id_origin(in->stanza->node);
@@ -133,7 +134,9 @@ static void muc_send(struct xmpp_iq *in, struct packet fields)
     fields.lang = xmpp_body_lang(in->xmpp, in->stanza);
     fields.origin_id = span_is_none(origin_id) ? in->stanza->id : origin_id;
     struct packet *p = packet_new(&fields);
-    session_send(session, in->n, p);
+    if (p->kind != PACKET_GROUPCHAT || !p->has_no_content || p->is_subject ||
+        !room_status_send(session, in->n, p, is_state))
+        session_send(session, in->n, p);
     packet_unref(p);
 }
 
@@ -147,13 +150,15 @@ static void muc_post(struct xmpp_iq *in, enum packet_kind kind, bool is_subject)
     /* An older node would render the carbon as a message from the room. */
     const bool is_copied = class.is_carbon_sent && read_node_has_level(xmpp_iq_view(in), 2);
     muc_body(in, &body);
-    muc_send(in, (struct packet){.kind = kind,
-                                 .is_carbon_sent = is_copied,
-                                 .has_no_content = class.has_no_content,
-                                 .class = is_subject ? PACKET_KEEP : muc_class(in),
-                                 .is_subject = is_subject,
-                                 .to = address_full(&in->to),
-                                 .body = strbuf_span(&body)});
+    muc_send(in,
+             (struct packet){.kind = kind,
+                             .is_carbon_sent = is_copied,
+                             .has_no_content = class.has_no_content,
+                             .class = is_subject ? PACKET_KEEP : muc_class(in),
+                             .is_subject = is_subject,
+                             .to = address_full(&in->to),
+                             .body = strbuf_span(&body)},
+             class.is_lone_state);
 }
 
 /* Sends the content of a message that the room generates for the client's stanza: an
@@ -164,12 +169,14 @@ static void muc_send_made(struct xmpp_iq *in, const struct xml_node *message, st
     CLEANUP(strbuf_done) struct strbuf body = {0};
 
     xml_writer_children(&body, message, SPAN(XMPP_NS_CLIENT));
-    muc_send(in, (struct packet){.kind = PACKET_NORMAL,
-                                 .class = class,
-                                 .is_important = true,
-                                 .only_role = (uint32_t)only_role,
-                                 .to = to,
-                                 .body = strbuf_span(&body)});
+    muc_send(in,
+             (struct packet){.kind = PACKET_NORMAL,
+                             .class = class,
+                             .is_important = true,
+                             .only_role = (uint32_t)only_role,
+                             .to = to,
+                             .body = strbuf_span(&body)},
+             false);
 }
 
 static void muc_pass_on(struct xmpp_iq *in, const struct muc_message *m)

@@ -37,6 +37,8 @@ void muc_iq_owner_show(const Store__RoomConfig *stored, struct muc_config *ret_c
         .can_invite = stored->is_invite_free,
         .privacy = options_privacy(stored),
         .occupants_max = stored->occupants_max,
+        .hidden_roles = stored->hidden_roles,
+        .large_above = stored->large_above,
     };
 }
 
@@ -92,6 +94,11 @@ void muc_iq_owner_take(struct arena *arena, const struct muc_config *given,
         options_take_privacy(given->privacy, c);
     if (given->fields & MUC_CONFIG_HAS_OCCUPANTS_MAX)
         c->occupants_max = given->occupants_max;
+    if (given->fields & MUC_CONFIG_HAS_HIDDEN_ROLES)
+        c->hidden_roles = given->hidden_roles;
+    /* Roles without a size hold at any size. */
+    if (given->fields & (MUC_CONFIG_HAS_HIDDEN_ROLES | MUC_CONFIG_HAS_LARGE_ABOVE))
+        c->large_above = given->large_above;
 }
 
 /* ---- Owners and admins ------------------------------------------------------------------ */

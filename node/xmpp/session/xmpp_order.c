@@ -8,6 +8,7 @@
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
+#include "node/im/room/rooms.h"
 #include "node/im/stream/input_order.h"
 #include "node/im/sync/feed.h"
 #include "node/xmpp/core/xmpp_session_state.h"
@@ -102,10 +103,21 @@ static bool order_is_kept_by_log(const struct xml_node *element)
            xml_node_child(element, "query", XMPP_NS_ROSTER);
 }
 
+/* The same holds for joins among themselves. */
+static bool order_is_further_join(const struct xmpp_session *f, const struct xml_node *element)
+{
+    const struct span to = xml_node_attr(element, "to");
+
+    return span_is(element->name, "presence") && span_is_none(xml_node_attr(element, "type")) &&
+           to.size && xml_node_child(element, "x", XMPP_NS_MUC) && rooms_is(f->im, to) &&
+           input_order_has_only_joins(f->session);
+}
+
 bool xmpp_order_holds(const struct xmpp_session *f, const struct xml_node *element)
 {
     return f->session && f->order.released_n != f->order.newest_n &&
-           !span_is(element->ns, XMPP_NS_SM) && !order_is_kept_by_log(element);
+           !span_is(element->ns, XMPP_NS_SM) && !order_is_kept_by_log(element) &&
+           !order_is_further_join(f, element);
 }
 
 void xmpp_order_open(struct xmpp_session *f, void (*released)(struct xmpp_session *f))

@@ -143,6 +143,41 @@ static struct xml_node *muc_config_show_users(const struct muc_config_value *v)
     return field;
 }
 
+static const char *const muc_config_roles[] = {[MUC_VISITOR] = "visitor",
+                                               [MUC_PARTICIPANT] = "participant",
+                                               [MUC_MODERATOR] = "moderator"};
+
+/* The field lists the roles that are not hidden. */
+static bool muc_config_read_roles(const struct muc_config_value *v)
+{
+    uint32_t *hidden = v->at;
+
+    *hidden = 1U << MUC_VISITOR | 1U << MUC_PARTICIPANT | 1U << MUC_MODERATOR;
+    for (const struct xml_node *value = xml_node_child(v->field, "value", XMPP_NS_DATA); value;
+         value = xml_node_next(value, "value", XMPP_NS_DATA)) {
+        const struct span text = xml_node_text(value, v->arena);
+        const unsigned role =
+            MUC_VISITOR + dataform_choice(text, &muc_config_roles[MUC_VISITOR], 3);
+        if (role > MUC_MODERATOR && text.size)
+            return false;
+        *hidden &= ~(1U << role);
+    }
+    return true;
+}
+
+static struct xml_node *muc_config_show_roles(const struct muc_config_value *v)
+{
+    struct xml_node *field =
+        dataform_add_field(v->arena, v->form, v->var, "list-multi", SPAN_NONE);
+
+    for (unsigned role = MUC_MODERATOR; role >= MUC_VISITOR; role--)
+        if (!(*(const uint32_t *)v->at >> role & 1))
+            xml_node_add_leaf(v->arena, field, "value", span_text(muc_config_roles[role]));
+    for (unsigned role = MUC_MODERATOR; role >= MUC_VISITOR; role--)
+        dataform_add_option(v->arena, field, span_text(muc_config_roles[role]));
+    return field;
+}
+
 /* ---- Form -------------------------------------------------------------------------------- */
 
 enum muc_config_type {
@@ -153,6 +188,7 @@ enum muc_config_type {
     MUC_CONFIG_WHOIS,
     MUC_CONFIG_PRIVACY,
     MUC_CONFIG_USERS,
+    MUC_CONFIG_ROLES,
 };
 static const struct {
     bool (*read)(const struct muc_config_value *v); /* false: invalid value */
@@ -165,6 +201,7 @@ static const struct {
     [MUC_CONFIG_WHOIS] = {muc_config_read_whois, muc_config_show_whois},
     [MUC_CONFIG_PRIVACY] = {muc_config_read_privacy, muc_config_show_privacy},
     [MUC_CONFIG_USERS] = {muc_config_read_users, muc_config_show_users},
+    [MUC_CONFIG_ROLES] = {muc_config_read_roles, muc_config_show_roles},
 };
 
 #define MUC_CONFIG_AT(member) offsetof(struct muc_config, member)
@@ -205,14 +242,17 @@ static const struct {
     {"muc#roomconfig_roomowners", "Owners", MUC_CONFIG_USERS, MUC_CONFIG_AT(owners)},
     {"muc#roomconfig_enablelogging", "Log messages (the same as archiving)", MUC_CONFIG_BOOL,
      MUC_CONFIG_AT(is_logged)},
+    {"muc#roomconfig_presencebroadcast", "Roles whose presence is broadcast", MUC_CONFIG_ROLES,
+     MUC_CONFIG_AT(hidden_roles)},
+    {"{urn:presenced:muc:0}large_above", "With more occupants, show only moderators (0: never)",
+     MUC_CONFIG_COUNT, MUC_CONFIG_AT(large_above)},
 };
 enum { MUC_CONFIG_FIELDS = COUNT_OF(muc_config_fields) };
-_Static_assert(MUC_CONFIG_HAS_IS_LOGGED == 1 << (MUC_CONFIG_FIELDS - 1),
+_Static_assert(MUC_CONFIG_HAS_LARGE_ABOVE == 1 << (MUC_CONFIG_FIELDS - 1),
                "every field has a row");
 
 /* The other options of XEP-0045, 15.5.3, with the values that describe every room. */
 static const struct dataform_fixed muc_config_fixed[] = {
-    {"muc#roomconfig_presencebroadcast", "moderator participant visitor ", 3},
     {"muc#roomconfig_getmemberlist", "moderator ", 0},
     {"muc#roomconfig_pubsub", "", 0},
     {"muc#maxhistoryfetch", "", 0},

@@ -38,6 +38,8 @@ enum muc_config_field {
     MUC_CONFIG_HAS_ADMINS = 1 << 15,
     MUC_CONFIG_HAS_OWNERS = 1 << 16,
     MUC_CONFIG_HAS_IS_LOGGED = 1 << 17,
+    MUC_CONFIG_HAS_HIDDEN_ROLES = 1 << 18,
+    MUC_CONFIG_HAS_LARGE_ABOVE = 1 << 19,
 };
 
 struct muc_config_users {
@@ -62,6 +64,8 @@ struct muc_config {
     enum muc_config_privacy privacy;
     uint32_t occupants_max; /* 0: as many as the service allows */
     struct muc_config_users admins, owners;
+    uint32_t hidden_roles; /* bit 1 << enum muc_role: its presence is not broadcast */
+    uint32_t large_above;  /* with more people, only the moderators' is; 0: no limit */
 };
 
 /* Parses a submitted form; an absent field leaves its bit unset. Returns 0; or ERR_PROTOCOL

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_private.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/read/read_roster.h"
@@ -322,9 +323,9 @@ static void archive_trim_user(struct apply *a, const Store__ArchiveTrim *c, size
 /* Trims one message from the archives of both sides. */
 static void archive_trim_message(struct apply *a, const Store__MessageRow *m, uint64_t index)
 {
-    const struct span sides[2] = {apply_bare(span_text(m->from)), apply_bare(span_text(m->to))};
+    struct span sides[2] = {apply_bare(span_text(m->from)), apply_bare(span_text(m->to))};
 
-    if (m->room) {
+    if (m->room && !apply_private_users(a, m, sides)) {
         if (archive_room_policy(a, sides[1]) == STORE__ARCHIVE_POLICY__KIND__STANDARD)
             apply_message_erase(a, index);
         return;
@@ -333,9 +334,11 @@ static void archive_trim_message(struct apply *a, const Store__MessageRow *m, ui
                                         archive_row(a, sides[1], index)};
     bool shares_more = false;
 
-    for (int i = 0; i < 2; i++)
+    for (int i = 0; i < 2; i++) {
         if (rows[i])
             archive_remove(a, sides[i], span_text(rows[i]->with), index, &shares_more);
+        shares_more = shares_more && !m->room; /* each has its own conversation with a room */
+    }
     for (int i = 0; i < 2; i++)
         if (rows[i])
             archive_left(a, sides[i], index, rows[i]->is_sent);

@@ -5,11 +5,13 @@
 #include "base/util/strbuf.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_mirror.h"
+#include "replication/read/read_compliance.h"
 #include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
 
@@ -48,6 +50,9 @@ static const char *groupchat_post(struct apply *a, const struct groupchat *g)
     /* XEP-0045, 7.13: a visitor may still send a voice request to the moderators. */
     if (is_for_all && g->right.role < ROOM_PRIVILEGE_PARTICIPANT)
         return "no-voice";
+    if (is_for_all && !c->is_subject && (c->kind & READ_COMPLIANCE_NO_CONTENT) &&
+        !read_room_relays_states(g->room.row, g->right.role))
+        return NULL;
     groupchat.nick = g->sender->nick;
     groupchat.only_role = c->only_role;
     groupchat.is_subject = c->is_subject;
@@ -100,6 +105,9 @@ static const char *groupchat_send_private(struct apply *a, const struct groupcha
         return "queue-full";
     groupchat.nick = g->sender->nick;
     groupchat.only_user = apply_text(a, apply_bare(span_text(others.rows[0]->address)));
+    if (!peer && apply_has_level(a, READ_ROOM_LEVEL) &&
+        apply_message_is_inbox_full(a, span_text(groupchat.only_user), g->command->inbox_max))
+        return "over-quota";
     apply_message_put_in_room(a, g->command, g->room.name, &groupchat, false);
     return NULL;
 }
@@ -154,7 +162,7 @@ static const char *groupchat_pass_on(struct apply *a, struct groupchat *g)
  * invitation. It gets no error, which would reveal whether the recipient is in the room. */
 static const char *groupchat_answer(struct apply *a, struct groupchat *g)
 {
-    if (apply_room_row_by_user(a, g->room.name, apply_bare(span_text(g->command->to))).count >
+    if (apply_occupant_of_user(a, g->room.name, apply_bare(span_text(g->command->to))).count >
         0)
         (void)groupchat_pass_on(a, g);
     return NULL;

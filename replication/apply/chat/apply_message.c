@@ -6,6 +6,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_dedupe.h"
+#include "replication/apply/chat/apply_private.h"
 #include "replication/apply/chat/apply_retraction.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/compliance/apply_compliance.h"
@@ -103,9 +104,10 @@ bool apply_message_release(struct apply *a, uint64_t index)
 
     if (!m)
         return true;
-    const struct span holder = message_holder(a, message_recipient(m));
-    if (message_is_referred(a, m, holder, index) ||
-        message_is_referred(a, m, message_sender(m), index))
+    struct span sides[2] = {message_sender(m), message_holder(a, message_recipient(m))};
+    (void)apply_private_users(a, m, sides);
+    if (message_is_referred(a, m, sides[1], index) ||
+        message_is_referred(a, m, sides[0], index))
         return false;
     keyspace_number(&a->key, a->group, index);
     apply_delete(a, KEYSPACE_MESSAGES);
@@ -233,7 +235,7 @@ static void message_row_put(struct apply *a, const Store__MessagePut *c, bool is
 
 /* Only undelivered messages count. A message that was sent to a session is in transit, or has
  * arrived and awaits the next Progress. */
-static bool message_is_inbox_full(struct apply *a, struct span user, uint32_t max)
+bool apply_message_is_inbox_full(struct apply *a, struct span user, uint32_t max)
 {
     const size_t count = apply_counters(a, user)->inbox_count;
 
@@ -262,7 +264,7 @@ const char *apply_message_refusal(struct apply *a, const Store__MessagePut *c)
         return "no-such-user";
     if (!span_equal(sender, recipient) && apply_is_blocked(a, recipient, from))
         return "blocked";
-    if (message_is_inbox_full(a, recipient, c->inbox_max))
+    if (apply_message_is_inbox_full(a, recipient, c->inbox_max))
         return "over-quota";
     if (c->is_online_only && !apply_session_exists(a, recipient))
         return "offline";
@@ -374,7 +376,7 @@ void apply_message_return(struct apply *a, const Store__MessagePut *c, const cha
     if (new_home)
         apply_outbox_bounce(a, new_home, c, reason);
     if (new_home || !apply_has_user(a, sender) ||
-        message_is_inbox_full(a, sender, APPLY_OUTBOX_COUNT_DEFAULT))
+        apply_message_is_inbox_full(a, sender, APPLY_OUTBOX_COUNT_DEFAULT))
         return;
     row.from = c->to;
     row.to = from;
@@ -432,6 +434,8 @@ void apply_message_put_in_room(struct apply *a, const Store__MessagePut *c, stru
     apply_retraction_message(a, c, room, groupchat);
     apply_room_host_message(a, room, c, groupchat);
     apply_dedupe_remember(a, c);
+    if (groupchat->only_user[0])
+        apply_private_keep(a, c, span_text(groupchat->only_user));
     if (is_archived) {
         apply_archive_add_room(a, room);
         return;
@@ -516,62 +520,28 @@ void apply_message_erase(struct apply *a, uint64_t index)
     const Store__MessageRow *m = message_find(a, index);
     if (!m)
         return;
-    const struct span sides[2] = {message_sender(m), message_recipient(m)};
+    const struct span to = message_recipient(m);
+    struct span sides[2] = {message_sender(m), to};
+    const bool has_users = !m->room || apply_private_users(a, m, sides);
     bool is_held = false;
 
-    if (m->room) { /* only the room has rows for it */
-        keyspace_user_number(&a->key, a->group, sides[1], index);
+    if (m->room) {
+        keyspace_user_number(&a->key, a->group, to, index);
         apply_delete(a, KEYSPACE_ARCHIVE);
         apply_delete(a, KEYSPACE_FEED_OF);
     }
-    for (int i = 0; i < 2 && !m->room; i++) {
+    for (int i = 0; i < 2 && has_users; i++) {
         (void)message_inbox_remove(a, message_holder(a, apply_address_now(a, sides[i], index)),
                                    index);
         if (apply_archive_holds(a, sides[i], index))
             is_held = true;
         else
-            apply_archive_remove(a, sides[i], sides[1 - i], index);
+            apply_archive_remove(a, sides[i], m->room ? to : sides[1 - i], index);
     }
     if (is_held)
         return;
     keyspace_number(&a->key, a->group, index);
     apply_delete(a, KEYSPACE_MESSAGES);
-}
-
-/* Erases at most max messages up to the index `last`. Returns whether none is left. */
-static bool message_erase_listed(struct apply *a, enum keyspace_cf cf, struct span user,
-                                 uint64_t last, size_t max)
-{
-    CLEANUP(strbuf_done) struct strbuf upper = {0};
-
-    keyspace_text(&upper, a->group, user);
-    keyspace_after_prefix(&upper);
-    keyspace_text(&a->key, a->group, user);
-    const struct apply_list rows = apply_list_to_delete(a, cf, strbuf_span(&upper), max);
-
-    for (size_t i = 0; i < rows.count; i++) {
-        const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(uint64_t));
-        if (index > last)
-            return true;
-        apply_message_erase(a, index);
-        apply_delete_key(a, cf, rows.rows[i].key);
-    }
-    return rows.count < max;
-}
-
-bool apply_message_sweep(struct apply *a, struct span room, uint64_t last, size_t max)
-{
-    return message_erase_listed(a, KEYSPACE_ARCHIVE, room, last, max) &&
-           message_erase_listed(a, KEYSPACE_FEED_OF, room, last, max);
-}
-
-void apply_message_forget(struct apply *a, struct span user)
-{
-    (void)message_erase_listed(a, KEYSPACE_ARCHIVE, user, UINT64_MAX, SIZE_MAX);
-    (void)message_erase_listed(a, KEYSPACE_INBOX, user, UINT64_MAX, SIZE_MAX);
-    /* Erase the user's unarchived messages that wait in other inboxes. */
-    (void)message_erase_listed(a, KEYSPACE_FEED_OF, user, UINT64_MAX, SIZE_MAX);
-    apply_dedupe_forget(a, user);
 }
 
 void apply_message_forget_own(struct apply *a, struct span user)

@@ -68,12 +68,10 @@ void apply_message_drop_of_session(struct apply *a, struct span user, struct spa
 /* Removes the message when nothing refers to it. Returns whether it is gone. */
 bool apply_message_release(struct apply *a, uint64_t index);
 
-/* Removes a message and all rows about it; or every message a user sent or received. Messages
- * in an archive on hold stay there. */
+/* Whether the user has `max` undelivered messages; 0 stands for APPLIER_INBOX_MAX. */
+bool apply_message_is_inbox_full(struct apply *a, struct span user, uint32_t max);
+
+/* Removes a message and all rows about it. A message in an archive on hold stays there. */
 void apply_message_erase(struct apply *a, uint64_t index);
-void apply_message_forget(struct apply *a, struct span user);
 /* Empties only the user's own archive and inbox. */
 void apply_message_forget_own(struct apply *a, struct span user);
-/* Removes a room's messages up to index `last`: at most `max` of the archived and of the
- * unarchived ones. Returns whether none are left. */
-bool apply_message_sweep(struct apply *a, struct span room, uint64_t last, size_t max);

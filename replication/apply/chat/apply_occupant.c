@@ -38,8 +38,86 @@ void apply_occupant_notify(struct apply *a, const struct apply_room_row *room,
     apply_room_host_event(a, room, kind, event);
 }
 
-void apply_occupant_settle(struct apply *a, const struct apply_room_row *room)
+/* A remote user has no session rows. */
+static struct apply_room_row_list occupant_of_remote_user(struct apply *a, struct span room,
+                                                          struct span user)
 {
+    struct apply_room_row_list list = apply_room_row_occupants(a, room);
+    const size_t count = list.count;
+
+    list.count = 0;
+    for (size_t i = 0; i < count; i++)
+        if (span_equal(apply_bare(span_text(list.rows[i]->address)), user))
+            list.rows[list.count++] = list.rows[i];
+    return list;
+}
+
+struct apply_room_row_list apply_occupant_of_user(struct apply *a, struct span room,
+                                                  struct span user)
+{
+    if (apply_peer_of(a, user))
+        return occupant_of_remote_user(a, room, user);
+    keyspace_text(&a->key, a->group, user);
+    const struct apply_list ids = apply_list_prefix(a, KEYSPACE_SESSIONS_OF, SIZE_MAX);
+    struct apply_room_row_list list = {0};
+
+    list.rows = arena_zeroed(a->arena, (ids.count + 1) * sizeof(void *));
+    for (size_t i = 0; i < ids.count; i++) {
+        const struct span id = keyspace_tail(ids.rows[i].key, KEYSPACE_SESSION_SIZE);
+        Store__RoomOccupantRow *occupant =
+            apply_room_row_occupant(a, room, (ProtobufCBinaryData){id.size, UNCONST(id.ptr)});
+        if (occupant)
+            list.rows[list.count++] = occupant;
+    }
+    return list;
+}
+
+/* ---- Presence broadcast ------------------------------------------------------------------ */
+
+static uint32_t occupant_people(const Store__RoomRow *row)
+{
+    return row->occupant_count - row->extra_count;
+}
+
+/* A large room stays so until a tenth of the limit has left too, because the change sends each
+ * occupant's presence to all others. */
+static bool occupant_is_large(const Store__RoomRow *row, uint32_t people)
+{
+    const uint32_t max = row->config->large_above;
+    return max && people > (row->is_large ? max - max / 10 : max);
+}
+
+static void occupant_review(struct apply *a, struct apply_room_row *room, uint32_t people)
+{
+    const struct apply_room_row_list occupants = apply_room_row_occupants(a, room->name);
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+
+    event.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
+    room->row->is_large = occupant_is_large(room->row, people);
+    for (size_t i = 0; i < occupants.count; i++) {
+        Store__RoomOccupantRow *row = occupants.rows[i];
+        if ((bool)row->is_hidden != read_room_hides(room->row, row->role))
+            apply_occupant_change(a, room, row, row->affiliation, row->role, &event);
+    }
+}
+
+void apply_occupant_review(struct apply *a, struct apply_room_row *room)
+{
+    occupant_review(a, room, occupant_people(room->row));
+}
+
+static void occupant_resize(struct apply *a, struct apply_room_row *room, uint32_t people)
+{
+    if (!room->row->host_peer &&
+        (bool)room->row->is_large != occupant_is_large(room->row, people))
+        occupant_review(a, room, people);
+}
+
+/* ---- Changes ---------------------------------------------------------------------------- */
+
+void apply_occupant_settle(struct apply *a, struct apply_room_row *room)
+{
+    occupant_resize(a, room, occupant_people(room->row));
     const Store__RoomRow *row = room->row;
     const bool is_kept =
         (row->config->is_persistent && !row->is_locked) || read_room_is_held(row);
@@ -66,6 +144,8 @@ void apply_occupant_change(struct apply *a, struct apply_room_row *room,
         apply_room_row_remove_occupant(a, room, row);
         event.is_shared = apply_room_row_by_nick(a, room->name, row->nick).count > 0;
     } else {
+        event.was_shown = !row->is_hidden && read_room_hides(room->row, role);
+        row->is_hidden = read_room_hides(room->row, role);
         apply_room_row_put_occupant(a, room->name, row);
     }
     apply_occupant_notify(a, room, STORE__FEED_ROW__KIND__ROOM_OCCUPANT, &event);
@@ -162,9 +242,11 @@ static bool occupant_is_nick_free(struct apply *a, struct occupant_entry *e)
     return span_equal(apply_bare(span_text(others.rows[0]->address)), e->user);
 }
 
-static bool occupant_is_full(const struct occupant_entry *e)
+static bool occupant_is_full(struct apply *a, const struct occupant_entry *e)
 {
-    const uint32_t count = e->room.row->occupant_count;
+    if (apply_room_row_has_person(a, e->room.name, e->user))
+        return false;
+    const uint32_t count = occupant_people(e->room.row);
     const uint32_t max = e->room.row->config->occupants_max;
     const bool is_admin = e->affiliation >= ROOM_PRIVILEGE_ADMIN;
 
@@ -193,7 +275,7 @@ static const char *occupant_refusal(struct apply *a, const struct occupant_entry
         return "members-only";
     if (config->password[0] && !is_owner && strcmp(config->password, e->command->password) != 0)
         return "password";
-    if (occupant_is_full(e))
+    if (occupant_is_full(a, e))
         return "full";
     if (occupant_is_in_too_many(a, e->command))
         return "too-many-rooms";
@@ -242,6 +324,11 @@ static bool occupant_find_room(struct apply *a, struct occupant_entry *e)
     return true;
 }
 
+static uint64_t occupant_n(struct apply *a)
+{
+    return apply_has_level(a, READ_ROOM_LEVEL) ? a->session->durable_n : 0;
+}
+
 static void occupant_come_in(struct apply *a, struct occupant_entry *e)
 {
     Store__RoomOccupantRow row = STORE__ROOM_OCCUPANT_ROW__INIT;
@@ -255,12 +342,23 @@ static void occupant_come_in(struct apply *a, struct occupant_entry *e)
     row.body = e->command->body;
     row.entered = row.changed = a->index;
     row.peer = a->peer;
+    row.n = occupant_n(a);
+    occupant_resize(a, &e->room,
+                    occupant_people(e->room.row) +
+                        !apply_room_row_has_person(a, e->room.name, e->user));
+    row.is_hidden = read_room_hides(e->room.row, row.role);
     apply_room_row_add_occupant(a, &e->room, &row);
     event.cause = STORE__ROOM_EVENT__CAUSE__ENTERED;
     event.occupant = &row;
     event.is_created = e->is_created;
     event.history = e->command->history;
     apply_occupant_notify(a, &e->room, STORE__FEED_ROW__KIND__ROOM_OCCUPANT, &event);
+}
+
+static bool occupant_has_body(const Store__RoomOccupantRow *row, const Store__RoomEnter *c)
+{
+    return row->body.len == c->body.len &&
+           (c->body.len == 0 || memcmp(row->body.data, c->body.data, c->body.len) == 0);
 }
 
 /* An existing occupant changes its presence or nick, or joins again. */
@@ -281,8 +379,33 @@ static void occupant_show(struct apply *a, struct occupant_entry *e)
         apply_room_row_rename_occupant(a, e->room.name, row, e->command->nick);
         event.is_shared = apply_room_row_by_nick(a, e->room.name, event.former_nick).count > 0;
     }
+    if (event.cause == STORE__ROOM_EVENT__CAUSE__PRESENCE && a->peer &&
+        occupant_has_body(row, e->command) && apply_has_level(a, READ_ROOM_LEVEL))
+        return;
     row->body = e->command->body;
+    row->n = occupant_n(a);
     apply_occupant_change(a, &e->room, row, row->affiliation, row->role, &event);
+}
+
+static void occupant_store_status(struct apply *a, const Store__RoomEnter *c)
+{
+    const Store__Origin *of = c->status_of;
+    const Store__SessionRow *session =
+        apply_session_find(a, span_of(of->session_id.data, of->session_id.len));
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+    Store__RoomOccupantRow *row = NULL;
+    struct apply_room_row room;
+
+    if (session && session->epoch == of->epoch &&
+        apply_room_row_find(a, span_text(c->room), &room) && !room.row->host_peer)
+        row = apply_room_row_occupant(a, room.name, of->session_id);
+    if (!row || row->n != of->n) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__STALE);
+    } else if (!occupant_has_body(row, c)) {
+        event.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
+        row->body = c->body;
+        apply_occupant_change(a, &room, row, row->affiliation, row->role, &event);
+    }
 }
 
 static bool occupant_is_good(struct apply *a, const Store__RoomEnter *c)
@@ -295,8 +418,17 @@ void apply_occupant_enter(struct apply *a, const Store__RoomEnter *c)
 {
     struct occupant_entry e = {.command = c};
 
+    if (c->status_of && apply_occupant_is_room(a, span_text(c->room))) {
+        occupant_store_status(a, c);
+        return;
+    }
     if (!occupant_is_good(a, c)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    if (c->is_update &&
+        !apply_room_row_occupant(a, span_text(c->room), a->session->session_id)) {
+        apply_refuse(a, "not-occupant");
         return;
     }
     e.user = span_text(a->session->user);

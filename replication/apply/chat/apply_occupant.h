@@ -31,6 +31,13 @@ void apply_occupant_change(struct apply *a, struct apply_room_row *room,
                            Store__RoomOccupantRow *row, Store__RoomAffiliation affiliation,
                            Store__RoomRole role, const Store__RoomEvent *why);
 
+/* The sessions of a user in a room. */
+struct apply_room_row_list apply_occupant_of_user(struct apply *a, struct span room,
+                                                  struct span user);
+
+/* Hides and shows occupants as the room's configuration and size require. */
+void apply_occupant_review(struct apply *a, struct apply_room_row *room);
+
 /* Finishes a room change: writes its row, or deletes an empty room that is temporary or was
  * never configured, unless it is on hold. */
-void apply_occupant_settle(struct apply *a, const struct apply_room_row *room);
+void apply_occupant_settle(struct apply *a, struct apply_room_row *room);

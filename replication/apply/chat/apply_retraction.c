@@ -48,6 +48,9 @@ static bool retraction_is_held(struct apply *a, const Store__MessageRow *m, uint
     const struct span from = apply_bare(span_text(m->from)), to = apply_bare(span_text(m->to));
     const Store__RoomRow *room = m->room ? retraction_room(a, to) : NULL;
 
+    if (read_room_is_private(m) && apply_has_level(a, READ_ROOM_LEVEL) &&
+        apply_policy_holds(a, apply_address_now(a, span_text(m->room->only_user), index)))
+        return true;
     return apply_policy_holds(a, apply_address_now(a, from, index)) ||
            (m->room ? room && read_room_is_held(room)
                     : apply_policy_holds(a, apply_address_now(a, to, index)));
@@ -205,10 +208,14 @@ void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struc
     struct retraction r = {
         .a = a, .command = c, .groupchat = groupchat, .id = retraction_id(a, c)};
 
-    if (r.id.size == 0 || (groupchat && groupchat->only_user[0]))
+    const bool is_private = groupchat && groupchat->only_user[0];
+    if (r.id.size == 0 || (is_private && !apply_has_level(a, READ_ROOM_LEVEL)))
         return;
     const struct span from = apply_bare(span_text(c->from)), to = apply_bare(span_text(c->to));
-    if (groupchat)
+    if (is_private)
+        (void)(retraction_try(&r, span_text(groupchat->only_user), room) ||
+               retraction_try(&r, from, room));
+    else if (groupchat)
         (void)retraction_try(&r, room, SPAN_NONE);
     else if (!retraction_try(&r, from, to) && r.byte_count < APPLY_RETRACTION_BYTES_MAX)
         (void)retraction_try(&r, to, from);

@@ -237,7 +237,7 @@ static struct apply_room_row_list room_affiliated(struct apply *a, const struct 
                                                   struct span address)
 {
     if (!apply_room_row_is_domain(a, address))
-        return apply_room_row_by_user(a, ch->room.name, address);
+        return apply_occupant_of_user(a, ch->room.name, address);
     struct apply_room_row_list list = apply_room_row_occupants(a, ch->room.name);
     const size_t count = list.count;
 
@@ -381,7 +381,9 @@ static bool room_is_same_config(const Store__RoomConfig *one, const Store__RoomC
     CLEANUP(strbuf_wipe) struct strbuf first = {0}, second = {0}; /* with the password */
 
     rpc_message_pack(&one->base, &first);
-    rpc_message_pack(&other->base, &second);
+    Store__RoomConfig shown = *other; /* occupants learn of the size limit when it applies */
+    shown.large_above = one->large_above;
+    rpc_message_pack(&shown.base, &second);
     return span_equal(strbuf_span(&first), strbuf_span(&second));
 }
 
@@ -402,6 +404,8 @@ static void room_configure(struct apply *a, struct room_change *ch, Store__RoomC
     if (former->is_members_only != row->config->is_members_only ||
         former->is_moderated != row->config->is_moderated)
         room_configure_occupants(a, ch);
+    if (former->hidden_roles != config->hidden_roles)
+        apply_occupant_review(a, &ch->room);
 }
 
 /* A hold changes the configuration, so that the occupants are notified (XEP-0045, 10.2.1). */

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_sweep.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/peer/apply_homes.h"
@@ -13,6 +14,7 @@
 /* Messages deleted in the first step, and from level 2 on in each later one. */
 enum { ROOM_ROW_SWEEP_MAX = 1024, ROOM_ROW_SWEEP_LATER = 128 };
 enum { ROOM_ROW_EXPIRY_STEP = 64 }; /* tombstones */
+enum { ROOM_ROW_PERSON_MAX = 64 };  /* further sessions of a user count as people */
 
 static struct span room_row_id(ProtobufCBinaryData session_id)
 {
@@ -59,8 +61,8 @@ static uint64_t room_row_count(struct apply *a)
 static void room_row_sweep(struct apply *a, struct span name, uint64_t gone)
 {
     const bool is_later = gone < a->index && apply_has_level(a, 2);
-    const bool is_clean = apply_message_sweep(
-        a, name, gone, is_later ? ROOM_ROW_SWEEP_LATER : ROOM_ROW_SWEEP_MAX);
+    const bool is_clean =
+        apply_sweep_room(a, name, gone, is_later ? ROOM_ROW_SWEEP_LATER : ROOM_ROW_SWEEP_MAX);
 
     keyspace_room_gone(&a->key, a->group, name);
     if (is_clean)
@@ -442,40 +444,6 @@ struct apply_room_row_list apply_room_row_by_nick(struct apply *a, struct span r
     return list;
 }
 
-/* A remote user has no session rows. */
-static struct apply_room_row_list room_row_by_remote_user(struct apply *a, struct span room,
-                                                          struct span user)
-{
-    struct apply_room_row_list list = apply_room_row_occupants(a, room);
-    const size_t count = list.count;
-
-    list.count = 0;
-    for (size_t i = 0; i < count; i++)
-        if (span_equal(apply_bare(span_text(list.rows[i]->address)), user))
-            list.rows[list.count++] = list.rows[i];
-    return list;
-}
-
-struct apply_room_row_list apply_room_row_by_user(struct apply *a, struct span room,
-                                                  struct span user)
-{
-    if (apply_peer_of(a, user))
-        return room_row_by_remote_user(a, room, user);
-    keyspace_text(&a->key, a->group, user);
-    const struct apply_list ids = apply_list_prefix(a, KEYSPACE_SESSIONS_OF, SIZE_MAX);
-    struct apply_room_row_list list = {0};
-
-    list.rows = arena_zeroed(a->arena, (ids.count + 1) * sizeof(void *));
-    for (size_t i = 0; i < ids.count; i++) {
-        const struct span id = keyspace_tail(ids.rows[i].key, KEYSPACE_SESSION_SIZE);
-        Store__RoomOccupantRow *occupant =
-            apply_room_row_occupant(a, room, (ProtobufCBinaryData){id.size, UNCONST(id.ptr)});
-        if (occupant)
-            list.rows[list.count++] = occupant;
-    }
-    return list;
-}
-
 struct apply_room_row_list apply_room_row_occupants(struct apply *a, struct span room)
 {
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM_OCCUPANT, room);
@@ -529,6 +497,31 @@ static void room_row_drop_nick(struct apply *a, struct span room,
         apply_delete(a, KEYSPACE_ROOMS);
 }
 
+bool apply_room_row_has_person(struct apply *a, struct span room, struct span user)
+{
+    keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_PERSON, room, user);
+    const uint64_t count = apply_get_number(a, KEYSPACE_ROOMS);
+    return count > 0 && count < ROOM_ROW_PERSON_MAX;
+}
+
+/* Sessions that entered before level 3 are not counted, so each of them is a person. */
+static void room_row_count_person(struct apply *a, const struct apply_room_row *room,
+                                  const Store__RoomOccupantRow *row, bool is_entering)
+{
+    if (room->row->host_peer || !apply_has_level(a, READ_ROOM_LEVEL))
+        return;
+    keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_PERSON, room->name,
+                       apply_bare(span_text(row->address)));
+    const uint64_t count = apply_get_number(a, KEYSPACE_ROOMS);
+    const uint64_t others = count - (!is_entering && count > 0);
+    if (others > 0 && others < ROOM_ROW_PERSON_MAX)
+        room->row->extra_count += is_entering ? 1 : UINT32_MAX;
+    if (others > 0 || is_entering)
+        apply_put_number(a, KEYSPACE_ROOMS, others + is_entering);
+    else
+        apply_delete(a, KEYSPACE_ROOMS);
+}
+
 void apply_room_row_add_occupant(struct apply *a, struct apply_room_row *room,
                                  const Store__RoomOccupantRow *row)
 {
@@ -543,6 +536,7 @@ void apply_room_row_add_occupant(struct apply *a, struct apply_room_row *room,
     apply_room_row_put_occupant(a, room->name, row);
     room_row_take_nick(a, room->name, row);
     room->row->occupant_count++;
+    room_row_count_person(a, room, row, true);
     apply_room_host_count(a, room, row, true);
 }
 
@@ -572,5 +566,6 @@ void apply_room_row_remove_occupant(struct apply *a, struct apply_room_row *room
     apply_delete(a, KEYSPACE_ROOMS);
     room_row_drop_nick(a, room->name, row);
     room->row->occupant_count--;
+    room_row_count_person(a, room, row, false);
     apply_room_host_count(a, room, row, false);
 }

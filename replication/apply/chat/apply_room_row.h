@@ -81,8 +81,9 @@ struct apply_room_row_list {
 struct apply_room_row_list apply_room_row_occupants(struct apply *a, struct span room);
 struct apply_room_row_list apply_room_row_by_nick(struct apply *a, struct span room,
                                                   const char *nick);
-struct apply_room_row_list apply_room_row_by_user(struct apply *a, struct span room,
-                                                  struct span user);
+
+/* Whether another session of the user would not count as a further person. */
+bool apply_room_row_has_person(struct apply *a, struct span room, struct span user);
 
 void apply_room_row_add_occupant(struct apply *a, struct apply_room_row *room,
                                  const Store__RoomOccupantRow *row);

@@ -9,6 +9,7 @@
 #include "replication/apply/chat/apply_mark.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
+#include "replication/read/read.h"
 
 enum {
     SESSION_RESOURCE_MAX = 1023, /* RFC 6122, 2.4: bytes of a resource part */
@@ -503,16 +504,6 @@ void apply_session_marks(struct apply *a, const Store__SendMarks *c)
     apply_mark_flush(a, &current);
 }
 
-/* The client's h when it resumed away from the owner of an epoch; 0 if it is no longer
- * known. */
-static uint64_t session_row_h_of(const Store__SessionRow *row, uint64_t epoch)
-{
-    const uint64_t claims = row->epoch - epoch; /* claims since that epoch */
-    if (epoch >= row->epoch || claims > 1 + row->n_former_claim_h)
-        return 0;
-    return claims == 1 ? row->claim_h : row->former_claim_h[claims - 2];
-}
-
 bool apply_session_sent_early(struct apply *a, const Store__SendMark *m)
 {
     const Store__SessionRow *row = apply_session_find(a, session_row_bytes(m->session_id));
@@ -520,7 +511,7 @@ bool apply_session_sent_early(struct apply *a, const Store__SendMark *m)
     if (!row || row->ended_us || m->seq == 0)
         return false;
     if (row->epoch != m->epoch)
-        return !m->is_reserved && m->seq <= session_row_h_of(row, m->epoch);
+        return !m->is_reserved && m->seq <= read_session_h_of(row, m->epoch);
     if (m->seq <= row->client_h)
         return !m->is_reserved;
     apply_mark_add(a, &current, session_row_id(row),

@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/read/read_room.h"
 
 enum { FEDERATED_HISTORY_DEFAULT = 20, FEDERATED_HISTORY_MAX = 50 }; /* messages */
 
@@ -73,15 +74,17 @@ static size_t federated_find_history(struct apply *a, const struct apply_room_ro
         max = MIN(asked->messages_max, FEDERATED_HISTORY_MAX);
     keyspace_user_number(&upper, a->group, room->name, a->index);
     keyspace_user_number(&a->key, a->group, room->name, room->row->created_index);
+    const bool needs_content = apply_has_level(a, READ_ROOM_LEVEL);
     const struct apply_list rows =
-        apply_list_last(a, KEYSPACE_ARCHIVE, strbuf_span(&upper), max);
-    for (size_t i = 0; i < rows.count; i++) {
+        apply_list_last(a, KEYSPACE_ARCHIVE, strbuf_span(&upper),
+                        max && needs_content ? max + READ_ROOM_HISTORY_LOOKS : max);
+    for (size_t i = 0; i < rows.count && count < max; i++) {
         const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(index));
         keyspace_number(&a->key, a->group, index);
         const Store__MessageRow *m =
             apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
         if (!m || !m->room || m->room->is_subject || m->room->is_retracted ||
-            m->room->only_user[0])
+            m->room->only_user[0] || (needs_content && !read_room_is_history(m)))
             continue;
         if (m->body.len > size_left || (asked && m->stamp_us < asked->since_us))
             break;
@@ -112,7 +115,7 @@ static void federated_welcome(struct apply *a, const struct apply_room_row *room
     present.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
     for (size_t i = 0; i < occupants.count; i++) {
         present.occupant = occupants.rows[i];
-        if (strcmp(occupants.rows[i]->nick, own->nick) != 0)
+        if (!occupants.rows[i]->is_hidden && strcmp(occupants.rows[i]->nick, own->nick) != 0)
             federated_queue(a, &update, alone);
     }
     federated_queue(a, entered, alone);
@@ -134,11 +137,14 @@ static void federated_welcome(struct apply *a, const struct apply_room_row *room
 void apply_federated_room_event(struct apply *a, const struct apply_room_row *room,
                                 Peering__RoomUpdate *update)
 {
-    const struct apply_room_row_list occupants = apply_room_row_occupants(a, room->name);
-    struct apply_room_row_list recipients = federated_list(a, occupants.count + 1);
     const Store__RoomEvent *event = update->event;
     const Store__RoomOccupantRow *subject =
         update->kind == PEERING__ROOM_UPDATE__KIND__OCCUPANT ? event->occupant : NULL;
+    const struct apply_room_row_list occupants =
+        subject && subject->is_hidden && !event->was_shown
+            ? apply_room_row_by_nick(a, room->name, subject->nick)
+            : apply_room_row_occupants(a, room->name);
+    struct apply_room_row_list recipients = federated_list(a, occupants.count + 1);
     const bool is_entering = subject && event->cause == STORE__ROOM_EVENT__CAUSE__ENTERED;
     const bool is_leaving = subject && event->cause >= STORE__ROOM_EVENT__CAUSE__LEFT;
 
@@ -150,7 +156,9 @@ void apply_federated_room_event(struct apply *a, const struct apply_room_row *ro
         federated_add(a, &recipients, subject);
     federated_queue(a, update, recipients);
     if (is_entering && subject->peer == ROUTING_FEDERATION)
-        federated_welcome(a, room, occupants, update);
+        federated_welcome(
+            a, room, subject->is_hidden ? apply_room_row_occupants(a, room->name) : occupants,
+            update);
 }
 
 static bool federated_is_meant(const Store__RoomOccupantRow *occupant,

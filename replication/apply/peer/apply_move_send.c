@@ -12,6 +12,7 @@
 #include "replication/apply/user/apply_member_rows.h"
 #include "replication/apply/user/apply_purge.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_room.h"
 
 enum {
     SENDING_MESSAGE_SIZE = 128, /* bytes; hardly a message is smaller */
@@ -105,6 +106,11 @@ static void sending_message(struct apply_move_send *m, uint64_t index, bool is_w
 
     if (!row || row->is_bounced || row->refusal[0])
         return;
+    if (read_room_is_private(row)) {
+        const struct span from = apply_bare(span_text(row->from)), user = span_text(m->user);
+        const bool is_sent = span_equal(apply_address_now(a, from, index), user);
+        row = read_room_private_for(row, is_sent ? from : user, a->arena);
+    }
     Peering__MovePart part = sending_part(m, is_waiting ? APPLY_MOVE_ROW_PART(WAITING)
                                                         : APPLY_MOVE_ROW_PART(ARCHIVED));
     Peering__Stanza stanza = apply_outbox_stanza_of_row(row);

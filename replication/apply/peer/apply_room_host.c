@@ -15,7 +15,9 @@
 #include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
 
-enum { ROOM_HOST_HISTORY = 50 }; /* messages that a new mirror begins with */
+/* A new mirror begins with the last messages. From level 3 on, only those that belong in a
+ * history count, among at most ROOM_HOST_HISTORY_MAX. */
+enum { ROOM_HOST_HISTORY = 50, ROOM_HOST_HISTORY_MAX = 250 };
 
 /* ---- Requests --------------------------------------------------------------------------- */
 
@@ -243,13 +245,20 @@ static void room_host_send_history(struct apply *a, const struct apply_room_row 
 
     keyspace_user_number(&upper, a->group, room->name, a->index + 1);
     keyspace_user_number(&a->key, a->group, room->name, room->row->created_index);
-    const struct apply_list rows =
-        apply_list_last(a, KEYSPACE_ARCHIVE, strbuf_span(&upper), ROOM_HOST_HISTORY);
-    for (size_t i = rows.count; i-- > 0;) {
+    const struct apply_list rows = apply_list_last(
+        a, KEYSPACE_ARCHIVE, strbuf_span(&upper),
+        apply_has_level(a, READ_ROOM_LEVEL) ? ROOM_HOST_HISTORY_MAX : ROOM_HOST_HISTORY);
+    const Store__MessageRow *messages[ROOM_HOST_HISTORY_MAX];
+    size_t count = 0;
+    for (size_t found = 0; count < rows.count && found < ROOM_HOST_HISTORY; count++) {
+        keyspace_number(&a->key, a->group,
+                        keyspace_tail_u64(rows.rows[count].key, sizeof(uint64_t)));
+        messages[count] = apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+        found += messages[count] && read_room_is_history(messages[count]);
+    }
+    for (size_t i = count; i-- > 0;) {
         const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(index));
-        keyspace_number(&a->key, a->group, index);
-        const Store__MessageRow *message =
-            apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+        const Store__MessageRow *message = messages[i];
         if (!message || !message->room)
             continue;
         Peering__Stanza stanza = apply_outbox_stanza_of_row(message);

@@ -5,6 +5,7 @@
 #include "replication/apply/chat/apply_dedupe.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
+#include "replication/apply/chat/apply_private.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/peer/apply_homes.h"
@@ -228,6 +229,7 @@ bool apply_room_mirror_send(struct apply *a, const Store__MessagePut *c)
     }
     apply_dedupe_remember(a, c);
     apply_compliance_room_request(a, c);
+    apply_private_keep_sent(a, c);
     return true;
 }
 

@@ -178,16 +178,13 @@ void __wrap_apply_message_delivered(struct apply *a, struct span user, uint64_t 
     __real_apply_message_delivered(a, user, index);
 }
 
-void __real_send_marks_add(struct send_marks *m, const struct session *s, uint64_t seq,
-                           uint64_t message);
-void __wrap_send_marks_add(struct send_marks *m, const struct session *s, uint64_t seq,
-                           uint64_t message);
-void __wrap_send_marks_add(struct send_marks *m, const struct session *s, uint64_t seq,
-                           uint64_t message)
+void __real_send_marks_add(struct session *s, struct outbound_queue_item *item);
+void __wrap_send_marks_add(struct session *s, struct outbound_queue_item *item);
+void __wrap_send_marks_add(struct session *s, struct outbound_queue_item *item)
 {
-    __real_send_marks_add(m, s, seq, message);
+    __real_send_marks_add(s, item);
     if (alive == SERVICE_MUTANT_HASTY_BYTES)
-        outbound_queue_marked(UNCONST(&s->outbound), seq);
+        outbound_queue_marked(&s->outbound, item->seq);
 }
 
 int __real_read_feed_wanted(const struct statedb_view *view, uint64_t after,

@@ -20,6 +20,8 @@ function optionFields(): Record<string, Schema> {
   const more: Record<string, Schema> = {
     subject: { title: t("Room subject") },
     nonAnonymous: { title: t("Addresses are visible") },
+    presenceBroadcast: { title: t("Visible roles") },
+    largeAbove: { title: t("Only moderators are visible above") },
     privateMessages: { "x-choices": ["anyone", "participants", "moderators", "none"], "x-required": true },
   };
   const sectionOf = (key: string) =>
@@ -66,7 +68,7 @@ export function Rooms() {
 function Options({ room: { room, options, hasPassword, createdUs, archive } }: { room: Room }) {
   const fields = optionFields();
   const update = async (edited: RoomOptionsInput) => (Object.keys(edited).length ? call("RoomService_Update", { room, options: edited }) : {});
-  const shown: Values = { ...options, password: hasPassword, maxOccupants: options?.maxOccupants || "" };
+  const shown: Values = { ...options, password: hasPassword, maxOccupants: options?.maxOccupants || "", largeAbove: options?.largeAbove || "" };
   const tools = (
     <>
       <Action id="RoomService_Update" name={t("Edit")} subject={room} ask={fields} initial={options} submit={update} />

@@ -1,0 +1,378 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/room/room_status.h"
+
+#include <stdlib.h>
+
+#include "base/event/loop.h"
+#include "base/util/cleanup.h"
+#include "base/util/container_of.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/presence/occupation.h"
+#include "node/im/room/occupancy.h"
+#include "node/im/stream/hold_queue.h"
+#include "node/im/stream/pending_op.h"
+#include "node/im/stream/session_input.h"
+#include "node/im/stream/session_output.h"
+#include "replication/commit_interest.h"
+#include "replication/raft/command.h"
+#include "replication/read/read.h"
+#include "replication/read/read_room.h"
+#include "replication/replica.h"
+
+enum { ROOM_STATUS_RETRY_MS = 1000 };
+
+static void room_status_free_occupant(Store__RoomOccupantRow **row)
+{
+    store__room_occupant_row__free_unpacked(*row, NULL);
+}
+
+static void room_status_free_room(Store__RoomRow **row)
+{
+    store__room_row__free_unpacked(*row, NULL);
+}
+
+static struct span room_status_bytes(ProtobufCBinaryData bytes)
+{
+    return bytes.len ? span_of(bytes.data, bytes.len) : SPAN("");
+}
+
+/* ---- Delivery --------------------------------------------------------------------------- */
+
+/* p: a chat state, or a status as PACKET_AVAILABLE. */
+static void room_status_fan_out(struct im_worker *w, struct span id, uint64_t n, uint64_t after,
+                                struct packet *p)
+{
+    const uint64_t hash = hashmap_hash(p->room);
+    for (unsigned i = 0; i < w->im->config.worker_count; i++) {
+        if (!commit_interest_has(w->im->workers[i]->statuses.rooms, hash))
+            continue;
+        struct actor_msg *msg = actor_msg_new(ACTOR_MSG_ROOM);
+        actor_msg_add_user(msg, p->room);
+        memcpy(msg->sender_id, id.ptr, SESSION_ID_SIZE);
+        msg->worker = w->im->workers[i];
+        msg->n = n;
+        msg->after_index = after;
+        msg->packet = packet_ref(p);
+        actor_msg_send(w, msg);
+    }
+}
+
+static bool room_status_is_overtaken(const struct im_worker *w, const struct actor_msg *msg,
+                                     const struct occupancy_room *room)
+{
+    Store__SessionRow *row = NULL;
+    if (room->last_message <= msg->after_index ||
+        read_session(im_view(w->im), span_of(msg->sender_id, SESSION_ID_SIZE), &row) < 1)
+        return false;
+    const bool is_overtaken = row->durable_n > msg->n;
+    store__session_row__free_unpacked(row, NULL);
+    return is_overtaken;
+}
+
+/* The store may be ahead of the feed. The event for a newer row brings the status with it. */
+static void room_status_deliver(struct im_worker *w, const struct actor_msg *msg)
+{
+    const struct occupancy_room *room = occupancy_find_room(w, msg->packet->room);
+    CLEANUP(room_status_free_occupant) Store__RoomOccupantRow *row = NULL;
+    struct packet fields = *msg->packet;
+
+    if (!room ||
+        read_room_occupant(im_view(w->im), fields.room,
+                           span_of(msg->sender_id, SESSION_ID_SIZE), &row) < 1 ||
+        row->changed > w->feed.position || row->n > msg->n)
+        return;
+    if (fields.kind == PACKET_AVAILABLE) {
+        occupancy_notify_status(w, room, row, fields.body);
+        return;
+    }
+    if (room_status_is_overtaken(w, msg, room))
+        return;
+    fields.nick = span_text(row->nick);
+    fields.is_shared = true;
+    struct packet *p = packet_new(&fields);
+    for (const struct occupancy *at = room->first; at; at = at->next)
+        if (!at->session->outbound.is_frozen && !at->session->outbound.is_inactive)
+            session_output_packet(at->session, p, PACKET_WRAP_NONE, false, false);
+    packet_unref(p);
+}
+
+static bool room_status_keep(struct im_worker *w, struct span id, struct room_table_entry e)
+{
+    e.position = w->feed.position;
+    e.changed_ms = im_worker_now_ms(w);
+    if (!room_table_put(&w->statuses, id, &e))
+        return false;
+    struct packet *p =
+        packet_new(&(struct packet){.kind = PACKET_AVAILABLE, .room = e.room, .body = e.body});
+    room_status_fan_out(w, id, e.n, e.after, p);
+    packet_unref(p);
+    return true;
+}
+
+/* ---- Storing a status for remote occupants ----------------------------------------------- */
+
+struct room_status_flight {
+    struct proposal proposal;
+    struct im_worker *worker;
+};
+
+static void room_status_stored(struct proposal *p, void *owner)
+{
+    struct room_status_flight *f = CONTAINER_OF(p, struct room_status_flight, proposal);
+    struct im_worker *w = f->worker;
+    (void)owner;
+
+    if ((p->rc < 0 || p->result->outcome != STORE__RESULT__OUTCOME__DONE) && !w->is_closing &&
+        !wheel_is_set(&w->status_retry))
+        loop_timer_after(w->loop, &w->status_retry, ROOM_STATUS_RETRY_MS);
+    proposal_release(p);
+    free(f);
+    w->pending--;
+    im_worker_settled(w);
+}
+
+/* The entry's event causes another refresh, which corrects one that was applied late. */
+static void room_status_store(struct session *s, struct span room,
+                              const Store__RoomOccupantRow *row, struct span body)
+{
+    struct im_worker *w = s->worker;
+    struct room_status_flight *f = mem_zeroed(1, sizeof(*f));
+    Store__RoomEnter enter = STORE__ROOM_ENTER__INIT;
+    Store__Origin of = STORE__ORIGIN__INIT;
+
+    of.session_id = row->session_id;
+    of.epoch = s->live.epoch;
+    of.n = row->n;
+    enter.status_of = &of;
+    enter.room = UNCONST(room.ptr);
+    enter.body = (ProtobufCBinaryData){body.size, UNCONST(body.ptr)};
+    proposal_fill(&f->proposal, STORE_COMMAND(ROOM_ENTER, room_enter, &enter));
+    f->worker = w;
+    f->proposal.home = w->loop;
+    f->proposal.answered = room_status_stored;
+    w->pending++;
+    const int rc = replica_propose(im_replica(w->im), &f->proposal);
+    if (rc < 0) {
+        f->proposal.rc = rc;
+        room_status_stored(&f->proposal, NULL);
+    }
+}
+
+/* ---- Publishing ------------------------------------------------------------------------- */
+
+/* Shows the client's payload, with a call or meeting if there is one. n: its stanza, or 0 for
+ * the payload that the client has sent before. Returns whether anything has changed. */
+static bool room_status_show(struct session *s, uint64_t n, struct span room,
+                             const Store__RoomOccupantRow *row, struct span sent)
+{
+    CLEANUP(strbuf_done) struct strbuf stripped = {0}, composed = {0};
+    struct im_worker *w = s->worker;
+    const struct room_table_entry *former = room_table_find(&w->statuses, room, row);
+    const struct span own = former ? former->own : room_status_bytes(row->body);
+    struct room_table_entry e = {.room = room, .own = n ? sent : own};
+
+    if (n && occupation_strip(s->user, sent, own, &stripped))
+        e.own = stripped.size ? strbuf_span(&stripped) : SPAN("");
+    e.body = e.own.size <= ROOM_STATUS_SIZE_MAX && occupation_apply(s->user, e.own, &composed)
+                 ? strbuf_span(&composed)
+                 : e.own;
+    if (span_equal(e.own, own) && span_equal(e.body, former ? former->body : own))
+        return false;
+    e.n = n ? n : former ? former->n : row->n;
+    e.epoch = s->live.epoch;
+    e.version = ++s->live.version;
+    e.after = MAX(row->changed, s->live.last_put);
+    Live__RoomStatus note = room_table_note(session_info_id(s), &e);
+    live_send_room_status(s, n, &note, e.after);
+    return room_status_keep(w, session_info_id(s), e);
+}
+
+static void room_status_refresh_one(struct session *s, const struct occupancy *at)
+{
+    CLEANUP(room_status_free_occupant) Store__RoomOccupantRow *row = NULL;
+    CLEANUP(room_status_free_room) Store__RoomRow *stored = NULL;
+    struct im_worker *w = s->worker;
+    const struct span room = span_text(at->room->name), id = session_info_id(s);
+
+    if ((!s->user->is_occupied && !room_table_first(&w->statuses, id)) ||
+        read_room(im_view(w->im), room, &stored) < 1 || stored->host_peer ||
+        read_room_occupant(im_view(w->im), room, id, &row) < 1)
+        return;
+    (void)room_status_show(s, 0, room, row, SPAN_NONE);
+    const struct room_table_entry *e = room_table_find(&w->statuses, room, row);
+    if (e && stored->n_mirrors > 0 && !span_equal(e->body, room_status_bytes(row->body)))
+        room_status_store(s, room, row, e->body);
+}
+
+static void room_status_refresh(struct session *s, struct span room)
+{
+    if (!s->worker->has_level_3 || s->is_ending)
+        return;
+    for (const struct occupancy *at = s->attendances; at; at = at->next_entered)
+        if (span_is_none(room) || span_is(room, at->room->name))
+            room_status_refresh_one(s, at);
+}
+
+static void room_status_retry(struct wheel_timer *t, void *arg)
+{
+    const struct im_worker *w = arg;
+    void *value = NULL;
+    (void)t;
+    for (size_t position = 0; hashmap_next(&w->sessions, &position, NULL, &value);)
+        room_status_refresh(value, SPAN_NONE);
+}
+
+static void room_status_publish_state(struct session *s, uint64_t n, uint64_t after,
+                                      struct packet *p)
+{
+    Live__RoomStatus note = room_table_note(
+        session_info_id(s),
+        &(struct room_table_entry){.epoch = s->live.epoch, .n = n, .room = p->room});
+    struct packet_row row;
+
+    packet_borrow_row(p, &row);
+    note.chat_state = &row.message;
+    live_send_room_status(s, 0, &note, after);
+    room_status_fan_out(s->worker, session_info_id(s), n, after, p);
+}
+
+/* A stanza that the client resends after a resumption may be older than the row. */
+static void room_status_publish(struct session *s, const struct actor_msg *msg)
+{
+    CLEANUP(room_status_free_occupant) Store__RoomOccupantRow *row = NULL;
+    struct im_worker *w = s->worker;
+    struct packet *p = msg->packet;
+    const struct occupancy *at = occupancy_find(s, p->room);
+
+    if (!at || read_room_occupant(im_view(w->im), p->room, session_info_id(s), &row) < 1 ||
+        row->n >= msg->n)
+        return;
+    progress_transient(s, msg->n);
+    if (p->kind != PACKET_AVAILABLE)
+        room_status_publish_state(s, msg->n, MAX(row->changed, msg->after_index), p);
+    else if (!room_status_show(s, msg->n, p->room, row, p->body))
+        occupancy_notify_occupant(at, row); /* the client may wait for the reflection */
+    else if (msg->is_held)                  /* a remote occupant may have entered meanwhile */
+        room_status_refresh_one(s, at);
+}
+
+static void room_status_receive(struct im_worker *w, const Live__Note *note)
+{
+    CLEANUP(room_status_free_occupant) Store__RoomOccupantRow *row = NULL;
+    const Live__RoomStatus *m = note->room_status;
+    const struct span id = span_of(m->session_id.data, m->session_id.len);
+    const struct span room = span_text(m->room);
+
+    if (id.size != SESSION_ID_SIZE)
+        return;
+    if (m->chat_state) {
+        struct packet *p = packet_of_row(m->chat_state, 0);
+        room_status_fan_out(w, id, m->n, note->after_index, p);
+        packet_unref(p);
+        return;
+    }
+    /* A node that lags keeps the status until it has applied the join. */
+    if (note->after_index <= w->feed.position &&
+        read_room_occupant(im_view(w->im), room, id, &row) < 1)
+        return;
+    const struct room_table_entry e = {.epoch = m->epoch,
+                                       .version = m->version,
+                                       .n = m->n,
+                                       .after = note->after_index,
+                                       .room = room,
+                                       .body = room_status_bytes(m->body),
+                                       .own = room_status_bytes(m->own)};
+    struct session *s = hashmap_find(&w->sessions, id);
+    if (room_status_keep(w, id, e) && s)
+        room_status_refresh(s, room);
+}
+
+/* ---- Input ------------------------------------------------------------------------------ */
+
+/* Whether the session's place in its rooms may be about to change. */
+static bool room_status_is_unsettled(const struct session *s)
+{
+    TAILQ_EACH (op, &s->ops, entry)
+        if (op->command && (op->command->body_case == STORE__COMMAND__BODY_ROOM_ENTER ||
+                            op->command->body_case == STORE__COMMAND__BODY_ROOM_LEAVE))
+            return true;
+    return false;
+}
+
+/* p: NULL to drop the stanza. */
+static void room_status_put(struct session *s, uint64_t n, struct packet *p, size_t reach)
+{
+    if (p) {
+        struct actor_msg *msg = actor_msg_new(ACTOR_MSG_ROOM);
+        actor_msg_add_user(msg, p->room);
+        msg->packet = packet_ref(p);
+        msg->n = n;
+        msg->is_held = hold_queue_is_behind(s, p->room);
+        fanout_limit_add(s, reach);
+        hold_queue_put(s, n, msg);
+    } else {
+        progress_transient(s, n);
+    }
+    pending_op_finish(s, n);
+    session_input_moved(s);
+}
+
+bool room_status_set(struct session *s, uint64_t n, struct span room, struct span body)
+{
+    CLEANUP(room_status_free_room) Store__RoomRow *row = NULL;
+    CLEANUP(room_status_free_occupant) Store__RoomOccupantRow *own = NULL;
+    struct im_worker *w = s->worker;
+
+    if (!w->has_level_3 || body.size > ROOM_STATUS_SIZE_MAX || room_status_is_unsettled(s) ||
+        read_room(im_view(w->im), room, &row) < 1 || row->host_peer)
+        return false;
+    if (row->n_mirrors > 0) { /* only an unchanged one stays out of the log */
+        if (read_room_occupant(im_view(w->im), room, session_info_id(s), &own) < 1)
+            return false;
+        const struct room_table_entry *e = room_table_find(&w->statuses, room, own);
+        if (!span_equal(body, e ? e->own : room_status_bytes(own->body)))
+            return false;
+    }
+    struct packet *p = packet_new(&(struct packet){
+        .kind = PACKET_AVAILABLE, .room = room, .body = body.size ? body : SPAN("")});
+    room_status_put(
+        s, n, p, read_room_hides(row, occupancy_find(s, room)->role) ? 1 : row->occupant_count);
+    packet_unref(p);
+    return true;
+}
+
+bool room_status_send(struct session *s, uint64_t n, struct packet *p, bool is_state)
+{
+    CLEANUP(room_status_free_room) Store__RoomRow *row = NULL;
+    const struct im_worker *w = s->worker;
+    const struct occupancy *at = occupancy_find(s, p->room);
+
+    /* The log refuses what is not allowed. */
+    if (!w->has_level_3 || !at || at->role < STORE__ROOM_ROLE__ROLE_PARTICIPANT ||
+        !w->settings.has_messages || user_blocks(s->user, p->to) ||
+        room_status_is_unsettled(s) || read_room(im_view(w->im), p->room, &row) < 1)
+        return false;
+    const bool is_relayed = read_room_relays_states(row, at->role);
+    if (is_relayed && (!is_state || p->body.size > ROOM_STATUS_SIZE_MAX || row->host_peer ||
+                       row->n_mirrors > 0))
+        return false;
+    room_status_put(s, n, is_relayed ? p : NULL, row->occupant_count);
+    return true;
+}
+
+void room_status_open(struct im_worker *w)
+{
+    w->statuses.publish = room_status_publish;
+    w->statuses.receive = room_status_receive;
+    w->statuses.deliver = room_status_deliver;
+    w->statuses.refresh = room_status_refresh;
+    w->status_retry = (struct wheel_timer){.expired = room_status_retry, .arg = w};
+}
+
+void room_status_close(struct im_worker *w)
+{
+    wheel_cancel(loop_wheel(w->loop), &w->status_retry);
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Statuses and chat states in rooms, which bypass the log (ADR 17).
+ *
+ * The sender's worker sends one note to the other nodes. On every node, that user's worker
+ * keeps a status (room_table.h) and passes it to the workers with occupants in the room. Each
+ * of those checks the sender against the store, so nothing arrives before the join or after the
+ * leave. Both wait for the sender's earlier messages (hold_queue.h). A chat state that a later
+ * message has overtaken is dropped.
+ *
+ * The queues to peers and other servers are in the log. A room with remote occupants therefore
+ * commits both, and when the first one enters, each session stores the status that it shows.
+ *
+ * Threads: the session's worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+
+struct im_worker;
+struct packet;
+struct session;
+
+enum { ROOM_STATUS_SIZE_MAX = 8192 }; /* payload bytes; a larger one goes through the log */
+
+void room_status_open(struct im_worker *w);
+void room_status_close(struct im_worker *w);
+
+/* Each returns false if stanza n has to go through the log instead. */
+
+/* Presence to the session's own nick in a room. */
+bool room_status_set(struct session *s, uint64_t n, struct span room, struct span body);
+/* A groupchat message without content. is_state: it is a chat state, not a marker. */
+bool room_status_send(struct session *s, uint64_t n, struct packet *p, bool is_state);
