@@ -461,7 +461,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     c->asked.returned = cluster_group_returned;
     if (rc == 0) {
         loop_timer_after(c->loop, &c->look, 0);
-        cluster_open_formation(c);
+        cluster_join_open_formation(c);
     }
     /* Start the thread even after an error: only it can close the open links. */
     const int started = loop_start(c->loop);

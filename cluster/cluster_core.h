@@ -61,4 +61,4 @@ struct cluster {
 void cluster_publish(struct cluster *c);
 
 /* Starts unattended formation, if it is configured. */
-void cluster_open_formation(struct cluster *c);
+void cluster_join_open_formation(struct cluster *c);

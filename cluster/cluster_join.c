@@ -60,7 +60,7 @@ static void cluster_join_by_itself(struct cluster_join *join, void *arg)
     join_arrived(&join->message, arg);
 }
 
-void cluster_open_formation(struct cluster *c)
+void cluster_join_open_formation(struct cluster *c)
 {
     c->formation.config = &c->config.formation;
     c->formation.identity = &c->identity;
@@ -71,7 +71,7 @@ void cluster_open_formation(struct cluster *c)
     formation_open(&c->formation);
 }
 
-bool cluster_hold_formation(struct cluster *c)
+bool cluster_join_hold_formation(struct cluster *c)
 {
     return !c || formation_hold(&c->formation);
 }

@@ -123,7 +123,7 @@ bool admin_cluster_may_begin(struct rpc_call *call, struct span domain)
         return true;
     if (cluster_is_joined(call))
         return false;
-    if (cluster_hold_formation(services->cluster))
+    if (cluster_join_hold_formation(services->cluster))
         return true;
     rpc_call_fail(
         call, RPC_STATUS_FAILED_PRECONDITION,
