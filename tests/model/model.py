@@ -26,6 +26,7 @@ DEPTH_MAX = 100000
 RULES = (
     ("receiver", "receiver", "TROUBLES=2"),
     ("receiver_reserving", "receiver", "TROUBLES=2 RESERVATIONS=1"),
+    ("receiver_mirroring", "receiver", "TROUBLES=2 MIRRORED"),
     ("sender", "sender", "TROUBLES=2"),
     ("sender_with_new_words", "sender", "TROUBLES=2 PRESENCE=0 NEW_WORDS"),
     ("early", "early", ""),
@@ -33,6 +34,7 @@ RULES = (
 )
 RULES_LONG = (
     ("receiver_2_reservations", "receiver", "TROUBLES=2 RESERVATIONS=2"),
+    ("receiver_mirroring_3_troubles", "receiver", "TROUBLES=3 MIRRORED"),
     ("receiver_3_troubles", "receiver", "TROUBLES=3"),
     ("receiver_4_troubles", "receiver", "TROUBLES=4"),
     ("receiver_3_messages", "receiver", "TROUBLES=3 MESSAGES=3"),
@@ -48,6 +50,7 @@ MUTANTS = {
                  "late_epoch"),
     "receiver_reserving": ("dropped_reservation", "kept_reservation", "late_reservation",
                            "unfenced_reservation"),
+    "receiver_mirroring": ("mirror_new_h", "former_mirror", "mirror_without_position"),
     "sender": ("no_end", "no_prev", "no_dedupe", "last_put", "ack_on_receipt", "ack_from_memory",
                "one_mirror", "shown_again"),
     "sender_with_new_words": ("unfenced_put",),

@@ -32,6 +32,13 @@ byte reservations;
 byte reserved_epoch[RESERVATIONS + 1], reserved_stanza[RESERVATIONS + 1];
 byte reserved_for[RESERVATIONS + 1]; /* then that message, from 1 on */
 
+#ifdef MIRRORED
+/* The session's record, as all other nodes have it. It may hold the marks of room messages. */
+byte mirror_epoch, mirror_position, mirror_mark[MESSAGES];
+byte claim_h[OWNERS + 1]; /* in the log: the client's h when it left each epoch */
+byte began[OWNERS + 1];   /* the position from which an owner continued */
+#endif
+
 /* The client */
 chan wire = [MESSAGES + OTHERS] of { byte }; /* to it: a message's number from 1 on, 0: another */
 byte h;                                      /* stanzas it has */
@@ -83,6 +90,18 @@ hidden byte i, stanza, last_mark, is_free;
 #define FIRST_MESSAGE 0 /* of a state that has none of it yet */
 #else
 #define FIRST_MESSAGE position
+#endif
+
+#ifdef MIRROR_NEW_H
+#define MIRROR_H h
+#else
+#define MIRROR_H claim_h[mirror_epoch]
+#endif
+
+#ifdef FORMER_MIRROR
+#define IS_MIRROR_TAKEN true
+#else
+#define IS_MIRROR_TAKEN (me >= mirror_epoch)
 #endif
 
 /* ---- What happens ---------------------------------------------------------------------- */
@@ -140,6 +159,9 @@ inline take_cancellation(number) {
 /* The client's h tells which marks have arrived. The others are void: those messages go again,
  * with new numbers. */
 inline take_claim(client_h) {
+#ifdef MIRRORED
+    claim_h[epoch] = client_h;
+#endif
     last_mark = 0;
     cancelled = 0;
     i = 0;
@@ -159,6 +181,38 @@ inline take_claim(client_h) {
     od;
     next_epoch()
 }
+
+#ifdef MIRRORED
+/* The other nodes acknowledge a former owner's record too, but ignore it. */
+inline mirror_next_mark() {
+    if
+    :: IS_MIRROR_TAKEN && me != mirror_epoch ->
+        for (i : 0 .. MESSAGES - 1) {
+            mirror_mark[i] = 0
+        };
+        mirror_epoch = me;
+#ifdef MIRROR_WITHOUT_POSITION
+        mirror_position = 0
+#else
+        mirror_position = began[me]
+#endif
+    :: else
+    fi;
+    mirror_mark[next[me]] = (IS_MIRROR_TAKEN -> sent[me] + 1 : mirror_mark[next[me]])
+}
+
+inline take_mirror() {
+    next[epoch] = (mirror_position > next[epoch] -> mirror_position : next[epoch]);
+    for (i : 0 .. MESSAGES - 1) {
+        if
+        :: mirror_mark[i] > 0 && mirror_mark[i] <= MIRROR_H && i >= next[epoch] ->
+            next[epoch] = i + 1
+        :: else
+        fi
+    };
+    began[epoch] = next[epoch]
+}
+#endif
 
 active proctype client()
 {
@@ -195,7 +249,11 @@ end:
             take_claim(h);
             connect();
             sent[epoch] = FIRST_NUMBER(h);
-            next[epoch] = FIRST_MESSAGE
+            next[epoch] = FIRST_MESSAGE;
+#ifdef MIRRORED
+            take_mirror();
+#endif
+            skip
         :: else -> claim = epoch
         fi
     }
@@ -255,6 +313,14 @@ end:
         fi
     }
     :: d_step { asked[me] == on_its_way && !lives[me] -> asked[me] = 0; forget() }
+#ifdef MIRRORED
+    /* Or the mark goes to all other nodes. */
+    :: d_step {
+        lives[me] && asked[me] == 0 && reserved[me] == 0 && next[me] < messages ->
+        mirror_next_mark();
+        asked[me] = applied
+    }
+#endif
     /* The mark is in the log: now the bytes may go. */
     :: d_step { asked[me] == applied -> asked[me] = 0; write_message() }
 
