@@ -3,12 +3,14 @@
 
 #include <assert.h>
 
+#include "base/util/macros.h"
 #include "base/util/mem.h"
 
 enum {
     WHEEL_LEVELS = 5,
     WHEEL_BITS = 6, /* bits of the tick number per level */
     WHEEL_SLOTS = 1 << WHEEL_BITS,
+    WHEEL_SPARSE_MAX = 16, /* timers in a slot that wheel_next_ms() compares */
 };
 
 /* A timer is stored on the lowest level whose range covers its due tick, in the slot of that
@@ -99,8 +101,18 @@ void wheel_cancel(struct wheel *w, struct wheel_timer *t)
         w->occupied[index / WHEEL_SLOTS] &= ~((uint64_t)1 << (index % WHEEL_SLOTS));
 }
 
-/* The next tick at which an occupied slot is due; UINT64_MAX if all are empty. */
-static uint64_t wheel_next_tick(const struct wheel *w)
+/* When the first timer of a sparse slot is due. For a crowded slot, when it cascades. */
+static uint64_t wheel_first_due(const struct wheel_timer *t, uint64_t slot_tick)
+{
+    uint64_t first = UINT64_MAX;
+    for (int i = 0; t && i < WHEEL_SPARSE_MAX; t = t->next, i++)
+        first = MIN(first, t->due_tick);
+    return t ? slot_tick : first;
+}
+
+/* The next tick at which an occupied slot is due; UINT64_MAX if all are empty. skips_cascades:
+ * a slot in which nothing fires yet need not wake the loop. */
+static uint64_t wheel_next_tick(const struct wheel *w, bool skips_cascades)
 {
     uint64_t nearest = UINT64_MAX;
     for (int level = 0; level < WHEEL_LEVELS; level++) {
@@ -111,7 +123,9 @@ static uint64_t wheel_next_tick(const struct wheel *w)
         const uint64_t bits = w->occupied[level];
         const uint64_t turned = first ? bits >> first | bits << (WHEEL_SLOTS - first) : bits;
         const uint64_t ahead = 1 + (uint64_t)__builtin_ctzll(turned);
-        const uint64_t tick = (here + ahead) << (WHEEL_BITS * level);
+        uint64_t tick = (here + ahead) << (WHEEL_BITS * level);
+        if (skips_cascades && tick < nearest && level > 0 && level < WHEEL_LEVELS - 1)
+            tick = wheel_first_due(w->slots[level][(here + ahead) & (WHEEL_SLOTS - 1)], tick);
         if (tick < nearest)
             nearest = tick;
     }
@@ -155,7 +169,7 @@ void wheel_advance(struct wheel *w, uint64_t now_ms)
 {
     const uint64_t target = now_ms / WHEEL_GRAIN_MS;
     for (;;) {
-        const uint64_t tick = wheel_next_tick(w);
+        const uint64_t tick = wheel_next_tick(w, false);
         if (tick > target)
             break;
         w->tick = tick;
@@ -167,6 +181,6 @@ void wheel_advance(struct wheel *w, uint64_t now_ms)
 
 uint64_t wheel_next_ms(const struct wheel *w)
 {
-    const uint64_t tick = wheel_next_tick(w);
+    const uint64_t tick = wheel_next_tick(w, true);
     return tick == UINT64_MAX ? UINT64_MAX : tick * WHEEL_GRAIN_MS;
 }

@@ -136,6 +136,22 @@ static void cancelled_does_not_fire(void **state)
     wheel_free(w);
 }
 
+static void a_distant_timer_wakes_the_loop_once(void **state)
+{
+    (void)state;
+    struct wheel *w = NULL;
+    uint64_t now_ms = 0;
+    struct alarm a = {0}, b = {0};
+    wheel_new(now_ms, &w);
+    alarm_set(&a, w, 1000, &now_ms);
+    alarm_set(&b, w, 3600000, &now_ms);
+    assert_int_equal(wheel_next_ms(w), 1000);
+    wheel_run(w, &now_ms, 1000);
+    assert_int_equal(a.fired_count, 1);
+    assert_int_equal(wheel_next_ms(w), 3600000);
+    wheel_free(w);
+}
+
 static void moved_fires_once_at_the_new_time(void **state)
 {
     (void)state;
@@ -244,6 +260,7 @@ int main(void)
     }
     const struct CMUnitTest others[] = {
         cmocka_unit_test(cancelled_does_not_fire),
+        cmocka_unit_test(a_distant_timer_wakes_the_loop_once),
         cmocka_unit_test(moved_fires_once_at_the_new_time),
         cmocka_unit_test(fired_may_set_itself_and_cancel_its_neighbour),
         cmocka_unit_test(set_in_the_past_fires_within_a_grain),
