@@ -11,6 +11,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/presence/pep_cache.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/im/remote/remote_presence.h"
@@ -158,6 +159,7 @@ void im_lifecycle_free(struct im *im)
     }
     free((void *)im->workers);
     free((void *)im->loops);
+    pep_cache_free(im->pep_cache);
     free(im->domain);
     free(im);
 }

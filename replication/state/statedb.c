@@ -86,6 +86,8 @@ struct statedb_disk *statedb_exchange(struct statedb *db, struct statedb_disk *b
     db->base = base;
     db->rows = db->sealed = (struct row_table){0};
     db->settings_version++;
+    for (size_t i = 0; i < STATEDB_MEMO_USERS; i++)
+        (void)atomic_cell_raise(&db->user_versions[i], 1);
     atomic_cell_set(&db->index, base->applied.index);
     if (db->observer)
         db->observer->exchanged(db->observer);
@@ -352,6 +354,17 @@ static void batch_notify(const struct statedb_batch *b, struct statedb_observer 
     }
 }
 
+static void batch_raise_user_versions(struct statedb *db, const struct row_table_order *order)
+{
+    for (size_t i = 0; i < order->count; i++) {
+        const struct span key = row_table_key(order->rows[i]);
+        const struct span user = /* follows the group */
+            key.size > sizeof(uint32_t) ? keyspace_text_at(key, 0) : SPAN_NONE;
+        if (user.size)
+            (void)atomic_cell_raise(statedb_core_user_version(db, user), 1);
+    }
+}
+
 int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term)
 {
     struct statedb *db = b->db;
@@ -367,6 +380,8 @@ int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term)
         batch_notify(b, db->observer);
         if (b->rows.order[KEYSPACE_SETTINGS].count > 0)
             db->settings_version++;
+        batch_raise_user_versions(db, &b->rows.order[KEYSPACE_ITEMS]);
+        batch_raise_user_versions(db, &b->rows.order[KEYSPACE_BLOCKS]);
         row_table_take(&db->rows, &b->rows);
         atomic_cell_set(&db->index, index);
         rwlock_leave(&db->lock);

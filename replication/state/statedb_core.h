@@ -10,6 +10,7 @@
 
 #include "base/event/atomic_cell.h"
 #include "base/event/rwlock.h"
+#include "base/util/hashmap.h"
 #include "base/util/strbuf.h"
 #include "replication/state/deleted_range.h"
 #include "replication/state/row_cache.h"
@@ -53,6 +54,8 @@ struct statedb {
     struct statedb_disk *base;
     struct statedb_observer *observer;
     uint64_t settings_version; /* statedb_memo_version() */
+    /* Raised under the lock, and read without it. */
+    struct atomic_cell user_versions[STATEDB_MEMO_USERS];
 
     struct statedb_applied applied; /* rows and database together */
     struct statedb_applied flushed; /* the database alone */
@@ -61,6 +64,12 @@ struct statedb {
     bool is_failed;
     struct atomic_cell is_replaceable;
 };
+
+static inline struct atomic_cell *statedb_core_user_version(struct statedb *db,
+                                                            struct span user)
+{
+    return &db->user_versions[hashmap_hash(user) % STATEDB_MEMO_USERS];
+}
 
 /* Whether the key is above all keys of its family on disk. Call it under the lock, or on the
  * owning thread. */

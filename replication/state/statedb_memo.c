@@ -8,6 +8,11 @@ struct statedb_memo *statedb_memo_of(const struct statedb_view *view)
     return &view->db->memo;
 }
 
+uint64_t statedb_memo_user_version(const struct statedb_view *view, struct span user)
+{
+    return atomic_cell_get(statedb_core_user_version(view->db, user));
+}
+
 uint64_t statedb_memo_version(const struct statedb_view *view)
 {
     if (view->batch)

@@ -69,6 +69,11 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
     case ACTOR_MSG_RELEASED:
         send_marks_release(w, &n->by);
         break;
+    case ACTOR_MSG_RECEIPT:
+    case ACTOR_MSG_CONFIRMED:
+    case ACTOR_MSG_DECLINED:
+        receipt_relay_deliver(w, n);
+        break;
     case ACTOR_MSG_BLOCKED:
     case ACTOR_MSG_UNBLOCKED:
     case ACTOR_MSG_HIDDEN:

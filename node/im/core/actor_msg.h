@@ -14,6 +14,7 @@
 
 #include "base/event/mailbox.h"
 #include "base/util/strbuf.h"
+#include "node/im/message/receipt_relay.h"
 #include "node/im/session/session.h"
 #include "node/im/stream/send_marks.h"
 
@@ -35,6 +36,9 @@ enum actor_msg_kind {
     ACTOR_MSG_RESERVED,  /* a session's answer */
     ACTOR_MSG_ROOM,      /* a status or chat state in a room (room_status.h), for `worker` */
     ACTOR_MSG_RELEASED,  /* the message for the reservation `by` never entered the log */
+    ACTOR_MSG_RECEIPT,   /* a relayed receipt for this user */
+    ACTOR_MSG_CONFIRMED, /* a client has acknowledged this user's relayed receipt */
+    ACTOR_MSG_DECLINED,  /* a session will not confirm it */
     ACTOR_MSG_BLOCKED,   /* presence->from has blocked this user */
     ACTOR_MSG_UNBLOCKED, /* presence->from has unblocked this user */
     ACTOR_MSG_HIDDEN, /* unavailable presence of a resource that this user has just blocked */
@@ -57,8 +61,9 @@ struct actor_msg {
     char sender_id[SESSION_ID_SIZE];
     uint64_t n;
     struct send_marks_mark by;
-    size_t count;           /* ACTOR_MSG_RESERVED: sessions that were asked */
-    struct actor_msg *next; /* in an outbox */
+    struct receipt_relay_origin origin; /* of a relayed receipt */
+    size_t count;                       /* ACTOR_MSG_RESERVED: sessions that were asked */
+    struct actor_msg *next;             /* in an outbox */
 };
 
 /* Retry queue for presence that a full mailbox refused. One per receiving worker. */

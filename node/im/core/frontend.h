@@ -54,6 +54,8 @@ struct frontend {
     /* Writes one stanza, in order. seq: with acknowledgements, its outbound count (the h that
      * covers it); otherwise a number to pass to session_delivered(). */
     void (*write)(void *arg, uint64_t seq, struct span wire);
+    /* Asks the client to acknowledge what was written. May be NULL. */
+    void (*request_ack)(void *arg);
     /* The safe count advanced: inbound stanzas up to it took effect and may be acknowledged. */
     void (*safe_moved)(void *arg, uint64_t safe);
     /* Flow control. false: stop reading, too many stanzas await commit; true: continue. */

@@ -11,6 +11,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
+#include "node/im/presence/pep_cache.h"
 #include "replication/replica.h"
 
 void im_settings_init(struct im_settings *ret_settings)
@@ -52,6 +53,7 @@ int im_new(const struct im_config *config, struct im **ret_im)
     struct im *im = mem_zeroed(1, sizeof(*im));
     im->config = *config;
     im->started_ms = monoclock_ms();
+    im->pep_cache = pep_cache_new(PEP_CACHE_SIZE_MAX);
     im->domain = mem_text(config->domain, strlen(config->domain));
     im->config.domain = im->domain;
     im->loops = (struct loop **)mem_zeroed(config->worker_count, sizeof(void *));

@@ -35,6 +35,7 @@
 
 struct hub_link;
 struct metric;
+struct pep_cache;
 
 struct im {
     struct im_config config;
@@ -43,6 +44,7 @@ struct im {
     struct loop **loops;
     struct im_worker **workers;
     struct atomic_cell is_peered;
+    struct pep_cache *pep_cache;
 };
 
 struct im_worker {

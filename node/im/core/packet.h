@@ -70,6 +70,7 @@ struct packet {
     bool is_carbon_received; /* eligible as a `received` carbon */
     bool is_important;       /* wakes an inactive client (XEP-0352) */
     bool has_no_content;     /* only a chat state, a receipt or the like: never recorded */
+    bool is_receipt;         /* from a client: may bypass the log (receipt_relay.h) */
     bool is_late;            /* it waited for a peer's link; stamp_us is when it was sent */
     struct span from;        /* normalized full JID */
     struct span to;          /* normalized bare or full JID */

@@ -13,8 +13,6 @@
 #include "node/im/sync/live_send.h"
 #include "replication/read/read.h"
 
-enum { PLACES_MAX = 256 }; /* above any sessions_max */
-
 /* ---- Choosing the recipients ------------------------------------------------------------ */
 
 /* RFC 6121, 8.5.2 and 8.5.3.2: the outcome when no session receives the stanza. */
@@ -131,23 +129,17 @@ static bool delivery_is_candidate(const struct im_worker *w, const struct live_s
     return l->has_client && (l->session || im_worker_has_peer(w, l->node_id, l->node_epoch));
 }
 
-/* The user's sessions on all nodes, and what each gets of a packet. */
-struct delivery_plan {
-    struct live_session *live_sessions[PLACES_MAX];
-    enum delivery_share shares[PLACES_MAX];
-    size_t count;
-};
-
 static const enum packet_wrap delivery_wraps[] = {
     [DELIVERY_TAKE] = PACKET_WRAP_NONE, [DELIVERY_CARBON] = PACKET_WRAP_CARBON_RECEIVED};
 
-static enum delivery_end delivery_make_plan(const struct user *u, const struct packet *p,
-                                            struct delivery_plan *ret_plan)
+enum delivery_end delivery_make_plan(const struct user *u, const struct packet *p,
+                                     struct delivery_plan *ret_plan)
 {
-    struct delivery_place places[PLACES_MAX] = {0};
+    struct delivery_place places[DELIVERY_PLACES_MAX] = {0};
     const struct span resource = im_resource(p->to);
     size_t count = 0;
-    for (struct live_session *l = u->live_sessions; l && count < PLACES_MAX; l = l->next) {
+    for (struct live_session *l = u->live_sessions; l && count < DELIVERY_PLACES_MAX;
+         l = l->next) {
         if (!delivery_is_candidate(u->worker, l, p))
             continue;
         ret_plan->live_sessions[count] = l;

@@ -41,6 +41,17 @@ struct delivery_place {
 enum delivery_end delivery_choose(const struct packet *p, const struct delivery_place *places,
                                   size_t count, enum delivery_share *ret_shares);
 
+enum { DELIVERY_PLACES_MAX = 256 }; /* above any sessions_max */
+
+/* The user's sessions on all nodes, and what each gets of a packet. */
+struct delivery_plan {
+    struct live_session *live_sessions[DELIVERY_PLACES_MAX];
+    enum delivery_share shares[DELIVERY_PLACES_MAX];
+    size_t count;
+};
+enum delivery_end delivery_make_plan(const struct user *u, const struct packet *p,
+                                     struct delivery_plan *ret_plan);
+
 /* Routes a transient packet to a user of this worker, who may be unknown or offline, including
  * the user's sessions on other nodes. after_index: the log index that must be delivered
  * first. */

@@ -17,6 +17,10 @@ struct packet *item_event_new(const Store__FeedRow *row, uint64_t stamp_us);
 struct packet *item_event_of_change(const struct statedb_view *view, const Store__FeedRow *row,
                                     const Store__ItemOptions *options);
 
+/* From the newest item of a node; NULL if it has none. Returns 0 or an error of the store. */
+int item_event_read_last(const struct statedb_view *view, const char *owner, const char *node,
+                         struct packet **ret_event);
+
 /* The payload in a notification of a node with these options: the item's, or none. */
 ProtobufCBinaryData item_event_payload(const Store__ItemOptions *options,
                                        const Store__ItemRow *item);

@@ -14,6 +14,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/presence/item_event.h"
+#include "node/im/presence/pep_cache.h"
 #include "node/im/presence/pubsub_notify.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/stream/session_output.h"
@@ -188,17 +189,15 @@ static void pep_notify_offer(struct session *s, struct packet *p, bool is_delaye
 /* State for sending one owner's last items to one session. */
 struct pep_notify_last {
     struct session *session;
-    struct span owner;
     struct span known;  /* nodes whose last items it was already sent */
     bool is_subscribed; /* it has just subscribed to the owner */
-    const char *node;
-    const Store__ItemOptions *options;
+    bool is_subscriber; /* the owner's roster was read, and says so */
 };
 
-static bool pep_notify_sends_last(const Store__ItemOptions *options, bool is_subscribed)
+static bool pep_notify_sends_last(Store__ItemLast last, bool is_subscribed)
 {
-    return options->last == STORE__ITEM_LAST__LAST_ON_PRESENCE ||
-           (options->last == STORE__ITEM_LAST__LAST_ON_SUBSCRIBE && is_subscribed);
+    return last == STORE__ITEM_LAST__LAST_ON_PRESENCE ||
+           (last == STORE__ITEM_LAST__LAST_ON_SUBSCRIBE && is_subscribed);
 }
 
 static bool pep_notify_is_waiting(const struct pep_notify *e, const struct packet *p)
@@ -209,55 +208,51 @@ static bool pep_notify_is_waiting(const struct pep_notify *e, const struct packe
     return false;
 }
 
-static struct packet *pep_notify_packet_of_item(const char *owner, const char *node,
-                                                const Store__ItemOptions *options,
-                                                uint64_t number, const Store__ItemRow *item)
+/* The usual access model is decided once for all nodes of an owner. */
+static bool pep_notify_may_get_last(struct pep_notify_last *last,
+                                    const struct pep_cache_node *node)
 {
-    Store__FeedRow row = STORE__FEED_ROW__INIT;
+    const struct statedb_view *view = im_view(last->session->worker->im);
+    const struct span reader = session_info_address(last->session);
+    Store__ItemNodeRow *row = NULL;
 
-    row.kind = STORE__FEED_ROW__KIND__ITEM;
-    row.user = UNCONST(owner);
-    row.contact = UNCONST(node);
-    row.step = STORE__ITEM_STEP__KIND__PUBLISH;
-    row.item = item->id;
-    row.item_number = number;
-    row.body = item_event_payload(options, item);
-    return item_event_new(&row, item->stamp_us);
+    if (!directory_profile_is_photo(node->name)) {
+        if (node->access == STORE__ITEM_ACCESS__ACCESS_OPEN && !node->has_blocks)
+            return true;
+        if (node->access == STORE__ITEM_ACCESS__ACCESS_PRESENCE && !node->has_blocks) {
+            last->is_subscriber = last->is_subscriber ||
+                                  span_equal(node->owner, im_bare(reader)) ||
+                                  pep_notify_is_contact(view, node->owner, reader, NULL);
+            return last->is_subscriber;
+        }
+    }
+    const bool may_get =
+        read_item_node(view, node->owner, node->name, &row) == 1 &&
+        pep_notify_may_get(view, node->owner, node->name, row->options, reader);
+    store__item_node_row__free_unpacked(row, NULL);
+    return may_get;
 }
 
-static bool pep_notify_last_item(uint64_t number, const Store__ItemRow *item, void *arg)
-{
-    const struct pep_notify_last *last = arg;
-    struct session *s = last->session;
-    struct packet *p =
-        pep_notify_packet_of_item(last->owner.ptr, last->node, last->options, number, item);
-
-    if (!pep_notify_is_waiting(&s->eventing, p))
-        session_output_event(s, p, true);
-    packet_unref(p);
-    return false; /* the newest one comes first */
-}
-
-static bool pep_notify_last_node(struct span node, const Store__ItemNodeRow *row, void *arg)
+static void pep_notify_last_node(const struct pep_cache_node *node, void *arg)
 {
     struct pep_notify_last *last = arg;
-    const struct session *s = last->session;
-    const struct statedb_view *view = im_view(s->worker->im);
-    const bool is_meant = pep_notify_sends_last(row->options, last->is_subscribed);
-    const struct span shown = span_is(node, DIRECTORY_PROFILE_PHOTO_METADATA)
+    struct session *s = last->session;
+    const struct im *im = s->worker->im;
+    const struct span shown = span_is(node->name, DIRECTORY_PROFILE_PHOTO_METADATA)
                                   ? SPAN(DIRECTORY_PROFILE_AVATAR_METADATA)
-                                  : node;
+                                  : node->name;
+    struct packet *p = NULL;
 
-    if (row->count == 0 || !is_meant || pep_notify_has(last->known, shown) ||
+    if (!pep_notify_sends_last(node->last, last->is_subscribed) ||
+        pep_notify_has(last->known, shown) ||
         !pep_notify_has(strbuf_span(&s->eventing.interests), shown) ||
-        !pep_notify_may_get(view, last->owner, node, row->options, session_info_address(s)))
-        return true;
-    CLEANUP(mem_release) char *name = mem_text(node.ptr, node.size);
-    last->node = name;
-    last->options = row->options;
-    if (read_item_each(view, last->owner, node, pep_notify_last_item, last) < 0)
-        log_error("im: PEP items cannot be read", LOG_SPAN("user", last->owner));
-    return true;
+        !pep_notify_may_get_last(last, node))
+        return;
+    if (pep_cache_last_item(im->pep_cache, im_view(im), node, &p) < 0)
+        log_error("im: PEP items cannot be read", LOG_SPAN("user", node->owner));
+    if (p && !pep_notify_is_waiting(&s->eventing, p))
+        session_output_event(s, p, true);
+    packet_unref(p);
 }
 
 static void pep_notify_ask_remote(struct session *s, struct span owner, struct span known)
@@ -290,9 +285,8 @@ static void pep_notify_send_last_of(struct session *s, struct span owner, struct
         pep_notify_ask_remote(s, owner, known);
         return;
     }
-    CLEANUP(mem_release) char *name = mem_text(owner.ptr, owner.size);
-    last.owner = span_text(name);
-    if (read_item_nodes(im_view(s->worker->im), owner, pep_notify_last_node, &last) < 0)
+    const struct im *im = s->worker->im;
+    if (pep_cache_each_node(im->pep_cache, im_view(im), owner, pep_notify_last_node, &last) < 0)
         log_error("im: PEP nodes cannot be read", LOG_SPAN("user", owner));
 }
 
@@ -553,26 +547,20 @@ void pep_notify_remote(struct im_worker *w, struct span to, const Peering__Event
     packet_unref(p);
 }
 
-struct pep_notify_reply {
-    struct im_worker *worker;
-    const Peering__LastItemsRequest *request;
-    const char *node;
-    const Store__ItemOptions *options;
-};
-
-static bool pep_notify_reply_item(uint64_t number, const Store__ItemRow *item, void *arg)
+static void pep_notify_reply(struct im_worker *w, const Peering__LastItemsRequest *request,
+                             const char *node)
 {
-    const struct pep_notify_reply *reply = arg;
-    struct packet *event = pep_notify_packet_of_item(reply->request->to, reply->node,
-                                                     reply->options, number, item);
-    struct packet fields = *event;
+    struct packet *event = NULL;
 
-    fields.to = span_text(reply->request->from);
+    (void)item_event_read_last(im_view(w->im), request->to, node, &event);
+    if (!event)
+        return;
+    struct packet fields = *event;
+    fields.to = span_text(request->from);
     struct packet *p = packet_new(&fields);
-    remote_domain_answer(reply->worker, p);
+    remote_domain_answer(w, p);
     packet_unref(p);
     packet_unref(event);
-    return false;
 }
 
 void pep_notify_answer_remote(struct im_worker *w, const Peering__LastItemsRequest *request,
@@ -587,11 +575,10 @@ void pep_notify_answer_remote(struct im_worker *w, const Peering__LastItemsReque
         const char *name = photo.size ? photo.ptr : request->nodes[i];
         Store__ItemNodeRow *node = NULL;
         if (read_item_node(view, owner, span_text(name), &node) == 1 &&
-            pep_notify_sends_last(node->options, is_subscribed) &&
+            pep_notify_sends_last(node->options->last, is_subscribed) &&
             pep_notify_may_get(view, owner, span_text(name), node->options,
                                span_text(request->from)))
-            (void)read_item_each(view, owner, span_text(name), pep_notify_reply_item,
-                                 &(struct pep_notify_reply){w, request, name, node->options});
+            pep_notify_reply(w, request, name);
         store__item_node_row__free_unpacked(node, NULL);
     }
 }

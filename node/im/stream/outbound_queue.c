@@ -20,6 +20,7 @@ void outbound_queue_item_free(struct outbound_queue_item *item)
     presence_unref(item->presence);
     free(item->contact);
     free(item->change);
+    free(item->origin);
     free(item->wire);
     free(item);
 }

@@ -27,6 +27,8 @@
 #include "node/im/core/packet.h"
 #include "node/im/core/presence.h"
 
+struct receipt_relay_origin;
+
 enum {
     OUTBOUND_QUEUE_MESSAGES_MAX = 256,
     OUTBOUND_QUEUE_OTHERS_NUMBERED_MAX = 2500,
@@ -64,15 +66,16 @@ struct outbound_queue_item {
     size_t change_size;
     char *wire; /* rendered bytes, or NULL */
     size_t wire_size;
-    size_t weight;                     /* bytes charged while unconfirmed */
-    uint64_t event_number;             /* PEP events only */
-    struct early_delivery_copy *early; /* early copies only; owned by the session */
-    bool is_delayed;                   /* add a delay stamp */
-    bool is_from_inbox;                /* from the login flush: skip if another device has it */
-    bool can_wait;                     /* CSI may hold it */
-    bool is_room;                      /* a room event */
-    bool is_groupchat;                 /* a room message */
-    bool is_mirrored; /* its send mark is in the session's mirrors, not in the log */
+    size_t weight;                       /* bytes charged while unconfirmed */
+    uint64_t event_number;               /* PEP events only */
+    struct early_delivery_copy *early;   /* early copies only; owned by the session */
+    struct receipt_relay_origin *origin; /* a relayed receipt whose sender awaits an answer */
+    bool is_delayed;                     /* add a delay stamp */
+    bool is_from_inbox; /* from the login flush: skip if another device has it */
+    bool can_wait;      /* CSI may hold it */
+    bool is_room;       /* a room event */
+    bool is_groupchat;  /* a room message */
+    bool is_mirrored;   /* its send mark is in the session's mirrors, not in the log */
     bool is_mark_asked, is_marked, is_mark_waived, is_written;
 };
 

@@ -29,6 +29,7 @@ void pending_op_free(struct session *s, struct pending_op *op)
     TAILQ_REMOVE(&s->ops, op, entry);
     order_barrier_forget(&op->barrier);
     wheel_cancel(loop_wheel(op->worker->loop), &op->reserving);
+    wheel_cancel(loop_wheel(op->worker->loop), &op->confirming);
     op->worker->uncommitted_count -= op->packet != NULL;
     const Store__Result *result = op->is_flying ? NULL : op->proposal.result;
     if (op->command && s->frontend && s->frontend->change_finished)
@@ -39,6 +40,7 @@ void pending_op_free(struct session *s, struct pending_op *op)
     presence_unref(op->presence);
     strbuf_done(&op->ticket);
     actor_msg_free(op->msg);
+    actor_msg_free(op->receipt);
     op->session = NULL;
     if (!op->is_flying)
         pending_op_free_answered(op);
@@ -81,7 +83,8 @@ uint64_t pending_op_barrier(const struct session *s, struct span bare, uint64_t 
 {
     uint64_t n = 0;
     TAILQ_EACH (at, &s->ops, entry)
-        if (at->packet && span_equal(bare, at->target) && (before == 0 || at->n < before))
+        if ((at->packet || at->receipt) && span_equal(bare, at->target) &&
+            (before == 0 || at->n < before))
             n = at->n;
     return n;
 }

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Pending operation for a client's stanza. There are three kinds:
+/* Pending operation for a client's stanza. There are four kinds:
  * - a persistent message or durable change that awaits its result from the log; also a
  *   transient message that is delivered once the compliance record has it;
  * - a transient stanza held behind an uncommitted message to the same JID;
+ * - a relayed receipt that awaits its confirmation, or else becomes a persistent message;
  * - an in-memory change that is being sent to another node.
  * A stanza takes effect when it has no operations left.
  *
- * Internal to session_input.c, hold_queue.c and degraded_send.c. Threads: the user's worker. */
+ * Internal to session_input.c, hold_queue.c, receipt_relay.c and degraded_send.c.
+ * Threads: the user's worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -59,6 +61,10 @@ struct pending_op {
     struct wheel_timer reserving; /* set while it waits for reservations */
     size_t reserve_answers;
     bool is_reserve_decided; /* they were requested, or will not be */
+    bool is_confirmed;
+    struct actor_msg *receipt; /* while it is relayed: a copy of what was posted */
+    struct wheel_timer confirming;
+    size_t declined_count;
 };
 
 /* Creates an operation at the end of the session's list. */
@@ -82,10 +88,10 @@ bool pending_op_waits(const struct pending_op *op);
 /* Marks the stanza effective unless it has operations left. n = 0: no stanza. */
 void pending_op_finish(struct session *s, uint64_t n);
 
-/* n of the newest uncommitted message to the bare JID, or 0. before: consider only messages
- * before this stanza; 0 for all. */
+/* n of the newest uncommitted message or relayed receipt to the bare JID, or 0. before:
+ * consider only those before this stanza; 0 for all. */
 uint64_t pending_op_barrier(const struct session *s, struct span bare, uint64_t before);
-/* The same for any recipient. */
+/* n of the newest uncommitted message to any recipient, or 0. */
 uint64_t pending_op_newest_message(const struct session *s);
 /* Call before an operation is refused: a message may have to wait for the client's
  * confirmation of the error (inbound_seq.h). */

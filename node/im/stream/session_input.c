@@ -86,6 +86,10 @@ void session_input_packet(struct session *s, uint64_t n, struct packet *p)
         session_input_moved(s);
         return;
     }
+    if (!refusal && receipt_relay_send(s, n, p)) {
+        session_input_moved(s);
+        return;
+    }
     if (p->class != PACKET_PASS) { /* with an identity it would be an early copy */
         memcpy(p->sender_id, s->live.id, PACKET_SENDER_SIZE);
         p->n = n;
@@ -397,6 +401,7 @@ static bool session_input_waits(struct pending_op *op, const struct inbound_seq_
 
 void session_input_pump(struct session *s)
 {
+    receipt_relay_yield(s);
     degraded_send_divert(s);
     while (!s->is_resuming && !s->is_fenced && !s->is_dropped) {
         struct inbound_seq_origin origin;

@@ -55,6 +55,16 @@ void session_output_packet(struct session *s, struct packet *p, enum packet_wrap
     session_output_add(s, item);
 }
 
+void session_output_receipt(struct session *s, struct packet *p,
+                            const struct receipt_relay_origin *origin)
+{
+    struct outbound_queue_item *item = outbound_queue_item_new();
+    item->packet = packet_ref(p);
+    item->origin = mem_zeroed(1, sizeof(*origin));
+    *item->origin = *origin;
+    session_output_add(s, item);
+}
+
 void session_output_entry(struct session *s, struct packet *p, uint64_t entry)
 {
     struct outbound_queue_item *item = outbound_queue_item_new();
@@ -185,7 +195,7 @@ static void session_output_render(struct session *s, struct outbound_queue_item 
 /* After the write, keeps only the data needed for a resend or for teardown. */
 static void session_output_evict(struct session *s, struct outbound_queue_item *item)
 {
-    if (item->packet && !packet_is_request(item->packet) && !item->early) {
+    if (item->packet && !packet_is_request(item->packet) && !item->early && !item->origin) {
         packet_unref(item->packet);
         item->packet = NULL;
     }
@@ -204,6 +214,8 @@ static void session_output_write(struct session *s, struct outbound_queue_item *
     if (item->is_from_inbox && item->packet)
         trace_add(s->worker, TRACE_GIVEN, item->packet, s->live.resource);
     s->frontend->write(s->arg, item->seq, span_of(item->wire, item->wire_size));
+    if (item->origin && s->frontend && s->frontend->request_ack)
+        s->frontend->request_ack(s->arg);
     early_delivery_written(s, item);
     if (item->event_number)
         pep_notify_written(s, item->event_number, item->seq);
@@ -285,6 +297,8 @@ uint64_t session_output_confirmed(struct session *s, struct outbound_queue_item 
         }
         if (item->stored)
             trace_acknowledged(s->worker, item->stored, s->live.bare, s->live.resource);
+        if (item->origin)
+            receipt_relay_answer(s->worker, im_bare(item->packet->from), item->origin, true);
         early_delivery_confirmed(s, item);
         refused_n = MAX(item->refused_n, refused_n);
         outbound_queue_item_free(item);

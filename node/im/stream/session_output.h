@@ -13,11 +13,15 @@
 #include "presenced/store/v1/store.pb-c.h"
 
 struct outbound_queue_item;
+struct receipt_relay_origin;
 struct session;
 
 /* Queues a packet. is_row: its index is an inbox row, deleted when the client confirms it. */
 void session_output_packet(struct session *s, struct packet *p, enum packet_wrap wrap,
                            bool is_delayed, bool is_row);
+/* Queues a relayed receipt. The client is asked to acknowledge it, and its sender notified. */
+void session_output_receipt(struct session *s, struct packet *p,
+                            const struct receipt_relay_origin *origin);
 /* Queues the last stanza of a room join; confirming it confirms all earlier messages of the
  * room. entry: log index of the RoomEnter. */
 void session_output_entry(struct session *s, struct packet *p, uint64_t entry);

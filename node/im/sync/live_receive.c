@@ -200,6 +200,7 @@ static void live_receive_note_arrived(struct message *m, void *owner)
     /* A barrier confirms what has arrived, and the others do not depend on the log. */
     if (n->note->body_case == LIVE__NOTE__BODY_BARRIER ||
         n->note->body_case == LIVE__NOTE__BODY_RESERVED ||
+        n->note->body_case == LIVE__NOTE__BODY_RECEIPT_ANSWER ||
         n->note->body_case == LIVE__NOTE__BODY_RECORD) {
         live_receive_process(n->worker, n);
         return;

@@ -461,6 +461,10 @@ void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note
     case LIVE__NOTE__BODY_ROOM_STATUS:
         w->statuses.receive(w, note);
         break;
+    case LIVE__NOTE__BODY_RECEIPT:
+    case LIVE__NOTE__BODY_RECEIPT_ANSWER:
+        receipt_relay_receive(w, from, note);
+        break;
     case LIVE__NOTE__BODY_TRACE:
         trace_receive(w, from, note);
         break;

@@ -87,6 +87,7 @@ static void intake_message(const struct intake *in)
         .class = classes[stored],
         .is_private = class.is_private,
         .has_no_content = class.has_no_content,
+        .is_receipt = class.is_receipt && class.has_no_content && !keeps_receipts,
         .is_carbon_sent = class.is_carbon_sent,
         .is_carbon_received = class.is_carbon_received,
         .is_important = csi_weigh(&in->stanza) == CSI_SEND,

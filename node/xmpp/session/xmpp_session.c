@@ -221,6 +221,7 @@ static const struct frontend xmpp_session_table = {
     .render_block_push = xmpp_render_block_push,
     .render_bounce = xmpp_render_bounce,
     .write = xmpp_session_write,
+    .request_ack = xmpp_sm_request_ack,
     .safe_moved = xmpp_session_safe_moved,
     .window = xmpp_session_window,
     .change_finished = xmpp_order_change_finished,

@@ -89,8 +89,16 @@ static void flow_ask(struct xmpp_session *f)
 
     sm_stanza_request(&out);
     stream_channel_write(f->channel, 0, strbuf_span(&out));
+    if (!f->flow.is_asked) /* the oldest request sets the deadline */
+        flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_ms);
     f->flow.is_asked = true;
-    flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_ms);
+}
+
+void xmpp_sm_request_ack(void *arg)
+{
+    struct xmpp_session *f = arg;
+    if (f->flow.is_on)
+        flow_ask(f);
 }
 
 static void flow_ask_due(struct wheel_timer *timer, void *arg)

@@ -36,6 +36,8 @@ void xmpp_sm_counted(struct xmpp_session *f);        /* a stanza was received */
 void xmpp_sm_wrote(struct xmpp_session *f);          /* a stanza was sent */
 void xmpp_sm_safe_moved(struct xmpp_session *f);     /* the safe count advanced */
 void xmpp_sm_requested(struct xmpp_session *f);      /* <r/> */
+/* Sends `<r/>` at once (frontend.h). */
+void xmpp_sm_request_ack(void *arg);
 /* An `<r/>` is queued behind other stanzas. It is answered in time even if they take longer. */
 void xmpp_sm_request_queued(struct xmpp_session *f);
 void xmpp_sm_acked(struct xmpp_session *f, uint32_t h); /* <a h='…'/> */

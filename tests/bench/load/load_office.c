@@ -8,6 +8,7 @@
 
 #include "base/sys/prng.h"
 #include "base/util/err.h"
+#include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "tests/bench/load/load_scenarios.h"
 
@@ -20,6 +21,7 @@ struct office {
     size_t line_count;
     uint64_t sent, received;       /* messages */
     uint64_t replies, replies_due; /* receipts and markers */
+    struct hashmap awaited;        /* their IDs, because one may arrive twice */
 };
 
 static const char *office_id(struct office *s, char out[OFFICE_ID_SIZE])
@@ -60,6 +62,7 @@ static void office_reply(struct office *s, struct load_client *c, struct span st
                      "<message type='chat' to='%.*s' id='%s'><%s id='%.*s'/>"
                      "<store xmlns='urn:xmpp:hints'/></message>",
                      SPAN_ARG(from), office_id(s, id), element, SPAN_ARG(about));
+    (void)hashmap_set(&s->awaited, span_text(id), s);
     s->replies_due++;
 }
 
@@ -75,7 +78,7 @@ static void office_stanza(struct load_world *w, struct load_client *c, struct sp
         return;
     }
     if (span_is_none(load_scan_inner(stanza, "body"))) {
-        s->replies++;
+        s->replies += hashmap_remove(&s->awaited, load_scan_attribute(stanza, "id")) != NULL;
         return;
     }
     s->received++;
@@ -136,7 +139,7 @@ static int office_measure(struct load_world *w, struct office *s)
     }
     load_world_end(w);
     const int rc = load_world_settle(w, 0, w->client_count);
-    w->failed += s->received > s->sent || s->replies > s->replies_due; /* duplicated */
+    w->failed += s->received > s->sent; /* duplicated */
     return rc;
 }
 
@@ -158,6 +161,7 @@ int load_office_run(struct load_world *w, const struct load_options *o)
     for (size_t i = 0; i < s->line_count; i++)
         free(s->lines[i]);
     free(s->lines);
+    hashmap_done(&s->awaited);
     if (rc < 0)
         return rc;
     load_report_number(w, "sessions", w->online);

@@ -56,16 +56,18 @@ struct service_node {
 enum service_stanza_kind {
     SERVICE_MESSAGE,
     SERVICE_CHAT_STATE,
+    SERVICE_RECEIPT,
     SERVICE_PRESENCE,
     SERVICE_GONE,
     SERVICE_BLOCK,
 };
 
 struct service_message {
-    enum service_stanza_kind kind; /* MESSAGE, or CHAT_STATE */
+    enum service_stanza_kind kind; /* MESSAGE, CHAT_STATE or RECEIPT */
     uint8_t from, to_user;         /* device, user */
     int to_device;                 /* -1: the bare JID */
     bool is_acknowledged, is_refused;
+    size_t about;    /* of a receipt: the message that it confirms */
     bool may_repeat; /* resent without knowing whether it had arrived */
     uint64_t sent_us;
     uint64_t sent_session;                 /* the sender's session counter then */
@@ -73,7 +75,8 @@ struct service_message {
     uint64_t early_moves[SERVICE_DEVICES]; /* stream counter at an early copy; 0: none */
     uint8_t got[SERVICE_DEVICES], copies[SERVICE_DEVICES];
     bool had_carbon[SERVICE_DEVICES];
-    bool may_return[SERVICE_DEVICES]; /* the device may legitimately get it again */
+    uint64_t receipt_session[SERVICE_DEVICES]; /* in which it got a receipt for this; 0: none */
+    bool may_return[SERVICE_DEVICES];          /* the device may legitimately get it again */
 };
 
 /* ---- Devices ---------------------------------------------------------------------------- */
@@ -226,6 +229,7 @@ enum service_event {
     SERVICE_UP_LOST,      /* the node detects the disconnect */
     SERVICE_DOWN_STANZA,  /* number: its count; text: its content */
     SERVICE_DOWN_ACK,     /* number: h */
+    SERVICE_DOWN_REQUEST, /* for an acknowledgement */
     SERVICE_DOWN_BOUND,   /* number: -rc, text: session id */
     SERVICE_DOWN_RESUMED, /* number: h; other: the session's presence_n */
     SERVICE_DOWN_REFUSED, /* number: enum session_resumed; other: h */
@@ -251,6 +255,8 @@ void service_device_begin(struct service *s);
 void service_device_receive(struct service_device *d, enum service_event event, uint64_t number,
                             uint64_t other, struct span text);
 void service_device_done(struct service_device *d);
+/* The device has got a stored message, and may send a receipt for it. */
+void service_device_confirm(struct service_device *d, size_t about);
 void service_device_send(struct service_device *d, enum service_stanza_kind kind,
                          size_t number);
 

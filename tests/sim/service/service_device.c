@@ -39,11 +39,10 @@ static void device_leave(struct service_device *d)
 
 static void device_transmit(struct service_device *d, const struct service_stanza *stanza)
 {
-    static const enum service_event events[] = {[SERVICE_MESSAGE] = SERVICE_UP_MESSAGE,
-                                                [SERVICE_CHAT_STATE] = SERVICE_UP_MESSAGE,
-                                                [SERVICE_PRESENCE] = SERVICE_UP_PRESENCE,
-                                                [SERVICE_GONE] = SERVICE_UP_GONE,
-                                                [SERVICE_BLOCK] = SERVICE_UP_BLOCK};
+    static const enum service_event events[] = {
+        [SERVICE_MESSAGE] = SERVICE_UP_MESSAGE, [SERVICE_CHAT_STATE] = SERVICE_UP_MESSAGE,
+        [SERVICE_RECEIPT] = SERVICE_UP_MESSAGE, [SERVICE_PRESENCE] = SERVICE_UP_PRESENCE,
+        [SERVICE_GONE] = SERVICE_UP_GONE,       [SERVICE_BLOCK] = SERVICE_UP_BLOCK};
     service_stream_send_up(d->stream, events[stanza->kind], stanza->number);
 }
 
@@ -95,6 +94,25 @@ static void device_send_message(struct service_device *d)
     service_user_name(m.to_user, user);
     SERVICE_TRACE(s, "%s sends %zu to %s", d->address, number,
                   m.to_device < 0 ? user : s->devices[to].address);
+    service_device_send(d, m.kind, number);
+}
+
+void service_device_confirm(struct service_device *d, size_t about)
+{
+    struct service *s = d->service;
+    const struct service_device *to = &s->devices[s->messages[about].from];
+    if (d->state != SERVICE_ONLINE || service_below(s, 3) > 0)
+        return;
+    const struct service_message m = {.kind = SERVICE_RECEIPT,
+                                      .about = about,
+                                      .from = (uint8_t)d->number,
+                                      .to_user = (uint8_t)to->user,
+                                      .to_device = service_below(s, 4) ? (int)to->number : -1,
+                                      .sent_us = s->clock.now_us,
+                                      .sent_session = d->session,
+                                      .sent_moves = d->moves};
+    const size_t number = service_judge_sent(s, &m);
+    SERVICE_TRACE(s, "%s sends %zu, a receipt for %zu", d->address, number, about);
     service_device_send(d, m.kind, number);
 }
 
@@ -277,7 +295,8 @@ void service_device_receive(struct service_device *d, enum service_event event, 
                             uint64_t other, struct span text)
 {
     struct service *s = d->service;
-    if (event != SERVICE_DOWN_STANZA && event != SERVICE_DOWN_ACK)
+    if (event != SERVICE_DOWN_STANZA && event != SERVICE_DOWN_ACK &&
+        event != SERVICE_DOWN_REQUEST)
         sim_clock_cancel(&s->clock, &d->deadline);
     switch (event) {
     case SERVICE_DOWN_STANZA:
@@ -285,6 +304,10 @@ void service_device_receive(struct service_device *d, enum service_event event, 
         break;
     case SERVICE_DOWN_ACK:
         device_acked(d, number);
+        break;
+    case SERVICE_DOWN_REQUEST:
+        if (service_below(s, 8) > 0) /* otherwise it is slow */
+            answer_happens(NULL, d);
         break;
     case SERVICE_DOWN_BOUND:
         device_bound(d, number, text);

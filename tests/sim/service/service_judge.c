@@ -3,6 +3,7 @@
  *
  * - An acknowledged message reaches the user, and each device that was available throughout. No
  *   device gets a message twice, and the messages from one device to another stay in order.
+ * - An acknowledged receipt reaches a device of the user, and none before its message.
  * - XEP-0198 counts never decrease (service_device.c), and match those of the other end.
  * - A device that resumes was never shown as offline.
  * - At the end, every device sees every current presence, the inboxes are empty, the log holds
@@ -35,7 +36,7 @@ size_t service_judge_sent(struct service *s, const struct service_message *m)
 
 void service_judge_acknowledged(struct service_device *d, const struct service_stanza *stanza)
 {
-    if (stanza->kind == SERVICE_MESSAGE)
+    if (stanza->kind == SERVICE_MESSAGE || stanza->kind == SERVICE_RECEIPT)
         d->service->messages[stanza->number].is_acknowledged = true;
 }
 
@@ -97,6 +98,11 @@ static void judge_message(struct service_device *d, size_t number, bool is_early
     struct service_message *m = &s->messages[number];
     size_t *last = &d->last_message[m->from];
     s->report->received++;
+    if (m->kind == SERVICE_RECEIPT) {
+        m->got[d->number] = 1;
+        s->messages[m->about].receipt_session[d->number] = d->session;
+        return;
+    }
     const bool is_strict =
         m->kind == SERVICE_MESSAGE && !m->may_repeat && !judge_was_early(d, m);
     /* Transient stanzas and early copies do not wait for a quorum, so on a lagging node they
@@ -115,11 +121,17 @@ static void judge_message(struct service_device *d, size_t number, bool is_early
                            *last);
     if (number > *last && (is_stored || !(s->faults & SERVICE_FAULT_ROUGH)))
         *last = number;
+    if (is_stored)
+        service_device_confirm(d, number); /* moves s->messages */
 }
 
 static void judge_copy(struct service_device *d, size_t number)
 {
-    d->service->messages[number].copies[d->number]++;
+    struct service_message *m = &d->service->messages[number];
+    if (m->copies[d->number]++ == 0 && m->receipt_session[d->number] == d->session &&
+        d->service->devices[m->from].user == d->user)
+        sim_history_broken(&d->service->history, "%s gets message %zu after its receipt",
+                           d->address, number);
 }
 
 /* ---- Presence --------------------------------------------------------------------------- */
@@ -218,6 +230,19 @@ static bool judge_may_be_refused(const struct service *s, const struct service_m
 {
     return s->faults & (SERVICE_FAULT_INBOXES | SERVICE_FAULT_BLOCKS) &&
            s->devices[m->from].session > m->sent_session;
+}
+
+static bool judge_receipts(struct service *s, struct strbuf *why)
+{
+    for (size_t i = 1; i <= s->message_count; i++) {
+        const struct service_message *m = &s->messages[i];
+        if (m->kind == SERVICE_RECEIPT && m->is_acknowledged && !m->is_refused &&
+            !judge_may_be_refused(s, m) && !memchr(m->got, 1, sizeof(m->got))) {
+            strbuf_printf(why, "nobody has got receipt %zu, which was acknowledged", i);
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool judge_messages(struct service *s, struct strbuf *why)
@@ -365,6 +390,6 @@ bool service_judge_is_settled(struct service *s, struct strbuf *why)
             strbuf_printf(why, "n%zu is not serving", i + 1);
             return false;
         }
-    return judge_blocks(s, why) && judge_messages(s, why) && judge_devices(s, why) &&
-           judge_stores(s, why);
+    return judge_blocks(s, why) && judge_messages(s, why) && judge_receipts(s, why) &&
+           judge_devices(s, why) && judge_stores(s, why);
 }

@@ -169,6 +169,11 @@ static void service_stream_write(void *arg, uint64_t seq, struct span wire)
     send_down(arg, SERVICE_DOWN_STANZA, seq, 0, wire);
 }
 
+static void service_stream_request_ack(void *arg)
+{
+    send_down(arg, SERVICE_DOWN_REQUEST, 0, 0, SPAN(""));
+}
+
 static void service_stream_safe_moved(void *arg, uint64_t safe)
 {
     send_down(arg, SERVICE_DOWN_ACK, safe, 0, SPAN(""));
@@ -194,6 +199,7 @@ static const struct frontend frontend = {.describe = service_stream_describe,
                                          .render_block_push = front_block_push,
                                          .render_bounce = front_bounce,
                                          .write = service_stream_write,
+                                         .request_ack = service_stream_request_ack,
                                          .safe_moved = service_stream_safe_moved,
                                          .window = service_stream_window,
                                          .ended = service_stream_ended};
@@ -237,9 +243,15 @@ static void service_stream_send(struct service_stream *s, size_t number)
         (void)snprintf(to, sizeof(to), "%s", life->devices[m->to_device].address);
     else
         service_user_name(m->to_user, to);
-    const bool is_kept = m->kind == SERVICE_MESSAGE;
+    static const enum packet_class classes[] = {[SERVICE_MESSAGE] = PACKET_KEEP,
+                                                [SERVICE_CHAT_STATE] = PACKET_PASS,
+                                                [SERVICE_RECEIPT] = PACKET_QUEUE};
+    const bool is_kept = m->kind != SERVICE_CHAT_STATE, is_receipt = m->kind == SERVICE_RECEIPT;
     const struct packet fields = {.kind = PACKET_CHAT,
-                                  .class = is_kept ? PACKET_KEEP : PACKET_PASS,
+                                  .class = classes[m->kind],
+                                  .is_receipt = is_receipt,
+                                  .has_no_content = is_receipt,
+                                  .origin_id = is_receipt ? SPAN("") : SPAN_NONE,
                                   .is_carbon_sent = is_kept,
                                   .is_carbon_received = is_kept,
                                   .is_important = is_kept,

@@ -349,6 +349,67 @@ static void inactive_client_gets_the_newest(void **state)
     assert_int_equal(times(&bob, "#event"), 1);
 }
 
+/* How often a new login of Bob gets the text. */
+static unsigned times_at_login(const char *text)
+{
+    xmppclient_done(&bob);
+    enter(&bob, "bob", "x", "tune");
+    settle_all();
+    return (unsigned)times(&bob, text);
+}
+
+static void set_block(const char *verb)
+{
+    char text[TEXT_SIZE];
+    (void)snprintf(text, sizeof(text),
+                   "<iq type='set' id='%s'><%s xmlns='urn:xmpp:blocking'><item jid='" BOB
+                   "'/></%s></iq>",
+                   verb, verb, verb);
+    xmppclient_send(&alice, text);
+    (void)snprintf(text, sizeof(text), "id='%s'", verb);
+    xmppclient_wants(&alice, text);
+}
+
+static void set_access(const char *model)
+{
+    char payload[TEXT_SIZE];
+    (void)snprintf(payload, sizeof(payload),
+                   "<configure node='tune'><x xmlns='jabber:x:data' type='submit'><field "
+                   "var='pubsub#access_model'><value>%s</value></field></x></configure>",
+                   model);
+    ask(&alice, "set", NULL, "#owner", payload);
+}
+
+static void cached_last_items_follow_every_change(void **state)
+{
+    Store__UserRemove removal = STORE__USER_REMOVE__INIT;
+    (void)state;
+    enter(&alice, "alice", "desk", "x");
+    publish(&alice, "tune", "1", "first", NULL);
+    assert_int_equal(times_at_login(">first<"), 1);
+    assert_int_equal(times_at_login(">first<"), 1);
+    publish(&alice, "tune", "1", "second", NULL);
+    assert_int_equal(times_at_login(">second<"), 1);
+    set_block("block");
+    assert_int_equal(times_at_login(">second<"), 0);
+    set_block("unblock");
+    assert_int_equal(times_at_login(">second<"), 1);
+    set_access("whitelist");
+    assert_int_equal(times_at_login(">second<"), 0);
+    set_access("presence");
+    assert_int_equal(times_at_login(">second<"), 1);
+    ask(&alice, "set", NULL, "", "<retract node='tune'><item id='1'/></retract>");
+    assert_int_equal(times_at_login(">second<"), 0);
+    publish(&alice, "tune", "1", "third", NULL);
+    assert_int_equal(times_at_login(">third<"), 1);
+    xmppclient_done(&alice);
+    removal.user = (char *)ALICE;
+    imworld_commit(&world, STORE_COMMAND(USER_REMOVE, user_remove, &removal));
+    imworld_add_user(&world, ALICE);
+    imworld_befriend(&world, ALICE, BOB);
+    assert_int_equal(times_at_login(">third<"), 0);
+}
+
 static void a_blocked_contact_is_not_notified(void **state)
 {
     (void)state;
@@ -519,6 +580,7 @@ int main(void)
         EVENTING_TEST(a_wrong_caps_result_does_not_poison_the_cache),
         EVENTING_TEST(events_wait_for_the_caps_result),
         EVENTING_TEST(inactive_client_gets_the_newest),
+        EVENTING_TEST(cached_last_items_follow_every_change),
         EVENTING_TEST(a_blocked_contact_is_not_notified),
         EVENTING_TEST(a_new_contact_gets_the_last_item),
         EVENTING_TEST(resumed_client_gets_no_event_twice),
