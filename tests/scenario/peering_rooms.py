@@ -347,5 +347,30 @@ def what_waited_for_the_link_shows_its_time_of_sending():
     expect(dict(archived(grace))["chat"] == dict(archived(alice))["chat"])
 
 
+@case
+def a_peers_occupant_gets_statuses_and_private_messages():
+    """A status from before the first remote join was not in the log."""
+    heal()
+    east, west = pair()
+    alice, grace = new_client(east), new_client(west)
+    room = occupant.create(alice, "Alice")
+    for text in ("before", "after"):
+        alice.send(f"<presence to='{room}/Alice'><status>{text}</status></presence>")
+        alice.until(lambda e, text=text: e.findtext(CLIENT + "status") == text)
+        if text == "before":
+            wait_drained(east)
+            grace.send(
+                f"<presence to='{room}/Grace'><x xmlns='{occupant.MUC}'/></presence>"
+            )
+        grace.until(lambda e, text=text: e.findtext(CLIENT + "status") == text, LIMIT_S)
+    grace.message(f"{room}/Alice", "question")
+    alice.wait_message("question", LIMIT_S)
+    alice.message(f"{room}/Grace", "answer")
+    grace.wait_message("answer", LIMIT_S)
+    for wire in (alice, grace):
+        texts = [text for text, _ in archived(wire)]
+        expect(texts == ["question", "answer"], texts)
+
+
 if __name__ == "__main__":
     sys.exit(cases.main(close))

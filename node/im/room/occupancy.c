@@ -460,6 +460,8 @@ static void occupancy_occupant(struct im_worker *w, uint64_t index, const Store_
     const bool is_out = event->cause >= STORE__ROOM_EVENT__CAUSE__LEFT;
     const bool enters = event->cause == STORE__ROOM_EVENT__CAUSE__ENTERED;
 
+    if (room)
+        room->last_event = index;
     if (room && room->has_shown)
         (void)occupancy_note_shown(occupant, room);
     if (own && !is_out)
@@ -552,7 +554,7 @@ void occupancy_deliver_message(struct occupancy_room *room, const Store__Message
                                struct packet *p)
 {
     p->is_shared = !read_room_is_private(message);
-    room->last_message = p->index;
+    room->last_message = room->last_event = p->index;
     for (const struct occupancy *at = room->first; at; at = at->next)
         if (occupancy_is_meant(at, message))
             session_output_packet(at->session, p, PACKET_WRAP_NONE, false, true);

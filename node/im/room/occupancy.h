@@ -28,7 +28,7 @@ struct occupancy_room {
     char *name;
     Store__RoomRow *row; /* as of the last configuration change; NULL if the room is gone */
     struct occupancy *first;
-    uint64_t last_message; /* log index of the newest that was delivered */
+    uint64_t last_message, last_event; /* log indexes; the second includes messages */
     /* If the room has hidden occupants: the session ids of the others, as a set. */
     struct hashmap shown;
     bool has_shown;

@@ -251,8 +251,10 @@ static void room_status_publish(struct session *s, const struct actor_msg *msg)
         row->n >= msg->n)
         return;
     progress_transient(s, msg->n);
+    /* A chat state also follows what its sender has seen of the room. */
+    const uint64_t after = MAX(msg->after_index, at->room->last_event);
     if (p->kind != PACKET_AVAILABLE)
-        room_status_publish_state(s, msg->n, MAX(row->changed, msg->after_index), p);
+        room_status_publish_state(s, msg->n, MAX(row->changed, after), p);
     else if (!room_status_show(s, msg->n, p->room, row, p->body))
         occupancy_notify_occupant(at, row); /* the client may wait for the reflection */
     else if (msg->is_held)                  /* a remote occupant may have entered meanwhile */

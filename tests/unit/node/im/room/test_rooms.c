@@ -152,7 +152,8 @@ static void private_messages_obey_the_block_list(void **state)
     say(&bob, ROOM "/Al", "chat", "psst");
     xmppclient_wants(&alice, "<message from='" ROOM "/Bo'");
     xmppclient_wants(&alice, ">psst<");
-    assert_int_equal(times(&alice, "<stanza-id"), 0); /* it is not archived */
+    xmppclient_wants(&alice, "by='alice@" IMWORLD_DOMAIN "'"); /* its ID in her archive */
+    assert_int_equal(times(&alice, "<stanza-id"), 1);
     xmppclient_send(&alice, "<iq type='set' id='b'><block xmlns='urn:xmpp:blocking'><item "
                             "jid='bob@" IMWORLD_DOMAIN "'/></block></iq>");
     xmppclient_wants(&alice, "id='b'");

@@ -1,0 +1,179 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""What rooms keep out of the log: statuses, chat states and send marks. PRESENCED_SEED selects
+another random sequence."""
+
+import os
+import pathlib
+import random
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+from cases import case, expect
+from clusterwork import close, cluster, online, resume
+from occupant import MUC, administrate, create, entered, hear, nick, say, told
+from people import state
+from room_roamer import open_room, room_faults
+from sip_site import metric
+from wire import CLIENT, SM, show
+
+ROUNDS = 30
+BACKGROUND = 8  # entries that a cluster may commit meanwhile for other reasons
+
+
+def occupied_room():
+    """Alice, Bob and Carol, each at another node."""
+    nodes = sorted(cluster().nodes, key=lambda n: n.name)
+    names = ("alice", "bob", "carol")
+    wires = [online(node, name, "s") for node, name in zip(nodes, names)]
+    room = create(wires[0], "alice")
+    entered(wires[1], room, "bob")
+    entered(wires[2], room, "carol")
+    for wire in wires[:2]:
+        told(wire, room, "carol")
+    return nodes, room, wires
+
+
+def set_status(wire, room, name, text):
+    wire.send(f"<presence to='{room}/{name}'><status>{text}</status></presence>")
+
+
+def status_of(element):
+    return element.findtext(CLIENT + "status")
+
+
+def until_text(wire, text):
+    came = []
+    wire.until(lambda e: came.append(e) or e.findtext(CLIENT + "body") == text)
+    return came
+
+
+@case
+def a_status_commits_nothing_and_a_message_once():
+    nodes, room, wires = occupied_room()
+    alice = wires[0]
+    before = metric(nodes[0], "raft_applied_index")
+    for number in range(ROUNDS):
+        set_status(alice, room, "alice", number)
+        alice.send(f"<message to='{room}' type='groupchat' id='t'>{state()}</message>")
+        for wire in wires:
+            expect(status_of(told(wire, room, "alice")) == str(number))
+            expect(nick(wire.until(lambda e: e.get("id") == "t")) == "alice")
+    between = metric(nodes[0], "raft_applied_index")
+    expect(between - before <= BACKGROUND, between - before, "entries for statuses")
+    for number in range(ROUNDS):
+        say(alice, room, f"text {number}")
+        for wire in wires:
+            hear(wire, room, f"text {number}")
+    count = metric(nodes[0], "raft_applied_index") - between
+    expect(count <= ROUNDS * 1.5 + BACKGROUND, count, "entries for messages")
+    for wire in wires:
+        wire.leave()
+
+
+@case
+def unchanged_and_late_statuses_are_not_broadcast():
+    _, room, (alice, bob, carol) = occupied_room()
+    for _ in range(2):
+        set_status(bob, room, "bob", "lunch")
+        expect(status_of(told(bob, room, "bob")) == "lunch")
+    set_status(bob, room, "bob", "back")
+    shown = [status_of(told(alice, room, "bob")) for _ in range(2)]
+    expect(shown == ["lunch", "back"], shown)
+    administrate(alice, room, "nick='bob' role='visitor'")
+    changed = carol.until(lambda e: "visitor" in show(e))
+    expect(status_of(changed) == "back", show(changed))
+    administrate(alice, room, "nick='bob' role='none'")
+    set_status(bob, room, "bob", "late")
+    carol.send(f"<presence to='{room}/carol' type='unavailable'/>")
+    set_status(carol, room, "carol", "late")
+    for wire in (bob, carol):
+        wire.ask("<query xmlns='jabber:iq:roster'/>")
+    say(alice, room, "end")
+    late = [e for e in until_text(alice, "end") if status_of(e) == "late"]
+    expect(not late, *map(show, late))
+    for wire in (alice, bob, carol):
+        wire.leave()
+
+
+@case
+def joins_in_one_write_do_not_wait_for_each_other():
+    """The first join waits for a commit, and the second one fails without any."""
+    _, room, (alice, bob, carol) = occupied_room()
+    other = create(alice, "alice")
+    bob.send(
+        f"<presence to='{other}/bob'><x xmlns='{MUC}'/></presence>"
+        f"<presence to='{room}/ '><x xmlns='{MUC}'/></presence>"
+    )
+    first = bob.until(lambda e: e.get("type") == "error" or other in e.get("from", ""))
+    expect(first.get("type") == "error", show(first))
+    told(bob, other, "bob")
+    for wire in (alice, bob, carol):
+        wire.leave()
+
+
+@case
+def statuses_and_marks_outlast_a_node():
+    """Bob resumes twice without having acknowledged the last messages."""
+    nodes, room, (alice, bob, carol) = occupied_room()
+    set_status(bob, room, "bob", "lunch")
+    bob.wait_acknowledged(2)
+    say(alice, room, "one")
+    hear(bob, room, "one")
+    say(alice, room, "two")
+    hear(carol, room, "two")
+    nodes[1].kill()
+    bob.cut()
+    set_status(carol, room, "carol", "away")
+    told(alice, room, "carol")
+    bob, answer = resume(nodes[2], bob, "bob")
+    expect(answer.tag == SM + "resumed", show(answer))
+    say(alice, room, "three")
+    came = until_text(bob, "three")
+    texts = [text for e in came if (text := e.findtext(CLIENT + "body"))]
+    expect(texts == ["two", "three"] and "away" in map(status_of, came), *map(show, came))
+    nodes[1].start()
+    cluster().wait_well()
+    bob.cut()
+    bob, answer = resume(nodes[1], bob, "bob")
+    say(alice, room, "four")
+    expect(hear(bob, room, "four")[1] == [], "a message came twice")
+    late = online(nodes[1], "alice", "late")
+    others = entered(late, room, "late").others
+    shown = {name: status_of(e) for name, e in others.items()}
+    expect(shown == {"alice": None, "bob": "lunch", "carol": "away"}, shown)
+    for wire in (alice, bob, carol, late):
+        wire.leave()
+
+
+@case
+def random_use_while_nodes_are_killed():
+    """support/room_roamer.py says what must hold."""
+    seed = int(os.environ.get("PRESENCED_SEED", 57))
+    print(f"# PRESENCED_SEED={seed}")
+    made, chance = cluster(), random.Random(seed)
+    occupants = open_room(made, chance, 3, 2)
+    try:
+        for _ in range(12 if cases.is_long else 3):
+            time.sleep(chance.uniform(0.5, 1.5))
+            node = chance.choice(made.nodes)
+            node.kill()
+            time.sleep(chance.uniform(0, 1))
+            node.start()
+            made.wait_well()
+        faults = list(room_faults(made, occupants))
+    finally:
+        for one in occupants:
+            one.is_leaving.set()
+    for one in occupants if faults else ():
+        story = made.nodes[0].log.with_name(f"{one.user}.txt")
+        story.write_text("\n".join(one.diary.story))
+    expect(not faults, *(f"\n{fault}" for fault in faults[:20]))
+    expect(all(one.state_count for one in occupants), "no chat states arrived")
+    print(f"# {sum(len(one.returns) for one in occupants)} resumptions")
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(close))
