@@ -61,10 +61,10 @@ static void sip_server_received(struct span bytes, unsigned fault, const struct 
     sip_dispatch_received(server->context.dispatch, bytes, fault, source);
 }
 
-static void sip_server_refused(struct span datagram, void *arg)
+static void sip_server_refused(struct span datagram, bool is_closed, void *arg)
 {
     const struct sip_server *server = arg;
-    sip_client_refused(server->context.client, datagram);
+    sip_client_refused(server->context.client, datagram, is_closed);
 }
 
 static void sip_server_ticked(struct wheel_timer *timer, void *arg)

@@ -151,7 +151,8 @@ static void datagram_read_errors(struct datagram *d)
         /* struct sock_extended_err begins with the errno. Path MTU reports are ignored. */
         memcpy(&error, CMSG_DATA(&control.header), sizeof(error));
         if (message.msg_controllen > 0 && error != EMSGSIZE && d->events.refused)
-            d->events.refused(span_of(d->slots, (size_t)size), d->events.arg);
+            d->events.refused(span_of(d->slots, (size_t)size), error == ECONNREFUSED,
+                              d->events.arg);
     }
     (void)getsockopt(d->fd, SOL_SOCKET, SO_ERROR, &error, &error_size); /* clears it */
 }

@@ -6,6 +6,7 @@
  * Threads: the loop's own thread (or before it runs). */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 
@@ -18,8 +19,9 @@ enum { DATAGRAM_SIZE_MAX = 65507 };
 
 struct datagram_events { /* the bytes are borrowed for the call */
     void (*received)(struct span bytes, const struct sockaddr_storage *peer, void *arg);
-    /* ICMP reported that a datagram was not delivered; bytes is its beginning. May be NULL. */
-    void (*refused)(struct span bytes, void *arg);
+    /* ICMP reported that a datagram was not delivered; bytes is its beginning.
+     * is_closed: the host is there, and nothing listens on the port. May be NULL. */
+    void (*refused)(struct span bytes, bool is_closed, void *arg);
     void *arg;
 };
 

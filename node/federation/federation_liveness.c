@@ -76,10 +76,20 @@ static struct federation_route *liveness_route(const struct liveness_scan *scan,
     return route;
 }
 
+static void liveness_doubt(const struct liveness_scan *scan, struct span key)
+{
+    struct hashmap *doubts = &scan->liveness->doubts;
+
+    if (hashmap_find(doubts, key) || hashmap_count(doubts) >= FEDERATION_PEP_CONTACTS_MAX)
+        return;
+    struct liveness_doubt *doubt = mem_zeroed(1, sizeof(*doubt));
+    doubt->since_ms = scan->now_ms;
+    (void)hashmap_set(doubts, key, doubt);
+}
+
 static void liveness_check_contact(struct liveness_scan *scan, struct span key,
                                    const struct federation_pep_contact *contact)
 {
-    struct hashmap *doubts = &scan->liveness->doubts;
     const struct federation_route *route = liveness_route(scan, key);
     const bool is_dead = route && !route->authentication &&
                          scan->now_ms - route->heard_ms >= FEDERATION_LIVENESS_DEAD_MS;
@@ -90,12 +100,8 @@ static void liveness_check_contact(struct liveness_scan *scan, struct span key,
                           route ? scan->now_ms - FEDERATION_LIVENESS_DEAD_MS : UINT64_MAX);
     for (size_t i = 0; route && i < contact->count; i++)
         is_doubted = is_doubted || contact->resources[i].heard_ms <= route->broken_ms;
-    if (!is_doubted || hashmap_find(doubts, key) ||
-        hashmap_count(doubts) >= FEDERATION_PEP_CONTACTS_MAX)
-        return;
-    struct liveness_doubt *doubt = mem_zeroed(1, sizeof(*doubt));
-    doubt->since_ms = scan->now_ms;
-    (void)hashmap_set(doubts, key, doubt);
+    if (is_doubted)
+        liveness_doubt(scan, key);
 }
 
 static void liveness_probe(const struct federation_context *c, struct span key)
@@ -138,13 +144,17 @@ void federation_liveness_presence(struct federation_liveness *l,
                                   const Peering__Presence *presence)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct liveness_scan scan = {.liveness = l};
+    struct liveness_scan scan = {.liveness = l, .now_ms = loop_now_ms(l->pep->context->loop)};
 
     if (presence->kind != PEERING__PRESENCE__KIND__UNAVAILABLE || presence->n_to != 1)
         return;
     strbuf_printf(&key, "%.*s%c%s", SPAN_ARG(im_bare(span_text(presence->to[0]))), 0,
                   presence->from);
     liveness_withdraw(&scan, strbuf_span(&key), UINT64_MAX); /* a full JID matches no key */
+    if (scan.frame.size) { /* it may overtake the contact's next login, so ask again */
+        free(hashmap_remove(&l->doubts, strbuf_span(&key)));
+        liveness_doubt(&scan, strbuf_span(&key));
+    }
     liveness_flush(&scan);
 }
 

@@ -54,8 +54,18 @@ void live_session_forget_watched(struct live_session *l)
     l->watched = (struct hashmap){0};
 }
 
+void live_session_forget_overrides(struct live_session *l)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&l->overrides, &position, NULL, &value);)
+        presence_unref(value);
+    hashmap_done(&l->overrides);
+    l->overrides = (struct hashmap){0};
+}
+
 void live_session_done(struct live_session *l)
 {
+    live_session_forget_overrides(l);
     live_session_forget_watched(l);
     live_session_forget_directed(l);
     presence_unref(l->shown);

@@ -36,19 +36,20 @@ struct live_session {
     uint64_t presence_n;          /* n of the stanza that set it */
     uint64_t safe;                /* a safe count that holds on a node with this record */
     uint64_t local_n;             /* its last stanza that was accepted without a quorum */
-    uint64_t group_index;    /* oldest unconfirmed change of a group (group_push.h), or 0 */
-    struct hashmap directed; /* set of allocated JIDs that got directed presence */
-    struct hashmap watched;  /* bare JID to struct live_session_watch */
-    uint64_t changed_ms;     /* local loop time when `shown` changed */
-    uint64_t lost_ms;        /* local loop time of the disconnect; 0: never */
-    uint64_t spool_previous; /* of a mirror: the last spooled message sent to it */
-    bool is_available;       /* set by its client; otherwise `shown` is inherited */
-    bool has_client;         /* false: its stream is lost */
-    bool is_replaced;        /* a newer session with the same JID will take over */
-    bool is_hidden;          /* contacts see another session with the same JID */
-    bool is_suspended;       /* its node is lost and it cannot resume, so it appears offline */
-    bool is_receiver;        /* takes messages without showing presence */
-    bool has_marks;          /* its messages need send marks */
+    uint64_t group_index;     /* oldest unconfirmed change of a group (group_push.h), or 0 */
+    struct hashmap directed;  /* set of allocated JIDs that got directed presence */
+    struct hashmap overrides; /* JID to the struct presence directed to it (occupation.h) */
+    struct hashmap watched;   /* bare JID to struct live_session_watch */
+    uint64_t changed_ms;      /* local loop time when `shown` changed */
+    uint64_t lost_ms;         /* local loop time of the disconnect; 0: never */
+    uint64_t spool_previous;  /* of a mirror: the last spooled message sent to it */
+    bool is_available;        /* set by its client; otherwise `shown` is inherited */
+    bool has_client;          /* false: its stream is lost */
+    bool is_replaced;         /* a newer session with the same JID will take over */
+    bool is_hidden;           /* contacts see another session with the same JID */
+    bool is_suspended;        /* its node is lost and it cannot resume, so it appears offline */
+    bool is_receiver;         /* takes messages without showing presence */
+    bool has_marks;           /* its messages need send marks */
     bool has_carbons, wants_roster, wants_blocks;
     struct live_session_event *events; /* array of LIVE_SESSION_EVENTS_MAX, or NULL */
     size_t event_count;
@@ -119,6 +120,8 @@ static inline bool live_session_is_newer(const struct live_session *l,
     return l->bound_index != other->bound_index ? l->bound_index > other->bound_index
                                                 : l->bound_us > other->bound_us;
 }
+
+void live_session_forget_overrides(struct live_session *l);
 
 /* Adds or removes a recipient of directed presence. */
 void live_session_direct(struct live_session *l, struct span to, bool is_available);

@@ -356,6 +356,7 @@ void user_free(struct user *u)
     if (u->published)
         live_session_done(u->published);
     free(u->published);
+    presence_unref(u->occupation);
     free(u->subscribers);
     free(u->name);
     free(u);

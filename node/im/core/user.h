@@ -25,6 +25,7 @@
 struct im;
 struct im_worker;
 struct live_session;
+struct presence;
 struct session;
 struct session_request;
 
@@ -41,6 +42,7 @@ struct user {
     size_t session_count;
     struct live_session *live_sessions; /* records of all its sessions in the cluster */
     struct live_session *published;     /* the resource that shows its publications, or NULL */
+    struct presence *occupation;        /* its presence when last is_occupied, or NULL */
     struct contact_table roster;
     struct hashmap blocks;           /* set of blocked JIDs */
     struct subscribers *subscribers; /* while the roster is not loaded; may be NULL */

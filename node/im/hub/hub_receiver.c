@@ -12,6 +12,7 @@
 
 /* The type byte that starts a rendered stanza. Other stanzas render as empty. */
 enum { HUB_RECEIVER_MESSAGE = 'M', HUB_RECEIVER_REQUEST = 'R' };
+enum { HUB_RECEIVER_HEAD = 1 + sizeof(uint64_t) }; /* of a message: then its log index, or 0 */
 
 /* A stanza that waits on the hub's loop. The session limits their number. */
 struct hub_receiver_item {
@@ -111,6 +112,7 @@ static void hub_receiver_render_packet(void *arg, const struct packet *p, enum p
     }
     row.message.stamp_us = is_delayed ? p->stamp_us : 0;
     strbuf_add_byte(out, HUB_RECEIVER_MESSAGE);
+    strbuf_add(out, span_of(&p->index, sizeof(p->index)));
     char *buffer = strbuf_reserve(out, store__message_row__get_packed_size(&row.message));
     out->size += store__message_row__pack(&row.message, (uint8_t *)buffer);
 }
@@ -278,11 +280,13 @@ static void hub_receiver_stanza_done(struct hub_link_call *call, bool is_closed)
     struct hub_receiver_item *item = mem_zeroed(1, sizeof(*item));
     Store__MessageRow *row =
         c->text[0] == HUB_RECEIVER_MESSAGE
-            ? store__message_row__unpack(NULL, c->size - 1, (const uint8_t *)c->text + 1)
+            ? store__message_row__unpack(NULL, c->size - HUB_RECEIVER_HEAD,
+                                         (const uint8_t *)c->text + HUB_RECEIVER_HEAD)
             : NULL;
     if (row) {
         item->packet = packet_of_row(row, 0);
         item->packet->stamp_us = row->stamp_us;
+        memcpy(&item->packet->index, c->text + 1, sizeof(item->packet->index));
         store__message_row__free_unpacked(row, NULL);
     } else if (c->text[0] == HUB_RECEIVER_REQUEST) {
         item->subscriber = mem_text(c->text + 1, c->size - 1);

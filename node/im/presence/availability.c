@@ -87,6 +87,9 @@ static void availability_fan_out(struct span contact, void *arg)
     struct availability_fan *a = arg;
     struct user *u = a->user;
     struct session *s = a->live->session;
+    if (a->fan.presence->kind == PRESENCE_AVAILABLE &&
+        hashmap_find(&a->live->overrides, contact))
+        return;
     if (s)
         hold_queue_outdate(s, contact);
     /* A contact who logs in here after this check probes the user. */
@@ -266,6 +269,7 @@ static void availability_show(struct user *u, struct live_session *l, uint64_t n
     const bool was_visible = live_session_visible(l) != NULL;
     l->shown = shown;
     l->is_suspended = false;
+    live_session_forget_overrides(l);
     if (l != u->published)
         (void)occupation_compose(u, l);
     l->changed_ms = im_worker_now_ms(u->worker);
@@ -303,9 +307,16 @@ void availability_suspend(struct user *u, struct live_session *l, bool is_suspen
 static void availability_recompose(struct user *u)
 {
     u->occupied_ms = im_worker_now_ms(u->worker);
-    for (struct live_session *l = u->live_sessions; l; l = l->next)
+    if (u->is_occupied) {
+        presence_unref(u->occupation);
+        u->occupation = presence_ref(u->published->shown);
+    }
+    for (struct live_session *l = u->live_sessions; l; l = l->next) {
         if (occupation_compose(u, l) && !l->is_hidden && !l->is_suspended)
             availability_broadcast(u, l, 0, live_session_visible(l));
+        if (!l->is_hidden && !l->is_suspended)
+            occupation_direct_again(u, l);
+    }
     for (struct session *s = u->sessions; s; s = s->next)
         u->worker->statuses.refresh(s, SPAN_NONE);
 }
@@ -415,9 +426,11 @@ struct packet *availability_direct(struct session *s, uint64_t n, struct presenc
     }
     struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PRESENCE);
     actor_msg_add_user(msg, im_bare(to));
-    msg->presence = availability_made(&s->live, p, to);
+    struct presence *own = availability_made(&s->live, p, to);
+    msg->presence = occupation_direct(s->user, &s->live, own);
     msg->is_directed = true;
-    live_send_directed(s, n, msg->presence);
+    live_send_directed(s, n, own);
+    presence_unref(own);
     hold_queue_put(s, n, msg);
     return NULL;
 }
@@ -438,12 +451,14 @@ void availability_copied(struct user *u, struct live_session *l, struct presence
         availability_show(u, l, 0, shown ? presence_ref(shown) : NULL, latest);
 }
 
-void availability_copied_directed(struct user *u, struct live_session *l,
-                                  const struct presence *p)
+void availability_copied_directed(struct user *u, struct live_session *l, struct presence *p)
 {
     live_session_direct(l, p->to, p->kind == PRESENCE_AVAILABLE);
-    if (!remote_presence_is_queued(u->worker, p->to))
-        availability_send(u, l, p->to, p, 0, true);
+    if (remote_presence_is_queued(u->worker, p->to))
+        return;
+    struct presence *seen = occupation_direct(u, l, p);
+    availability_send(u, l, p->to, seen, 0, true);
+    presence_unref(seen);
 }
 
 /* ---- Receiving ------------------------------------------------------------------------ */

@@ -47,8 +47,7 @@ void availability_reveal(struct user *u);
 /* Applies the presence that another node reports for one of its sessions: available,
  * unavailable or NULL. Unchanged presence is not sent again. */
 void availability_copied(struct user *u, struct live_session *l, struct presence *latest);
-void availability_copied_directed(struct user *u, struct live_session *l,
-                                  const struct presence *p);
+void availability_copied_directed(struct user *u, struct live_session *l, struct presence *p);
 
 /* Delivers another entity's presence to a user. */
 void availability_received(struct im_worker *w, struct span user, struct presence *p,

@@ -57,7 +57,8 @@ static void block_change_hide_contact(struct span contact, struct user_contact c
     if (peer > ROUTING_FEDERATION && peer != change->scanned_peer) {
         change->scanned_peer = peer;
         remote_peer_each_shown(u->worker, peer, user_name(u), block_change_hide_remote, change);
-    } else if (im_is_local(u->worker->im, contact)) {
+    } else if (im_is_local(u->worker->im, contact) &&
+               !span_equal(contact, im_bare(change->entry))) {
         block_change_send(u->worker, ACTOR_MSG_BLOCKED, user_name(u), contact, change->index);
     }
 }
@@ -67,6 +68,10 @@ static void block_change_add(struct block_change *change)
     struct user *u = change->user;
     struct span address;
     user_each_contact(u, block_change_hide_contact, change);
+    /* Anybody may have sent directed presence. */
+    if (u->sessions && im_is_local(u->worker->im, change->entry))
+        block_change_send(u->worker, ACTOR_MSG_BLOCKED, user_name(u), im_bare(change->entry),
+                          change->index);
     for (size_t at = 0; hashmap_next(&u->seen_remote, &at, &address, NULL);)
         block_change_hide_remote(address, change);
     for (const struct live_session *l = u->live_sessions; l; l = l->next)
@@ -77,15 +82,26 @@ static void block_change_add(struct block_change *change)
                 availability_withdraw(u, l, address, change->index);
 }
 
+static bool block_change_is_directed(const struct live_session *l, struct span user)
+{
+    struct span to;
+    for (size_t at = 0; hashmap_next(&l->directed, &at, &to, NULL);)
+        if (span_equal(im_bare(to), user))
+            return true;
+    return false;
+}
+
 /* The blocker's worker cannot tell which resources its clients hold, so it is sent all. */
 static void block_change_answer(struct user *u, struct span blocker)
 {
-    if (!user_has_subscriber(u, blocker) || user_blocks(u, blocker))
+    const bool is_subscriber = user_has_subscriber(u, blocker);
+    if (user_blocks(u, blocker))
         return;
     for (const struct live_session *l = u->live_sessions; l; l = l->next)
-        if (live_session_visible(l) && !l->is_hidden)
+        if ((is_subscriber && live_session_visible(l) && !l->is_hidden) ||
+            block_change_is_directed(l, blocker))
             block_change_send(u->worker, ACTOR_MSG_HIDDEN, span_text(l->address), blocker, 0);
-    if (u->published)
+    if (is_subscriber && u->published)
         block_change_send(u->worker, ACTOR_MSG_HIDDEN, span_text(u->published->address),
                           blocker, 0);
 }

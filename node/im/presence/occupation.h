@@ -15,15 +15,24 @@
 #include "base/util/strbuf.h"
 
 struct live_session;
+struct presence;
 struct user;
 
-/* Appends a client's presence payload as others see it. False if it stays as it is. */
+/* Appends a client's payload for a room. Occupants need no subscription, so they get the
+ * activity, but not a published note. False if the payload stays as it is. */
 bool occupation_apply(const struct user *u, struct span body, struct strbuf *out);
 
 /* Some clients copy the state of the user's other resources. If the payload repeats the
- * occupation, appends it with the state of the client's former payload, and returns true. */
+ * occupation, or one that has just ended, appends it with the state of the client's former
+ * payload, and returns true. */
 bool occupation_strip(const struct user *u, struct span body, struct span former,
                       struct strbuf *out);
+
+/* Directed presence overrides the broadcast for a subscriber, until the client's next one. This
+ * records it in l->overrides, and returns a reference to it as the recipient sees it. */
+struct presence *occupation_direct(struct user *u, struct live_session *l, struct presence *p);
+/* Call after a changed occupation was broadcast to the other subscribers. */
+void occupation_direct_again(struct user *u, const struct live_session *l);
 
 /* Updates l->composed. Returns whether there is or was one. */
 bool occupation_compose(const struct user *u, struct live_session *l);

@@ -178,8 +178,7 @@ static void publication_record_changed(void *arg, struct record *r)
         p->state = presence_state_ref(former->state); /* a refresh */
     else if (!m->is_withdrawn)
         p->state = presence_state_unpack(span_of(m->state.data, m->state.len));
-    /* An origin from a later version is treated like a calendar: shown only while the user is
-     * signed in. */
+    /* An origin from a later version counts as a calendar: shown only while signed in. */
     p->origin = m->origin <= COMPOSITION_CALENDAR || m->origin == COMPOSITION_OVERRIDE ||
                         m->origin == COMPOSITION_REGISTRATION
                     ? (enum composition_origin)m->origin

@@ -54,6 +54,7 @@ struct sip_client_call {
     struct sip_locator_query *query;
     unsigned status; /* of the last failure, with error */
     const char *error;
+    bool is_refused;
     bool has_contact, is_secure, has_flow, is_flow_only, is_located, is_sent, is_upgraded;
 
     /* Via and Contact depend on the hop, and go between start_line and rest. All point into
@@ -91,7 +92,8 @@ static void call_finish(struct sip_client_call *call, const struct sip_msg *resp
                                                  response ? response->status : call->status,
                                              .response = response,
                                              .error = response ? NULL : call->error,
-                                             .hop = call->hop};
+                                             .hop = call->hop,
+                                             .is_refused = !response && call->is_refused};
     const sip_client_done_fn done = call->done;
     void *arg = call->arg;
     if (!response)
@@ -107,6 +109,7 @@ static void call_fail_attempt(struct sip_client_call *call, unsigned status, con
     call_end_attempt(call);
     call->status = status;
     call->error = error;
+    call->is_refused = false;
     wheel_set(loop_wheel(call->client->context->loop), &call->timer, 0);
 }
 
@@ -201,6 +204,7 @@ static void call_connection_lost(struct sip_connection_waiter *waiter, const cha
     struct sip_client_call *call = CONTAINER_OF(waiter, struct sip_client_call, waiter);
     if (!call->is_upgraded) {
         call_fail_attempt(call, 503, why);
+        call->is_refused = strcmp(why, SIP_CONNECTION_REFUSED) == 0;
         return;
     }
     hashmap_set(&call->client->udp_only, span_of(&call->hop, sizeof(call->hop)), call->client);
@@ -422,7 +426,7 @@ void sip_client_received(struct sip_client *client, const struct sip_msg *respon
         call_finish(call, response);
 }
 
-void sip_client_refused(struct sip_client *client, struct span datagram)
+void sip_client_refused(struct sip_client *client, struct span datagram, bool is_closed)
 {
     const char *mark = memmem(datagram.ptr, datagram.size, CALL_BRANCH, strlen(CALL_BRANCH));
     if (!mark)
@@ -431,8 +435,10 @@ void sip_client_refused(struct sip_client *client, struct span datagram)
         span_from(datagram, (size_t)(mark - datagram.ptr) + strlen(CALL_BRANCH));
     struct sip_client_call *call =
         hashmap_find(&client->branches, span_first(branch, SIP_RANDOM_TAG_SIZE));
-    if (call)
-        call_fail_attempt(call, 503, "the destination is unreachable");
+    if (!call)
+        return;
+    call_fail_attempt(call, 503, "the destination is unreachable");
+    call->is_refused = is_closed;
 }
 
 struct sip_client *sip_client_new(struct sip_context *context)

@@ -48,6 +48,7 @@ struct sip_client_result { /* borrowed for the callback */
     const struct sip_msg *response; /* NULL if there was none */
     const char *error;              /* the cause if there was none, else NULL */
     struct sip_hop hop;             /* the last hop tried, else the flow */
+    bool is_refused;                /* nothing listens on the port of that hop */
 };
 
 typedef void (*sip_client_done_fn)(const struct sip_client_result *result, void *arg);
@@ -75,4 +76,4 @@ struct sip_client *sip_client_new(struct sip_context *context);
 void sip_client_free(struct sip_client *client);
 void sip_client_received(struct sip_client *client, const struct sip_msg *response);
 /* An ICMP error was received for a datagram that began with these bytes. */
-void sip_client_refused(struct sip_client *client, struct span datagram);
+void sip_client_refused(struct sip_client *client, struct span datagram, bool is_closed);

@@ -138,7 +138,7 @@ static void probe_responded(const struct sip_client_result *result, void *arg)
     probe_finish(source, result->response ? NULL : result->error);
     if (result->response)
         source->answerer = sources_server_of(&result->hop);
-    else if (result->status == 503 && source->has_answered)
+    else if (result->is_refused && source->has_answered)
         probe_refused(source->server ? source
                                      : sources_find(source->all, span_text(source->name),
                                                     source->answerer));

@@ -8,8 +8,8 @@
  * it last published a call. Any response counts.
  *
  * One that has answered before is dead when it has sent nothing for that timeout, or at once
- * when a probe is refused, as during a restart. So a peer that ignores OPTIONS keeps its calls.
- * Each node decides for itself. */
+ * when nothing listens on its port, as during a restart. So a peer that ignores OPTIONS keeps
+ * its calls. Each node decides for itself. */
 #pragma once
 
 #include "node/sip/core/sip_incoming.h"

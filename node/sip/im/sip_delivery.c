@@ -40,14 +40,13 @@ struct sip_delivery {
     struct hub_receiver *receiver;
     struct sip_client_call *call, *probe;
     struct sip_approval *approvals;
-    struct hashmap refused; /* by the hash of a message: one of the refusals below */
+    struct hashmap refused; /* by log index: one of the refusals below */
     struct wheel_timer retry;
     struct wheel_timer step; /* during a call, for the probe; else for the next attempt */
     uint64_t retry_ms;
     uint32_t cseq;
     bool is_proxied, refuses_typing, accepts_cpim, needs_cpim;
-    bool has_refused;  /* the last text was refused */
-    bool has_deferred; /* since the receiver started */
+    bool has_refused; /* the last text was refused */
 
     /* The current message; NULL if there is none. */
     const struct packet *packet;
@@ -74,7 +73,6 @@ static void sip_delivery_stop(struct sip_delivery *d)
     wheel_cancel(loop_wheel(d->context->loop), &d->retry);
     sip_delivery_end_attempt(d);
     d->packet = NULL;
-    d->has_deferred = false;
     hub_receiver_stop(STEAL(d->receiver));
 }
 
@@ -89,9 +87,14 @@ static void sip_delivery_pause(void *arg)
 
 /* ---- Messages --------------------------------------------------------------------------- */
 
+static struct span sip_delivery_key(const struct sip_delivery *d)
+{
+    return span_of(&d->packet->index, sizeof(d->packet->index));
+}
+
 static void sip_delivery_next(struct sip_delivery *d)
 {
-    (void)hashmap_remove(&d->refused, span_of(&d->hash, sizeof(d->hash)));
+    (void)hashmap_remove(&d->refused, sip_delivery_key(d));
     d->hash = d->counted_hash = d->retry_ms = 0;
     d->packet = NULL;
     d->used_connection = false;
@@ -100,25 +103,45 @@ static void sip_delivery_next(struct sip_delivery *d)
 
 static const char *sip_delivery_refusal(const struct sip_delivery *d)
 {
-    return hashmap_find(&d->refused, span_of(&d->hash, sizeof(d->hash)));
+    return hashmap_find(&d->refused, sip_delivery_key(d));
 }
 
 /* Leaves the message for the user's other clients, and goes on with the next. */
 static void sip_delivery_refuse(struct sip_delivery *d, const char *refusal)
 {
-    const bool is_remembered = hashmap_count(&d->refused) < SIP_DELIVERY_REFUSED_MAX;
-    const bool is_first = is_remembered && !sip_delivery_refusal(d);
-    if (is_first || sip_delivery_refusal(d))
-        (void)hashmap_set(&d->refused, span_of(&d->hash, sizeof(d->hash)), UNCONST(refusal));
+    const bool is_first = !sip_delivery_refusal(d);
+    const bool is_remembered = !is_first || (d->packet->index && hashmap_count(&d->refused) <
+                                                                     SIP_DELIVERY_REFUSED_MAX);
+    if (is_remembered)
+        (void)hashmap_set(&d->refused, sip_delivery_key(d), UNCONST(refusal));
     if (is_first) {
         d->has_refused = true;
-        d->retry_ms = 0;
+        d->counted_hash = d->retry_ms = 0;
     }
-    d->has_deferred = d->has_deferred || refusal == &sip_delivery_deferred;
-    d->hash = 0;
     d->packet = NULL;
     d->used_connection = false;
-    hub_receiver_refuse(d->receiver, is_first);
+    hub_receiver_refuse(d->receiver, is_first && is_remembered);
+}
+
+/* Forgets the refused messages that have left the inbox. Returns whether one of the others gets
+ * another attempt. */
+static bool sip_delivery_prune(struct sip_delivery *d)
+{
+    struct hashmap all = d->refused;
+    bool has_deferred = false;
+    struct span key;
+    void *refusal = NULL;
+    d->refused = (struct hashmap){0};
+    for (size_t at = 0; hashmap_next(&all, &at, &key, &refusal);) {
+        uint64_t index = 0;
+        memcpy(&index, key.ptr, sizeof(index));
+        if (read_inbox_has(im_view(d->context->im), span_text(d->user), index) == 0)
+            continue;
+        (void)hashmap_set(&d->refused, key, refusal);
+        has_deferred = has_deferred || refusal == &sip_delivery_deferred;
+    }
+    hashmap_done(&all);
+    return has_deferred;
 }
 
 /* For a client without IMDN, its 200 is the receipt. Only a sender who may see the user's
@@ -148,8 +171,8 @@ static void sip_delivery_send_receipt(const struct sip_delivery *d)
 /* Whether another attempt would get the same status. */
 static bool sip_delivery_is_final(const struct sip_delivery *d, unsigned status)
 {
-    return status == 400 || status == 403 || status == 413 || status == 488 || status == 513 ||
-           status == 603 || status == 606 || (status == 415 && !d->has_refused);
+    return status == 400 || status == 413 || status == 488 || status == 513 || status == 606 ||
+           (status == 415 && !d->has_refused);
 }
 
 /* Whether the client itself answered, and not a proxy that cannot reach it. */
@@ -246,6 +269,8 @@ static void sip_delivery_answered(const struct sip_client_result *result, void *
     } else if (sip_delivery_is_final(d, status) || (status == 408 && d->is_alive)) {
         /* 408: it ignores this message, as PJSIP a long one. */
         sip_delivery_refuse(d, &sip_delivery_final);
+    } else if (status == 403 || status == 603) { /* perhaps only during Do Not Disturb */
+        sip_delivery_refuse(d, &sip_delivery_deferred);
     } else if (!result->response || !d->is_text) {
         sip_delivery_pause(d);
     } else if (!sip_delivery_has_reached(d, result)) {
@@ -425,7 +450,8 @@ static void sip_delivery_refreshed(void *data, void *arg)
 {
     (void)arg;
     struct sip_delivery *d = data;
-    if (d->receiver && (d->packet || !d->has_deferred))
+    const bool has_deferred = sip_delivery_prune(d);
+    if (d->receiver && (d->packet || !has_deferred))
         return;
     sip_delivery_stop(d);
     /* Some clients close the connection over a message, and register again. */

@@ -301,7 +301,7 @@ static void connection_dialled(int result, void *arg)
     if (result >= 0)
         connection_start(c, result);
     else if (result == UV_ECONNREFUSED)
-        connection_end(c, "the connection was refused");
+        connection_end(c, SIP_CONNECTION_REFUSED);
     else
         connection_end(c,
                        result == ERR_TIMEOUT ? "the connection timed out" : err_name(result));

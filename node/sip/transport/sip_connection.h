@@ -14,6 +14,9 @@
 
 struct sip_connection;
 
+/* The reason for the end of a connection to a port on which nothing listens. */
+#define SIP_CONNECTION_REFUSED "the connection was refused"
+
 /* Embed it to learn that a connection ended while a response was expected on it. */
 struct sip_connection_waiter {
     LIST_ENTRY(sip_connection_waiter) entry; /* linked while it waits */

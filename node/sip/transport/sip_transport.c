@@ -48,10 +48,10 @@ static void transport_datagram(struct span bytes, const struct sockaddr_storage 
         t->events.received(bytes, 0, &source, t->events.arg);
 }
 
-static void transport_datagram_refused(struct span bytes, void *arg)
+static void transport_datagram_refused(struct span bytes, bool is_closed, void *arg)
 {
     const struct sip_transport *t = arg;
-    t->events.refused(bytes, t->events.arg);
+    t->events.refused(bytes, is_closed, t->events.arg);
 }
 
 static void transport_accepted_tcp(int fd, const struct sockaddr_storage *peer, void *arg)

@@ -12,7 +12,7 @@ struct sip_transport_events {
     /* fault: 0, or the status for a message that ends its stream; bytes is then its head. */
     void (*received)(struct span bytes, unsigned fault, const struct sip_hop *source,
                      void *arg);
-    void (*refused)(struct span datagram, void *arg);
+    void (*refused)(struct span datagram, bool is_closed, void *arg); /* see datagram.h */
     void *arg;
 };
 

@@ -118,7 +118,7 @@ struct span pubsub_change_new_id(struct arena *arena)
     return arena_copy(arena, hex_write(span_of(random, sizeof(random)), id));
 }
 
-/* XEP-0060, 4.3: whether the node is transient and sends no payloads, and so takes no items. */
+/* XEP-0060, 4.3: whether the node is transient and sends no payloads, and so needs no items. */
 static bool pubsub_change_is_itemless(const struct xmpp_iq *iq, struct span owner,
                                       const struct pubsub_stanza *request)
 {
@@ -157,12 +157,11 @@ void pubsub_change_request(struct xmpp_iq *iq, const struct pubsub_stanza *reque
     }
     if (request->options.omits_payloads && !xmpp_iq_require_level(iq, 2))
         return;
-    if (is_publish && pubsub_change_is_itemless(iq, service ? iq->to.domain : iq->requester,
-                                                request) == (request->item_count > 0)) {
-        /* XEP-0060, 7.1.3.6 */
-        const struct pubsub_stanza_refusal refusal = {
-            STANZA_ERROR_BAD_REQUEST, request->item_count ? "item-forbidden" : "item-required",
-            NULL};
+    /* XEP-0060, 7.1.3.6. An item is accepted anyway, because publishers may depend on that. */
+    if (is_publish && request->item_count == 0 &&
+        !pubsub_change_is_itemless(iq, service ? iq->to.domain : iq->requester, request)) {
+        const struct pubsub_stanza_refusal refusal = {STANZA_ERROR_BAD_REQUEST, "item-required",
+                                                      NULL};
         xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &refusal));
         return;
     }

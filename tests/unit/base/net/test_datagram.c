@@ -41,10 +41,10 @@ static void count_received(struct span bytes, const struct sockaddr_storage *pee
     end_when_complete(s);
 }
 
-static void note_refused(struct span bytes, void *arg)
+static void note_refused(struct span bytes, bool is_closed, void *arg)
 {
     struct sockets *s = arg;
-    assert_true(span_is(bytes, "lost"));
+    assert_true(span_is(bytes, "lost") && is_closed);
     s->is_refused = true;
     end_when_complete(s);
 }

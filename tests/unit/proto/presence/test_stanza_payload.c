@@ -60,9 +60,54 @@ static void a_message_keeps_markup_as_text(void **state)
     assert_int_equal(m.text.size, 0);
 }
 
+#define CALL  "<show>dnd</show><status>On the phone</status>" RPID("on-the-phone")
+#define OTHER "<priority>5</priority><c xmlns='a:b'/>"
+
+static void a_call_replaces_only_show_and_status(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *name, *own, *state, *composed; /* NULL: unchanged */
+    } rows[] = {
+        {"no payload", "", CALL "<priority>-1</priority>", CALL},
+        {"away, in two languages",
+         "<show>away</show><status>a</status><status xml:lang='de'>b</status>" OTHER, CALL,
+         CALL OTHER},
+        {"a phone's DND keeps the status", "<status>a</status>", "<show>dnd</show>",
+         "<show>dnd</show><status>a</status>"},
+        {"own DND", "<show>dnd</show>", CALL, "<status>On the phone</status><show>dnd</show>"},
+        {"own DND with a status", "<show>dnd</show><status>a</status>", CALL, NULL},
+    };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        CLEANUP(strbuf_done) struct strbuf out = {0};
+        const bool is_changed =
+            stanza_payload_compose(span_text(rows[i].own), span_text(rows[i].state), &out);
+        if (is_changed != (rows[i].composed != NULL) ||
+            !span_is(strbuf_span(&out), is_changed ? rows[i].composed : ""))
+            fail_msg("%s: %s", rows[i].name, strbuf_span(&out).ptr);
+    }
+}
+
+static void a_repeated_call_is_not_the_clients_own_state(void **state)
+{
+    (void)state;
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    const struct span former = SPAN("<show>xa</show><priority>1</priority>");
+    assert_false(stanza_payload_decompose(SPAN("<show>dnd</show>"), SPAN(CALL), former, &out));
+    assert_false(stanza_payload_decompose(SPAN("<show>dnd</show>"), SPAN("<show>dnd</show>"),
+                                          former, &out));
+    assert_true(stanza_payload_decompose(SPAN(CALL OTHER), SPAN(CALL), former, &out));
+    assert_string_equal(out.data, "<show>xa</show>" OTHER);
+    assert_string_equal(stanza_payload_show(strbuf_span(&out)), "xa");
+    assert_string_equal(stanza_payload_show(SPAN("")), "available");
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(presence_maps_both_ways),
-                                       cmocka_unit_test(a_message_keeps_markup_as_text)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(presence_maps_both_ways),
+        cmocka_unit_test(a_call_replaces_only_show_and_status),
+        cmocka_unit_test(a_repeated_call_is_not_the_clients_own_state),
+        cmocka_unit_test(a_message_keeps_markup_as_text)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
