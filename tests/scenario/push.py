@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Push notifications through APNs, FCM and an XEP-0357 service, also across a node kill."""
 
+import contextlib
 import functools
 import hashlib
 import itertools
@@ -14,10 +15,11 @@ import cases
 from cases import case, expect, wait_for
 from jwcrypto import jwk
 from occupant import MUC, administrate, create, entered, form, hear, say, told
+from peers import peer
 from people import chat, condition
 from provisioning import ctl_json, findings
 from push_providers import FCM_PER_MINUTE, KEY_ID, TEAM, TOPIC, Providers, fcm_error
-from server import DOMAIN, PASSWORD, Cluster
+from server import DOMAIN, PASSWORD, Cluster, Server
 from sip_site import metric
 from wire import Wire, show, signed_in
 
@@ -437,6 +439,26 @@ class Service(Wire):
             f"<iq type='{'error' if name else 'result'}' id='{request.get('id')}' "
             f"from='{SERVICE}' to='{DOMAIN}'>{error}</iq>"
         )
+
+
+@case
+def registrations_move_with_their_user():
+    node, providers = world()
+    with contextlib.closing(Server(name="former", pki=node.pki)) as former:
+        peer(former.start(), node)
+        add_app(former, "ios", providers.apns_key_file(), *apns_options(node, providers))
+        node.insist("push", "update", "--enabled", "true")
+        phone = Phone(former, app="ios")
+        password = PASSWORD.format(phone.name)
+        former.ctl("user", "passwd", phone.name, "--password-stdin", stdin=password)
+        phone.token = uuid.uuid4().hex * 2  # the new password has ended the first registration
+        expect(enable(signed_in(former, phone.name), phone.token, app="ios") == "iq result")
+        former.ctl("user", "move", phone.name, node.name)
+        phone.node = node
+        expect(len(phone.devices()) == 1, phone.devices())
+        write(phone)
+        phone.pushes(1)
+        node.ctl("peer", "remove", "former", "--yes")
 
 
 @case
