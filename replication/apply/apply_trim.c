@@ -5,8 +5,8 @@
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_time.h"
+#include "replication/apply/chat/apply_groupchat.h"
 #include "replication/apply/chat/apply_message.h"
-#include "replication/apply/chat/apply_private.h"
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/user/apply_token.h"
@@ -71,7 +71,7 @@ static void trim_feed(struct apply *a)
             keyspace_user_number(&a->key, a->group, span_text(row->user), index);
             apply_delete(a, KEYSPACE_FEED_OF);
         } else if (row->kind == STORE__FEED_ROW__KIND__ROOM_MESSAGE) {
-            apply_private_leave_room(a, index);
+            apply_groupchat_release(a, index);
         }
     }
     /* The step may have ended within an entry's rows, so the next step starts at that index. */

@@ -28,6 +28,7 @@ from nemesis import Nemesis
 from network import Network
 from people import bodies, fence
 from roamer import Roamer
+from room_roamer import open_room, room_faults
 from server import DOMAIN, ROOT, Cluster
 from sip_site import metric
 from wire import CLIENT, SM, SM_NS, signed_in
@@ -137,9 +138,12 @@ def live_through(node_count, fault_count):
         network = None
         print(f"# nothing is cut: {why}")
     cluster = people = None
+    occupants = []
     try:
         cluster = Cluster(node_count, network=network)
         people = gather(cluster, chance)
+        if cases.is_long:
+            occupants = open_room(cluster, chance, 3, 1)
         nemesis = Nemesis(cluster, network, chance)
         leave([p for p in people if p.user == "leaver1"])
         for _ in range(fault_count):
@@ -155,13 +159,16 @@ def live_through(node_count, fault_count):
         slow = report_returns(people, nemesis.done)
         broken = [f"stream lost: {r}" for p in people for r in p.refusals]
         broken += faults_of(diaries, archives)
+        if occupants:
+            broken += room_faults(cluster, occupants)
+            diaries.update((one.user, one.diary) for one in occupants)
         print(f"# {sum(len(d.got) for d in diaries.values())} messages, "
               f"{sum(len(d.refused) for d in diaries.values())} refused")
         if broken or slow:
             keep_stories(cluster, diaries)
         expect(not broken, len(broken), "promises broken:", *(f"\n{b}" for b in broken[:40]))
     finally:
-        for one in people or ():
+        for one in (*(people or ()), *occupants):
             one.is_leaving.set()
         try:
             if cluster:

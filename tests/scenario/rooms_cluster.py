@@ -252,6 +252,7 @@ class Guest(Roamer):
     def write_message(self):
         text = f"{self.user} {len(self.diary.sent) + 1}"
         self.diary.sent.append(text)
+        self.diary.times[text] = [time.time()]
         number = text.replace(" ", "-")
         self.say(f"<message to='{self.room}' type='groupchat' id='{number}'><body>{text}</body>"
                  f"<origin-id xmlns='urn:xmpp:sid:0' id='{number}'/></message>", text)

@@ -14,10 +14,10 @@ import cases
 from cases import case, expect
 from clusterwork import close, cluster, online, resume
 from occupant import MUC, administrate, create, entered, hear, nick, say, told
-from people import state
+from people import bodies, state
 from room_roamer import open_room, room_faults
 from sip_site import metric
-from wire import CLIENT, SM, show
+from wire import CLIENT, SM, SM_NS, show
 
 ROUNDS = 30
 BACKGROUND = 8  # entries that a cluster may commit meanwhile for other reasons
@@ -146,6 +146,44 @@ def statuses_and_marks_outlast_a_node():
     expect(shown == {"alice": None, "bob": "lunch", "carol": "away"}, shown)
     for wire in (alice, bob, carol, late):
         wire.leave()
+
+
+@case
+def a_shared_nickname_shows_the_last_status_of_any_device():
+    nodes, room, (alice, bob, carol) = occupied_room()
+    phone = online(nodes[2], "bob", "phone")
+    entered(phone, room, "bob")
+    for wire, text in ((bob, "back"), (phone, "away"), (bob, "back")):
+        set_status(wire, room, "bob", text)
+        alice.until(lambda e, text=text: status_of(e) == text)
+    for wire in (alice, bob, carol, phone):
+        wire.leave()
+
+
+@case
+def private_messages_reach_sessions_that_resume_elsewhere():
+    """Bob's other device has confirmed an unarchived one, and Carol is no longer in the room."""
+    nodes, room, (alice, bob, carol) = occupied_room()
+    phone = online(nodes[1], "bob", "phone")
+    entered(phone, room, "bob")
+    phone.cut()
+    carol.cut()
+    hint = "<no-permanent-store xmlns='urn:xmpp:hints'/>"
+    for name in ("bob", "carol"):
+        alice.message(f"{room}/{name}", f"for {name}", extra=hint)
+    administrate(alice, room, "nick='carol' role='none'")
+    bob.wait_message("for bob")
+    bob.send(f"<a xmlns='{SM_NS}' h='{bob.received}'/>")
+    bob.leave()
+    told(alice, room, "carol", "unavailable")
+    for former, name in ((phone, "bob"), (carol, "carol")):
+        wire, _ = resume(nodes[0], former, name)
+        wire.wait_message(f"for {name}")
+        alice.message(wire.jid, "end")
+        expect(not bodies(until_text(wire, "end")[:-1]), "it came twice")
+        wire.send(f"<a xmlns='{SM_NS}' h='{wire.received}'/>")
+        wire.leave()
+    alice.leave()
 
 
 @case

@@ -279,6 +279,30 @@ void room_catchup_close(struct room_catchup *a)
 
 /* ---- Resynchronization ------------------------------------------------------------------ */
 
+struct room_catchup_gap {
+    struct im_worker *worker;
+    struct occupancy_room *room;
+};
+
+/* An occupant who was hidden in the trimmed part of the feed counts as a departure. */
+static bool room_catchup_note_hidden(const Store__RoomOccupantRow *occupant, void *arg)
+{
+    const struct room_catchup_gap *gap = arg;
+    const uint64_t position = gap->worker->feed.position;
+    Store__FeedRow row = STORE__FEED_ROW__INIT;
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+
+    event.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
+    event.occupant = UNCONST(occupant);
+    event.was_shown = true;
+    row.kind = STORE__FEED_ROW__KIND__ROOM_OCCUPANT;
+    row.user = gap->room->name;
+    row.room = &event;
+    if (occupant->is_hidden && occupant->entered <= position && occupant->changed > position)
+        room_catchup_note(gap->worker, occupant->changed, &row);
+    return true;
+}
+
 void room_catchup_resync(struct im_worker *w)
 {
     const struct takeover_sent sent = {.position = w->feed.position};
@@ -289,6 +313,9 @@ void room_catchup_resync(struct im_worker *w)
         hashmap_done(&room->shown);
         room->shown = (struct hashmap){0};
         room->has_shown = false;
+        (void)read_room_occupants(im_view(w->im), span_text(room->name),
+                                  room_catchup_note_hidden,
+                                  &(struct room_catchup_gap){w, room});
     }
     w->feed.position = UINT64_MAX; /* include all rows in the store */
     for (size_t at = 0; hashmap_next(&w->sessions, &at, NULL, &value);) {

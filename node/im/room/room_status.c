@@ -88,7 +88,8 @@ static void room_status_deliver(struct im_worker *w, const struct actor_msg *msg
         occupancy_notify_status(w, room, row, fields.body);
         return;
     }
-    if (room_status_is_overtaken(w, msg, room))
+    if (row->role < STORE__ROOM_ROLE__ROLE_PARTICIPANT || row->is_hidden ||
+        room_status_is_overtaken(w, msg, room))
         return;
     fields.nick = span_text(row->nick);
     fields.is_shared = true;
@@ -163,6 +164,22 @@ static void room_status_store(struct session *s, struct span room,
 
 /* ---- Publishing ------------------------------------------------------------------------- */
 
+static bool room_status_count(const Store__RoomOccupantRow *row, void *arg)
+{
+    (void)row;
+    return ++*(size_t *)arg < 2;
+}
+
+/* The occupants hold a nick's last status, which may be that of another session. */
+static bool room_status_shares_nick(const struct im_worker *w, struct span room,
+                                    const Store__RoomOccupantRow *row)
+{
+    size_t count = 0;
+    (void)read_room_nick_each(im_view(w->im), room, span_text(row->nick), room_status_count,
+                              &count);
+    return count > 1;
+}
+
 /* Shows the client's payload, with a call or meeting if there is one. n: its stanza, or 0 for
  * the payload that the client has sent before. Returns whether anything has changed. */
 static bool room_status_show(struct session *s, uint64_t n, struct span room,
@@ -179,7 +196,8 @@ static bool room_status_show(struct session *s, uint64_t n, struct span room,
     e.body = e.own.size <= ROOM_STATUS_SIZE_MAX && occupation_apply(s->user, e.own, &composed)
                  ? strbuf_span(&composed)
                  : e.own;
-    if (span_equal(e.own, own) && span_equal(e.body, former ? former->body : own))
+    if (span_equal(e.own, own) && span_equal(e.body, former ? former->body : own) &&
+        !(n && room_status_shares_nick(w, room, row)))
         return false;
     e.n = n ? n : former ? former->n : row->n;
     e.epoch = s->live.epoch;
@@ -335,7 +353,8 @@ bool room_status_set(struct session *s, uint64_t n, struct span room, struct spa
         if (read_room_occupant(im_view(w->im), room, session_info_id(s), &own) < 1)
             return false;
         const struct room_table_entry *e = room_table_find(&w->statuses, room, own);
-        if (!span_equal(body, e ? e->own : room_status_bytes(own->body)))
+        if (!span_equal(body, e ? e->own : room_status_bytes(own->body)) ||
+            room_status_shares_nick(w, room, own))
             return false;
     }
     struct packet *p = packet_new(&(struct packet){

@@ -20,6 +20,7 @@
 #include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
 #include "replication/read/read_feed.h"
+#include "replication/read/read_room.h"
 
 /* Added to the acknowledgement timeout: stanzas sent this long before a client is considered
  * lost may not have arrived. */
@@ -164,16 +165,23 @@ static bool takeover_inbox_row(uint64_t index, const Store__InboxRow *row, void 
         return false;
     if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE && !is_mine)
         return true;
-    if (is_bounce ? walk->is_behind : index > walk->position && !walk->is_behind)
+    if (is_bounce && walk->is_behind)
         return true;
     if (takeover_was_to_get(walk->sent, index) &&
         outbound_queue_has_message(&s->outbound, index))
         return true; /* already queued by takeover_overtaken() */
     if (read_message(im_view(s->worker->im), index, &message) < 1)
         return true;
-    room_catchup_show(&walk->absence, index);
-    struct packet *p = packet_of_row(message, index);
+    /* The user's feed has the later messages, except private ones from a room. */
+    const bool is_in_feed = !is_bounce && index > walk->position && !walk->is_behind;
+    const bool is_due = read_room_is_private(message)
+                            ? !outbound_queue_has_message(&s->outbound, index)
+                            : !is_in_feed;
+    struct packet *p = is_due ? packet_of_row(message, index) : NULL;
     store__message_row__free_unpacked(message, NULL);
+    if (!p)
+        return true;
+    room_catchup_show(&walk->absence, index);
     if (is_bounce)
         session_output_bounce(s, p, packet_refusal(row->reason), index);
     else

@@ -273,7 +273,7 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
              : muc_render_stored(arena, p, muc_secret(row));
     xml_node_set(arena, n, "to", session_info_address(f->session));
     if (p->index && p->class == PACKET_KEEP && !span_is_none(im_resource(p->to)) &&
-        read_node_has_level(im_view(f->im), READ_ROOM_LEVEL))
+        p->kind != PACKET_HEADLINE && read_node_has_level(im_view(f->im), READ_ROOM_LEVEL))
         stanza_id_add(arena, n, span_text(f->user),
                       read_archive_id_text(arena, f->archive_tag, p->index));
     *ret_kind = span_is(n->name, "presence")   ? STANZA_PRESENCE

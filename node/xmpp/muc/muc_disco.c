@@ -176,12 +176,13 @@ struct disco_occupants {
     struct xmpp_iq *iq;
     struct xml_node *query;
     struct hashmap nicks; /* already listed: several sessions of a user may share a nick */
+    bool sees_hidden;
 };
 
 static bool disco_occupant(const Store__RoomOccupantRow *row, void *arg)
 {
     struct disco_occupants *o = arg;
-    if (!hashmap_set(&o->nicks, span_text(row->nick), o))
+    if ((!row->is_hidden || o->sees_hidden) && !hashmap_set(&o->nicks, span_text(row->nick), o))
         disco_add_item(
             o->iq->arena, o->query,
             muc_render_address(o->iq->arena, address_bare(&o->iq->to), span_text(row->nick)),
@@ -191,9 +192,12 @@ static bool disco_occupant(const Store__RoomOccupantRow *row, void *arg)
 
 static void disco_room_items(struct xmpp_iq *iq)
 {
-    struct disco_occupants o = {iq, disco_items(iq->arena, SPAN_NONE), {0}};
+    const Store__RoomRole role = muc_iq_requester(iq).role;
+    struct disco_occupants o = {.iq = iq,
+                                .query = disco_items(iq->arena, SPAN_NONE),
+                                .sees_hidden = role == STORE__ROOM_ROLE__ROLE_MODERATOR};
 
-    if (muc_iq_requester(iq).role != STORE__ROOM_ROLE__ROLE_NONE)
+    if (role != STORE__ROOM_ROLE__ROLE_NONE)
         (void)read_room_occupants(xmpp_iq_view(iq), address_bare(&iq->to), disco_occupant, &o);
     hashmap_done(&o.nicks);
     xmpp_iq_result(iq, o.query);

@@ -34,3 +34,9 @@ void apply_archive_remove(struct apply *a, struct span user, struct span with, u
 /* Removes the user's preferences and all archive rows that name the user, except those on
  * hold. */
 void apply_archive_forget(struct apply *a, struct span user);
+
+/* Erases at most max archived and max other messages of a deleted room, up to the index `last`.
+ * Returns whether none is left. */
+bool apply_archive_sweep_room(struct apply *a, struct span room, uint64_t last, size_t max);
+/* Erases all messages of a deleted user, also from the inboxes of others. */
+void apply_archive_sweep_user(struct apply *a, struct span user);

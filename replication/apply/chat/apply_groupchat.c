@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_room.h"
@@ -110,6 +111,97 @@ static const char *groupchat_send_private(struct apply *a, const struct groupcha
         return "over-quota";
     apply_message_put_in_room(a, g->command, g->room.name, &groupchat, false);
     return NULL;
+}
+
+/* XEP-0334, 4.2, and RFC 6121, 8.5.2.2.1: a headline is not stored either. */
+static bool groupchat_may_store(const Store__MessagePut *c)
+{
+    static const char hint[] = "<no-store xmlns='urn:xmpp:hints'";
+
+    return (c->kind & READ_COMPLIANCE_TYPE_MASK) != STORE__COMPLIANCE_ROW__TYPE__HEADLINE &&
+           !(c->body.len && memmem(c->body.data, c->body.len, hint, strlen(hint)));
+}
+
+static bool groupchat_is_archived(struct apply *a, const Store__MessagePut *c, struct span user)
+{
+    return c->class_ == STORE__MESSAGE_CLASS__KEEP && apply_is_local(a, user) &&
+           apply_has_user(a, user) &&
+           apply_archive_wants(a, user, apply_bare(span_text(c->to)), c->is_unarchived);
+}
+
+void apply_groupchat_keep_private(struct apply *a, const Store__MessagePut *c,
+                                  struct span recipient)
+{
+    const struct span room = apply_bare(span_text(c->to));
+    const struct span sender = apply_bare(span_text(c->from));
+    Store__InboxRow inbox = STORE__INBOX_ROW__INIT;
+
+    if (!apply_has_level(a, READ_ROOM_LEVEL) || !groupchat_may_store(c))
+        return;
+    const bool has_sender = !a->peer && groupchat_is_archived(a, c, sender);
+    if (has_sender)
+        apply_archive_add(a, sender, room, true, false);
+    if (span_equal(sender, recipient) || !apply_is_local(a, recipient) ||
+        !apply_has_user(a, recipient))
+        return;
+    inbox.is_archived = groupchat_is_archived(a, c, recipient);
+    if (inbox.is_archived)
+        apply_archive_add(a, room, recipient, false, true);
+    if (!(c->kind & READ_COMPLIANCE_NO_CONTENT))
+        apply_message_wait(a, recipient, &inbox);
+}
+
+void apply_groupchat_keep_sent(struct apply *a, const Store__MessagePut *c)
+{
+    const struct span sender = apply_bare(span_text(c->from)), to = span_text(c->to);
+    Store__RoomMessage about = STORE__ROOM_MESSAGE__INIT;
+    Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
+
+    if (!span_is(apply_bare(to), c->room) || span_is(to, c->room) ||
+        !apply_has_level(a, READ_ROOM_LEVEL) || !groupchat_may_store(c) ||
+        !groupchat_is_archived(a, c, sender))
+        return;
+    about.only_user = apply_text(a, sender); /* the host finds the recipient */
+    row.from = c->from;
+    row.to = c->to;
+    row.class_ = c->class_;
+    row.kind = c->kind;
+    row.body = c->body;
+    row.origin_id = c->origin_id;
+    row.id = c->id;
+    row.lang = c->lang;
+    row.stamp_us = a->stamp_us;
+    row.room = &about;
+    row.is_past = true;
+    keyspace_number(&a->key, a->group, a->index);
+    apply_put_new(a, KEYSPACE_MESSAGES, &row.base);
+    apply_archive_add(a, sender, apply_bare(to), true, false);
+}
+
+bool apply_groupchat_private_users(struct apply *a, const Store__MessageRow *m,
+                                   struct span ret_users[2])
+{
+    if (!read_room_is_private(m) || !apply_has_level(a, READ_ROOM_LEVEL))
+        return false;
+    ret_users[0] = apply_bare(span_text(m->from));
+    ret_users[1] = span_text(m->room->only_user);
+    return true;
+}
+
+void apply_groupchat_release(struct apply *a, uint64_t index)
+{
+    struct span users[2];
+
+    keyspace_number(&a->key, a->group, index);
+    const Store__MessageRow *m =
+        apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+    if (!m || !apply_groupchat_private_users(a, m, users)) {
+        apply_message_erase(a, index);
+        return;
+    }
+    keyspace_user_number(&a->key, a->group, apply_bare(span_text(m->to)), index);
+    apply_delete(a, KEYSPACE_FEED_OF);
+    (void)apply_message_release(a, index);
 }
 
 /* ---- Mediated messages ------------------------------------------------------------------- */

@@ -6,7 +6,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_dedupe.h"
-#include "replication/apply/chat/apply_private.h"
+#include "replication/apply/chat/apply_groupchat.h"
 #include "replication/apply/chat/apply_retraction.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/compliance/apply_compliance.h"
@@ -105,7 +105,11 @@ bool apply_message_release(struct apply *a, uint64_t index)
     if (!m)
         return true;
     struct span sides[2] = {message_sender(m), message_holder(a, message_recipient(m))};
-    (void)apply_private_users(a, m, sides);
+    if (apply_groupchat_private_users(a, m, sides)) { /* other sessions read the room's feed */
+        keyspace_user_number(&a->key, a->group, message_recipient(m), index);
+        if (apply_has(a, KEYSPACE_FEED_OF))
+            return false;
+    }
     if (message_is_referred(a, m, sides[1], index) ||
         message_is_referred(a, m, sides[0], index))
         return false;
@@ -435,7 +439,7 @@ void apply_message_put_in_room(struct apply *a, const Store__MessagePut *c, stru
     apply_room_host_message(a, room, c, groupchat);
     apply_dedupe_remember(a, c);
     if (groupchat->only_user[0])
-        apply_private_keep(a, c, span_text(groupchat->only_user));
+        apply_groupchat_keep_private(a, c, span_text(groupchat->only_user));
     if (is_archived) {
         apply_archive_add_room(a, room);
         return;
@@ -522,7 +526,7 @@ void apply_message_erase(struct apply *a, uint64_t index)
         return;
     const struct span to = message_recipient(m);
     struct span sides[2] = {message_sender(m), to};
-    const bool has_users = !m->room || apply_private_users(a, m, sides);
+    const bool has_users = !m->room || apply_groupchat_private_users(a, m, sides);
     bool is_held = false;
 
     if (m->room) {

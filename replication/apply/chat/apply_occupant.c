@@ -380,7 +380,8 @@ static void occupant_show(struct apply *a, struct occupant_entry *e)
         event.is_shared = apply_room_row_by_nick(a, e->room.name, event.former_nick).count > 0;
     }
     if (event.cause == STORE__ROOM_EVENT__CAUSE__PRESENCE && a->peer &&
-        occupant_has_body(row, e->command) && apply_has_level(a, READ_ROOM_LEVEL))
+        occupant_has_body(row, e->command) && apply_has_level(a, READ_ROOM_LEVEL) &&
+        apply_room_row_by_nick(a, e->room.name, row->nick).count == 1)
         return;
     row->body = e->command->body;
     row->n = occupant_n(a);

@@ -3,8 +3,8 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_message.h"
-#include "replication/apply/chat/apply_sweep.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/peer/apply_homes.h"
@@ -61,8 +61,8 @@ static uint64_t room_row_count(struct apply *a)
 static void room_row_sweep(struct apply *a, struct span name, uint64_t gone)
 {
     const bool is_later = gone < a->index && apply_has_level(a, 2);
-    const bool is_clean =
-        apply_sweep_room(a, name, gone, is_later ? ROOM_ROW_SWEEP_LATER : ROOM_ROW_SWEEP_MAX);
+    const bool is_clean = apply_archive_sweep_room(
+        a, name, gone, is_later ? ROOM_ROW_SWEEP_LATER : ROOM_ROW_SWEEP_MAX);
 
     keyspace_room_gone(&a->key, a->group, name);
     if (is_clean)

@@ -3,9 +3,9 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/chat/apply_dedupe.h"
+#include "replication/apply/chat/apply_groupchat.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
-#include "replication/apply/chat/apply_private.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/peer/apply_homes.h"
@@ -229,7 +229,7 @@ bool apply_room_mirror_send(struct apply *a, const Store__MessagePut *c)
     }
     apply_dedupe_remember(a, c);
     apply_compliance_room_request(a, c);
-    apply_private_keep_sent(a, c);
+    apply_groupchat_keep_sent(a, c);
     return true;
 }
 

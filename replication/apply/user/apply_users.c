@@ -9,7 +9,6 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/apply_session.h"
-#include "replication/apply/chat/apply_sweep.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/user/apply_account.h"
@@ -327,7 +326,7 @@ static void directory_erase_messages(struct apply *a, struct span user,
     if (c->rows_max == 0 && !c->keeps_history && !apply_address_has_history(a, user) &&
         !apply_purge_meets_hold(a, user)) {
         apply_archive_forget(a, user);
-        apply_sweep_user(a, user);
+        apply_archive_sweep_user(a, user);
         return;
     }
     keyspace_text(&a->key, a->group, user);
