@@ -34,6 +34,7 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
     for (int i = 0; i < IM_GAUGE_COUNT; i++)
         w->gauges[i] = im_gauge((enum im_gauge)i);
     w->outboxes = mem_zeroed(count, sizeof(*w->outboxes));
+    receipt_relay_open(w);
     send_marks_open(&w->marks, w);
     progress_open(&w->progress, w);
     final_count_open(&w->final_counts, w);

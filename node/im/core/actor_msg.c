@@ -72,7 +72,7 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
     case ACTOR_MSG_RECEIPT:
     case ACTOR_MSG_CONFIRMED:
     case ACTOR_MSG_DECLINED:
-        receipt_relay_deliver(w, n);
+        w->receipts->deliver(w, n);
         break;
     case ACTOR_MSG_BLOCKED:
     case ACTOR_MSG_UNBLOCKED:

@@ -61,6 +61,7 @@ struct im_worker {
     bool has_lost_remote_contact;  /* some of that presence may have to be withdrawn */
     struct feed feed;
     struct send_marks marks;
+    const struct receipt_relay *receipts;
     struct progress progress;
     struct final_count final_counts;
     struct orphans orphans;

@@ -29,6 +29,25 @@ static Live__ReceiptOrigin receipt_relay_pack_origin(const struct receipt_relay_
     return m;
 }
 
+static void receipt_relay_answer(struct im_worker *w, struct span sender,
+                                 const struct receipt_relay_origin *origin, bool is_confirmed)
+{
+    if (origin->node == w->im->config.node_id) {
+        struct actor_msg *msg =
+            actor_msg_new(is_confirmed ? ACTOR_MSG_CONFIRMED : ACTOR_MSG_DECLINED);
+        actor_msg_add_user(msg, sender);
+        msg->origin = *origin;
+        actor_msg_send(w, msg);
+        return;
+    }
+    Live__ReceiptOrigin m = receipt_relay_pack_origin(origin);
+    Live__Note note = LIVE__NOTE__INIT;
+    m.is_confirmed = is_confirmed;
+    note.body_case = LIVE__NOTE__BODY_RECEIPT_ANSWER;
+    note.receipt_answer = &m;
+    live_send_note(w, origin->node, sender, &note);
+}
+
 /* s: NULL if the session cannot take it. origin: NULL unless it is asked to confirm. */
 static void receipt_relay_queue(struct im_worker *w, struct session *s, struct packet *p,
                                 enum packet_wrap wrap,
@@ -74,7 +93,7 @@ static void receipt_relay_pass(struct im_worker *w, const struct live_session *t
 
 /* ---- The sender ------------------------------------------------------------------------- */
 
-bool receipt_relay_fall_back(struct session *s)
+static bool receipt_relay_fall_back(struct session *s)
 {
     bool has_any = false;
     TAILQ_EACH (op, &s->ops, entry) {
@@ -93,7 +112,7 @@ bool receipt_relay_fall_back(struct session *s)
     return has_any;
 }
 
-void receipt_relay_yield(struct session *s)
+static void receipt_relay_yield(struct session *s)
 {
     const struct pending_op *op = TAILQ_FIRST(&s->ops);
     while (op && !op->receipt)
@@ -140,7 +159,7 @@ static struct actor_msg *receipt_relay_msg(const struct session *s, uint64_t n,
     return msg;
 }
 
-bool receipt_relay_send(struct session *s, uint64_t n, struct packet *p)
+static bool receipt_relay_send(struct session *s, uint64_t n, struct packet *p)
 {
     struct im_worker *w = s->worker;
     if (!receipt_relay_is_possible(s, p))
@@ -211,25 +230,6 @@ static void receipt_relay_answered(struct im_worker *w,
 
 /* ---- The recipient ---------------------------------------------------------------------- */
 
-void receipt_relay_answer(struct im_worker *w, struct span sender,
-                          const struct receipt_relay_origin *origin, bool is_confirmed)
-{
-    if (origin->node == w->im->config.node_id) {
-        struct actor_msg *msg =
-            actor_msg_new(is_confirmed ? ACTOR_MSG_CONFIRMED : ACTOR_MSG_DECLINED);
-        actor_msg_add_user(msg, sender);
-        msg->origin = *origin;
-        actor_msg_send(w, msg);
-        return;
-    }
-    Live__ReceiptOrigin m = receipt_relay_pack_origin(origin);
-    Live__Note note = LIVE__NOTE__INIT;
-    m.is_confirmed = is_confirmed;
-    note.body_case = LIVE__NOTE__BODY_RECEIPT_ANSWER;
-    note.receipt_answer = &m;
-    live_send_note(w, origin->node, sender, &note);
-}
-
 static bool receipt_relay_is_asked(const struct delivery_plan *plan, size_t i)
 {
     const struct live_session *l = plan->live_sessions[i];
@@ -266,7 +266,7 @@ static void receipt_relay_offer(struct im_worker *w, const struct actor_msg *msg
     }
 }
 
-void receipt_relay_deliver(struct im_worker *w, const struct actor_msg *msg)
+static void receipt_relay_deliver(struct im_worker *w, const struct actor_msg *msg)
 {
     if (msg->kind == ACTOR_MSG_RECEIPT)
         receipt_relay_offer(w, msg);
@@ -274,7 +274,7 @@ void receipt_relay_deliver(struct im_worker *w, const struct actor_msg *msg)
         receipt_relay_answered(w, &msg->origin, msg->kind == ACTOR_MSG_CONFIRMED);
 }
 
-void receipt_relay_receive(struct im_worker *w, uint64_t from, const Live__Note *note)
+static void receipt_relay_receive(struct im_worker *w, uint64_t from, const Live__Note *note)
 {
     const Live__Receipt *m = note->body_case == LIVE__NOTE__BODY_RECEIPT ? note->receipt : NULL;
     const Live__ReceiptOrigin *packed = m ? m->origin : note->receipt_answer;
@@ -300,4 +300,15 @@ void receipt_relay_receive(struct im_worker *w, uint64_t from, const Live__Note 
     struct packet *p = packet_of_row(m->stanza, 0);
     receipt_relay_queue(w, s, p, (enum packet_wrap)m->wrap, packed ? &origin : NULL);
     packet_unref(p);
+}
+
+void receipt_relay_open(struct im_worker *w)
+{
+    static const struct receipt_relay relay = {.send = receipt_relay_send,
+                                               .fall_back = receipt_relay_fall_back,
+                                               .yield = receipt_relay_yield,
+                                               .deliver = receipt_relay_deliver,
+                                               .receive = receipt_relay_receive,
+                                               .answer = receipt_relay_answer};
+    w->receipts = &relay;
 }

@@ -99,7 +99,7 @@ void session_presence(struct session *s, uint64_t n, struct presence *p)
     struct packet *queued = NULL;
 
     /* Other nodes order presence only behind messages that go to the log (M2). */
-    if (receipt_relay_fall_back(s))
+    if (s->worker->receipts->fall_back(s))
         session_input_pump(s);
     if (span_is_none(p->to))
         availability_set(s, n, p);

@@ -86,7 +86,7 @@ void session_input_packet(struct session *s, uint64_t n, struct packet *p)
         session_input_moved(s);
         return;
     }
-    if (!refusal && receipt_relay_send(s, n, p)) {
+    if (!refusal && s->worker->receipts->send(s, n, p)) {
         session_input_moved(s);
         return;
     }
@@ -401,7 +401,7 @@ static bool session_input_waits(struct pending_op *op, const struct inbound_seq_
 
 void session_input_pump(struct session *s)
 {
-    receipt_relay_yield(s);
+    s->worker->receipts->yield(s);
     degraded_send_divert(s);
     while (!s->is_resuming && !s->is_fenced && !s->is_dropped) {
         struct inbound_seq_origin origin;

@@ -298,7 +298,8 @@ uint64_t session_output_confirmed(struct session *s, struct outbound_queue_item 
         if (item->stored)
             trace_acknowledged(s->worker, item->stored, s->live.bare, s->live.resource);
         if (item->origin)
-            receipt_relay_answer(s->worker, im_bare(item->packet->from), item->origin, true);
+            s->worker->receipts->answer(s->worker, im_bare(item->packet->from), item->origin,
+                                        true);
         early_delivery_confirmed(s, item);
         refused_n = MAX(item->refused_n, refused_n);
         outbound_queue_item_free(item);

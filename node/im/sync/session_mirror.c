@@ -463,7 +463,7 @@ void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note
         break;
     case LIVE__NOTE__BODY_RECEIPT:
     case LIVE__NOTE__BODY_RECEIPT_ANSWER:
-        receipt_relay_receive(w, from, note);
+        w->receipts->receive(w, from, note);
         break;
     case LIVE__NOTE__BODY_TRACE:
         trace_receive(w, from, note);
