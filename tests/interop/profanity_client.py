@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """profanity, a client people chat with, in a terminal; the other side is another one."""
+import functools
 import json
 import pathlib
 import sys
@@ -9,6 +10,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
+from occupations import Occupations
 from proxy import Proxy
 from server import DOMAIN, PASSWORD, Server
 from terminal import Terminal
@@ -286,6 +288,28 @@ def resume():
     alice.leave()
     bob.leave()
     proxy.close()
+
+
+@case
+def a_call_and_a_meeting():
+    """profanity shows a contact by the resource with the highest priority."""
+    server().add_users("hal", "ivy")
+    server().ctl("user", "link", "hal", "ivy")
+    ivy, hal = signed_in(server(), "ivy", "desk"), Profanity("hal").enter()
+
+    def is_listed(show, text):
+        hal.type("/clear")
+        hal.type(f"/who {show}")
+        time.sleep(0.3)
+        rows = hal.screen().splitlines()
+        return any(f"ivy@{DOMAIN} is {show}" in row and text in row for row in rows)
+
+    with Occupations(server()) as occupations:
+        for text in occupations.each("ivy"):
+            wanted = ("dnd", text) if text else ("online", "")
+            wait_for(f"a contact who is {wanted}", functools.partial(is_listed, *wanted), 30)
+    hal.leave()
+    ivy.leave()
 
 
 def session_of(user):

@@ -18,8 +18,10 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from kamailio import proxy_to
+from occupations import CALL, MEETING, Occupations
 from server import DOMAIN, Server, free_address
 from sip import SIP_PASSWORD, set_password
+from sip_site import sip_users
 from wire import CLIENT, signed_in
 
 LIMIT_S = 40
@@ -169,8 +171,11 @@ domain={DOMAIN}
         )
         self.command(f"friend add contact {self.contact}")
 
+    def sees(self, state):
+        return self.output().rpartition("Friend ")[2].partition("\n")[0].endswith(state)
+
     def sees_online(self):
-        return self.output().rpartition("Friend ")[2].partition("\n")[0].endswith("Online")
+        return self.sees("Online")
 
     def say(self, text):
         self.command(f"chat {self.contact} {text}")
@@ -269,6 +274,23 @@ def linphone_with_list_on_the_server():
         expect({row["event"] for row in listed["records"]} == {"list"}, listed)
         wire.send("<presence type='unavailable'/>")
         client.expect("contact offline", lambda: not client.sees_online())
+
+
+@case
+def linphone_shows_a_call_and_a_meeting():
+    user, other = sip_users(node(), "s", "x")
+    node().ctl("user", "link", user, other)
+    wire = signed_in(node(), other)
+    shown = {CALL: "On the phone", MEETING: "Do not disturb", None: "Online"}
+    with (
+        contextlib.closing(Linphone(user, other, node().address, "tcp")) as client,
+        Occupations(node()) as occupations,
+    ):
+        client.go_online()
+        client.expect("contact online", client.sees_online)
+        for text in occupations.each(other):
+            client.expect(shown[text], functools.partial(client.sees, shown[text]))
+    wire.leave()
 
 
 def isolate():

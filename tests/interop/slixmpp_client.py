@@ -16,6 +16,7 @@ from slixmpp.exceptions import IqError
 
 import cases
 from cases import case, expect
+from occupations import Occupations
 from server import DOMAIN
 from slixperson import Client, close, friends, server
 
@@ -379,6 +380,24 @@ async def conflict():
     second.send_message(mto=second.boundjid, mbody="me", mtype="chat")
     await second.wait("message", lambda m: m["body"] == "me")
     await second.leave()
+
+
+@case
+async def a_call_and_a_meeting():
+    server().add_users("hal", "ivy")
+    server().ctl("user", "link", "hal", "ivy")
+    hal, ivy = await Client("hal").enter(), await Client("ivy", "desk").enter()
+
+    def states():
+        resources = hal.client_roster[ivy.boundjid.bare].resources
+        return {(state["show"], state["status"]) for state in resources.values()}
+
+    with Occupations(server()) as occupations:
+        for text in occupations.each("ivy"):
+            while states() != {("dnd", text) if text else ("", "")}:
+                await hal.wait("changed_status")
+    await hal.leave()
+    await ivy.leave()
 
 
 if __name__ == "__main__":

@@ -133,7 +133,10 @@ def members_follow_a_shared_group() -> None:
     cat.sees({"ann": red}, "ann")
     expect(document(node(), "user", "show", "ann")["contacts"] == 1)
 
-    expect("not-allowed" in show(ann.edit("cat", "subscription='remove'")))
+    del ann.items["cat"]  # as slixmpp does before it has the answer
+    refusal = show(ann.edit("cat", "subscription='remove'"))
+    expect("not-allowed" in refusal and "group: Red" in refusal, refusal)
+    ann.sees({"cat": red}, "cat")
     for verb, online in (("block", ()), ("unblock", ("ann",))):
         ann.ask(f"<{verb} xmlns='urn:xmpp:blocking'><item jid='cat@{DOMAIN}'/></{verb}>", "set")
         cat.sees({"ann": red}, *online)

@@ -17,6 +17,7 @@ from phone_peer import LIMIT_S, PhonePeer, pidf
 from provisioning import Telephony, ctl_json, findings
 from server import DOMAIN, Cluster, Server
 from sip import Agent, param
+from sip import pidf as client_pidf
 from sip_site import add_gateway, records, sip_users
 from wire import signed_in
 
@@ -191,6 +192,75 @@ def a_refreshed_call_ends_with_its_source():
 
 
 @case
+def a_gateways_servers_die_one_by_one():
+    first, second = sip_users(node(), "a", "b")
+    with PhonePeer() as main, contextlib.ExitStack() as stack:
+        other = stack.enter_context(PhonePeer())
+        for peer in (main, other):
+            node().ctl("acl", "add", peer.address)
+        add_gateway(node(), main.address)
+        node().ctl("gateway", "update", f"gw-{main.address}", "--other-address", other.address)
+        publish(main, first, document(x="confirmed"))
+        answer = other.ask(node(), "PUBLISH", second, pidf("closed", "e:busy"), {"Expires": 600})
+        expect(answer.status == 200, answer)
+        (listed,) = records(node(), "publications", second)
+        expect(listed["state"] == "on-the-phone", listed)
+        other.wait("OPTIONS", None)
+        other.decide = lambda request: None
+        shows(second)
+        shows(first, "confirmed")
+
+
+@case
+def a_restart_ends_calls_before_the_timeout():
+    (user,) = sip_users(node(), "a")
+    node().ctl("setting", "set", "sip.phone_source_timeout", "10m")
+    try:
+        with PhonePeer() as pbx:
+            node().ctl("acl", "add", pbx.address)
+            publish(pbx, user, document(x="confirmed"))
+            pbx.wait("OPTIONS", None)
+            shows(user, "confirmed")
+        shows(user)
+    finally:
+        node().ctl("setting", "set", "sip.phone_source_timeout", "3s")
+
+
+@case
+def idle_lines_displace_neither_a_call_nor_a_client():
+    peer, (user,) = gateway(), sip_users(node(), "a")
+    for body in (pidf("closed", "e:busy"), *[pidf()] * 19):
+        expect(peer.ask(node(), "PUBLISH", user, body, {"Expires": 600}).status == 200)
+    shows(user, "confirmed")
+    with Agent(node(), user) as agent:
+        agent.publish(client_pidf(user))
+
+
+@case
+def a_logged_out_users_calls_are_followed_for_a_lamp():
+    watched, listed = sip_users(node(), "a", "b")
+    with PhonePeer() as peer:
+        node().ctl("acl", "add", peer.address)
+        where = ("--address", peer.address, "--transport=udp", "--mirror-dnd=false")
+        node().ctl("gateway", "add", "lamps", *where, "--event=dialog")
+        with Agent(node(), watched) as agent:
+            lamp = agent.subscribe(watched, "dialog")
+            peer.notify(peer.wait("SUBSCRIBE", watched), document(x="confirmed"), DIALOG)
+            lamp.until(lambda notify: "confirmed" in notify.body)
+        expect(not any(request.user == listed for request in peer.requests))
+        node().ctl("setting", "set", "presence.show_offline_phones", "true")
+        peer.notify(peer.wait("SUBSCRIBE", listed), document(), DIALOG)
+        count = len(peer.requests)
+        node().ctl("setting", "set", "presence.show_offline_phones", "false")
+        wait_for(
+            "the end of a subscription",
+            lambda: any(r["Expires"] == "0" and listed in r["To"] for r in peer.requests[count:]),
+            LIMIT_S,
+        )
+        node().ctl("gateway", "remove", "lamps", "--yes")
+
+
+@case
 def calls_cross_the_trunk_and_end_with_their_source():
     remote, (user, other) = start(Telephony(pki=node().pki)), sip_users(node(), "a", "b")
     remote.ctl("enduser", "add", user, "--publish-phone-presence")
@@ -209,6 +279,12 @@ def calls_cross_the_trunk_and_end_with_their_source():
             expect("on-the-phone" in body and "dialog-info" not in body, body)
             asked = phone.subscribe(user, headers={"Presenced-Scope": "user"}).next().body
             expect("dialog-info" in asked, asked)
+            remote.ctl("setting", "set", "sip.call_details_for_trunks_only", "true")
+            wait_for(
+                "a NOTIFY without details",
+                lambda: "dialog-info"
+                not in phone.subscribe(user, headers={"Presenced-Scope": "user"}).next().body,
+            )
         publish(pbx, "1001", document("partial", y="confirmed"), etag, to=remote)
         shows(user, "confirmed", "confirmed")
         publish(pbx, "1001", document(y="terminated"), to=remote)

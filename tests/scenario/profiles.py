@@ -175,6 +175,7 @@ def every_colleague_sees_the_entry():
         block = f"<block xmlns='urn:xmpp:blocking'><item jid='{reader.bare}'/></block>"
         Client(home(), name).ask(block, "set")
         expect(face(reader, frank) == REFUSED)
+        expect(roster(reader)[frank].get("name") == FRANK[0], "the roster shows the block")
         for node in (DATA, METADATA, "urn:xmpp:vcard4"):
             expect(condition(items(reader, frank, node)) == REFUSED, node)
 

@@ -242,6 +242,19 @@ def options_take_effect_or_are_refused():
 
 
 @case
+def a_transient_node_without_payloads_needs_no_item():
+    owner, other = (online(n) for n in people("owner", "other"))
+    node, ordinary = create(owner, deliver_payloads=0, persist_items=0), create(owner)
+    subscribe(other, node)
+    ask(owner, f"<publish node='{ordinary}'/>", wanted="bad-request", detail="item-required")
+    for _ in range(2):
+        ask(owner, f"<publish node='{node}'/>")
+        event = other.until(lambda e: e.find(f".//{EVENT}items[@node='{node}']") is not None)
+        expect(event.find(f".//{EVENT}item") is None, show(event))
+    publish(owner, node, "1")
+
+
+@case
 def discovery():
     owner, other = (online(n) for n in people("owner", "other"))
     expect(SERVICE in [i.get("jid") for i in disco(other, "items", to=DOMAIN)[0]], "not listed")

@@ -16,7 +16,7 @@ from cases import case, expect, wait_for
 from server import DOMAIN, Server
 from sip import Agent, pidf
 from sip_site import metric, records, setting, sip_users
-from wire import show, signed_in
+from wire import CLIENT, show, signed_in
 
 CPIM = {"Content-Type": "message/cpim"}
 RECEIPTS, MARKERS = "urn:xmpp:receipts", "urn:xmpp:chat-markers:0"
@@ -56,10 +56,21 @@ def answer_id(wire, tag):
     return wire.until(lambda e: e.find(tag) is not None).find(tag).get("id")
 
 
-def check_bounces(refusals):
-    """Each client treats one message with its status, and must still get the next."""
-    pairs = [pair() for _ in refusals]
-    for (agent, wire, _), status in zip(pairs, refusals, strict=True):
+def texts_until(wire, last):
+    """The bodies that the client reads up to this one. It must read no error."""
+    texts = []
+    while last not in texts:
+        element = wire.next()
+        expect(element.get("type") != "error", show(element))
+        texts += [body.text for body in element.iter(CLIENT + "body")]
+    return texts
+
+
+def check_refusals(statuses):
+    """Each client treats one message with its status, and must still get the next. The refused
+    one waits for the user's other client."""
+    pairs = [pair() for _ in statuses]
+    for (agent, wire, _), status in zip(pairs, statuses, strict=True):
         agent.status_for = lambda request, status=status: status if request.body == "no" else 200
         chat(wire, agent, "refused", "<body>no</body>")
         chat(wire, agent, "second", "<body>next</body>")
@@ -70,65 +81,57 @@ def check_bounces(refusals):
         return all(any(r.body == "next" for r in agent.requests) for agent, _, _ in pairs)
 
     wait_for("the next message", all_got_the_next, 90)
-    for (_, wire, _), condition in zip(pairs, refusals.values(), strict=True):
-        error = wire.until(lambda e: e.get("type") == "error")
-        expect(error.get("id") == "refused" and condition in show(error), show(error))
+    for agent, wire, other in pairs:
+        own = signed_in(node(), agent.user, has_presence=False)
+        own.send("<presence/>")
+        own.wait_message("no")
+        own.message(f"{other}@{DOMAIN}", "got it")
+        expect(texts_until(wire, "got it") == ["got it"])
 
 
 @case
-def a_refused_message_returns():
-    check_bounces(
-        {
-            415: "not-acceptable",
-            486: "recipient-unavailable",
-            500: "internal-server-error",
-            404: "item-not-found",
-        }
-    )
+def a_refused_message_waits_for_another_client():
+    check_refusals((415, 486, 500, 404))
 
 
 @case
-def an_ignored_message_returns():
-    check_bounces({None: "remote-server-timeout"})
+def an_ignored_message_waits_for_another_client():
+    check_refusals((None,))
 
 
 @case
-def a_client_that_refuses_everything_keeps_its_inbox():
-    agent, wire, other = pair()
-    agent.status_for = lambda request: 415
+def a_refusing_phone_does_not_empty_the_inbox():
+    user, other = sip_users(node(), "sip", "xmpp")
+    wire, texts = signed_in(node(), other), [f"text {n}" for n in range(5)]
+    phones = [Agent(node(), user) for _ in range(2)]
+    for text in texts:
+        wire.message(f"{user}@{DOMAIN}", text)
+    for phone, status in zip(phones, (403, 603), strict=True):
+        phone.status_for = lambda request, status=status: status
+        phone.register()
+        phone.receive("MESSAGE", lambda request: request.body == texts[-1])
+    own = signed_in(node(), user, has_presence=False)
+    own.send("<presence/>")
+    expect(texts_until(own, texts[-1]) == texts)
+    wire.message(f"{user}@{DOMAIN}", "to all")
+    for phone in phones:
+        phone.receive("MESSAGE", lambda request: request.body == "to all")
+    expect(texts_until(own, "to all") == ["to all"])
+    own.message(f"{other}@{DOMAIN}", "got it")
+    expect(texts_until(wire, "got it") == ["got it"])
+
+
+@case
+def a_client_that_was_busy_gets_its_messages_later():
+    agent, wire, _ = pair()
+    agent.status_for = lambda request: 603 if request.body == "first" else 486
     for text in ("first", "second", "third"):
         chat(wire, agent, text, f"<body>{text}</body>")
-    for _ in range(2):
-        agent.receive("MESSAGE", lambda request: request.body == "second")
-    expect(wire.until(lambda e: e.get("type") == "error").get("id") == "first")
+    agent.receive("MESSAGE", lambda request: request.body == "second")
     agent.status_for = lambda request: 200
     agent.register()
-    agent.receive("MESSAGE", lambda request: request.body == "third")
-
-    agent.status_for = lambda request: 486
-    chat(wire, agent, "late", "<body>late</body>")
-    agent.receive("MESSAGE", lambda request: request.body == "late")
-    wire.leave()
-    agent.status_for = lambda request: 603
-    agent.receive("MESSAGE", lambda request: request.body == "late")
-    notice = "Your message was not delivered: recipient-unavailable (SIP 603)."
-    wire = signed_in(node(), other, has_presence=False)
-    wire.send("<presence/>")
-    wire.wait_message(notice)
-
-
-@case
-def a_sip_sender_learns_of_a_refusal():
-    agent, _, other = pair()
-    sender = Agent(node(), other)
-    sender.register()
-    agent.status_for = lambda request: 603
-    sender.message(agent.user, "no")
-    agent.receive("MESSAGE")
-    expect("not delivered" in sender.receive("MESSAGE").body)
-    sender.message(agent.user, cpim("no", wanted="negative-delivery"), CPIM)
-    agent.receive("MESSAGE")
-    expect("<failed/>" in sender.receive("MESSAGE").body)
+    for text in ("first", "second", "third"):
+        agent.receive("MESSAGE", lambda request, text=text: request.body == text)
 
 
 @case

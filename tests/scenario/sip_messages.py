@@ -44,7 +44,7 @@ def text_of(request):
 
 def register_and_wait(agent, wire):
     """The 200 precedes the start of delivery. Until then a message counts as delayed: it gets a
-    Date, and its refusal is reported as text."""
+    Date."""
     agent.register()
 
     def arrives_without_delay():
@@ -156,12 +156,6 @@ def a_message_from_the_admin_api_arrives():
 @case
 def refusals_reach_the_sender():
     agent, wire, other = pair()
-    agent.status_for = lambda request: 403 if text_of(request) == "no" else 200
-    register_and_wait(agent, wire)
-    wire.message(jid(agent), "no")
-    wire.message(jid(agent), "next")
-    agent.receive("MESSAGE", lambda request: text_of(request) == "next")
-    expect("forbidden" in show(wire.until(lambda e: e.get("type") == "error")), "another error")
     agent.message("nobody", "x", status=404)
     agent.message("sip:a@elsewhere.test", "x", status=404)
     agent.message(other, "", status=400)

@@ -32,13 +32,15 @@ static bool inbox_is_read(const struct session *s, uint64_t index)
 }
 
 /* Whether the row is queued for this session, or for another session with a connected client. A
- * row queued for a detached session is still sent to the device that the user is on now. */
+ * row queued for a detached session is still sent to the device that the user is on now, and a
+ * client does not wait for a SIP phone that may refuse it. */
 static bool inbox_is_held(const struct session *wants, uint64_t index)
 {
     if (!user_row(wants->user, index))
         return false;
     for (const struct session *s = wants->user->sessions; s; s = s->next)
         if ((s == wants || s->frontend) && !s->is_ending &&
+            (wants->live.is_receiver || !s->live.is_receiver) &&
             outbound_queue_has_message(&s->outbound, index))
             return true;
     return false;
