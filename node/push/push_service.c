@@ -13,6 +13,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/remote/remote_command.h"
 #include "node/push/push_channel.h"
+#include "node/push/push_progress.h"
 #include "node/push/push_select.h"
 #include "node/xmpp/iq/iq_push.h"
 
@@ -48,6 +49,7 @@ struct push_service {
     struct arena arena;               /* holds the settings */
     const Admin__PushSettings *settings;
     uint64_t settings_version;
+    struct push_progress progress;
     struct metric *sent, *failed, *retried, *removed;
     bool is_closed;
 };
@@ -73,11 +75,7 @@ static bool notify_is_on(struct push_service *s)
 
 static Admin__PushDevice *notify_device(const struct push_target *t, struct arena *arena)
 {
-    Admin__PushDevice *device = NULL;
-    return object_store_read(notify_view(t->service), &kinds_push_device, span_text(t->name),
-                             arena, &device) == 1
-               ? device
-               : NULL;
+    return push_progress_read(&t->service->progress, span_text(t->name), arena);
 }
 
 /* ---- A device's queue ------------------------------------------------------------------- */
@@ -98,7 +96,7 @@ static void notify_free_target(struct push_target *t)
     free(t);
 }
 
-static void notify_recorded(int rc, const Store__Result *result, void *arg)
+static void notify_removed(int rc, const Store__Result *result, void *arg)
 {
     (void)rc, (void)result;
     notify_advance(arg);
@@ -111,25 +109,21 @@ static void notify_finish(struct push_target *t, enum push_provider_verdict verd
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     struct push_service *s = t->service;
-    Admin__PushDevice *device = notify_device(t, &arena);
+    const Admin__PushDevice *device = notify_device(t, &arena);
     const uint64_t index = t->entries[0].notice.index;
 
     metric_add(verdict == PUSH_PROVIDER_SENT ? s->sent : s->failed, 1);
     notify_drop(t, 0);
     t->backoff_ms = 0;
-    if (!device) {
-        loop_timer_after(s->worker->loop, &t->timer, 0);
-        return;
-    }
-    if (verdict == PUSH_PROVIDER_DEAD_TOKEN) {
+    if (device && verdict == PUSH_PROVIDER_DEAD_TOKEN) {
         metric_add(s->removed, 1);
         push_device_stage_removal(&batch, device);
-    } else {
-        device->pushed_index = MAX(index, device->pushed_index);
-        device->pushed_us = verdict == PUSH_PROVIDER_SENT ? wallclock_us() : device->pushed_us;
-        push_device_stage(&batch, device, OBJECT_BATCH_REPLACE);
+        remote_command_propose(s->worker, object_batch_command(&batch), notify_removed, t);
+        return;
     }
-    remote_command_propose(s->worker, object_batch_command(&batch), notify_recorded, t);
+    push_progress_add(&s->progress, span_text(t->name), index,
+                      verdict == PUSH_PROVIDER_SENT ? wallclock_us() : 0);
+    loop_timer_after(s->worker->loop, &t->timer, 0);
 }
 
 static bool notify_is_call(const struct notify_entry *entry)
@@ -380,7 +374,7 @@ struct push_service *push_service_open(struct im *im, unsigned worker_index)
     static const char help[] = "Push notifications, by outcome of the attempt.";
     struct push_service *s = mem_zeroed(1, sizeof(*s));
 
-    s->worker = w;
+    s->worker = s->progress.worker = w;
     s->sent = metric_counter("push_notifications_total", help, "outcome", "sent");
     s->failed = metric_counter("push_notifications_total", help, "outcome", "failed");
     s->retried = metric_counter("push_notifications_total", help, "outcome", "retried");
@@ -396,6 +390,7 @@ void push_service_close(struct push_service *s)
     void *value = NULL;
 
     s->is_closed = true;
+    push_progress_close(&s->progress);
     push_trigger_attach(&s->worker->unreached, NULL, NULL);
     for (size_t at = 0; hashmap_next(&s->targets, &at, NULL, &value);)
         wheel_cancel(wheel, &((struct push_target *)value)->timer);
@@ -420,6 +415,7 @@ void push_service_free(struct push_service *s)
         strbuf_wipe(&c->bearer);
         free(c);
     }
+    push_progress_done(&s->progress);
     hashmap_done(&s->targets);
     hashmap_done(&s->channels);
     arena_done(&s->arena);

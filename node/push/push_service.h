@@ -3,7 +3,7 @@
  *
  * push_select.h decides which devices are notified, and when. Each device gets its
  * notifications one after the other, and has its own back-off. Its registration records the
- * last one, so that a new leader does not repeat it.
+ * last one, so that a new leader does not repeat it (push_progress.h).
  *
  * Threads: that worker; push_service_free() after its loop has ended. */
 #pragma once

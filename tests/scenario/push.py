@@ -257,6 +257,32 @@ def rooms_wake_a_device_also_after_its_session():
 
 
 @case
+def a_room_message_to_many_devices_is_a_few_log_entries():
+    phones = [Phone(app="ios") for _ in range(4)]
+    node, providers = world()
+    owner = signed_in(node, "sender")
+    room, tokens = create(owner), [phone.token for phone in phones]
+    for phone in phones:
+        for _ in range(9):
+            tokens.append(uuid.uuid4().hex * 2)
+            expect(enable(phone.wire, tokens[-1], app="ios") == "iq result")
+        entered(phone.wire, room, phone.name)
+        phone.wire.leave()
+        told(owner, room, phone.name, "unavailable")
+    before = metric(node, "raft_applied_index")
+    say(owner, room, "for everybody")
+    wait_for("pushes", lambda: all(providers.accepted.get(token) for token in tokens), LIMIT_S)
+    wait_for(
+        "records",
+        lambda: all(int(d.get("pushedUs", 0)) for phone in phones for d in phone.devices()),
+        LIMIT_S,
+    )
+    entries = metric(node, "raft_applied_index") - before
+    print(f"# {entries:.0f} entries for {len(tokens)} devices")
+    expect(entries < len(tokens) / 2)
+
+
+@case
 def one_device_in_trouble_delays_no_other():
     providers = world()[1]
     busy, broken, other = (Phone(app="android") for _ in range(3))
