@@ -27,7 +27,7 @@ def occupied_room():
     """Alice, Bob and Carol, each at another node."""
     nodes = sorted(cluster().nodes, key=lambda n: n.name)
     names = ("alice", "bob", "carol")
-    wires = [online(node, name, "s") for node, name in zip(nodes, names)]
+    wires = [online(node, name, "s") for node, name in zip(nodes, names, strict=True)]
     room = create(wires[0], "alice")
     entered(wires[1], room, "bob")
     entered(wires[2], room, "carol")

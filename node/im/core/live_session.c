@@ -354,8 +354,22 @@ bool live_session_is_older(const struct live_session *l, uint64_t epoch, uint64_
     return l->epoch != epoch ? l->epoch < epoch : l->version < version;
 }
 
+/* Marks also arrive without a new version, so a record from a third node may lack the last. */
+static void live_session_take_marks(struct live_session *l, const Live__Session *m)
+{
+    const uint64_t last = m->n_mark_seqs ? m->mark_seqs[m->n_mark_seqs - 1] : 0;
+
+    l->position = MAX(l->position, m->position);
+    if (l->epoch == m->epoch && l->mark_count && l->mark_seqs[l->mark_count - 1] > last)
+        return;
+    live_session_drop_marks(l);
+    for (size_t i = 0; i < m->n_mark_seqs && i < m->n_mark_messages; i++)
+        live_session_add_mark(l, m->mark_seqs[i], m->mark_messages[i]);
+}
+
 void live_session_take(struct live_session *l, const Live__Session *m)
 {
+    live_session_take_marks(l, m);
     l->epoch = m->epoch;
     l->version = m->version;
     l->node_id = m->node_id;
@@ -367,10 +381,6 @@ void live_session_take(struct live_session *l, const Live__Session *m)
     l->local_n = m->local_n;
     l->has_marks = m->has_marks;
     l->group_index = m->group_index;
-    l->position = MAX(l->position, m->position);
-    live_session_drop_marks(l);
-    for (size_t i = 0; i < m->n_mark_seqs && i < m->n_mark_messages; i++)
-        live_session_add_mark(l, m->mark_seqs[i], m->mark_messages[i]);
     l->has_client = m->has_client;
     l->is_receiver = m->is_receiver;
     l->has_carbons = m->has_carbons;

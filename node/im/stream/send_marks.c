@@ -18,6 +18,9 @@
 #include "replication/replica_time.h"
 
 enum { RETRY_MS = 100 };
+/* Records in flight, for each millisecond of the round trip. A large room's message then
+ * reaches its occupants in short turns, between which the worker serves others. */
+enum { SEND_MARKS_MIRROR_WINDOW = 48 };
 
 /* The marks of one proposal. */
 struct send_marks_flight {
@@ -282,9 +285,13 @@ static void send_marks_watch(struct send_marks *m)
 static void send_marks_mirror(struct send_marks *m)
 {
     struct im_worker *w = m->worker;
+    size_t at = 0;
     if (m->unsent.size == 0)
         return;
-    for (size_t at = 0; at < m->unsent.size; at += SESSION_ID_SIZE) {
+    const uint64_t window =
+        SEND_MARKS_MIRROR_WINDOW * (1 + replica_time_round_trip_ms(im_replica(w->im)));
+    for (; at < m->unsent.size && m->sent_count - m->answered_count < window;
+         at += SESSION_ID_SIZE) {
         struct session *s =
             hashmap_find(&w->sessions, span_of(m->unsent.data + at, SESSION_ID_SIZE));
         if (s)
@@ -294,7 +301,8 @@ static void send_marks_mirror(struct send_marks *m)
         m->sent_count++;
         live_send_marks(s, s->live.mark_seqs[s->live.mark_count - 1]);
     }
-    strbuf_clear(&m->unsent);
+    m->unsent.size -= at;
+    memmove(m->unsent.data, m->unsent.data + at, m->unsent.size);
     live_send_flush(&w->live_send);
     if (m->sent_count > m->answered_count && !wheel_is_set(&m->overdue))
         send_marks_watch(m);
@@ -318,6 +326,7 @@ void send_marks_mirrored(struct send_marks *m, struct session *s, uint64_t seq, 
         m->is_slow = false;
         wheel_cancel(loop_wheel(w->loop), &m->overdue);
     }
+    send_marks_ask(m);
     if (!s)
         return;
     send_marks_settle_mirrored(s, seq, is_taken && w->peer_count == w->other_node_count);

@@ -335,11 +335,23 @@ void live_send_safe(struct session *s)
         live_send_add_effect(p, &s->live, s->inbound.safe);
 }
 
+/* A record without an address has only the marks, and leaves the mirror's version as it is. */
 void live_send_marks(struct session *s, uint64_t seq)
 {
     struct strbuf note = {0};
-    s->live.version++;
-    live_session_pack(&s->live, NULL, live_send_after(s), &note);
+    Live__Session m = LIVE__SESSION__INIT;
+    Live__Note marks = LIVE__NOTE__INIT;
+
+    s->live.version++; /* a node that gets the whole record later must take it */
+    m.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)s->live.id};
+    m.epoch = s->live.epoch;
+    m.mark_seqs = s->live.mark_seqs;
+    m.mark_messages = s->live.mark_messages;
+    m.n_mark_seqs = m.n_mark_messages = s->live.mark_count;
+    m.position = s->live.position;
+    marks.body_case = LIVE__NOTE__BODY_SESSION;
+    marks.session = &m;
+    live_session_pack_for(s->live.bare, &marks, &note);
     struct live_send_post *p = live_send_add(s->worker, 0, true, &note);
     if (!p) {
         send_marks_mirrored(&s->worker->marks, s, seq, false);

@@ -289,6 +289,19 @@ static void session_mirror_update(struct im_worker *w, const Live__Note *note)
         spool_backlog_flush(w, l->bare);
 }
 
+/* See live_send_marks(). The owner has sent the whole record of this epoch before. */
+static void session_mirror_take_marks(struct im_worker *w, const Live__Session *m)
+{
+    struct live_session *l =
+        hashmap_find(&w->copies, span_of(m->session_id.data, m->session_id.len));
+    if (!l || l->epoch != m->epoch)
+        return;
+    l->position = MAX(l->position, m->position);
+    l->mark_count = 0;
+    for (size_t i = 0; i < m->n_mark_seqs && i < m->n_mark_messages; i++)
+        live_session_add_mark(l, m->mark_seqs[i], m->mark_messages[i]);
+}
+
 static void session_mirror_direct(struct im_worker *w, const Live__Directed *m)
 {
     struct live_session *l =
@@ -432,7 +445,10 @@ void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note
 {
     switch (note->body_case) {
     case LIVE__NOTE__BODY_SESSION:
-        session_mirror_update(w, note);
+        if (note->session->address[0])
+            session_mirror_update(w, note);
+        else
+            session_mirror_take_marks(w, note->session);
         break;
     case LIVE__NOTE__BODY_DIRECTED:
         session_mirror_direct(w, note->directed);
