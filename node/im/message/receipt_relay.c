@@ -48,18 +48,33 @@ static void receipt_relay_answer(struct im_worker *w, struct span sender,
     live_send_note(w, origin->node, sender, &note);
 }
 
+/* A stored receipt does not count against these limits, so a relayed one must not reach them.
+ */
+static bool receipt_relay_has_room(const struct session *s)
+{
+    const struct outbound_queue *o = &s->outbound;
+    return o->other_count - o->room_count < s->worker->settings.unread_stanzas / 2 &&
+           o->other_size - o->room_size < s->worker->settings.unread_max / 2;
+}
+
+static bool receipt_relay_can_confirm(const struct session *s)
+{
+    return !s->outbound.is_frozen && !s->outbound.is_inactive && receipt_relay_has_room(s);
+}
+
 /* s: NULL if the session cannot take it. origin: NULL unless it is asked to confirm. */
 static void receipt_relay_queue(struct im_worker *w, struct session *s, struct packet *p,
                                 enum packet_wrap wrap,
                                 const struct receipt_relay_origin *origin)
 {
-    if (origin && s && !s->outbound.is_frozen && !s->outbound.is_inactive) {
+    if (origin && s && receipt_relay_can_confirm(s)) {
         session_output_receipt(s, p, origin);
         return;
     }
     if (origin)
         receipt_relay_answer(w, im_bare(p->from), origin, false);
-    if (s && (!origin || origin->count > 1)) /* otherwise the stored receipt follows */
+    /* If only this session was asked, the stored receipt follows. */
+    if (s && (!origin || origin->count > 1) && receipt_relay_has_room(s))
         session_output_packet(s, p, wrap, false, false);
 }
 
@@ -177,7 +192,6 @@ static bool receipt_relay_send(struct session *s, uint64_t n, struct packet *p)
     loop_timer_after(w->loop, &op->confirming,
                      RECEIPT_RELAY_WAIT_MS +
                          replica_time_round_trip_ms(im_replica(w->im)) * 3 / 2);
-    order_barrier_record(&s->barrier_log, w, op->target, p->is_carbon_sent);
     inbound_seq_defer(&s->inbound, n);
     return true;
 }
@@ -192,6 +206,7 @@ static void receipt_relay_complete(struct session *s, struct pending_op *op)
     for (const struct live_session *l = s->user->live_sessions; l && has_carbons; l = l->next)
         if (l != &s->live && l->has_carbons)
             receipt_relay_pass(s->worker, l, msg, PACKET_WRAP_CARBON_SENT, NULL);
+    order_barrier_record(&s->barrier_log, s->worker, op->target, has_carbons);
     pending_op_free(s, op);
     hold_queue_release(s, n);
     pending_op_finish(s, n);
@@ -233,7 +248,8 @@ static void receipt_relay_answered(struct im_worker *w,
 static bool receipt_relay_is_asked(const struct delivery_plan *plan, size_t i)
 {
     const struct live_session *l = plan->live_sessions[i];
-    return plan->shares[i] == DELIVERY_TAKE && l->has_marks && l->has_client;
+    return plan->shares[i] == DELIVERY_TAKE && l->has_marks && l->has_client &&
+           (!l->session || receipt_relay_can_confirm(l->session));
 }
 
 /* Everything unusual is left to the log: it stores for later, refuses or forwards. */

@@ -147,11 +147,17 @@ static bool progress_needs_safe(const struct session *s)
             (s->worker->is_alone && progress_is_acked_ahead(s)));
 }
 
+static bool progress_can_send_safe(const struct session *s)
+{
+    const struct im_worker *w = s->worker;
+    return !s->is_safe_sent && !s->is_ending && !s->is_resuming && !w->is_alone &&
+           w->peer_count == w->other_node_count && !w->outage.is_on && progress_may_mirror(s);
+}
+
 void progress_safe_moved(struct session *s)
 {
     struct im_worker *w = s->worker;
-    if (progress_is_wanted(s) && !s->is_safe_sent && !s->is_ending && !s->is_resuming &&
-        w->peer_count == w->other_node_count && !w->outage.is_on && progress_may_mirror(s))
+    if (progress_is_wanted(s) && progress_can_send_safe(s))
         live_send_safe(s);
     if (progress_needs_safe(s))
         progress_touch(s);
@@ -191,8 +197,15 @@ static bool progress_take(struct session *s, struct progress_part *part)
         has_safe && (progress_needs_safe(s) || (s->is_safe_due && s->outbound.has_acks));
     if (is_safe_held)
         degraded_mode_stalled(&s->worker->outage);
-    if (!needs_client_h && !is_resumable && !needs_safe && s->confirmed_count == held_count)
+    const bool has_more = needs_client_h || is_resumable || s->confirmed_count > held_count;
+    if (!has_more && !needs_safe)
         return false;
+    /* A count that nobody awaits only limits what the client resends. The mirrors do for that.
+     */
+    if (!has_more && !s->is_safe_due && !progress_is_wanted(s) && progress_can_send_safe(s)) {
+        live_send_safe(s);
+        return false;
+    }
     memcpy(part->session_id, s->live.id, SESSION_ID_SIZE);
     part->user = s->user;
     part->user->pending++;

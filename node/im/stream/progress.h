@@ -6,8 +6,9 @@
  *
  * A safe count needs no entry if the session's mirror carries it. That is so after broadcast
  * presence, and when the client asks for an acknowledgement: the count is then sent to all
- * nodes, and acknowledged once they all have it. Acknowledged counts reach the log within
- * PROGRESS_MIRRORED_MS, for the case that no node has the mirror any more. */
+ * nodes, and acknowledged once they all have it. So is a count that would be a session's only
+ * update, as after an IQ, a chat state or a relayed receipt. Acknowledged counts reach the log
+ * within PROGRESS_MIRRORED_MS, for the case that no node has the mirror any more. */
 #pragma once
 
 #include <stdbool.h>

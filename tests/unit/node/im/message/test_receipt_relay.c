@@ -84,6 +84,23 @@ static void a_confirmed_receipt_has_no_log_entry(void **state)
     assert_int_equal(imclient_times(&t->a, FROM_BOB "marker"), 1);
 }
 
+/* Without a request from the client, its count goes to the mirrors only. */
+static void its_count_has_no_log_entry_either(void **state)
+{
+    struct test *t = *state;
+    gather(t);
+    relay(t, ALICE "/x", "receipt");
+    t->b.session->safe_wanted = 0;
+    const uint64_t stored = t->b.session->safe_stored;
+    imclient_await(&t->a, FROM_BOB "receipt");
+    acknowledge(&t->a);
+    IMWORLD_UNTIL(t->b.w, (uint32_t)t->b.safe == 2);
+    assert_int_equal(t->b.session->safe_stored, stored);
+    imcluster_kill(&t->c, N2);
+    imclient_resume(&t->b3, &t->c.nodes[N3], &t->b, 0);
+    assert_int_equal(t->b3.resumed_h, 2);
+}
+
 static void a_recipient_on_the_same_node_confirms_too(void **state)
 {
     struct test *t = *state;
@@ -127,6 +144,32 @@ static void offline_and_inactive_recipients_need_no_timeout(void **state)
     imclient_await(&t->a, FROM_BOB "inactive");
     assert_int_equal(imclient_times(&t->a, FROM_BOB "inactive"), 1);
     assert_int_equal(last_committed(&t->b), 3);
+}
+
+static void receipts_do_not_overflow_a_slow_recipient(void **state)
+{
+    struct test *t = *state;
+    gather(t);
+    t->a.session->worker->settings.unread_stanzas = 20;
+    for (int i = 0; i < 30; i++)
+        relay(t, ALICE, "receipt");
+    IMWORLD_UNTIL(t->b.w, (uint32_t)t->b.safe == 31);
+    imclient_say(&t->b, ALICE, "message");
+    imclient_await(&t->a, FROM_BOB "message");
+    assert_false(t->a.is_ended);
+}
+
+static void a_hung_node_delays_no_message_to_others(void **state)
+{
+    struct test *t = *state;
+    gather(t);
+    imcluster_sign_in(&t->c, &t->carol, N2, "carol", "x");
+    t->c.is_slow = true;
+    relay(t, ALICE, "receipt");
+    imclient_say(&t->b, CAROL, "message");
+    assert_null(TAILQ_FIRST(&t->b.session->ops)->barrier.out);
+    imclient_await(&t->carol, FROM_BOB "message");
+    imcluster_hurry(&t->c);
 }
 
 static void later_stanzas_do_not_wait_for_the_recipient(void **state)
@@ -186,16 +229,17 @@ static void a_node_that_lacks_earlier_entries_delivers_nothing(void **state)
     Live__Receipt m = LIVE__RECEIPT__INIT;
     Live__Note note = LIVE__NOTE__INIT;
     gather(t);
+    struct im_worker *w = t->a.session->worker;
     packet_borrow_row(&(struct packet){.from = SPAN(BOB "/y"), .body = SPAN("r")}, &stanza);
     m.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)t->a.id};
     m.stanza = &stanza.message;
     note.body_case = LIVE__NOTE__BODY_RECEIPT;
     note.receipt = &m;
-    note.after_index = t->a.session->worker->feed.position + 1;
-    receipt_relay_receive(t->a.session->worker, 2, &note);
+    note.after_index = w->feed.position + 1;
+    w->receipts->receive(w, 2, &note);
     assert_int_equal(imclient_times(&t->a, FROM_BOB "r"), 0);
     note.after_index--;
-    receipt_relay_receive(t->a.session->worker, 2, &note);
+    w->receipts->receive(w, 2, &note);
     assert_int_equal(imclient_times(&t->a, FROM_BOB "r"), 1);
 }
 
@@ -226,9 +270,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(a_confirmed_receipt_has_no_log_entry),
+        CASE(its_count_has_no_log_entry_either),
         CASE(a_recipient_on_the_same_node_confirms_too),
         CASE(an_unconfirmed_receipt_survives_the_recipients_node),
         CASE(offline_and_inactive_recipients_need_no_timeout),
+        CASE(receipts_do_not_overflow_a_slow_recipient),
+        CASE(a_hung_node_delays_no_message_to_others),
         CASE(later_stanzas_do_not_wait_for_the_recipient),
         CASE(a_chat_state_stays_behind_a_receipt_that_falls_back),
         CASE(a_lost_receipt_takes_a_confirmed_one_to_the_log),
