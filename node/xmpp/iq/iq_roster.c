@@ -7,6 +7,7 @@
 #include "base/util/strbuf.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "node/im/core/im.h"
+#include "node/im/core/im_worker.h"
 #include "node/im/stream/session_output.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_render.h"
@@ -55,7 +56,9 @@ static void roster_get(struct xmpp_iq *iq, const struct xml_node *payload)
     const struct statedb_view *view = xmpp_iq_view(iq);
     const struct span user = iq->requester;
     const struct span known_text = roster_stanza_version(payload);
-    const enum cluster_settings_visibility mode = directory_profile_roster_mode(view);
+    const enum cluster_settings_visibility mode = /* saves reading the node table */
+        iq->worker->has_level_2 ? directory_profile_visibility(view)
+                                : directory_profile_roster_mode(view);
     CLEANUP(strbuf_done) struct strbuf version = {0};
     uint64_t known = 0, index = 0;
     Store__UserRow *row = NULL;
