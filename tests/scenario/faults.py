@@ -22,7 +22,7 @@ import cases
 import status_probe
 from archive_query import query
 from cases import Skip, case, expect, wait_for
-from history import Diary, date_faults, faults_of, quorumless_faults
+from history import Diary, date_faults, faults_of, quorumless_faults, receipt_faults
 from machine_faults import MachineNemesis, cluster_for_faults
 from nemesis import Nemesis
 from network import Network
@@ -54,7 +54,8 @@ def gather(cluster, chance):
     for at, one in enumerate(names):
         for other in names[at + 1:]:
             first.ctl("user", "link", one, other)
-    people = [Roamer(cluster.nodes, n, random.Random(f"{chance.random()} {n}"), partner.get(n))
+    people = [Roamer(cluster.nodes, n, random.Random(f"{chance.random()} {n}"), partner.get(n),
+                     has_receipts=True)
               for n in names]
     for one in people:
         one.start()
@@ -80,6 +81,7 @@ def calm_down(people):
                 raise one.fault
         return all(not p.unsafe and
                    len(diaries[p.diary.to].got) + len(p.diary.refused) >= len(p.diary.sent)
+                   and not any(receipt_faults(p.diary, diaries[p.diary.to]))
                    for p in staying if p.diary.to)
     def are_gone():
         return all(not s.diary.seen[p.user][-1][0] for s in staying for p in people
@@ -163,6 +165,7 @@ def live_through(node_count, fault_count):
             broken += room_faults(cluster, occupants)
             diaries.update((one.user, one.diary) for one in occupants)
         print(f"# {sum(len(d.got) for d in diaries.values())} messages, "
+              f"{sum(len(d.receipts) for d in diaries.values())} receipts, "
               f"{sum(len(d.refused) for d in diaries.values())} refused")
         if broken or slow:
             keep_stories(cluster, diaries)
@@ -283,6 +286,7 @@ def checker():
         "otto: twice": lambda d, a: d["otto"].got.append("anna 3"),
         "twice: anna 2": lambda d, a: repeat(d, has_moved=False),
         "anna 1 comes after anna 2": lambda d, a: d["otto"].got.insert(0, d["otto"].got.pop(1)),
+        "receipt lost: otto 1": lambda d, a: d["anna"].confirmed.add("otto 1"),
         "archive: lost": lambda d, a: a["otto"].remove("anna 1"),
         "1 rows too many": lambda d, a: a["otto"].append("anna 3"),
         "row 1 is ['anna 3'": lambda d, a: a["otto"].insert(1, a["otto"].pop()),

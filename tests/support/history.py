@@ -20,6 +20,9 @@ class Diary:
         self.safe = 0      # how many of them it was told to be safe
         self.refused = {}  # text of a message that came back: why
         self.got = []      # texts of messages
+        self.receipts = set()  # texts of its messages for which a receipt came
+        self.confirmed = set()  # texts of messages for which its own receipt was acknowledged
+        self.refused_receipts = set()
         self.early = {}    # text of one that came before it was stored: when
         self.again = {}    # the same, when it came a second time
         self.arrivals = {}  # text: [(when, at which node)]
@@ -106,6 +109,12 @@ def message_faults(sender, texts, where, receiver=None):
             yield f"{where}: {text} comes after {former}"
 
 
+def receipt_faults(diary, author):
+    """An acknowledged receipt arrives, perhaps twice."""
+    for text in sorted(diary.confirmed - diary.refused_receipts - author.receipts):
+        yield f"{diary.user} to {author.user}: acknowledged receipt lost: {text}"
+
+
 def presence_faults(watcher, contact):
     """Who comes back in time never seems to be away; who does not goes once. Nobody sees an old
     status again, unless he has just come to another node: that one may have heard less."""
@@ -168,6 +177,7 @@ def faults_of(diaries, archives):
             if not diaries[diary.to].has_left:
                 receiver = diaries[diary.to]
                 yield from message_faults(diary, receiver.got, where, receiver)
+                yield from receipt_faults(diary, receiver)
             yield from message_faults(diary, archives[diary.to], f"{where}, archive")
         for contact in diaries.values():
             if contact is not diary and not diary.has_left:

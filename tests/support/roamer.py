@@ -18,6 +18,7 @@ PATIENCE_S = 4  # without an answer: the node hangs, or is cut off
 ASK_S = 0.5     # for an acknowledgement, at most this often
 LOOK_S = 0.02
 STORED = "{urn:xmpp:sid:0}stanza-id"
+RECEIPTS_NS = "urn:xmpp:receipts"
 BUSY = ".//{urn:ietf:params:xml:ns:xmpp-stanzas}resource-constraint"
 LOST = (Ended, OSError)  # a silent connection is a TimeoutError, which is an OSError
 
@@ -63,10 +64,11 @@ class Roamer(threading.Thread):
     """Begins at start(). chance: its own random numbers. pause_s: mean time between messages. Now
     and then it changes nodes for no reason, as phones do."""
 
-    def __init__(self, nodes, user, chance, to=None, pause_s=0.1):
+    def __init__(self, nodes, user, chance, to=None, pause_s=0.1, has_receipts=False):
         super().__init__(daemon=True, name=user)
         self.nodes, self.user, self.chance, self.pause_s = nodes, user, chance, pause_s
-        self.diary = Diary(user, to)
+        self.diary, self.has_receipts = Diary(user, to), has_receipts
+        self.receipts = {}     # stanza: the text that it confirms
         self.unsafe = deque()  # (stanza, its text when it is a message), not acknowledged
         self.count = 0         # stanzas of this session
         self.returns, self.refusals = [], []
@@ -92,6 +94,13 @@ class Roamer(threading.Thread):
                  f"<body>{text}</body><origin-id xmlns='urn:xmpp:sid:0' id='{number}'/></message>",
                  text)
 
+    def write_receipt(self, to, text):
+        number = text.replace(" ", "-")
+        stanza = (f"<message to='{to}' type='chat' id='receipt-{number}'>"
+                  f"<received xmlns='{RECEIPTS_NS}' id='{number}'/></message>")
+        self.receipts[stanza] = text
+        self.say(stanza)
+
     def show_status(self):
         self.diary.status += 1
         self.say(f"<presence><status>{self.diary.status}</status></presence>")
@@ -100,7 +109,10 @@ class Roamer(threading.Thread):
         """The server says how much of this session is safe."""
         self.diary.hear_count(h, self.count)
         while self.unsafe and self.count - len(self.unsafe) < h:
-            if text := self.unsafe.popleft()[1]:
+            stanza, text = self.unsafe.popleft()
+            if stanza in self.receipts:
+                self.diary.confirmed.add(self.receipts[stanza])
+            if text:
                 self.diary.safe += 1
                 self.diary.times[text].append(time.time())
 
@@ -207,11 +219,17 @@ class Roamer(threading.Thread):
         if element.tag == SM + "a":
             self.asked_at = None
             self.take_count(int(element.get("h")))
+        elif element.tag == CLIENT + "message" and element.get("id", "").startswith("receipt-"):
+            text = element.get("id").removeprefix("receipt-").replace("-", " ")
+            is_error = element.get("type") == "error"
+            (self.diary.refused_receipts if is_error else self.diary.receipts).add(text)
         elif element.tag == CLIENT + "message" and element.get("type") == "error":
             self.diary.refused[element.get("id").replace("-", " ")] = condition(element)
         elif element.tag == CLIENT + "message" and element.findtext(CLIENT + "body"):
             self.diary.take(element.findtext(CLIENT + "body"), element.find(STORED) is None,
                             time.monotonic(), self.wire.server.name)
+            if self.has_receipts:
+                self.write_receipt(element.get("from"), element.findtext(CLIENT + "body"))
         elif element.tag == CLIENT + "presence" and element.get("type") in (None, "unavailable"):
             self.diary.see(element.get("from").split("@")[0], element.get("type") is None,
                            int(element.findtext(CLIENT + "status") or 0))

@@ -128,7 +128,8 @@ static void judge_message(struct service_device *d, size_t number, bool is_early
 static void judge_copy(struct service_device *d, size_t number)
 {
     struct service_message *m = &d->service->messages[number];
-    if (m->copies[d->number]++ == 0 && m->receipt_session[d->number] == d->session &&
+    if (m->copies[d->number]++ == 0 && !m->may_repeat &&
+        m->receipt_session[d->number] == d->session &&
         d->service->devices[m->from].user == d->user)
         sim_history_broken(&d->service->history, "%s gets message %zu after its receipt",
                            d->address, number);
