@@ -203,7 +203,7 @@ static bool gateway_users_take_listed(const void *object, void *arg)
     const Admin__EndUser *entry = object;
     struct gateway_users *g = arg;
 
-    if (directory_user_has_im(entry))
+    if (directory_user_has_im(entry) && entry->address[0])
         (void)gateway_user_of(g, span_text(entry->address));
     strbuf_clear(&g->listed);
     strbuf_add_text(&g->listed, entry->name);

@@ -132,6 +132,25 @@ static bool pubsub_change_is_itemless(const struct xmpp_iq *iq, struct span owne
     return is_itemless;
 }
 
+/* A publication without an item (XEP-0060, 7.1.3.6). Such a node also accepts one with an item,
+ * because publishers may depend on that. */
+static void pubsub_change_notify(struct xmpp_iq *iq, const struct pubsub_stanza *request,
+                                 struct pep_batch *steps, Store__ItemOptions *options)
+{
+    static const struct pubsub_stanza_refusal refusal = {STANZA_ERROR_BAD_REQUEST,
+                                                         "item-required", NULL};
+
+    if (!pubsub_change_is_itemless(iq, steps->pubsub ? iq->to.domain : iq->requester,
+                                   request)) {
+        xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &refusal));
+        return;
+    }
+    pep_batch_add(steps, STORE__ITEM_STEP__KIND__PUBLISH, request->node,
+                  SPAN(PUBSUB_STANZA_NO_ITEM))
+        ->options = options;
+    pubsub_change_commit(iq, steps, SPAN_NONE, SPAN_NONE);
+}
+
 void pubsub_change_request(struct xmpp_iq *iq, const struct pubsub_stanza *request,
                            Store__PubsubChange *service)
 {
@@ -157,12 +176,8 @@ void pubsub_change_request(struct xmpp_iq *iq, const struct pubsub_stanza *reque
     }
     if (request->options.omits_payloads && !xmpp_iq_require_level(iq, 2))
         return;
-    /* XEP-0060, 7.1.3.6. An item is accepted anyway, because publishers may depend on that. */
-    if (is_publish && request->item_count == 0 &&
-        !pubsub_change_is_itemless(iq, service ? iq->to.domain : iq->requester, request)) {
-        const struct pubsub_stanza_refusal refusal = {STANZA_ERROR_BAD_REQUEST, "item-required",
-                                                      NULL};
-        xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &refusal));
+    if (is_publish && request->item_count == 0) {
+        pubsub_change_notify(iq, request, &steps, request->options.fields ? options : NULL);
         return;
     }
     for (size_t i = 0; i < request->item_count; i++) {
@@ -174,14 +189,9 @@ void pubsub_change_request(struct xmpp_iq *iq, const struct pubsub_stanza *reque
             pep_batch_add(&steps, STORE__ITEM_STEP__KIND__RETRACT, request->node, id)->is_told =
                 request->is_notified;
     }
-    if (request->item_count == 0 && is_publish)
-        pep_batch_add(&steps, STORE__ITEM_STEP__KIND__PUBLISH, request->node,
-                      SPAN(PUBSUB_STANZA_NO_ITEM))
-            ->options = request->options.fields ? options : NULL;
-    else if (request->item_count == 0)
+    if (request->item_count == 0)
         pep_batch_add(&steps, node_steps[request->kind], request->node, SPAN_NONE)->options =
             options;
-    const bool names_node =
-        (is_publish && id.size) || (service && request->kind == PUBSUB_STANZA_CREATE);
+    const bool names_node = is_publish || (service && request->kind == PUBSUB_STANZA_CREATE);
     pubsub_change_commit(iq, &steps, names_node ? request->node : SPAN_NONE, id);
 }

@@ -87,7 +87,8 @@ void apply_move_push_store(struct apply *a, const Peering__MovePart *part)
 
     for (size_t i = 0; account && i < MIN(part->n_push_devices, MOVE_PUSH_COUNT_MAX); i++) {
         const struct span name = span_text(part->push_devices[i]->name);
-        if (span_has_prefix(name, user) && name.ptr[user.size] == '/')
+        if (span_has_prefix(name, user) &&
+            span_has_prefix(span_from(name, user.size), SPAN("/")))
             move_push_store_one(a, account, *part->push_devices[i]);
     }
 }

@@ -40,6 +40,11 @@ static void dialects_are_read(void **state)
          DOCUMENT("<c:person><c:activities><c:phone-status>on-the-phone</c:phone-status>"
                   "</c:activities></c:person>" TUPLE("open", "")),
          true, PRESENCE_STATE_ON_THE_PHONE},
+        {"AudioCodes",
+         DOCUMENT(TUPLE("open",
+                        "<activities xmlns='urn:ietf:params:xml:ns:pidf:status:rpid-status'>"
+                        "<activity>on-the-phone</activity></activities>")),
+         true, PRESENCE_STATE_ON_THE_PHONE},
         {"idle user", DOCUMENT(TUPLE("open", "") PERSON("<r:user-input>idle</r:user-input>")),
          true, PRESENCE_STATE_IDLE},
         {"XMPP", DOCUMENT(TUPLE("open", "<show xmlns='jabber:client'>xa</show>")), true,
