@@ -314,8 +314,9 @@ static void availability_recompose(struct user *u)
     for (struct live_session *l = u->live_sessions; l; l = l->next) {
         if (occupation_compose(u, l) && !l->is_hidden && !l->is_suspended)
             availability_broadcast(u, l, 0, live_session_visible(l));
-        if (!l->is_hidden && !l->is_suspended)
-            occupation_direct_again(u, l);
+        struct presence *p = NULL;
+        for (size_t at = 0; (p = occupation_next_override(u, l, &at)); presence_unref(p))
+            availability_send(u, l, p->to, p, 0, true);
     }
     for (struct session *s = u->sessions; s; s = s->next)
         u->worker->statuses.refresh(s, SPAN_NONE);

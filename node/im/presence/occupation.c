@@ -73,21 +73,19 @@ struct presence *occupation_direct(struct user *u, struct live_session *l, struc
     return composed ? composed : presence_ref(p);
 }
 
-void occupation_direct_again(struct user *u, const struct live_session *l)
+struct presence *occupation_next_override(struct user *u, const struct live_session *l,
+                                          size_t *position)
 {
     void *value = NULL;
-    for (size_t at = 0; hashmap_next(&l->overrides, &at, NULL, &value);) {
-        const struct presence *p = value;
+    while (!l->is_hidden && !l->is_suspended &&
+           hashmap_next(&l->overrides, position, NULL, &value)) {
+        struct presence *p = value;
         /* The broadcast skips only bare JIDs. */
         if ((p->kind != PRESENCE_AVAILABLE && span_is_none(im_resource(p->to))) ||
             !user_has_subscriber(u, im_bare(p->to)) || user_blocks(u, p->to))
             continue;
-        struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
-        actor_msg_add_user(n, im_bare(p->to));
-        n->presence = occupation_composed(u, p);
-        n->presence = n->presence ? n->presence : presence_new(p);
-        n->after_index = l->last_put;
-        n->is_directed = true;
-        actor_msg_send(u->worker, n);
+        struct presence *composed = occupation_composed(u, p);
+        return composed ? composed : presence_ref(p);
     }
+    return NULL;
 }

@@ -31,8 +31,10 @@ bool occupation_strip(const struct user *u, struct span body, struct span former
 /* Directed presence overrides the broadcast for a subscriber, until the client's next one. This
  * records it in l->overrides, and returns a reference to it as the recipient sees it. */
 struct presence *occupation_direct(struct user *u, struct live_session *l, struct presence *p);
-/* Call after a changed occupation was broadcast to the other subscribers. */
-void occupation_direct_again(struct user *u, const struct live_session *l);
+/* Iterates, from *position = 0, over the directed presence to send again after a changed
+ * occupation was broadcast. Returns a reference, or NULL at the end. */
+struct presence *occupation_next_override(struct user *u, const struct live_session *l,
+                                          size_t *position);
 
 /* Updates l->composed. Returns whether there is or was one. */
 bool occupation_compose(const struct user *u, struct live_session *l);
