@@ -75,6 +75,11 @@ static int copy_find_in_archive(const struct statedb_view *view, uint64_t positi
     return read_archive(view, other, &query, copy_is_equal, s, &is_complete);
 }
 
+static const char *copy_recipient(const Store__MessageRow *m)
+{
+    return read_room_is_private(m) ? m->room->only_user : m->to;
+}
+
 static bool copy_is_recorded(uint64_t position, const Store__ComplianceRow *row, void *arg)
 {
     struct copy_search *s = arg;
@@ -82,7 +87,7 @@ static bool copy_is_recorded(uint64_t position, const Store__ComplianceRow *row,
 
     (void)position;
     s->is_found = strcmp(row->id, m->id) == 0 && copy_is_same_party(row->from, m->from) &&
-                  copy_is_same_party(row->to, m->to) &&
+                  copy_is_same_party(row->to, copy_recipient(m)) &&
                   copy_has_content(s, span_of(row->body.data, row->body.len));
     return !s->is_found;
 }
@@ -109,8 +114,7 @@ static int copy_find_owner(const struct statedb_view *view, uint64_t position,
                            const Store__MessageRow *m, struct arena *arena,
                            struct span *ret_owner, struct span *ret_other)
 {
-    struct span to =
-        address_bare_of(span_text(read_room_is_private(m) ? m->room->only_user : m->to));
+    struct span to = address_bare_of(span_text(copy_recipient(m)));
     struct span from = address_bare_of(span_text(m->from));
     int rc = read_address_now(view, position, arena, &to);
 
@@ -139,7 +143,8 @@ int compliance_copy_is_shown(const struct statedb_view *view, uint64_t position,
 
     if (rc != 1)
         return rc;
-    if (m->is_past)
+    /* A private message to a colleague was recorded on its way to a peer's room. */
+    if (m->is_past || (read_room_is_private(m) && m->room->host_index))
         rc = copy_find_by_time(view, position, &search);
     if (rc >= 0 && !search.is_found && m->is_past && !m->room && !span_equal(owner, other))
         rc = copy_find_in_archive(view, position, owner, other, &search);

@@ -275,12 +275,14 @@ def room_forms_match_the_registry():
         "text-private": "roomsecret",
         "list-single": "whois allowpm maxusers",
         "jid-multi": "roomadmins roomowners",
+        "list-multi": "presencebroadcast",
         "boolean": "passwordprotectedroom publicroom persistentroom moderatedroom membersonly "
         "enablearchiving enablelogging changesubject allowinvites",
     }
     wanted = {
         f"muc#roomconfig_{name}": kind for kind, names in types.items() for name in names.split()
     }
+    wanted["{urn:presenced:muc:0}large_above"] = "list-single"  # XEP-0068, 3.4
     found = fields(owner.ask(f"<query xmlns='{MUC}#owner'/>", to=room))
     expect(
         {var: f.get("type") for var, f in found.items()} == {"FORM_TYPE": "hidden", **wanted}, found

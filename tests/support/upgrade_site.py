@@ -80,6 +80,7 @@ def objects_of(node):
 
 # docs/operate/upgrade.md tells administrators of each.
 CHANGED_DEFAULTS = {"sip.forward_subscription_requests": ("true", "false")}
+CHANGED_HELP = ("rooms.occupants_max", "rooms.default_max_occupants")  # people, not sessions
 
 
 def contents_of(node):
@@ -87,6 +88,8 @@ def contents_of(node):
     found = {" ".join(words): ctl_json(node, *words) for words in listings}
     # By name, because a later version may add settings.
     found["setting list"] = {one["name"]: one for one in found["setting list"]["settings"]}
+    for name in CHANGED_HELP:
+        found["setting list"].get(name, {}).pop("help", None)
     for name, (former, standard) in CHANGED_DEFAULTS.items():
         one = found["setting list"].get(name, {})
         if one.get("standard") == former:  # a value that was set must stay

@@ -75,7 +75,7 @@ static void history_read_stanza(struct history_row *row, const struct dump_file 
                       type = xml_node_attr(stanza, "type");
     row->message.sender = arena_text(&row->arena, from.size ? from : SPAN(""));
     if (type.size > 0 && !span_is(type, "groupchat"))
-        row->skipped = "private messages in rooms are not archived";
+        row->skipped = "private messages in rooms are not migrated";
 }
 
 static void history_find_nick(struct history_row *row, const struct dump_file *f)
@@ -118,7 +118,7 @@ static const char *history_reason_to_skip(const struct migration_history *h,
     if (f->table == DUMP_ARCHIVE
             ? history_is_room(h, &row->from) || history_is_room(h, &row->to)
             : f->table == DUMP_ROOM_ARCHIVE && type != 'G')
-        return "private messages in rooms are not archived";
+        return "private messages in rooms are not migrated";
     return NULL;
 }
 
