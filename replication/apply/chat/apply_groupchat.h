@@ -4,11 +4,11 @@
  * codes. */
 #pragma once
 
-#include "base/util/span.h"
-#include "presenced/store/v1/store.pb-c.h"
-
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
 
 struct apply;
 
