@@ -80,7 +80,7 @@ def objects_of(node):
 
 # docs/operate/upgrade.md tells administrators of each.
 CHANGED_DEFAULTS = {"sip.forward_subscription_requests": ("true", "false")}
-CHANGED_HELP = ("rooms.occupants_max", "rooms.default_max_occupants")  # people, not sessions
+CHANGED_HELP = ("rooms.occupants_max", "rooms.default_max_occupants", "upload.url")
 
 
 def contents_of(node):
