@@ -11,6 +11,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/presence/block_change.h"
 #include "node/im/presence/pep_cache.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/remote/remote_peer.h"
@@ -26,6 +27,7 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
     struct im_worker *w = im->workers[index];
     const unsigned count = w->im->config.worker_count;
     temporary_presence_open(w);
+    block_change_open(w);
     group_push_open(w);
     room_status_open(w);
     feed_load_settings(w);

@@ -14,7 +14,6 @@
 #include "node/im/core/session_state.h"
 #include "node/im/message/delivery.h"
 #include "node/im/presence/availability.h"
-#include "node/im/presence/block_change.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/stream/hold_queue.h"
@@ -77,7 +76,7 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
     case ACTOR_MSG_BLOCKED:
     case ACTOR_MSG_UNBLOCKED:
     case ACTOR_MSG_HIDDEN:
-        block_change_receive(w, user, n);
+        w->block_received(w, user, n);
         break;
     }
 }

@@ -92,6 +92,9 @@ struct im_worker {
     struct presentity_queue presentities;
     struct presentity_leases leases;
     struct temporary_presence temporary;
+    /* Set by block_change_open(). */
+    void (*block_changed)(struct user *u, const Store__FeedRow *row, uint64_t index);
+    void (*block_received)(struct im_worker *w, struct span user, const struct actor_msg *n);
     struct group_backlog groups;
     SLIST_HEAD(, hub_link) hubs;
     bool is_open, is_closing, is_closed, is_evict_asked;

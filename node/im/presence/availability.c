@@ -14,7 +14,6 @@
 #include "node/im/message/announcement.h"
 #include "node/im/message/inbox.h"
 #include "node/im/presence/occupation.h"
-#include "node/im/presence/subscription_notify.h"
 #include "node/im/remote/remote_presence.h"
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/session_output.h"
@@ -190,7 +189,7 @@ static bool availability_arrive(struct span contact, const Store__RosterRow *row
 {
     struct availability_arrival *a = arg;
     struct session *s = a->session;
-    subscription_notify_pending(contact, row, s);
+    session_output_pending_request(contact, row, s);
     if (!im_worker_reaches(s->worker, contact) || user_blocks(s->user, contact) ||
         span_equal(contact, s->live.bare))
         return true;
@@ -351,8 +350,8 @@ void availability_receive(struct session *s)
     live_send_update(s, 0, NULL);
     inbox_flush(s);
     spool_backlog_flush(s->worker, s->live.bare);
-    read_roster_subscriptions(im_view(s->worker->im), s->live.bare, subscription_notify_pending,
-                              s);
+    read_roster_subscriptions(im_view(s->worker->im), s->live.bare,
+                              session_output_pending_request, s);
 }
 
 void availability_set(struct session *s, uint64_t n, struct presence *p)

@@ -147,7 +147,7 @@ static void block_change_show_contact(struct span contact, struct user_contact c
 
 /* ---- Interface -------------------------------------------------------------------------- */
 
-void block_change_apply(struct user *u, const Store__FeedRow *row, uint64_t index)
+static void block_change_take_row(struct user *u, const Store__FeedRow *row, uint64_t index)
 {
     for (size_t i = 0; i < row->n_added; i++)
         block_change_add(&(struct block_change){u, span_text(row->added[i]), index, 0});
@@ -156,7 +156,9 @@ void block_change_apply(struct user *u, const Store__FeedRow *row, uint64_t inde
                           &(struct block_change){u, span_text(row->removed[i]), index, 0});
 }
 
-void block_change_receive(struct im_worker *w, struct span user, const struct actor_msg *n)
+/* Handles ACTOR_MSG_BLOCKED, ACTOR_MSG_UNBLOCKED and ACTOR_MSG_HIDDEN. */
+static void block_change_receive(struct im_worker *w, struct span user,
+                                 const struct actor_msg *n)
 {
     struct user *u = user_find(w, user);
     const struct span from = n->presence->from;
@@ -173,4 +175,10 @@ void block_change_receive(struct im_worker *w, struct span user, const struct ac
             if (s->live.is_available)
                 session_output_presence(s, n->presence);
     }
+}
+
+void block_change_open(struct im_worker *w)
+{
+    w->block_changed = block_change_take_row;
+    w->block_received = block_change_receive;
 }

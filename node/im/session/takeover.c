@@ -14,7 +14,6 @@
 #include "node/im/message/delivery.h"
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
-#include "node/im/presence/subscription_notify.h"
 #include "node/im/room/room_catchup.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/session_output.h"
@@ -292,7 +291,7 @@ static bool takeover_change(uint64_t index, const Store__FeedRow *row,
         session_output_block_change(s, row);
     else if (row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION && s->live.is_available &&
              takeover_is_open(s, row))
-        subscription_notify_session(s, row);
+        session_output_subscription(s, row);
     return true;
 }
 

@@ -90,6 +90,31 @@ void session_output_presence(struct session *s, struct presence *p)
     session_output_add(s, item);
 }
 
+bool session_output_pending_request(struct span contact, const Store__RosterRow *row, void *arg)
+{
+    struct session *s = arg;
+    if (row->is_pending_in && !user_blocks(s->user, contact)) {
+        const struct presence fields = {
+            .kind = PRESENCE_ASK,
+            .from = contact,
+            .to = s->live.bare,
+            .body = span_of(row->pending_body.data ? (const char *)row->pending_body.data : "",
+                            row->pending_body.len)};
+        struct presence *ask = presence_new(&fields);
+        session_output_presence(s, ask);
+        presence_unref(ask);
+    }
+    return true;
+}
+
+void session_output_subscription(struct session *s, const Store__FeedRow *row)
+{
+    struct presence *p = presence_of_row(row, s->live.bare);
+    if (p)
+        session_output_presence(s, p);
+    presence_unref(p);
+}
+
 void session_output_event(struct session *s, struct packet *p, bool is_delayed)
 {
     if (s->outbound.other_size + p->body.size > s->worker->settings.unread_max / 2)

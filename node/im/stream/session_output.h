@@ -50,3 +50,11 @@ void session_output_refusal(struct session *s, struct packet *p, uint64_t n);
 
 /* Pushes a block list change to a session. */
 void session_output_block_change(struct session *s, const Store__FeedRow *row);
+
+/* Repeats the contact's subscription request, if one is pending. arg: the session. Returns
+ * true, as a visitor of read_roster_subscriptions(). */
+bool session_output_pending_request(struct span contact, const Store__RosterRow *row,
+                                    void *arg);
+
+/* Queues the stanza of a SUBSCRIPTION feed row. */
+void session_output_subscription(struct session *s, const Store__FeedRow *row);
