@@ -79,4 +79,4 @@ void cluster_post(struct cluster *c, struct cluster_post *p);
 void cluster_join(struct cluster *c, struct cluster_join *join);
 
 /* See formation_hold(). Any thread; accepts NULL. */
-bool cluster_join_hold_formation(struct cluster *c);
+enum cluster_hold cluster_join_hold_formation(struct cluster *c);

@@ -71,7 +71,7 @@ void cluster_join_open_formation(struct cluster *c)
     formation_open(&c->formation);
 }
 
-bool cluster_join_hold_formation(struct cluster *c)
+enum cluster_hold cluster_join_hold_formation(struct cluster *c)
 {
-    return !c || formation_hold(&c->formation);
+    return c ? formation_hold(&c->formation) : CLUSTER_HOLD_GRANTED;
 }

@@ -123,13 +123,16 @@ bool admin_cluster_may_begin(struct rpc_call *call, struct span domain)
         return true;
     if (cluster_is_joined(call))
         return false;
-    if (cluster_join_hold_formation(services->cluster))
-        return true;
-    rpc_call_fail(
-        call, RPC_STATUS_FAILED_PRECONDITION,
-        "see presencectl cluster status; to replace that cluster, stop its nodes first",
-        "a seed already belongs to a cluster, and this would create a second one");
-    return false;
+    const enum cluster_hold hold = cluster_join_hold_formation(services->cluster);
+    if (hold == CLUSTER_HOLD_TOO_EARLY)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "try again in a moment",
+                      "this node is still asking its seeds whether they have a cluster");
+    else if (hold == CLUSTER_HOLD_REFUSED)
+        rpc_call_fail(
+            call, RPC_STATUS_FAILED_PRECONDITION,
+            "see presencectl cluster status; to replace that cluster, stop its nodes first",
+            "a seed already belongs to a cluster, and this would create a second one");
+    return hold == CLUSTER_HOLD_GRANTED;
 }
 
 void admin_cluster_initialize(struct rpc_call *call, const ProtobufCMessage *request)

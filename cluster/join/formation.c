@@ -64,12 +64,12 @@ void formation_answer(struct rpc_call *call, const ProtobufCMessage *message)
     rpc_call_finish(call, &state.base);
 }
 
-bool formation_hold(struct formation *f)
+enum cluster_hold formation_hold(struct formation *f)
 {
-    if (atomic_cell_get(&f->has_member))
-        return false;
-    atomic_cell_set(&f->is_held, true);
-    return true;
+    const enum cluster_hold hold = (enum cluster_hold)atomic_cell_get(&f->obstacle);
+    if (hold == CLUSTER_HOLD_GRANTED)
+        atomic_cell_set(&f->is_held, true);
+    return hold;
 }
 
 /* ---- Waiting, founding and joining ------------------------------------------------------- */
@@ -158,7 +158,8 @@ static void formation_decide(struct formation *f)
     }
     const struct formation_plan plan =
         formation_plan_make(&self, f->seeds, f->config->seed_count, f->round_count, &why);
-    atomic_cell_set(&f->has_member, plan.has_member);
+    atomic_cell_set(&f->obstacle,
+                    plan.has_member ? CLUSTER_HOLD_REFUSED : CLUSTER_HOLD_GRANTED);
     if (plan.step == FORMATION_PLAN_WAIT) {
         formation_wait(f, why.data, plan.hint);
     } else if (plan.step == FORMATION_PLAN_FOUND) {
@@ -273,6 +274,7 @@ void formation_open(struct formation *f)
             f->digest[k] = (uint8_t)(f->digest[k] + digest[k]);
     }
     f->is_open = true;
+    atomic_cell_set(&f->obstacle, CLUSTER_HOLD_TOO_EARLY);
     (void)snprintf(f->why, sizeof(f->why), "it is asking its seeds");
     f->pause = (struct wheel_timer){.expired = formation_turn, .arg = f};
     loop_timer_after(f->identity->self->loop, &f->pause, 0);

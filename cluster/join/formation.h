@@ -33,7 +33,7 @@ struct formation {
     void *arg;
 
     char why[CLUSTER_TEXT_SIZE], hint[CLUSTER_TEXT_SIZE]; /* while it waits; otherwise "" */
-    struct atomic_cell is_held, has_member;
+    struct atomic_cell is_held, obstacle;                 /* to holding it: enum cluster_hold */
     bool is_open, is_founding;
     bool was_refused; /* its reason stays in why during the next attempt */
     uint8_t digest[FORMATION_DIGEST_SIZE];
@@ -53,9 +53,8 @@ void formation_close(struct formation *f);
 void formation_done(struct formation *f);
 
 /* An administrator initialises or restores this node: until it restarts, it neither founds nor
- * joins by itself, and does not answer that it is empty. Returns false instead while a seed
- * belongs to a cluster. Any thread. */
-bool formation_hold(struct formation *f);
+ * joins by itself, and does not answer that it is empty. Any thread. */
+enum cluster_hold formation_hold(struct formation *f);
 
 /* A handler of link_methods.h. */
 void formation_answer(struct rpc_call *call, const ProtobufCMessage *message);

@@ -51,6 +51,13 @@ struct cluster_seed {
     uint16_t port;
 };
 
+/* Whether an administrator may initialise or restore an empty node. */
+enum cluster_hold {
+    CLUSTER_HOLD_GRANTED,
+    CLUSTER_HOLD_TOO_EARLY, /* its seeds have not answered yet */
+    CLUSTER_HOLD_REFUSED,   /* one of them belongs to a cluster */
+};
+
 struct cluster_formation {
     bool is_enabled; /* the process has the secret (base/net/tls_psk.h) */
     char domain[256];

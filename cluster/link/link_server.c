@@ -39,8 +39,9 @@ struct link_server_conn {
     struct node_subject name;
     uint64_t epoch, nonce; /* of its Hello */
     uint64_t place; /* hash of where it runs: its source address, and those in its Hello */
-    uint64_t received_ms;  /* of the last input */
-    uint32_t ping_count;   /* ping intervals since the connection was accepted */
+    uint64_t received_ms; /* of the last input */
+    uint64_t redialed_ms; /* when a caller from another place first asked to replace it; or 0 */
+    uint32_t ping_count;  /* ping intervals since the connection was accepted */
     uint32_t missed_count; /* ping intervals since the last input */
     bool is_joiner, is_carrying;
 };
@@ -133,6 +134,15 @@ static uint64_t caller_place(const struct link_server_conn *c, const Link__Hello
     return place;
 }
 
+/* A copy of a running machine has valid nonces too. But after a true redial the former
+ * connection falls silent. Returns false once it has not. */
+static bool caller_may_fall_silent(struct link_server_conn *other)
+{
+    if (other->redialed_ms == 0)
+        other->redialed_ms = loop_now_ms(caller_server(other)->config.loop);
+    return other->received_ms < other->redialed_ms + LINK_SERVER_RUNNING_MS;
+}
+
 /* Whether to accept the node's Hello. If not, the call has failed. */
 static bool caller_admits(struct link_server_conn *c, struct rpc_call *call,
                           const Link__Hello *hello, int *ret_version)
@@ -142,20 +152,24 @@ static bool caller_admits(struct link_server_conn *c, struct rpc_call *call,
     const int version = link_hello_check(config->self, &c->name, hello, &why);
     const enum link_server_verdict verdict =
         version > 0 ? config->events->judge(hello->node_id, config->arg) : LINK_SERVER_WELCOME;
-    const struct link_server_conn *other =
-        caller_of_node(caller_server(c), hello->node_id, &c->rpc);
+    struct link_server_conn *other = caller_of_node(caller_server(c), hello->node_id, &c->rpc);
     const bool is_redial =
         other && other->nonce != 0 &&
         (other->nonce == hello->former_nonce || other->nonce == hello->nonce);
     /* A connection's epoch is 0 if its node had just started, so the first one wins a tie. */
     const bool is_second = other && !is_redial && other->epoch >= hello->epoch &&
                            other->place != caller_place(c, hello);
+    const bool is_contested =
+        is_redial && caller_is_running(other) && other->place != caller_place(c, hello);
     if (version < 0)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL, "%s", why.data);
     else if (verdict != LINK_SERVER_WELCOME)
         rpc_call_fail(call, refusals[verdict].status, NULL, "%s %s", c->name.name,
                       refusals[verdict].why);
-    else if (hello->is_duplicate || (is_second && caller_is_running(other)))
+    else if (is_contested && !hello->is_duplicate && caller_may_fall_silent(other))
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "%s still has its former connection",
+                      c->name.name);
+    else if (hello->is_duplicate || is_contested || (is_second && caller_is_running(other)))
         caller_refuse_duplicate(call, c->name.name,
                                 hello->n_addresses ? hello->addresses[0] : "");
     else if (other && (is_second || other->epoch > hello->epoch) &&

@@ -80,6 +80,23 @@ static void links_dial(struct links *l, struct member *m, const char *const *add
         m->link = link_open(&l->home, m->id, addresses, count, port);
 }
 
+/* For the next dial of a link that is up: its present address, then the announced ones. */
+static void links_add_fallbacks(const struct member *m, const struct links_peer *peer)
+{
+    uint16_t port = 0;
+    const char *present = link_address(m->link, &port);
+    if (!present || port != peer->port)
+        return;
+    char *copy = mem_text(present, strlen(present));
+    const char *all[DIAL_ADDRESSES_MAX] = {copy};
+    size_t count = 1;
+    for (size_t i = 0; i < peer->address_count && count < DIAL_ADDRESSES_MAX; i++)
+        if (strcmp(peer->addresses[i], copy) != 0)
+            all[count++] = peer->addresses[i];
+    link_set_addresses(m->link, all, count, port);
+    free(copy);
+}
+
 /* What a member says of itself may be outdated. So it replaces the link's addresses only if it
  * is new, and never those of a link that is up. */
 static void links_announce(struct links *l, struct member *m, const struct links_peer *peer)
@@ -88,6 +105,8 @@ static void links_announce(struct links *l, struct member *m, const struct links
         &m->search->known, peer->host, peer->addresses, peer->address_count, peer->port);
     if (!m->link || (is_new && !link_is_up(m->link)))
         links_dial(l, m, peer->addresses, peer->address_count, peer->port);
+    else if (is_new)
+        links_add_fallbacks(m, peer);
 }
 
 /* ---- Searches ---------------------------------------------------------------------------- */

@@ -317,9 +317,9 @@ static void peering_link_connect(struct peering_link *l, const Store__PeerRow *r
         row->seed && n == count - 1 ? row->seed : row->cluster->endpoints[n];
     const char *hosts[2];
     const size_t host_count = host_port_candidates(to, hosts);
-    /* Somebody else may have the address now, and would answer before the name is tried. */
-    const size_t skipped =
-        host_count > 1 && span_has_prefix(span_text(l->error), SPAN(NODE_CLIENT_UNTRUSTED));
+    /* Somebody else may have the address now, and would answer before the name is tried. So
+     * every other round dials only the name. */
+    const size_t skipped = host_count > 1 && l->endpoint / count % 2 == 1;
     l->tls = peering_context_client_tls(l->context, row);
     l->authority = read_peer_digest(row->cluster->authority);
     const struct node_client_config config = {.loop = l->context->loop,

@@ -158,9 +158,11 @@ def a_node_that_returns_empty_gets_a_new_id():
         fleet.wait_well()
 
         # The founder is empty, and one of the others is down: no quorum can replace it.
-        n3.kill()
+        n3.process.send_signal(signal.SIGSTOP)
         wipe(n1)
-        n1.spawn()
+        early = n1.start_blank().ctl("cluster", "init", "--domain", DOMAIN, may_fail=True)
+        expect(early.returncode != 0 and "seed" in early.stderr, early)
+        n3.kill()
         wait_says(n1, "quorum")
         refusal = n1.ctl("cluster", "init", "--domain", DOMAIN, may_fail=True).stderr
         expect("would create a second one" in refusal, refusal)
@@ -208,7 +210,8 @@ def an_old_secret_and_a_removed_name_stay_outside():
         n1.ctl("cluster", "backup", n1.folder / "backup", "--passphrase-file", key)
         for node in fleet.nodes:
             wipe(node)
-        n2.start_blank().ctl("cluster", "restore", n1.folder / "backup", "--passphrase-file", key)
+        n2.start_blank().insist("cluster", "restore", n1.folder / "backup", "--passphrase-file",
+                                key)
         n1.spawn()
         n3.spawn()
         wait_says(n3, "an administrator has removed the node of this name")
