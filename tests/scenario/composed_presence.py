@@ -143,6 +143,20 @@ def directed_presence_outlasts_a_call():
 
 
 @case
+def directed_presence_alone_lasts_on_another_node():
+    (one, other), names = cluster().nodes, sip_users(cluster().nodes[0], "ann", "bot")
+    cluster().wait_well()
+    ann, bot = online(one, names[0]), signed_in(other, names[1], "desk", has_presence=False)
+    bot.enable()
+    bot.send(f"<presence to='{ann.wire.jid}'/>")
+    ann.sees(f"{names[1]}@{DOMAIN}", {"desk": PLAIN})
+    bot.wait_acknowledged(1)  # its count, and with it its record, has reached the other node
+    bot.message(ann.wire.jid, "still here")
+    last = ann.wire.until(lambda e: e.get("from") == bot.jid)
+    expect(last.get("type") == "chat", "withdrawn:", last.attrib)
+
+
+@case
 def a_block_withdraws_a_strangers_directed_presence():
     names = sip_users(cluster().nodes[0], "ann", "cy")
     cluster().wait_well()

@@ -544,7 +544,7 @@ void availability_probed(struct im_worker *w, struct span user, struct span from
     const bool may_see = is_self || user_has_subscriber(u, im_bare(from));
     if (may_see && !user_blocks(u, from)) {
         for (const struct live_session *l = availability_resources(u); l; l = l->next)
-            if (availability_is_news(u, l, since_ms) &&
+            if (availability_is_news(u, l, since_ms) && !occupation_is_hidden_from(l, from) &&
                 (since_ms || !span_is(from, l->address)) && !availability_has_successor(u, l))
                 availability_send_current(u, l, from, 0);
         if (since_ms)

@@ -89,3 +89,9 @@ struct presence *occupation_next_override(struct user *u, const struct live_sess
     }
     return NULL;
 }
+
+bool occupation_is_hidden_from(const struct live_session *l, struct span address)
+{
+    const struct presence *directed = hashmap_find(&l->overrides, im_bare(address));
+    return directed && directed->kind != PRESENCE_AVAILABLE;
+}

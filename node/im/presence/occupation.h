@@ -38,3 +38,7 @@ struct presence *occupation_next_override(struct user *u, const struct live_sess
 
 /* Updates l->composed. Returns whether there is or was one. */
 bool occupation_compose(const struct user *u, struct live_session *l);
+
+/* Whether the session has directed unavailable presence to that user since its last broadcast.
+ */
+bool occupation_is_hidden_from(const struct live_session *l, struct span address);

@@ -145,9 +145,10 @@ struct takeover_walk {
     struct session *session;
     const struct takeover_sent *sent;
     uint64_t position, limit;
-    uint64_t since_ms;           /* of takeover_catch_up() */
-    uint64_t claimed_position;   /* sent carbons up to this index were delivered */
-    bool is_behind;              /* also send inbox rows after `position` */
+    uint64_t since_ms;         /* of takeover_catch_up() */
+    uint64_t claimed_position; /* sent carbons up to this index were delivered */
+    bool is_behind;            /* also send inbox rows after `position` */
+    bool is_last; /* only private messages after `position` that no room has sent */
     struct room_catchup absence; /* missed room messages, merged in log order */
 };
 
@@ -164,7 +165,7 @@ static bool takeover_inbox_row(uint64_t index, const Store__InboxRow *row, void 
         return false;
     if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE && !is_mine)
         return true;
-    if (is_bounce && walk->is_behind)
+    if (is_bounce && (walk->is_behind || walk->is_last))
         return true;
     if (takeover_was_to_get(walk->sent, index) &&
         outbound_queue_has_message(&s->outbound, index))
@@ -173,14 +174,16 @@ static bool takeover_inbox_row(uint64_t index, const Store__InboxRow *row, void 
         return true;
     /* The user's feed has the later messages, except private ones from a room. */
     const bool is_in_feed = !is_bounce && index > walk->position && !walk->is_behind;
-    const bool is_due = read_room_is_private(message)
-                            ? !outbound_queue_has_message(&s->outbound, index)
-                            : !is_in_feed;
+    const bool is_due =
+        read_room_is_private(message)
+            ? (!is_in_feed || walk->is_last) && !outbound_queue_has_message(&s->outbound, index)
+            : !is_in_feed && !walk->is_last;
     struct packet *p = is_due ? packet_of_row(message, index) : NULL;
     store__message_row__free_unpacked(message, NULL);
     if (!p)
         return true;
-    room_catchup_show(&walk->absence, index);
+    if (!walk->is_last)
+        room_catchup_show(&walk->absence, index);
     if (is_bounce)
         session_output_bounce(s, p, packet_refusal(row->reason), index);
     else
@@ -250,6 +253,9 @@ static void takeover_messages(struct session *s, const Store__SessionRow *row,
         rc = read_inbox(view, s->live.bare, walk.position, takeover_inbox_row, &walk);
     }
     room_catchup_close(&walk.absence);
+    walk.is_last = true;
+    if (rc == 0 && !walk.is_behind)
+        rc = read_inbox(view, s->live.bare, walk.position, takeover_inbox_row, &walk);
     if (rc < 0)
         log_error("im: messages of a session cannot be read", LOG_SPAN("user", s->live.bare),
                   LOG_RC(rc));

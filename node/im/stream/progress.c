@@ -202,7 +202,8 @@ static bool progress_take(struct session *s, struct progress_part *part)
         return false;
     /* A count that nobody awaits only limits what the client resends. The mirrors do for that.
      */
-    if (!has_more && !s->is_safe_due && !progress_is_wanted(s) && progress_can_send_safe(s)) {
+    if (!has_more && s->worker->has_level_3 && !s->is_safe_due && !progress_is_wanted(s) &&
+        progress_can_send_safe(s)) {
         live_send_safe(s);
         return false;
     }

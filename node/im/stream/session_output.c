@@ -316,6 +316,7 @@ uint64_t session_output_confirmed(struct session *s, struct outbound_queue_item 
             s->acked_marked = s->outbound.acked_seq;
         if (item->is_mirrored) {
             (void)user_row_drop(s->user, item->message);
+            user_row_forget(s->user, item->message); /* another session may have confirmed it */
         } else if (item->message) {
             user_row_confirm(s->user, item->message);
             progress_confirm(s, item->message, item->is_marked);

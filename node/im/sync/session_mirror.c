@@ -213,7 +213,9 @@ static void session_mirror_show(struct user *u, struct live_session *l, const Li
     struct presence *published = live_session_presence(m->shown);
     l->presence_n = m->presence_n;
     l->is_available = m->is_available && published && published->kind == PRESENCE_AVAILABLE;
-    availability_copied(u, l, published);
+    /* A session that has sent only directed presence has nothing to withdraw yet. */
+    if (published || l->shown || m->n_directed == 0)
+        availability_copied(u, l, published);
     presence_unref(published);
 }
 

@@ -147,6 +147,14 @@ static const char *const muc_config_roles[] = {[MUC_VISITOR] = "visitor",
                                                [MUC_PARTICIPANT] = "participant",
                                                [MUC_MODERATOR] = "moderator"};
 
+static bool muc_config_has_value(const struct xml_node *field, struct arena *arena)
+{
+    const struct xml_node *value = xml_node_child(field, "value", XMPP_NS_DATA);
+    while (value && xml_node_text(value, arena).size == 0)
+        value = xml_node_next(value, "value", XMPP_NS_DATA);
+    return value != NULL;
+}
+
 /* The field lists the roles that are not hidden. */
 static bool muc_config_read_roles(const struct muc_config_value *v)
 {
@@ -276,7 +284,9 @@ int muc_config_parse(const struct xml_node *form, struct arena *arena,
             .text = dataform_value(field, arena),
             .at = (char *)&config + muc_config_fields[i].offset,
         };
-        if (!field)
+        /* Programs submit the roles without a value to leave them as they are. */
+        if (!field || (muc_config_fields[i].type == MUC_CONFIG_ROLES &&
+                       !muc_config_has_value(field, arena)))
             continue;
         if (!muc_config_types[muc_config_fields[i].type].read(&value))
             return ERR_PROTOCOL;

@@ -23,6 +23,7 @@ static const struct config_case cases[] = {
      FORM(FIELD("muc#roomconfig_presencebroadcast",
                 "visitor</value><value>moderator</value><value>participant")),
      0, MUC_CONFIG_HAS_HIDDEN_ROLES},
+    {"roles without a value", FORM(FIELD("muc#roomconfig_presencebroadcast", "")), 0, 0},
     {"presence of an unknown role", FORM(FIELD("muc#roomconfig_presencebroadcast", "owner")),
      ERR_PROTOCOL, 0},
     {"presence of one role, three times",
