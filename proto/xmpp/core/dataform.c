@@ -95,34 +95,27 @@ void dataform_add_option(struct arena *arena, struct xml_node *field, struct spa
                       value);
 }
 
-/* A bit for the position of the value among the acceptable ones; 0 if it is none of them. */
-static unsigned dataform_fixed_bit(struct span values, struct span value)
+static bool dataform_is_among(struct span values, struct span value)
 {
-    for (unsigned bit = 1; values.size; bit <<= 1U) {
+    while (values.size) {
         const struct span first = span_first(values, span_index(values, ' '));
         if (span_equal(first, value))
-            return bit;
+            return true;
         values = span_from(values, first.size + 1);
     }
-    return 0;
+    return false;
 }
 
 static bool dataform_keeps(const struct xml_node *field, const struct dataform_fixed *fixed,
                            struct arena *arena)
 {
-    unsigned seen = 0;
-    size_t count = 0;
-
     for (const struct xml_node *n = xml_node_child(field, "value", XMPP_NS_DATA); n;
          n = xml_node_next(n, "value", XMPP_NS_DATA)) {
         const struct span value = xml_node_text(n, arena);
-        const unsigned bit = dataform_fixed_bit(span_text(fixed->values), value);
-        if (value.size && !bit)
+        if (value.size && !dataform_is_among(span_text(fixed->values), value))
             return false;
-        count += bit && !(seen & bit);
-        seen |= bit;
     }
-    return count == 0 || count >= fixed->count_min;
+    return true;
 }
 
 bool dataform_keeps_fixed(const struct xml_node *form, const struct dataform_fixed *fields,

@@ -41,7 +41,6 @@ struct dataform_fixed {
     const char *var;
     /* The acceptable values, each followed by a space; a list's values in any order. */
     const char *values;
-    size_t count_min; /* of a list's distinct values */
 };
 /* Whether each of these fields that has values in the form has only acceptable ones. */
 bool dataform_keeps_fixed(const struct xml_node *form, const struct dataform_fixed *fields,

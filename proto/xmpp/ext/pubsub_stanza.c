@@ -109,18 +109,18 @@ static void pubsub_groups(struct pubsub_form *f)
 /* The options of XEP-0060, 16.4.4 that change a node's behavior, with the values that describe
  * every node. */
 static const struct dataform_fixed pubsub_fixed[] = {
-    {"pubsub#deliver_notifications", "1 true ", 0},
-    {"pubsub#subscribe", "1 true ", 0},
-    {"pubsub#notify_sub", "0 false ", 0},
-    {"pubsub#purge_offline", "0 false ", 0},
-    {"pubsub#tempsub", "0 false ", 0},
-    {"pubsub#notification_type", "headline ", 0},
-    {"pubsub#item_expire", "max 0 ", 0},
-    {"pubsub#node_type", "leaf ", 0},
-    {"pubsub#collection", "", 0},
-    {"pubsub#children", "", 0},
-    {"pubsub#body_xslt", "", 0},
-    {"pubsub#dataform_xslt", "", 0},
+    {"pubsub#deliver_notifications", "1 true "},
+    {"pubsub#subscribe", "1 true "},
+    {"pubsub#notify_sub", "0 false "},
+    {"pubsub#purge_offline", "0 false "},
+    {"pubsub#tempsub", "0 false "},
+    {"pubsub#notification_type", "headline "},
+    {"pubsub#item_expire", "max 0 "},
+    {"pubsub#node_type", "leaf "},
+    {"pubsub#collection", ""},
+    {"pubsub#children", ""},
+    {"pubsub#body_xslt", ""},
+    {"pubsub#dataform_xslt", ""},
 };
 enum { PUBSUB_FIXED_COUNT = COUNT_OF(pubsub_fixed) };
 

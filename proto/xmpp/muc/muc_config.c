@@ -261,9 +261,9 @@ _Static_assert(MUC_CONFIG_HAS_LARGE_ABOVE == 1 << (MUC_CONFIG_FIELDS - 1),
 
 /* The other options of XEP-0045, 15.5.3, with the values that describe every room. */
 static const struct dataform_fixed muc_config_fixed[] = {
-    {"muc#roomconfig_getmemberlist", "moderator ", 0},
-    {"muc#roomconfig_pubsub", "", 0},
-    {"muc#maxhistoryfetch", "", 0},
+    {"muc#roomconfig_getmemberlist", "moderator "},
+    {"muc#roomconfig_pubsub", ""},
+    {"muc#maxhistoryfetch", ""},
 };
 enum { MUC_CONFIG_FIXED = COUNT_OF(muc_config_fixed) };
 
