@@ -446,7 +446,8 @@ def sip_trunk():
 
         def shows_it(stanza):
             is_busy = stanza.findtext(CLIENT + "status") == "On the phone"
-            return stanza.tag == CLIENT + "presence" and is_busy == (state == "busy")
+            is_line = stanza.get("from") == f"{name}@{DOMAIN}/published"
+            return is_line and is_busy == (state == "busy")
 
         wire.until(shows_it, LIMIT_S)
 
