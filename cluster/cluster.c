@@ -391,13 +391,9 @@ int cluster_new(const struct cluster_config *config, struct cluster **ret_cluste
     return 0;
 }
 
-int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
+static int cluster_open_links(struct cluster *c, struct replica *replica)
 {
     const struct cluster_config *config = &c->config;
-    struct replica_status status;
-    c->replica = replica;
-    replica_status(replica, &status);
-    member_cache_open(&c->book, config->data_dir, status.last_index);
     c->files = (struct file_service){.pulls = {.loop = c->loop,
                                                .read = file_service_read_node,
                                                .ahead_max = READ_AHEAD_SIZE_MAX,
@@ -426,7 +422,17 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
                                        .context = &c->service,
                                        .events = &cluster_links_events,
                                        .arg = c};
-    int rc = links_open(&links, &c->links);
+    return links_open(&links, &c->links);
+}
+
+int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
+{
+    const struct cluster_config *config = &c->config;
+    struct replica_status status;
+    c->replica = replica;
+    replica_status(replica, &status);
+    member_cache_open(&c->book, config->data_dir, status.last_index);
+    int rc = cluster_open_links(c, replica);
     if (rc < 0) {
         strbuf_printf(why, "cannot listen on %s port %u", config->address,
                       (unsigned)config->port);

@@ -70,7 +70,8 @@ def node_keys() -> list[NodeKey]:
     source = next((ROOT / "cluster").rglob("node_keys.c")).read_text()
     # Without the includes, the file's own macros expand and the SETTINGS_* rows stay.
     text = run("cpp", "-P", stdin=re.sub(r"(?m)^#include.*", "", source))
-    keys = [NodeKey("addresses", "list", "", ADDRESSES_HELP), NodeKey("seeds", "list", "", SEEDS_HELP)]
+    keys = [NodeKey("addresses", "list", "", ADDRESSES_HELP),
+            NodeKey("seeds", "list", "", SEEDS_HELP)]
     for kind, body in re.findall(rf'SETTINGS_(\w+)\(((?:{C_STRING}|[^")])*)\)', text):
         name, default, *bounds, help_text = (
             ast.literal_eval(f"({literals})")

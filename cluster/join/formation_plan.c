@@ -14,6 +14,20 @@ static bool plan_is_foreign(const Link__SeedState *self, const Link__SeedState *
     return strcmp(self->domain, other->domain) != 0 || strcmp(self->kind, other->kind) != 0;
 }
 
+/* No seed can enroll this node. Returns the hint. */
+static const char *plan_explain_wait(bool has_data, struct strbuf *why)
+{
+    if (!has_data) {
+        strbuf_add_text(why,
+                        "a seed is not empty, but none that answers has the cluster's data");
+        return "start the node that has the data; if there is none, empty the data_dir of "
+               "every seed";
+    }
+    strbuf_add_text(why, "the seeds' cluster has no quorum");
+    return "start its other nodes; if a majority has lost its data, run `presenced "
+           "--recover-lost-majority` on an intact node";
+}
+
 /* Returns false if no seed belongs to a cluster of this node's domain and kind. */
 static bool plan_join(const Link__SeedState *self, const struct formation_plan_seed *seeds,
                       size_t count, size_t attempt, struct formation_plan *plan,
@@ -41,17 +55,8 @@ static bool plan_join(const Link__SeedState *self, const struct formation_plan_s
         if (s->can_enroll && plan->step != FORMATION_PLAN_JOIN)
             *plan = (struct formation_plan){.step = FORMATION_PLAN_JOIN, .seed = i};
     }
-    if (member && plan->step != FORMATION_PLAN_JOIN) {
-        strbuf_add_text(
-            why, has_data
-                     ? "the seeds' cluster has no quorum"
-                     : "a seed is not empty, but none that answers has the cluster's data");
-        plan->hint =
-            has_data ? "start its other nodes; if a majority has lost its data, run `presenced "
-                       "--recover-lost-majority` on an intact node"
-                     : "start the node that has the data; if there is none, empty the data_dir "
-                       "of every seed";
-    }
+    if (member && plan->step != FORMATION_PLAN_JOIN)
+        plan->hint = plan_explain_wait(has_data, why);
     return member != NULL;
 }
 

@@ -299,7 +299,8 @@ def peers_and_a_restored_cluster_follow_names():
 def fetch(node, path):
     context = ssl.create_default_context(cafile=str(node.pki / "ca.pem"))
     with context.wrap_socket(node.connect(5443, LIMIT_S), server_hostname=DOMAIN) as stream:
-        stream.sendall(f"GET {path} HTTP/1.1\r\nHost: {DOMAIN}\r\nConnection: close\r\n\r\n".encode())
+        request = f"GET {path} HTTP/1.1\r\nHost: {DOMAIN}\r\nConnection: close\r\n\r\n"
+        stream.sendall(request.encode())
         return stream.makefile().read()
 
 

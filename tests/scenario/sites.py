@@ -82,7 +82,7 @@ class Uploader(threading.Thread):
 
 
 class TwoSites:
-    """Three nodes in each of the sites a and b, and a witness, with clients that chat and upload."""
+    """Three nodes in each of the sites a and b, and a witness; clients chat and upload."""
 
     def __init__(self, stack, chance, **wires):
         self.network = stack.enter_context(contextlib.closing(SiteNetwork("abw", **wires)))
