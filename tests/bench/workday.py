@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """A working day on three nodes, beside the previous release and three ejabberd nodes: five
-operations of real clients (day), large rooms (rooms), and a client's memory (memory). The figures
-go to build/bench/workday.json."""
+operations of real clients (day), the same nodes under bare loads (bare), large rooms (rooms), and a
+client's memory (memory). The figures go to build/bench/workday.json."""
 
 import argparse
 import contextlib
@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 import machine
+import versus
 from ejabberd_cluster import EjabberdCluster
 from load_run import Load
 from matrix import DAILY
@@ -182,7 +183,35 @@ def memory(options: argparse.Namespace, results: dict[str, Figures]) -> list[Che
     return [(f"KB a client, with {users}", results["current"]["client_kb"], CLIENT_KB)]
 
 
-STAGES = {"day": day, "rooms": rooms, "memory": memory}
+def bare(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
+    """Logins, presence and messages of clients that have 20 contacts and nothing else."""
+    sides = [side for side in options.sides if side != "ejabberd"]
+    loads, fields = versus.workloads(versus.USERS, 4), ("cpu_us", "p50_ms", "p99_ms")
+    checks: list[Check] = []
+    with contextlib.ExitStack() as stack:
+        clusters = {
+            side: stack.enter_context(started(side, versus.USERS, versus.GROUP, options))
+            for side in sides
+        }
+        for path in ("login", "presence_open", "chat_open"):
+            scenario, load = loads[path]
+            runs = [
+                {side: run(cluster, scenario, **load) for side, cluster in clusters.items()}
+                for _ in range(options.rounds)
+            ]
+            for field in fields:
+                medians = {s: statistics.median(one[s][field] for one in runs) for s in sides}
+                for side, value in medians.items():
+                    results[side][f"bare_{path}_{field}"] = value
+                if len(medians) == 2:
+                    ratio = medians["current"] / medians["baseline"]
+                    checks.append(
+                        (f"bare {path} {field} against the release", ratio, LATENCY_FACTOR)
+                    )
+    return checks
+
+
+STAGES = {"day": day, "bare": bare, "rooms": rooms, "memory": memory}
 
 
 def main() -> int:
