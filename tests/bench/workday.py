@@ -116,7 +116,7 @@ def day(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]
     return checks
 
 
-def hall(cluster: Any, users: int, figures: Figures) -> list[Check]:
+def large_room(cluster: Any, users: int, figures: Figures) -> list[Check]:
     """A room of that size fills and gets a message a second, while others chat."""
     chat = {"first": users, "users": BYSTANDERS, "rate": 50}
     quiet = run(cluster, "chat", **chat, seconds=10)
@@ -130,14 +130,14 @@ def hall(cluster: Any, users: int, figures: Figures) -> list[Check]:
         )
         busy = run(cluster, "chat", **chat, seconds=10, warmup=0)
     figures |= {
-        "hall_fill_s": room.result()["fill_s"],
-        "hall_message_max_ms": room.result()["message_max_ms"],
-        "hall_quiet_p99_ms": quiet["p99_ms"],
-        "hall_others_p99_ms": busy["p99_ms"],
+        "large_fill_s": room.result()["fill_s"],
+        "large_message_max_ms": room.result()["message_max_ms"],
+        "large_quiet_p99_ms": quiet["p99_ms"],
+        "large_others_p99_ms": busy["p99_ms"],
     }
     return [
-        (f"seconds to fill a room of {users}", figures["hall_fill_s"], 60),
-        ("ms until its message has reached everybody", figures["hall_message_max_ms"], 1000),
+        (f"seconds to fill a room of {users}", figures["large_fill_s"], 60),
+        ("ms until its message has reached everybody", figures["large_message_max_ms"], 1000),
         ("other users' p99 against quiet", busy["p99_ms"] / quiet["p99_ms"], BYSTANDER_FACTOR),
     ]
 
@@ -146,7 +146,7 @@ def rooms(options: argparse.Namespace, results: dict[str, Figures]) -> list[Chec
     """The release can fill a room only with presence broadcast. The users have one contact."""
     checks: list[Check] = []
     for side in options.sides:
-        users = options.hall + BYSTANDERS if side == "current" else 1000
+        users = options.occupants + BYSTANDERS if side == "current" else 1000
         with started(side, max(users, 1000), 2, options) as cluster:
             broadcast = "on" if side == "baseline" else "off"
             filled = run(cluster, "room", users=1000, broadcast=broadcast, count=10, rate=10)
@@ -158,8 +158,8 @@ def rooms(options: argparse.Namespace, results: dict[str, Figures]) -> list[Chec
                 "message_p50_ms",
             ):
                 results[side][f"1000_{field}"] = filled[field]
-            if side == "current" and options.hall:
-                checks += hall(cluster, options.hall, results[side])
+            if side == "current" and options.occupants:
+                checks += large_room(cluster, options.occupants, results[side])
     if {"current", "baseline"} <= set(options.sides):
         share = results["current"]["1000_fill_cpu_us"] / results["baseline"]["1000_fill_cpu_us"]
         checks.append(("CPU to fill a room of 1,000 against the release", share, FILL_FACTOR))
@@ -221,7 +221,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--count", type=int, default=60, help="operations of each kind in a round")
     parser.add_argument("--contacts", type=int, default=GROUP - 1, help="for the day")
-    parser.add_argument("--hall", type=int, default=5000, help="occupants of the largest room")
+    parser.add_argument("--occupants", type=int, default=5000, help="of the largest room")
     parser.add_argument("--clients", type=int, default=10100, help="for the memory")
     parser.add_argument("--build", type=Path, default=ROOT / "build/release")
     parser.add_argument("--baseline", type=Path, help="a folder with the release's programs")

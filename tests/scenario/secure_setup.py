@@ -41,16 +41,16 @@ END
 chmod +x bin/systemctl
 PATH=$PWD/bin:$BUILD:$PATH
 setup() {
-    echo "$1" | presencectl setup "$ADDRESS" --name n1 --secure --cert "$PKI/n1.pem" \
+    echo "$1" | presencectl setup "$ADDRESS" --name n1 --site east --secure --cert "$PKI/n1.pem" \
         --key "$PKI/n1.key" --domain "$DOMAIN" --admin alice --password-stdin 2>&1
 }
 ctl() { presencectl --socket /run/presenced/n1/admin.sock "$@" 2>&1; }
 empty() {
-    presencectl setup "$ADDRESS" --name n1 --secure --cert "$PKI/n1.pem" --key "$PKI/n1.key" \
-        --for-restore 2>&1
+    presencectl setup "$ADDRESS" --name n1 --site east --secure --cert "$PKI/n1.pem" \
+        --key "$PKI/n1.key" --for-restore 2>&1
 }
 empty
-ctl cluster status || true
+ctl cluster status || true # degraded while the node is empty; the test reads why
 setup fourteen-chars || echo "first: $?"
 setup fifteen-letters
 empty || echo "not empty: $?"
@@ -62,6 +62,7 @@ ctl check passwords --strict || echo "strict: $?"
 curl -s -o /dev/null -w 'UDS: %{http_code}\n' --noproxy '*' --cacert "$PKI/ca.pem" --retry 30 \
     --retry-all-errors "https://$ADDRESS:8443/cucm-uds/users"
 ss -Hlntu
+until ctl cluster status | grep east; do sleep 0.2; done
 """
 
 
@@ -119,7 +120,7 @@ def setup_secure_gives_a_new_cluster_safe_values():
     for text in ("n1 is running and empty", "not initialised", "at least 15 characters", "first: 1",
                  "log in as alice", "already has a cluster", "not empty: 1", "checks passed",
                  "at least 8 characters", "keeps its password", "fewer than 8", "strict: 4",
-                 "UDS: 401", ":5061"):
+                 "UDS: 401", ":5061", "east"):
         expect(text in rest, text, "is missing in", done.stdout)
         rest = rest.partition(text)[2]
     expect(":5060" not in done.stdout, done.stdout)

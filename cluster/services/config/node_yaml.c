@@ -309,7 +309,7 @@ static void read_value(struct yaml_reader *r, const char *prefix, const yaml_eve
         fault_at(r, e->start_mark, event_width(e), NULL, "tags are not allowed");
     } else if (index < key_count(r) && r->is_overridden[index]) {
         (void)note_seen(r, &r->is_seen[index], key);
-        reader_skip(r, e);
+        reader_skip(r, e); /* the environment has set this key */
     } else if (list) {
         if (!note_seen(r, &r->is_seen[index], key)) {
             reader_skip(r, e);
