@@ -95,6 +95,24 @@ def chats_are_paged_counted_and_filtered():
 
 
 @case
+def a_chat_is_listed_if_a_privacy_item_allows_it_before_a_block():
+    names = people("me", "ann", "ben")
+    me, ann, ben = (online(name) for name in names)
+    for sender in (ann, ben):
+        tell(sender, me, "hello")
+    allowed, denied = bare(names[1]), bare(names[2])
+    rules = (
+        f"<item type='jid' value='{allowed}' action='allow' order='1'/>"
+        f"<item type='jid' value='{DOMAIN}' action='deny' order='2'/>"
+    )
+    for payload in (f"<list name='few'>{rules}</list>", "<default name='few'/>"):
+        answer = me.ask(f"<query xmlns='jabber:iq:privacy'>{payload}</query>", "set")
+        expect(answer.get("type") == "result", show(answer))
+    expect(unread(me) == {allowed: 1}, unread(me))
+    expect(entry(me, allowed) and not entry(me, denied), "a query for one chat disagrees")
+
+
+@case
 def all_devices_share_the_read_position():
     names = people("me", "ann", "ben", "cy")
     me, ann, ben, cy = (online(name) for name in names)

@@ -117,6 +117,19 @@ def presence_under_an_active_list_is_not_inherited():
 
 
 @case
+def a_block_list_takes_the_name_of_the_first_default_list():
+    """A list that was set during an upgrade is stored as a block list, without its name."""
+    yan = online(friends("yan", "zed")[0], "yan", "desk")
+    expect(condition(ask(yan, "<default name='mine'/>")) == "item-not-found")
+    yan.ask(f"<block xmlns='urn:xmpp:blocking'><item jid='{bare('zed')}'/></block>", "set")
+    change(yan, "<default name='mine'/>")
+    names = [(e.tag.partition("}")[2], e.get("name")) for e in ask(yan, "", "get")[0]]
+    expect(names == [("default", "mine"), ("list", "mine")], names)
+    expect(blocklist(yan) == [bare("zed")], blocklist(yan))
+    expect(condition(ask(yan, "<default name='other'/>")) == "item-not-found", "renamed again")
+
+
+@case
 def lists_apply_by_session_and_follow_the_roster():
     nodes = friends("cay", "dan", "eve")
     desk, phone = online(nodes[0], "cay", "desk"), online(nodes[1], "cay", "phone")

@@ -216,6 +216,37 @@ def each_device_is_decided_alone():
 
 
 @case
+def a_message_that_the_privacy_list_of_a_device_denies_is_not_pushed():
+    """The desktop allows every message, so each one is stored."""
+    phone = Phone(app="ios")
+    desktop, sender = signed_in(phone.node, phone.name, "pc"), signed_in(phone.node, "sender")
+
+    def change(wire, *payloads):
+        for payload in payloads:
+            answer = wire.ask(f"<query xmlns='jabber:iq:privacy'>{payload}</query>", "set")
+            expect(condition(answer) == "iq result", show(answer))
+
+    def only_the_second_is_pushed(count):
+        sender.message(phone.bare, "denied")
+        desktop.wait_message("denied")
+        phone.node.ctl("message", "send", "allowed", "--user", phone.name)
+        desktop.wait_message("allowed")
+        pushed = [push["stanza_id"] for push in phone.pushes(count)]
+        expect(pushed == ids(phone)[1::2], pushed, ids(phone))
+
+    item = f"<item type='jid' value='sender@{DOMAIN}' action='deny' order='1'><message/></item>"
+    everybody = "<list name='all'><item action='allow' order='1'/></list>"
+    change(desktop, f"<list name='quiet'>{item}</list>", everybody, "<active name='all'/>")
+    change(phone.wire, "<active name='quiet'/>")
+    phone.wire.cut()  # the detached session keeps its active list
+    only_the_second_is_pushed(1)
+
+    change(desktop, "<default name='quiet'/>")
+    signed_in(phone.node, phone.name, "phone", has_presence=False).leave()  # ends the session
+    only_the_second_is_pushed(2)
+
+
+@case
 def rooms_wake_a_device_also_after_its_session():
     phone = Phone(app="ios")
     owner = signed_in(phone.node, "sender")

@@ -1,10 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/support/unit.h"
 
+#include "replication/read/read_compliance.h"
+#include "replication/read/read_privacy.h"
 #include "replication/read/routing.h"
 #include "tests/support/store_peer.h"
 
 #define REMOTE "zoe@other.example"
+
+/* Stored values of enum packet_kind, which belongs to a higher layer. */
+enum { NORMAL = 0, GROUPCHAT = 3, MESSAGE_ERROR = 4 };
+enum { AVAILABLE = 13, UNAVAILABLE = 14, PRESENCE_ERROR = 15 };
 
 static struct store s;
 
@@ -87,7 +93,7 @@ static void items_leave_in_any_order_and_bounce_once(void **state)
     assert_true(waiting[0] && !strchr(waiting, ' '));
 }
 
-static Store__Result receive_addressed(const char *to)
+static Store__Result receive_addressed(const char *to, uint32_t kind)
 {
     Store__PeerChange c = STORE_PEER_STEP(FEDERATION_RECEIVE, 0);
     Store__PeerLimits limits = STORE__PEER_LIMITS__INIT;
@@ -96,6 +102,7 @@ static Store__Result receive_addressed(const char *to)
 
     stanza.from = store_text(&s, "far@conference.other.example/Zoe");
     stanza.to = store_text(&s, to);
+    stanza.kind = kind;
     item.body_case = PEERING__ITEM__BODY_STANZA;
     item.stanza = &stanza;
     limits.is_addressed = true;
@@ -109,11 +116,12 @@ static void addressed_stanzas_end_with_their_session(void **state)
 {
     (void)state;
     (void)store_bind(&s, 'a', STORE_ALICE, "desk", true);
-    assert_string_equal(receive_addressed(STORE_ALICE "/phone").reason, "no-such-session");
-    assert_string_equal(receive_addressed(STORE_ALICE).reason, "no-such-session");
+    assert_string_equal(receive_addressed(STORE_ALICE "/phone", NORMAL).reason,
+                        "no-such-session");
+    assert_string_equal(receive_addressed(STORE_ALICE, NORMAL).reason, "no-such-session");
     assert_string_equal(store_inbox(&s, STORE_ALICE), "");
     for (int i = 0; i < 2; i++) /* they do not count as offline messages */
-        assert_int_equal(receive_addressed(STORE_ALICE "/desk").outcome,
+        assert_int_equal(receive_addressed(STORE_ALICE "/desk", NORMAL).outcome,
                          STORE__RESULT__OUTCOME__DONE);
     assert_non_null(strchr(store_inbox(&s, STORE_ALICE), ' '));
     (void)store_end(&s, 'a', 1, -1, false);
@@ -121,11 +129,65 @@ static void addressed_stanzas_end_with_their_session(void **state)
     assert_int_equal(store_count_keys(&s, "far@"), 0);
 }
 
+/* Gives alice a default list that denies one kind of stanza from everybody. */
+static void deny(enum read_privacy_kind kind)
+{
+    Store__PrivacyItem item = STORE__PRIVACY_ITEM__INIT, *items[] = {&item};
+    Store__PrivacyList list = STORE__PRIVACY_LIST__INIT;
+    Store__PrivacyChange change = STORE__PRIVACY_CHANGE__INIT;
+    Store__BlockSet c = STORE__BLOCK_SET__INIT;
+
+    item.type = STORE__PRIVACY_ITEM__TYPE__ANY;
+    item.kinds = kind;
+    list.name = store_text(&s, "quiet");
+    list.items = items;
+    list.n_items = 1;
+    change.kind = STORE__PRIVACY_CHANGE__KIND__PUT;
+    change.list = &list;
+    c.user = store_text(&s, STORE_ALICE);
+    c.privacy = &change;
+    assert_int_equal(store_apply(&s, STORE_COMMAND(BLOCK_SET, block_set, &c)).outcome,
+                     STORE__RESULT__OUTCOME__DONE);
+    change.kind = STORE__PRIVACY_CHANGE__KIND__DEFAULT;
+    list.n_items = 0;
+    assert_int_equal(store_apply(&s, STORE_COMMAND(BLOCK_SET, block_set, &c)).outcome,
+                     STORE__RESULT__OUTCOME__DONE);
+}
+
+static void check_addressed(uint32_t kind, bool is_denied)
+{
+    const Store__Result result = receive_addressed(STORE_ALICE "/desk", kind);
+
+    assert_string_equal(result.reason, is_denied ? "blocked" : "");
+    assert_int_equal(result.outcome == STORE__RESULT__OUTCOME__DONE, !is_denied);
+}
+
+static void privacy_lists_tell_room_presence_from_messages(void **state)
+{
+    static const uint32_t messages[] = {NORMAL, GROUPCHAT, MESSAGE_ERROR,
+                                        GROUPCHAT | READ_COMPLIANCE_NO_CONTENT};
+    static const uint32_t presences[] = {AVAILABLE, UNAVAILABLE, PRESENCE_ERROR};
+    static const enum read_privacy_kind denied[] = {READ_PRIVACY_MESSAGE,
+                                                    READ_PRIVACY_PRESENCE_IN};
+    (void)state;
+
+    (void)store_bind(&s, 'a', STORE_ALICE, "desk", true);
+    for (size_t i = 0; i < COUNT_OF(denied); i++) {
+        deny(denied[i]);
+        for (size_t k = 0; k < COUNT_OF(messages); k++)
+            check_addressed(messages[k], denied[i] == READ_PRIVACY_MESSAGE);
+        for (size_t k = 0; k < COUNT_OF(presences); k++)
+            check_addressed(presences[k], denied[i] == READ_PRIVACY_PRESENCE_IN);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_remote_domains_are_federated, set_up, tear_down),
         cmocka_unit_test_setup_teardown(addressed_stanzas_end_with_their_session, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(privacy_lists_tell_room_presence_from_messages, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(items_leave_in_any_order_and_bounce_once, set_up,
                                         tear_down)};
