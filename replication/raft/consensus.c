@@ -108,6 +108,15 @@ static int leave_term(struct consensus *c)
     return rc;
 }
 
+/* Fence p (libraft workaround): the core takes a member for unreachable if it has not answered
+ * since the previous tick, however recent that was, and then sends its next entry only with a
+ * heartbeat. So the interval that the core checks is extended to an election timeout. */
+static void extend_contact_interval(struct consensus *c)
+{
+    const uint64_t span_ms = MIN(c->raft.now - c->elected_ms, c->raft.election_timeout);
+    c->raft.election_timer_start = MIN(c->raft.election_timer_start, c->raft.now - span_ms);
+}
+
 static int step_tick(struct consensus *c)
 {
     if (c->raft.now < raft_timeout(&c->raft))
@@ -123,6 +132,8 @@ static int step_tick(struct consensus *c)
             return rc;
         c->raft.election_timer_start = 0; /* expire the timer now */
     }
+    if (raft_state(&c->raft) == RAFT_LEADER)
+        extend_contact_interval(c);
     struct raft_event event = consensus_core_event(c, RAFT_TIMEOUT);
     return consensus_core_step(c, &event);
 }
@@ -276,6 +287,8 @@ static int conclude(struct consensus *c, const struct position *before)
     struct position now = position_of(c);
     const bool is_new_leader = now.role == CONSENSUS_LEADER &&
                                (before->role != CONSENSUS_LEADER || before->term != now.term);
+    if (is_new_leader)
+        c->elected_ms = c->raft.now;
     if (rc == 0 && is_new_leader)
         rc = ensure_own_entry(c);
     now = position_of(c);

@@ -66,7 +66,8 @@ struct consensus {
     uint64_t posted;  /* durable index reported to the core */
     uint64_t commit;
     uint64_t apply_to;
-    uint64_t own_index; /* on a leader: first entry of its term */
+    uint64_t own_index;  /* on a leader: first entry of its term */
+    uint64_t elected_ms; /* on a leader */
     unsigned round_trip_ms;
     struct consensus_core_deferral deferral;
     struct consensus_snapshot snapshot;

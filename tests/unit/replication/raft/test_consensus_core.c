@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The libraft workarounds, each against a case that the library alone gets wrong. The sources
- * in replication/raft label them "fence a" to "fence o". */
+ * in replication/raft label them "fence a" to "fence p". */
 #include "tests/support/consensusworld.h"
 
 static void fence_a_configuration_change_keeps_its_index(void **state)
@@ -373,6 +373,40 @@ static void fence_n_a_standby_times_out_a_silent_leader(void **state)
 }
 
 /* Whether a follower whose acknowledgement has not arrived hears of the commit. */
+static void fence_p_an_entry_after_a_pause_waits_for_no_heartbeat(void **state)
+{
+    (void)state;
+    for (unsigned busy_ms = 0; busy_ms <= 2 * ELECTION_MS; busy_ms += 10) {
+        struct world *w = world_new(3);
+        world_pass(w, 3000);
+        struct node *leader = world_leader(w);
+        for (unsigned ms = 0; ms < busy_ms; ms += 10) {
+            world_propose(w, leader, "busy", 1, 0);
+            world_pass(w, 10);
+        }
+        world_pass(w, 3 * HEARTBEAT_MS + 20);
+        world_propose(w, leader, "after the pause", 1, 0);
+        world_settle(w);
+        for (size_t i = 0; i < 3; i++)
+            assert_int_equal(w->nodes[i].applied, leader->last);
+        world_free(w);
+    }
+}
+
+static void fence_p_a_leader_without_a_quorum_steps_down_in_time(void **state)
+{
+    (void)state;
+    struct world *w = world_new(3);
+    world_pass(w, 3000);
+    struct node *leader = world_leader(w);
+    w->cut_off = id_of(w, leader);
+    world_pass(w, ELECTION_MS - HEARTBEAT_MS);
+    assert_int_equal(consensus_role(leader->core), CONSENSUS_LEADER);
+    world_pass(w, 2 * HEARTBEAT_MS + 10);
+    assert_int_not_equal(consensus_role(leader->core), CONSENSUS_LEADER);
+    world_free(w);
+}
+
 static bool hears_of_a_commit_early(unsigned round_trip_ms)
 {
     struct world *w = world_new(3);
@@ -427,6 +461,8 @@ int main(void)
         cmocka_unit_test(fence_l_a_sole_voter_leads_once_its_log_is_durable),
         cmocka_unit_test(fence_m_a_voter_unaware_of_its_promotion_still_votes),
         cmocka_unit_test(fence_n_a_standby_times_out_a_silent_leader),
+        cmocka_unit_test(fence_p_an_entry_after_a_pause_waits_for_no_heartbeat),
+        cmocka_unit_test(fence_p_a_leader_without_a_quorum_steps_down_in_time),
         cmocka_unit_test(a_distant_follower_hears_of_a_commit_before_it_acknowledges),
         cmocka_unit_test(lagging_followers_are_served_from_disk),
     };
