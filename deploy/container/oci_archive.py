@@ -53,7 +53,7 @@ def container_config(version: str) -> dict[str, object]:
     return {
         "User": "5222:5222",
         "Entrypoint": ["/usr/local/bin/presenced-entrypoint"],
-        "Env": ["PATH=/usr/local/bin:/usr/sbin:/usr/bin", "LANG=C.UTF-8",
+        "Env": ["PATH=/usr/local/bin:/usr/sbin:/usr/bin", "LANG=C.UTF-8", "TMPDIR=/tmp",
                 "PRESENCECTL_NODE=/var/lib/presenced/run/admin.sock"],
         "Volumes": {"/var/lib/presenced": {}},
         "ExposedPorts": {f"{port}/tcp": {} for port in PORTS},
