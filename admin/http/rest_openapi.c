@@ -62,12 +62,12 @@ static void rest_openapi_summarize(json_t *operation, json_t *schemas,
     const char *article = is_list || !kind->list ? "the" : has_vowel ? "an" : "a";
     const int stem = (int)strlen(kind->title) - 1;
     const char last[] = {kind->title[stem], is_list ? 's' : '\0', '\0'};
+    const bool has_ies = is_list && last[0] == 'y' && !strchr("aeou", kind->title[stem - 1]);
     for (size_t i = 0; i < COUNT_OF(forms); i++)
         if (strcmp(method, forms[i].method) == 0)
             rest_openapi_set(operation, "summary",
                              json_sprintf("%s %s %.*s%s%s.", forms[i].verb, article, stem,
-                                          kind->title, is_list && last[0] == 'y' ? "ies" : last,
-                                          forms[i].rest));
+                                          kind->title, has_ies ? "ies" : last, forms[i].rest));
     if (strcmp(method, "Create") == 0)
         rest_openapi_require(operation, json_object_get(schemas, kind->type->short_name));
 }
