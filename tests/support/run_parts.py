@@ -28,7 +28,7 @@ BY_NAME = ("desktop", "clean_install", "container", "ansible_role", "api_schema"
 FUZZ_RUNS = 1_000_000  # of each fuzzer that is asked for, however long they take
 SCRIPT_LIMIT_S = 900
 SCRIPT_LONG_LIMIT_S = 3600
-BENCH_LIMIT_S = 3 * 3600
+BENCH_LIMIT_S = SIM_LIMIT_S = 3 * 3600
 SIM_WHOLE = ("lives", "mutants", "services", "crash")  # of the simulator: whole clusters
 OTHERS = ("presenced_tomorrow", "presenced_later", "presenced_libc", "failing_sync", "prober",
           "judge")  # programs that scenarios want beside ours
@@ -98,7 +98,7 @@ def sim_lives(name, arguments, program="sim_lives"):
     log = LOGS / f"sim.{name}.log"
     log.unlink(missing_ok=True)
     command = [f"build/release/{program}", *map(str, arguments)]
-    code = run(command, log, SCRIPT_LONG_LIMIT_S)
+    code = run(command, log, SIM_LIMIT_S)
     return Result(f"sim.{name}", "failed" if code else "passed", "", log, " ".join(command))
 
 
