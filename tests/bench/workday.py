@@ -72,10 +72,6 @@ def run(cluster: Any, scenario: str, **options: object) -> Figures:
     figures: Figures = cluster.load.run(cluster, scenario, {**DAILY, **options}, 1800)
     if figures["code"]:
         raise machine.Failed(f"{scenario}: {figures['trouble']}")
-    if figures.get("missing"):
-        if cluster.kind == "presenced":
-            raise machine.Failed(f"{scenario}: {figures['missing']} stanzas are missing")
-        print(f"# {cluster.kind} left out {figures['missing']} stanzas", flush=True)
     return figures
 
 
@@ -88,15 +84,10 @@ def day(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]
         for _ in range(options.rounds):
             for side, cluster in clusters.items():
                 machine.wait_quiet(3, 0.15)
-                try:
-                    load = {"users": users, "group": group, "count": options.count, "inflight": 8}
-                    rounds[side].append(run(cluster, "workday", **load))
-                except machine.Failed as failure:  # it sometimes loses an occupant
-                    if side != "ejabberd":
-                        raise
-                    print(f"# a round of ejabberd is left out: {str(failure)[-300:]}", flush=True)
+                load = {"users": users, "group": group, "count": options.count, "inflight": 8}
+                rounds[side].append(run(cluster, "workday", **load))
     for side, runs in rounds.items():
-        for name in CPU_TARGETS if runs else ():
+        for name in CPU_TARGETS:
             for field in (f"{name}_{end}" for end in ("cpu_us", "p50_ms", "p99_ms", "stanzas")):
                 results[side][field] = statistics.median(figures[field] for figures in runs)
     checks: list[Check] = []

@@ -12,7 +12,7 @@ enum {
     DAY_EVENTS_WAIT_US = 50000,
     DAY_QUIET_US = 300000, /* longer than the server's batching delays */
     DAY_QUIET_MAX_US = 60000000,
-    DAY_STALL_US = 5000000, /* then what an operation lacks counts as missing */
+    DAY_STALL_US = 5000000, /* then an operation that lacks stanzas fails */
 };
 
 #define DAY_DEVICES "eu.siacs.conversations.axolotl.devicelist"
@@ -224,8 +224,11 @@ int load_day_finish(struct load_world *w, uint64_t begun_us)
     while (rc == 0 && (d->marked > 0 || d->presences > 0) &&
            w->crowd.hub.now_us < d->last_us + DAY_STALL_US)
         rc = w->failed ? ERR_DENIED : load_world_turn(w, UINT64_MAX);
-    d->missing += d->marked + d->presences;
-    load_report_number(w, "missing", d->missing);
+    if (rc == 0 && d->marked + d->presences > 0) {
+        (void)fprintf(stderr, "operation %u lacks %u stanzas\n", d->operation_count,
+                      d->marked + d->presences);
+        return ERR_TIMEOUT;
+    }
     while (rc == 0 && d->events > 0 && w->crowd.hub.now_us < d->last_us + DAY_EVENTS_WAIT_US)
         rc = load_world_turn(w, d->last_us + DAY_EVENTS_WAIT_US);
     load_histogram_add(&d->phase.latency, d->last_us - begun_us);

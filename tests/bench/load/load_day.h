@@ -19,7 +19,6 @@ struct load_day {
     uint32_t presences;  /* other presences, at the actor */
     uint32_t events;     /* PEP events at the actor; a server may leave them out */
     uint64_t last_us;    /* when the last of them did */
-    uint32_t missing;    /* marked stanzas and presences that never came, in all */
     uint32_t entering;   /* joins and other requests of the preparation without an answer */
     bool is_configuring; /* a new room */
     struct load_day_phase {

@@ -13,6 +13,8 @@ enum {
     WORKDAY_AWAY = 10, /* one in so many clients logs out and in again at a time */
     WORKDAY_MESSAGES = 5,
     WORKDAY_NAME_SIZE = 40,
+    WORKDAY_ROOMS_SPREAD_US = 1000000,
+    WORKDAY_QUIET_MAX_US = 60000000,
 };
 
 #define WORKDAY_TEXT "Could you look at the figures of the third quarter before we meet?"
@@ -61,15 +63,33 @@ static uint32_t workday_contacts_online(const struct load_world *w, uint32_t cli
     return count;
 }
 
-static int workday_prepare(struct load_world *w)
+/* A room's first client creates it, and the others enter in a second pass. */
+static int workday_fill(struct load_world *w, uint32_t layer, bool is_creating)
 {
     char name[WORKDAY_NAME_SIZE];
+    int rc = 0;
+    for (uint32_t i = 0; i < w->client_count; i++)
+        *workday_occupants(w, i, layer) = 0;
+    for (uint32_t i = 0; i < w->client_count && rc == 0; i++) {
+        const bool is_first = (*workday_occupants(w, i, layer))++ == 0;
+        (void)workday_name(w, i, layer, name);
+        if (is_first == is_creating)
+            rc = is_first ? load_day_create(w, &w->clients[i], name, true)
+                          : load_day_enter(w, &w->clients[i], name);
+    }
+    return rc;
+}
+
+static int workday_prepare(struct load_world *w)
+{
     int rc = load_day_appear(w, true);
-    for (uint32_t layer = 0; layer < WORKDAY_ROOMS; layer++)
-        for (uint32_t i = 0; i < w->client_count && rc == 0; i++)
-            rc = (*workday_occupants(w, i, layer))++ == 0
-                     ? load_day_create(w, &w->clients[i], workday_name(w, i, layer, name), true)
-                     : load_day_enter(w, &w->clients[i], workday_name(w, i, layer, name));
+    for (uint32_t layer = 0; layer < WORKDAY_ROOMS && rc == 0; layer++)
+        rc = workday_fill(w, layer, true);
+    /* An ejabberd node that has not yet heard of a room would create it again. */
+    if (rc == 0)
+        rc = load_world_quiet(w, WORKDAY_ROOMS_SPREAD_US, WORKDAY_QUIET_MAX_US);
+    for (uint32_t layer = 0; layer < WORKDAY_ROOMS && rc == 0; layer++)
+        rc = workday_fill(w, layer, false);
     return rc < 0 ? rc : load_day_await_entering(w, 0);
 }
 
@@ -78,6 +98,7 @@ static int workday_prepare(struct load_world *w)
 static int workday_log_in(struct load_world *w, struct load_client *c)
 {
     struct load_day *d = w->scenario;
+    c->resource++; /* a server may still be ending the previous session */
     const int rc = load_world_sign_in(w, c->index, 1);
     if (rc < 0)
         return rc;
@@ -231,6 +252,8 @@ int load_workday_run(struct load_world *w, const struct load_options *o)
         w, o, sizeof(uint32_t) * WORKDAY_ROOMS * (o->users / WORKDAY_ROOM_SIZE + 1));
     if (rc < 0 || o->users % o->group != 0 || o->users < WORKDAY_AWAY)
         return rc < 0 ? rc : ERR_INVALID;
+    for (uint32_t i = 0; i < w->client_count; i++)
+        w->clients[i].resource = w->crowd.run;
     load_day_open_window(w);
     rc = workday_prepare(w);
     if (rc == 0)
