@@ -35,7 +35,7 @@ struct sim_fetch {
 
     /* Fetching. */
     struct sim_clock_event deadline;
-    size_t source, tries;
+    size_t source, tries, refusal_count;
     uint64_t wanted, id; /* wanted 0: no fetch is running */
     /* A real source gives each new reader its current state. Here one is asked for, when the
      * kept checkpoint has the index of the state that it should replace. */
@@ -232,12 +232,27 @@ static void take_chunk(struct sim_fetch *f, struct cursor *c)
         continue_fetch(f);
 }
 
+/* As in checkpoint_pull.c, the other nodes are asked in turn: the leader may be a witness. */
+static void take_refusal(struct sim_fetch *f)
+{
+    const size_t node_count = f->config.net->node_count;
+    if (f->arrival || ++f->refusal_count >= node_count) {
+        give_up(f);
+        return;
+    }
+    do
+        f->source = (f->source + 1) % node_count;
+    while (f->source == f->config.number);
+    f->tries = 0;
+    ask(f);
+}
+
 void sim_fetch_want(struct sim_fetch *f, uint64_t index, size_t from)
 {
     if (f->wanted)
         return;
     f->wanted = MAX(index, f->wanted_min);
-    f->tries = 0;
+    f->tries = f->refusal_count = 0;
     f->source = from;
     if (prng_below(f->config.prng, 4) == 0)
         f->source = prng_below(f->config.prng, f->config.net->node_count);
@@ -267,7 +282,7 @@ void sim_fetch_received(struct sim_fetch *f, size_t from, struct span message)
         break;
     default:
         if (f->wanted && from == f->source)
-            give_up(f);
+            take_refusal(f);
         break;
     }
 }
