@@ -46,6 +46,7 @@ static struct occupancy_room *occupancy_made_room(struct im_worker *w, struct sp
         return room;
     room = mem_zeroed(1, sizeof(*room));
     room->name = mem_text(name.ptr, name.size);
+    room->last_message = w->feed.position; /* unknown, but no later than this */
     occupancy_read_row(w, room);
     hashmap_set(&w->rooms, name, room);
     commit_interest_set(w->statuses.rooms, hashmap_hash(name), true);

@@ -381,7 +381,9 @@ bool room_status_send(struct session *s, uint64_t n, struct packet *p, bool is_s
     if (is_relayed && (!is_state || p->body.size > ROOM_STATUS_SIZE_MAX || row->host_peer ||
                        row->n_mirrors > 0))
         return false;
-    room_status_put(s, n, is_relayed ? p : NULL, row->occupant_count);
+    /* After a resumption, a client resends stanzas from before its last committed message. */
+    const bool is_overtaken = s->inbound.proposed_n > n;
+    room_status_put(s, n, is_relayed && !is_overtaken ? p : NULL, row->occupant_count);
     return true;
 }
 
