@@ -88,8 +88,9 @@ static void room_status_deliver(struct im_worker *w, const struct actor_msg *msg
         occupancy_notify_status(w, room, row, fields.body);
         return;
     }
+    /* A node that lags for too long lacks the messages that come before the chat state. */
     if (row->role < STORE__ROOM_ROLE__ROLE_PARTICIPANT || row->is_hidden ||
-        room_status_is_overtaken(w, msg, room))
+        msg->after_index > w->feed.position || room_status_is_overtaken(w, msg, room))
         return;
     fields.nick = span_text(row->nick);
     fields.is_shared = true;
