@@ -11,7 +11,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from cases import case, expect
+from cases import case, expect, wait_for
 from clusterwork import close, cluster, online, resume
 from occupant import MUC, administrate, create, entered, hear, nick, say, told
 from people import bodies, state
@@ -20,6 +20,8 @@ from sip_site import metric
 from wire import CLIENT, SM, SM_NS, show
 
 ROUNDS = 30
+OUTAGE = "degraded mode begins"
+ALICE_STANZAS = 2  # with which occupied_room() creates the room
 BACKGROUND = 8  # entries that a cluster may commit meanwhile for other reasons
 
 
@@ -146,6 +148,34 @@ def statuses_and_marks_outlast_a_node():
     expect(shown == {"alice": None, "bob": "lunch", "carol": "away"}, shown)
     for wire in (alice, bob, carol, late):
         wire.leave()
+
+
+@case
+def a_refusal_without_a_quorum_is_acknowledged_only_with_its_error():
+    """The error does not reach Alice, who resumes on another node after the outage."""
+    nodes, room, (alice, _, _) = occupied_room()
+    alice.wait_acknowledged(ALICE_STANZAS)
+    outages = nodes[0].log.read_text().count(OUTAGE)
+    for node in nodes[1:]:
+        node.kill()
+    wait_for("degraded mode", lambda: nodes[0].log.read_text().count(OUTAGE) > outages, 30)
+    number = say(alice, room, "refused")
+    while alice.next().get("id") != number:
+        pass
+    before_error = alice.received - 1
+    for node in nodes[1:]:
+        node.start()
+    cluster().wait_well()
+    alice.send(f"<r xmlns='{SM_NS}'/>")
+    while alice.next().tag != SM + "a":
+        pass
+    alice.cut()
+    alice.received = before_error
+    alice, answer = resume(nodes[1], alice, "alice")
+    expect(answer.get("h") == str(ALICE_STANZAS), show(answer))
+    say(alice, room, "again")
+    hear(alice, room, "again")
+    alice.leave()
 
 
 @case

@@ -96,9 +96,10 @@ static void degraded_send_complete(struct pending_op *op)
 static void degraded_send_bounce(struct pending_op *op, const char *reason)
 {
     struct session *s = op->session;
+    pending_op_will_refuse(op);
+    inbound_seq_refused(&s->inbound, op->n);
     if (op->packet->kind != PACKET_FAULT) /* never reply to an error */
-        session_output_bounce(s, op->packet, reason, 0);
-    inbound_seq_note_refusal(&s->inbound, op->n);
+        session_output_refusal(s, op->packet, reason, op->n);
 }
 
 static void degraded_send_spooled(void *arg, const char *refusal, uint64_t sequence)

@@ -236,7 +236,7 @@ void inbound_seq_proposed(struct inbound_seq *in, uint64_t n)
 void inbound_seq_refused(struct inbound_seq *in, uint64_t n)
 {
     struct inbound_seq_entry *e = inbound_seq_find(in, n);
-    assert(e && e->state == INBOUND_SEQ_WAITING);
+    assert(e && (e->state == INBOUND_SEQ_WAITING || e->state == INBOUND_SEQ_OPEN));
     inbound_seq_refuse(in, e);
 }
 

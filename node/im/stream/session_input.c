@@ -124,7 +124,7 @@ void session_input_refuse(struct pending_op *op, int rc)
     if (op->packet) {
         hold_queue_unreserve(op);
         if (op->packet->kind != PACKET_FAULT)
-            session_output_refusal(s, op->packet, op->n);
+            session_output_refusal(s, op->packet, "resource-constraint", op->n);
     } else if (op->presence) {
         const struct presence fault = {.kind = PRESENCE_FAULT,
                                        .from = op->presence->to,

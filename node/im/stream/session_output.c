@@ -178,11 +178,11 @@ void session_output_bounce(struct session *s, struct packet *p, const char *reas
     session_output_add(s, item);
 }
 
-void session_output_refusal(struct session *s, struct packet *p, uint64_t n)
+void session_output_refusal(struct session *s, struct packet *p, const char *reason, uint64_t n)
 {
     struct outbound_queue_item *item = outbound_queue_item_new();
     item->packet = packet_ref(p);
-    item->bounce = "resource-constraint";
+    item->bounce = reason;
     item->refused_n = n;
     session_output_add(s, item);
 }

@@ -46,7 +46,8 @@ void session_output_pump(struct session *s);
 uint64_t session_output_confirmed(struct session *s, struct outbound_queue_item *items);
 /* Bounces the client's stanza n, which the log did not take. session_output_confirmed() returns
  * the highest such n among its items, or 0. */
-void session_output_refusal(struct session *s, struct packet *p, uint64_t n);
+void session_output_refusal(struct session *s, struct packet *p, const char *reason,
+                            uint64_t n);
 
 /* Pushes a change of the block list or of privacy lists, as far as the session wants it. */
 void session_output_block_change(struct session *s, const Store__FeedRow *row);
