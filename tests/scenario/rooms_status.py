@@ -153,7 +153,7 @@ def statuses_and_marks_outlast_a_node():
 @case
 def a_refusal_without_a_quorum_is_acknowledged_only_with_its_error():
     """The error does not reach Alice, who resumes on another node after the outage."""
-    nodes, room, (alice, _, _) = occupied_room()
+    nodes, room, (alice, bob, _) = occupied_room()
     alice.wait_acknowledged(ALICE_STANZAS)
     outages = nodes[0].log.read_text().count(OUTAGE)
     for node in nodes[1:]:
@@ -163,6 +163,11 @@ def a_refusal_without_a_quorum_is_acknowledged_only_with_its_error():
     while alice.next().get("id") != number:
         pass
     before_error = alice.received - 1
+    alice.message(bob.jid, "later")
+    alice.send("<iq type='get' id='ping'><ping xmlns='urn:xmpp:ping'/></iq>")
+    while alice.next().get("id") != "ping":
+        pass
+    expect(metric(nodes[0], "spool_messages") == 0, "a later message did not wait")
     for node in nodes[1:]:
         node.start()
     cluster().wait_well()

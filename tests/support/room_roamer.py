@@ -4,7 +4,8 @@
 - Everybody gets every acknowledged message once, in one order.
 - In the end, every occupant has every other occupant's last status, and lists nobody else.
 - Nothing from an occupant arrives before the join or after the leave.
-- A chat state arrives after its sender's earlier message, and before the later one.
+- A chat state arrives after its sender's earlier message, and before the later one. A message that
+  was refused and then resent counts as a later one.
 """
 
 import random
@@ -30,6 +31,7 @@ class RoomRoamer(Roamer):
         self.newest = {}  # by nick: the number of the last message that arrived
         self.faults = []
         self.early_states = []  # texts of the messages that a chat state has overtaken
+        self.once_refused = set()
         self.state_count = 0
         super().__init__(nodes, user, chance, to=room)
 
@@ -136,7 +138,9 @@ class RoomRoamer(Roamer):
         if element.tag == CLIENT + "presence":  # refused without a leader
             self.is_inside = False
         else:
-            self.diary.refused[element.get("id").replace("-", " ")] = condition(element)
+            text = element.get("id").replace("-", " ")
+            self.diary.refused[text] = condition(element)
+            self.once_refused.add(text)
 
 
 def open_room(cluster, chance, steady_count, restless_count):
@@ -212,10 +216,11 @@ def room_faults(cluster, occupants):
     steady = [one for one in occupants if not one.is_restless]
     for one in occupants:
         yield from one.faults + one.refusals
+    resent = {text for one in steady for text in one.once_refused}
     for one in steady:
         for sender in steady:
             yield from message_faults(sender.diary, one.diary.got, one.user)
-        for text in set(one.early_states) & set(one.diary.got):
+        for text in set(one.early_states) & set(one.diary.got) - resent:
             yield f"{one.user} got a chat state before {text}"
         if one.diary.got != steady[0].diary.got:
             yield f"{one.user} got the messages in another order"

@@ -236,13 +236,18 @@ void degraded_send_divert(struct session *s)
     s->is_diverting = true;
     /* Completing an operation may free others, so the search restarts each time. */
     for (struct pending_op *op = TAILQ_FIRST(&s->ops); op;) {
-        if (!degraded_send_must_divert(op, is_spool_required)) {
+        /* A spooled message would hide an earlier refusal from the resent stanzas. So it waits
+         * for the confirmation, unless the session would stop reading and miss that. */
+        const bool is_behind =
+            degraded_send_is_spoolable(op) && inbound_seq_follows_refusal(&s->inbound, op->n);
+        if (!degraded_send_must_divert(op, is_spool_required) ||
+            (is_behind && !inbound_seq_is_half_full(&s->inbound))) {
             op = TAILQ_NEXT(op, entry);
             continue;
         }
         op->is_withdrawn = true;
         inbound_seq_withdraw(&s->inbound, op->n);
-        if (degraded_send_is_spoolable(op))
+        if (degraded_send_is_spoolable(op) && !is_behind)
             degraded_send_spool(op);
         else
             degraded_send_refuse(op);

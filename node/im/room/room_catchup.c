@@ -313,6 +313,7 @@ void room_catchup_resync(struct im_worker *w)
         hashmap_done(&room->shown);
         room->shown = (struct hashmap){0};
         room->has_shown = false;
+        room->last_message = UINT64_MAX; /* unknown */
         (void)read_room_occupants(im_view(w->im), span_text(room->name),
                                   room_catchup_note_hidden,
                                   &(struct room_catchup_gap){w, room});

@@ -270,6 +270,8 @@ static void room_status_publish(struct session *s, const struct actor_msg *msg)
         row->n >= msg->n)
         return;
     progress_transient(s, msg->n);
+    if (p->kind != PACKET_AVAILABLE && inbound_seq_follows_refusal(&s->inbound, msg->n))
+        return; /* the client may still resend the refused message */
     /* A chat state also follows what its sender has seen of the room. */
     const uint64_t after = MAX(msg->after_index, at->room->last_event);
     if (p->kind != PACKET_AVAILABLE)

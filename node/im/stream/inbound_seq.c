@@ -257,6 +257,14 @@ void inbound_seq_note_refusal(struct inbound_seq *in, uint64_t n)
     in->refused_n = MAX(n, in->refused_n);
 }
 
+bool inbound_seq_follows_refusal(struct inbound_seq *in, uint64_t n)
+{
+    for (size_t i = 0; in->refused_count && i < in->count && inbound_seq_at(in, i)->n < n; i++)
+        if (inbound_seq_at(in, i)->state == INBOUND_SEQ_REFUSED)
+            return true;
+    return false;
+}
+
 uint64_t inbound_seq_safe_past(struct inbound_seq *in, uint64_t after,
                                bool (*may_wait)(const void *op))
 {

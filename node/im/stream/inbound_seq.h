@@ -118,8 +118,10 @@ void inbound_seq_note_refusal(struct inbound_seq *in, uint64_t n);
 static inline bool inbound_seq_hides_refusal(const struct inbound_seq *in,
                                              const struct inbound_seq_origin *origin)
 {
-    return origin->n > in->refused_n && origin->safe < in->refused_n;
+    return origin->safe < origin->n && origin->safe < in->refused_n;
 }
+/* Whether a stanza before n is REFUSED. */
+bool inbound_seq_follows_refusal(struct inbound_seq *in, uint64_t n);
 /* The highest count, from `after` on, up to which every stanza is effective or is WAITING with
  * an operation for which may_wait() is true. */
 uint64_t inbound_seq_safe_past(struct inbound_seq *in, uint64_t after,

@@ -372,7 +372,6 @@ static void fence_n_a_standby_times_out_a_silent_leader(void **state)
     world_free(w);
 }
 
-/* Whether a follower whose acknowledgement has not arrived hears of the commit. */
 static void fence_p_an_entry_after_a_pause_waits_for_no_heartbeat(void **state)
 {
     (void)state;
@@ -407,6 +406,7 @@ static void fence_p_a_leader_without_a_quorum_steps_down_in_time(void **state)
     world_free(w);
 }
 
+/* Whether a follower whose acknowledgement has not arrived hears of the commit. */
 static bool hears_of_a_commit_early(unsigned round_trip_ms)
 {
     struct world *w = world_new(3);

@@ -375,20 +375,43 @@ static void the_log_has_each_stanza_once_and_in_order(void **state)
     }
 }
 
+static void a_stanza_between_two_refusals_waits_for_the_first(void **state)
+{
+    (void)state;
+    struct inbound_seq in = {0};
+    struct inbound_seq_origin origin;
+    for (uint64_t n = 1; n <= 3; n++)
+        inbound_seq_wait(&in, inbound_seq_count(&in), &in);
+    for (uint64_t n = 1; n <= 3; n += 2) {
+        inbound_seq_need_confirmation(&in, n);
+        inbound_seq_refused(&in, n);
+    }
+    assert_non_null(inbound_seq_next(&in, &origin));
+    assert_int_equal(origin.n, 2);
+    assert_true(inbound_seq_hides_refusal(&in, &origin));
+    assert_true(inbound_seq_follows_refusal(&in, 2));
+    inbound_seq_confirm_refusals(&in, 1);
+    assert_non_null(inbound_seq_next(&in, &origin));
+    assert_false(inbound_seq_hides_refusal(&in, &origin));
+    assert_false(inbound_seq_follows_refusal(&in, 2));
+    inbound_seq_done(&in);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[8 + COUNT_OF(repair_cases)] = {
+    struct CMUnitTest tests[9 + COUNT_OF(repair_cases)] = {
         cmocka_unit_test(safe_stops_at_the_first_unfinished_stanza),
         cmocka_unit_test(enabling_acks_starts_a_new_count),
         cmocka_unit_test(a_proposal_carries_the_safe_count_after_apply),
         cmocka_unit_test(a_deferred_stanza_blocks_later_ones),
         cmocka_unit_test(abandoned_stanzas_count_as_done),
         cmocka_unit_test(it_gives_up_after_many_tries),
+        cmocka_unit_test(a_stanza_between_two_refusals_waits_for_the_first),
         cmocka_unit_test(it_is_full_at_its_limit),
         cmocka_unit_test(the_log_has_each_stanza_once_and_in_order),
     };
     for (size_t i = 0; i < COUNT_OF(repair_cases); i++)
-        tests[8 + i] = (struct CMUnitTest){.name = repair_cases[i].name,
+        tests[9 + i] = (struct CMUnitTest){.name = repair_cases[i].name,
                                            .test_func = gaps_are_repaired,
                                            .initial_state = (void *)&repair_cases[i]};
     return cmocka_run_group_tests(tests, NULL, NULL);
