@@ -154,6 +154,10 @@ static int take_message(struct consensus *c, const struct raft_message *in)
         m->term = in->request_vote_result.term;
         m->is_granted = in->request_vote_result.vote_granted;
         m->is_pre_vote = in->request_vote_result.pre_vote;
+        /* Fence q (libraft workaround): the core refuses a pre-vote with the term that was
+         * asked for. A candidate that is terms behind would then never learn of ours. */
+        if (m->is_pre_vote && !m->is_granted)
+            m->term = MAX(m->term, raft_current_term(&c->raft));
         m->features = in->request_vote_result.features;
         m->capacity = in->request_vote_result.capacity;
         break;

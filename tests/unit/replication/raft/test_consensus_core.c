@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The libraft workarounds, each against a case that the library alone gets wrong. The sources
- * in replication/raft label them "fence a" to "fence p". */
+ * in replication/raft label them "fence a" to "fence q". */
 #include "tests/support/consensusworld.h"
 
 static void fence_a_configuration_change_keeps_its_index(void **state)
@@ -406,6 +406,23 @@ static void fence_p_a_leader_without_a_quorum_steps_down_in_time(void **state)
     world_free(w);
 }
 
+static void fence_q_the_longest_log_wins_from_an_old_term(void **state)
+{
+    (void)state;
+    struct world *w = world_new(2);
+    struct node *longer = &w->nodes[0], *newer = &w->nodes[1];
+    world_crash(longer);
+    world_crash(newer);
+    log_put(longer, 2, &(struct consensus_entry){2, CONSENSUS_COMMAND, SPAN("two")});
+    longer->durable = longer->term = 2;
+    newer->term = 9;
+    assert_int_equal(world_boot(w, longer), 0);
+    assert_int_equal(world_boot(w, newer), 0);
+    world_pass(w, 5000);
+    assert_ptr_equal(world_leader(w), longer);
+    world_free(w);
+}
+
 /* Whether a follower whose acknowledgement has not arrived hears of the commit. */
 static bool hears_of_a_commit_early(unsigned round_trip_ms)
 {
@@ -463,6 +480,7 @@ int main(void)
         cmocka_unit_test(fence_n_a_standby_times_out_a_silent_leader),
         cmocka_unit_test(fence_p_an_entry_after_a_pause_waits_for_no_heartbeat),
         cmocka_unit_test(fence_p_a_leader_without_a_quorum_steps_down_in_time),
+        cmocka_unit_test(fence_q_the_longest_log_wins_from_an_old_term),
         cmocka_unit_test(a_distant_follower_hears_of_a_commit_before_it_acknowledges),
         cmocka_unit_test(lagging_followers_are_served_from_disk),
     };
