@@ -211,19 +211,19 @@ static void apply_ready(struct replicator *r)
 
 static void wake_in_time(struct replicator *r)
 {
+    const bool is_halted = replicator_repair_is_halted(r);
     const uint64_t times_ms[] = {consensus_wake_at_ms(r->consensus),
-                                 replicator_repair_is_halted(r) ? UINT64_MAX
-                                                                : replicator_submit_wake_ms(r),
+                                 is_halted ? UINT64_MAX : replicator_submit_wake_ms(r),
                                  replicator_peer_wake_ms(r),
                                  replicator_log_wake_ms(r),
                                  replicator_group_wake_ms(r),
-                                 replicator_time_wake_ms(r),
+                                 is_halted ? UINT64_MAX : replicator_time_wake_ms(r),
                                  r->is_closing ? r->close_by_ms : UINT64_MAX,
                                  can_apply(r) ? r->io.now_ms(r->io.arg) : UINT64_MAX};
     uint64_t due_ms = UINT64_MAX;
     for (size_t i = 0; i < COUNT_OF(times_ms); i++)
         if (times_ms[i] < due_ms)
-            due_ms = times_ms[i];
+            due_ms = MAX(times_ms[i], 1); /* a wake_ms of 0 means that no timer is set */
     if (due_ms != r->wake_ms)
         r->io.wake(due_ms, r->io.arg);
     r->wake_ms = due_ms;
