@@ -270,8 +270,9 @@ static void room_status_publish(struct session *s, const struct actor_msg *msg)
         row->n >= msg->n)
         return;
     progress_transient(s, msg->n);
-    if (p->kind != PACKET_AVAILABLE && inbound_seq_follows_refusal(&s->inbound, msg->n))
-        return; /* the client may still resend the refused message */
+    if (p->kind != PACKET_AVAILABLE &&
+        (s->is_fenced || inbound_seq_follows_refusal(&s->inbound, msg->n)))
+        return; /* the client resends its messages elsewhere, or may do so */
     /* A chat state also follows what its sender has seen of the room. */
     const uint64_t after = MAX(msg->after_index, at->room->last_event);
     if (p->kind != PACKET_AVAILABLE)
@@ -280,6 +281,15 @@ static void room_status_publish(struct session *s, const struct actor_msg *msg)
         occupancy_notify_occupant(at, row); /* the client may wait for the reflection */
     else if (msg->is_held)                  /* a remote occupant may have entered meanwhile */
         room_status_refresh_one(s, at);
+}
+
+static bool room_status_is_from_former_owner(const struct im_worker *w, struct span id,
+                                             uint64_t epoch)
+{
+    Store__SessionRow *row = NULL;
+    const bool is_former = read_session(im_view(w->im), id, &row) == 1 && row->epoch > epoch;
+    store__session_row__free_unpacked(row, NULL);
+    return is_former;
 }
 
 static void room_status_receive(struct im_worker *w, const Live__Note *note)
@@ -292,6 +302,8 @@ static void room_status_receive(struct im_worker *w, const Live__Note *note)
     if (id.size != SESSION_ID_SIZE)
         return;
     if (m->chat_state) {
+        if (room_status_is_from_former_owner(w, id, m->epoch))
+            return;
         struct packet *p = packet_of_row(m->chat_state, 0);
         room_status_fan_out(w, id, m->n, note->after_index, p);
         packet_unref(p);
