@@ -127,8 +127,10 @@ static void degraded_send_spool(struct pending_op *op)
 {
     struct session *s = op->session;
     const bool may_move = s->is_resumable && !s->worker->outage.is_total;
+    /* Also in a pair, a client that has left may have a claim in flight at the other node. */
+    const bool may_resend = may_move || (s->is_resumable && !s->frontend);
     const struct spool_send_options options = {
-        .session_epoch = may_move ? s->live.epoch : 0,
+        .session_epoch = may_resend ? s->live.epoch : 0,
         .was_proposed = op->epoch != 0,
         .may_be_resent =
             !pending_op_is_transient(op) && s->may_resend && s->outbound.has_acks &&
