@@ -11,6 +11,7 @@ import argparse
 import contextlib
 import datetime
 import json
+import os
 import pathlib
 import random
 import statistics
@@ -91,6 +92,7 @@ def part_load(options: argparse.Namespace) -> None:
         first = write_jm(node.folder / "jm-first.txt", users, range(count))
         later = write_jm(node.folder / "jm-later.txt", users, range(count - delta, count + delta))
         whole = write_jm(node.folder / "jm-whole.txt", users, range(count + 2 * delta))
+        os.sync()  # writing the dumps back would delay the nodes' syncs
         nodes.load.run(nodes, "signin", {"users": CHAT_USERS})  # derives the keys
         chat = {"users": CHAT_USERS, "sm": "on", "seconds": CHAT_S, "window": 4}
         machine.wait_quiet(30, 0.15)
