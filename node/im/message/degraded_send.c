@@ -128,9 +128,9 @@ static void degraded_send_spool(struct pending_op *op)
     struct session *s = op->session;
     const bool may_move = s->is_resumable && !s->worker->outage.is_total;
     /* Also in a pair, a client that has left may have a claim in flight at the other node. */
-    const bool may_resend = may_move || (s->is_resumable && !s->frontend);
+    const bool may_be_claimed = may_move || (s->is_resumable && !s->frontend);
     const struct spool_send_options options = {
-        .session_epoch = may_resend ? s->live.epoch : 0,
+        .session_epoch = may_be_claimed ? s->live.epoch : 0,
         .was_proposed = op->epoch != 0,
         .may_be_resent =
             !pending_op_is_transient(op) && s->may_resend && s->outbound.has_acks &&
@@ -238,8 +238,9 @@ void degraded_send_divert(struct session *s)
     s->is_diverting = true;
     /* Completing an operation may free others, so the search restarts each time. */
     for (struct pending_op *op = TAILQ_FIRST(&s->ops); op;) {
-        /* A spooled message would hide an earlier refusal from the resent stanzas. So it waits
-         * for the confirmation, unless the session would stop reading and miss that. */
+        /* Once a later message is spooled, a refused one that is resent counts as a duplicate.
+         * So it waits until the client has confirmed the error, or is refused too if the
+         * session would stop reading and miss the confirmation. */
         const bool is_behind =
             degraded_send_is_spoolable(op) && inbound_seq_follows_refusal(&s->inbound, op->n);
         if (!degraded_send_must_divert(op, is_spool_required) ||

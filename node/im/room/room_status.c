@@ -272,7 +272,7 @@ static void room_status_publish(struct session *s, const struct actor_msg *msg)
     progress_transient(s, msg->n);
     if (p->kind != PACKET_AVAILABLE &&
         (s->is_fenced || inbound_seq_follows_refusal(&s->inbound, msg->n)))
-        return; /* the client resends its messages elsewhere, or may do so */
+        return; /* the client may resend an earlier message on another node */
     /* A chat state also follows what its sender has seen of the room. */
     const uint64_t after = MAX(msg->after_index, at->room->last_event);
     if (p->kind != PACKET_AVAILABLE)

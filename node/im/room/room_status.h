@@ -4,8 +4,9 @@
  * The sender's worker sends one note to the other nodes. On every node, that user's worker
  * keeps a status (room_table.h) and passes it to the workers with occupants in the room. Each
  * of those checks the sender against the store, so nothing arrives before the join or after the
- * leave. Both wait for the sender's earlier messages (hold_queue.h). A chat state that a later
- * message has overtaken is dropped.
+ * leave. Both wait for the sender's earlier messages (hold_queue.h). A chat state that could
+ * arrive out of order is dropped: if a later message has overtaken it, an earlier one is
+ * missing or was refused, or its session has moved to another node.
  *
  * The queues to peers and other servers are in the log. A room with remote occupants therefore
  * commits both, and when the first one enters, each session stores the status that it shows.

@@ -97,7 +97,7 @@ void inbound_seq_abandon(struct inbound_seq *in, bool (*is_kept)(uint64_t n, voi
 void *inbound_seq_next(struct inbound_seq *in, struct inbound_seq_origin *ret_origin);
 bool inbound_seq_is_stuck(const struct inbound_seq *in);
 void inbound_seq_proposed(struct inbound_seq *in, uint64_t n);
-/* The proposal was refused and the client got an error: REFUSED or EFFECTIVE. */
+/* The client gets an error: WAITING, or OPEN after a withdrawal, to REFUSED or EFFECTIVE. */
 void inbound_seq_refused(struct inbound_seq *in, uint64_t n);
 /* Takes a durable stanza off the log's path: it is OPEN again, and its answer is not awaited.
  */
