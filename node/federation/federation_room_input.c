@@ -9,6 +9,7 @@
 #include "proto/xmpp/im/message_class.h"
 #include "proto/xmpp/muc/muc_message.h"
 #include "proto/xmpp/muc/muc_presence.h"
+#include "replication/apply/peer/apply_outbox.h"
 #include "replication/read/read_room.h"
 
 static struct span remote_occupant_id(const struct federation_input *in)
@@ -45,6 +46,14 @@ static void remote_occupant_submit(const struct federation_input *in,
     request->session_id = (ProtobufCBinaryData){id.size, UNCONST(id.ptr)};
     item.body_case = PEERING__ITEM__BODY_ROOM_REQUEST;
     item.room_request = request;
+    /* The log accepts more than the queues to remote occupants. Leaving cannot be refused. */
+    if (peering__item__get_packed_size(&item) > APPLY_OUTBOX_ITEM_MAX) {
+        if (kind != PEERING__ROOM_REQUEST__KIND__LEAVE) {
+            federation_input_refuse(in, STANZA_ERROR_RESOURCE_CONSTRAINT);
+            return;
+        }
+        request->body = (ProtobufCBinaryData){0};
+    }
     federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_DURABLE);
 }
 
