@@ -114,6 +114,60 @@ def numbers_name_users():
         wait_for(number, lambda n=number: peer.ask(node(), "PUBLISH", n, pidf()).status == 200, 5)
 
 
+def add_partitioned_lines(server, number, users):
+    for user in users:
+        options = ("--number", number, "--partition", user, "--device", f"CSF{user}")
+        server.ctl("line", "add", f"{number}@{user}", "--user", user, *options)
+
+
+def expect_ambiguous(peer, server, number):
+    answer = peer.ask(server, "PUBLISH", number, document(x="confirmed"), DIALOG)
+    expect(answer.status == 404, answer)
+
+
+@case
+def a_number_in_two_partitions_names_no_user():
+    peer, users = gateway(), sip_users(node(), "a", "b")
+    add_partitioned_lines(node(), "4720", users)
+    node().ctl("enduser", "update", users[0], "--telephone-number", "4720")
+    expect_ambiguous(peer, node(), "4720")
+    publish(peer, f"CSF{users[1]}", document(x="early"))
+    shows(users[1], "early")
+    shows(users[0])
+    node().ctl("line", "update", f"4720@{users[1]}", "--user", users[0])
+    publish(peer, "4720", document(y="confirmed"))
+    shows(users[0], "confirmed")
+
+
+@case
+def a_number_in_two_partitions_names_no_line_of_a_telephony_cluster():
+    remote, users = start(Telephony(pki=node().pki)), ("erin", "frank")
+    for user in users:
+        remote.ctl("enduser", "add", user, "--publish-phone-presence")
+    add_partitioned_lines(remote, "4721", users)
+    with PhonePeer() as pbx:
+        remote.ctl("acl", "add", pbx.address)
+        publish(pbx, "CSFfrank", document(x="confirmed"), to=remote)
+        expect_ambiguous(pbx, remote, "4721")
+    expect("several partitions" in remote.ctl("line", "state", 4721, "busy", may_fail=True).stderr)
+
+
+@case
+def a_number_in_two_partitions_is_not_subscribed_to():
+    peer, users = started.enter_context(PhonePeer()), sip_users(node(), "a", "b")
+    add_partitioned_lines(node(), "4722", users)
+    node().ctl("line", "add", 4723, "--user", users[0])
+    node().ctl("acl", "add", peer.address)
+    options = ("--transport=udp", "--subscribe-by=number", "--event=dialog", "--mirror-dnd=false")
+    node().ctl("gateway", "add", "partitions", "--address", peer.address, *options)
+    wire = signed_in(node(), users[0])
+    peer.notify(peer.wait("SUBSCRIBE", "4723"), document(x="confirmed"), DIALOG)
+    shows(users[0], "confirmed")
+    expect(all(request.user != "4722" for request in peer.requests), peer.requests)
+    wire.leave()
+    node().ctl("gateway", "remove", "partitions", "--yes")
+
+
 @case
 def foreign_addresses_stay_foreign():
     (user,) = sip_users(node(), "a")

@@ -33,20 +33,23 @@ static void link_add_targets(const struct gateway_link *link,
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const Admin__PresenceGateway *gateway = link->shared.gateway;
+    const struct statedb_view *view = replica_view(link->shared.context->replica);
+    size_t count = 0;
 
     if (strcmp(gateway->subscribe_by, "number") != 0) {
         strbuf_add(targets, span_of(user->id, strlen(user->id) + 1));
         return;
     }
-    for (size_t i = 0, count = 0; i < user->lines.count && count < LINK_NUMBERS_MAX; i++) {
+    for (size_t i = 0; i < user->lines.count && count < LINK_NUMBERS_MAX; i++) {
         const Admin__Line *line = user->lines.at[i];
         if (line->gateway[0] && strcasecmp(line->gateway, gateway->name) != 0)
             continue;
-        strbuf_add(targets, span_of(line->number, strlen(line->number) + 1));
+        if (!phone_line_is_ambiguous(view, line, gateway->name))
+            strbuf_add(targets, span_of(line->number, strlen(line->number) + 1));
         count++;
     }
     const struct span digits = phone_users_digits(span_text(user->telephone_number), &arena);
-    if (targets->size == 0 && digits.size > 0)
+    if (count == 0 && digits.size > 0)
         strbuf_add(targets, span_of(digits.ptr, digits.size + 1));
 }
 

@@ -316,7 +316,10 @@ static struct line_dialog *line_notifier_begin(struct line_notifier *n,
     if (message->contact_count != 1)
         sip_incoming_reply_status(request, 400, "SUBSCRIBE needs one Contact");
     else if (target.lines.count == 0)
-        sip_incoming_reply_status(request, 404, "no line has this user, number or device");
+        sip_incoming_reply_status(request, 404,
+                                  target.is_ambiguous
+                                      ? "the number is in several partitions"
+                                      : "no line has this user, number or device");
     else if (!target.is_published)
         sip_incoming_reply_status(request, 403, "the user does not publish phone presence");
     else if (!type)

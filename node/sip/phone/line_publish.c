@@ -260,7 +260,10 @@ static void line_publish_handle(struct sip_incoming *request, void *state)
     if (sip_address_unescape(message->uri.user, &request->arena, &name) == 0)
         c.target = phone_state_find(c.view, name, message->uri.host, &request->arena);
     if (c.target.lines.count == 0) {
-        sip_incoming_reply_status(request, 404, "no line has this user, number or device");
+        sip_incoming_reply_status(request, 404,
+                                  c.target.is_ambiguous
+                                      ? "the number is in several partitions"
+                                      : "no line has this user, number or device");
         return;
     }
     if (message->body.size == 0 && span_is_none(message->if_match)) {

@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/telephony/phone/phone_line.h"
 #include "cluster/services/telephony/phone/phone_users.h"
 #include "node/im/core/user.h"
 #include "node/sip/presence/sip_subscription.h"
@@ -77,17 +78,21 @@ void sip_lamp_authorize(const struct sip_context *context, struct watcher *watch
     watcher_start(context->hub, watcher, strbuf_span(&presentity));
 }
 
-static bool lamp_is_blocked(const struct sip_context *context, struct span subscriber,
+/* Whether the presentity, or a user who shares its line of this number, blocks the watcher. */
+static bool lamp_is_blocked(const struct statedb_view *view, const struct watcher *watcher,
                             struct span number)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const struct phone_users_number line =
-        phone_users_of_number(context->users, NULL, number, &arena);
-    for (size_t i = 0; i < line.count; i++)
-        if (read_privacy_blocks(replica_view(context->replica), span_text(line.addresses[i]),
-                                READ_PRIVACY_PRESENCE_OUT, subscriber) == 1)
-            return true;
-    return false;
+    const struct span user = watcher_presentity(watcher);
+    const struct phone_line_list lines = phone_line_by_user(view, user, &arena);
+    for (size_t i = 0; i < lines.count; i++) {
+        const Admin__Line *line = lines.at[i];
+        for (size_t k = 0; span_is(number, line->number) && k < line->n_users; k++)
+            if (read_privacy_blocks(view, span_text(line->users[k]), READ_PRIVACY_PRESENCE_OUT,
+                                    watcher->subscriber) == 1)
+                return true;
+    }
+    return read_privacy_blocks(view, user, READ_PRIVACY_PRESENCE_OUT, watcher->subscriber) == 1;
 }
 
 struct dialog_info_view sip_lamp_view(const struct sip_context *context,
@@ -96,7 +101,7 @@ struct dialog_info_view sip_lamp_view(const struct sip_context *context,
     const struct presence_state *state = watcher_state(watcher);
     const bool is_blocked = state->dialog_count > 0 && line.size > 0 &&
                             watcher->subscriber.size > 0 &&
-                            lamp_is_blocked(context, watcher->subscriber, line);
+                            lamp_is_blocked(replica_view(context->replica), watcher, line);
     return (struct dialog_info_view){.dialogs = state->dialogs,
                                      .count = is_blocked ? 0 : state->dialog_count,
                                      .line = line,

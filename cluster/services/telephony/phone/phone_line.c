@@ -73,6 +73,37 @@ struct phone_line_list phone_line_by_number_or_device(const struct statedb_view 
     return line_search_by(view, "devices", span_text(phone_line_device(name, arena)), arena);
 }
 
+/* False if the line, or each of its users, is assigned to another gateway. */
+static bool line_is_of_gateway(const struct statedb_view *view, const Admin__Line *line,
+                               const char *gateway, struct arena *arena)
+{
+    if (line->gateway[0])
+        return strcasecmp(line->gateway, gateway) == 0;
+    for (size_t i = 0; i < line->n_users; i++) {
+        Admin__EndUser *user = NULL;
+        if (directory_user_by_address(view, span_text(line->users[i]), arena, &user) != 1 ||
+            !user->presence_gateway[0] || strcasecmp(user->presence_gateway, gateway) == 0)
+            return true;
+    }
+    return line->n_users == 0;
+}
+
+bool phone_line_is_ambiguous(const struct statedb_view *view, const Admin__Line *line,
+                             const char *gateway)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct phone_line_list same =
+        phone_line_by_number(view, span_text(line->number), &arena);
+
+    gateway = gateway ? gateway : line->gateway;
+    for (size_t i = 0; i < same.count; i++)
+        if (strcasecmp(same.at[i]->partition, line->partition) != 0 &&
+            !object_value_equal(same.at[i], line, "users") &&
+            (!gateway[0] || line_is_of_gateway(view, same.at[i], gateway, &arena)))
+            return true;
+    return false;
+}
+
 /* ---- Changes ---------------------------------------------------------------------------- */
 
 static bool line_check_number(struct object_edit *edit, const Admin__Line *line)

@@ -71,7 +71,10 @@ static const Admin__Line *phone_find_line(struct rpc_call *call, const char *nam
     if (target.lines.count > 0)
         return target.lines.at[0];
     rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl line list",
-                  target.is_user ? "user %.200s has no line" : "there is no line %.200s", name);
+                  target.is_user        ? "user %.200s has no line"
+                  : target.is_ambiguous ? "the number %.200s is in several partitions"
+                                        : "there is no line %.200s",
+                  name);
     return NULL;
 }
 

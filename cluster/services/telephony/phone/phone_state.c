@@ -132,5 +132,8 @@ struct phone_state_target phone_state_find(const struct statedb_view *view, stru
     const bool is_number = target.lines.count > 0 && span_is(name, target.lines.at[0]->number);
     target.key =
         object_rules_fold(is_number ? name : span_text(phone_line_device(name, arena)), arena);
+    target.is_ambiguous = is_number && phone_line_is_ambiguous(view, target.lines.at[0], NULL);
+    if (target.is_ambiguous)
+        target.lines.count = 0;
     return target;
 }

@@ -61,6 +61,7 @@ struct phone_state_target {
     const char *key; /* the user's address, the number, or the device's name in lower case */
     bool is_user;
     bool is_published; /* false for a user without publish_phone_presence */
+    bool is_ambiguous; /* phone_line_is_ambiguous(); there are then no lines */
     struct phone_line_list lines;
 };
 

@@ -232,6 +232,7 @@ struct number_search {
     const char *gateway;
     struct arena *arena;
     struct phone_users_number found;
+    bool is_ambiguous;
 };
 
 static bool number_search_add(const void *object, void *arg)
@@ -263,6 +264,8 @@ static void number_search_lines(struct number_search *search, const struct state
                                           &user) == 1)
                 (void)number_search_add(user, search);
         }
+        search->is_ambiguous = search->found.count > 0 && span_is(name, line->number) &&
+                               phone_line_is_ambiguous(view, line, search->gateway);
     }
 }
 
@@ -271,14 +274,18 @@ struct phone_users_number phone_users_of_number(struct phone_users *users, const
 {
     const struct statedb_view *view = replica_view(users->replica);
     const struct span digits = phone_users_digits(number, arena);
-    struct number_search search = {
-        gateway, arena, {.addresses = arena_zeroed(arena, OBJECT_LIST_MAX * sizeof(char *))}};
+    struct number_search search = {.gateway = gateway,
+                                   .arena = arena,
+                                   .found.addresses =
+                                       arena_zeroed(arena, OBJECT_LIST_MAX * sizeof(char *))};
 
     if (!user_name_is_valid(number, SPAN("")))
         return search.found;
     number_search_lines(&search, view, number);
     if (search.found.count == 0 && digits.size > 0 && digits.size != number.size)
         number_search_lines(&search, view, digits);
+    if (search.is_ambiguous)
+        return (struct phone_users_number){0};
     if (search.found.count > 0 || digits.size == 0)
         return search.found;
     spellings_refresh(users, view);

@@ -39,7 +39,8 @@ struct phone_users_number {
 
 /* All users of the line with this directory number or device (name or MAC address), or else the
  * only user with this telephone number. Visual separators are ignored (RFC 3966, 4). gateway
- * may be NULL. The result lives in the arena. */
+ * may be NULL. An ambiguous number (phone_line.h) has no users. The result lives in the
+ * arena. */
 struct phone_users_number phone_users_of_number(struct phone_users *users, const char *gateway,
                                                 struct span number, struct arena *arena);
 
