@@ -8,7 +8,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
-#include "cluster/services/grant/grant.h"
+#include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/oauth/oauth_sharing.h"
 #include "cluster/services/object/object_store.h"
@@ -193,9 +193,9 @@ static int token_find_subject(const struct token_check *check)
                                                  check->arena, account);
 }
 
-/* Revocations are stored by address, so those from before the account are an earlier holder's.
- * They do not concern a token that names the account's LDAP entry, whose login then counts from
- * the account's creation. Returns whether that has changed the login time. */
+/* A revocation of the address from before the account may be an earlier holder's. It does not
+ * concern a token that names the account's LDAP entry, whose login then counts from the
+ * account's creation. Returns whether that has changed the login time. */
 static bool token_skip_earlier_holders(const struct token_check *check)
 {
     struct jwt_claims *claims = &check->token->claims;
@@ -213,15 +213,30 @@ static bool token_skip_earlier_holders(const struct token_check *check)
     return true;
 }
 
+/* Adds the revocations of the LDAP entry, which outlast its accounts. Returns like
+ * token_check_grant(). */
+static int token_check_holder(const struct token_check *check)
+{
+    const struct jwt_claims *claims = &check->token->claims;
+    const char *ldap_id = check->token->account.directory.ldap_id;
+    const uint64_t login_ms = claims->login_ms;
+    int state = token_check_grant(check);
+    if (state == GRANT_REVOKED && token_skip_earlier_holders(check))
+        state = token_check_grant(check);
+    if (state != GRANT_VALID || !check->is_foreign || !ldap_id[0])
+        return state;
+    const int rc =
+        grant_revocation_applies_to_entry(check->view, ldap_id, claims->client_id, login_ms);
+    return rc == 1 ? GRANT_REVOKED : rc < 0 ? rc : GRANT_VALID;
+}
+
 static enum auth_verdict token_check_subject(struct token_check *check)
 {
     check->store_rc = token_find_subject(check);
     if (check->store_rc <= 0)
         return token_verdict(check, AUTH_REFUSED, LOGIN_REASON_UNKNOWN_SUBJECT,
                              "The token's user is not in this cluster");
-    check->store_rc = token_check_grant(check);
-    if (check->store_rc == GRANT_REVOKED && token_skip_earlier_holders(check))
-        check->store_rc = token_check_grant(check);
+    check->store_rc = token_check_holder(check);
     const int state = check->store_rc;
     if (state == GRANT_DISABLED)
         return token_verdict(check, AUTH_DISABLED,

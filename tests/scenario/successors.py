@@ -173,6 +173,26 @@ def a_leavers_revocation_does_not_end_the_successors_refresh_token():
 
 
 @case
+def a_revocation_outlasts_the_account_of_its_entry():
+    """All are removed and synced again, Rolf under another address. Ruth's token is not revoked."""
+    s = hire("rita", "rolf", "rosa", "ruth")
+    grants = {name: get_tokens(s.t1, name) for name in ("rita", "rolf", "rosa", "ruth")}
+    for name in ("rita", "rolf"):
+        s.n1.ctl("oauth", "revoke", name)
+    s.slapd.tool("ldapmodrdn", "-r", person_dn("rosa"), "uid=rosi")
+    sync(s.n1)
+    remove(s.n1, "rolf", "--erase")
+    for name in ("rita", "rosi", "ruth"):
+        remove(s.n1, name)
+    s.slapd.tool("ldapmodrdn", "-r", person_dn("rolf"), "uid=ralf")
+    sync(s.n1)
+    for name, grant in grants.items():
+        fresh = tokens.refresh(s.t1, grant["refresh_token"]).json()
+        expect(attempt(fresh) == ("success" if name == "ruth" else "not-authorized"), name)
+    expect(attempt(get_tokens(s.t1, "rita")) == "success", "a new login is refused")
+
+
+@case
 def a_token_follows_its_entry_and_opens_no_local_account():
     s = hire("maiden")
     s.n1.add_users("sam")

@@ -61,10 +61,12 @@ void directory_grant_stage(struct object_edit *edit)
     if (!former)
         return;
     const bool is_renamed = strcmp(former->address, user->address) != 0;
-    if (user->disabled && !former->disabled)
+    if (user->disabled && !former->disabled) {
         grant_revocation_stage_tokens(edit->batch, user, "");
-    else if (is_renamed && object_store_version(edit->view, &kinds_telephony_cluster) != 0)
+    } else if (is_renamed && object_store_version(edit->view, &kinds_telephony_cluster) != 0) {
         grant_revocation_stage_user(edit->batch, GRANT_TOKEN, user->address, "");
+        grant_revocation_stage_entry(edit->batch, user->ldap_id, "");
+    }
     if (is_renamed && !former->ldap_id[0]) /* its tokens know the user only by name */
         directory_grant_stage_departure(edit->view, edit->batch, former);
     if (!is_renamed && former->sip_digests[0] &&

@@ -15,11 +15,13 @@
  *     id ID                       a token and those made from it
  *     used ID, refresh ID         the use of a single-use token, or of a rotating one
  *     SCOPE ADDRESS [CLIENT]      a user's grants of one kind (revocation_scopes)
+ *     entry LDAP_ID [CLIENT]      the telephony clusters' tokens for a synced user
  *     client CLIENT               an OAuth client's tokens
  *     recent TIME ...             a copy for key sync
  *     sip                         rewritten with each "sip ADDRESS", for polling */
 #define REVOCATION_RECENT "recent "
 #define REVOCATION_SIP    "sip"
+#define REVOCATION_ENTRY  "entry"
 
 enum {
     REVOCATION_RECENT_MS = 24 * 3600 * 1000, /* maximum access token lifetime */
@@ -102,11 +104,19 @@ void grant_revocation_stage_user(struct object_batch *batch, enum grant_kind kin
         (void)revocation_stage_now(batch, REVOCATION_SIP, "", "", expires_s);
 }
 
+void grant_revocation_stage_entry(struct object_batch *batch, const char *ldap_id,
+                                  const char *client_id)
+{
+    if (ldap_id[0])
+        (void)revocation_stage_now(batch, REVOCATION_ENTRY, ldap_id, client_id, 0);
+}
+
 void grant_revocation_stage_tokens(struct object_batch *batch, const Admin__EndUser *user,
                                    const char *client_id)
 {
     Admin__TokenRevocation recent = ADMIN__TOKEN_REVOCATION__INIT;
     grant_revocation_stage_user(batch, GRANT_TOKEN, user->address, client_id);
+    grant_revocation_stage_entry(batch, user->ldap_id, client_id);
     recent.address = user->address;
     recent.user_id = user->name;
     recent.directory_uri = user->directory_uri;
@@ -185,15 +195,24 @@ uint64_t grant_revocation_index(const struct statedb_view *view, struct span use
     return index;
 }
 
-void grant_revocation_stage_copy(const struct statedb_view *view, struct object_batch *batch,
-                                 const char *id, const char *address, const char *client_id,
-                                 uint64_t revoked_ms)
+static void revocation_stage_unknown(const struct statedb_view *view,
+                                     struct object_batch *batch, const char *scope,
+                                     const char *subject, const Admin__TokenRevocation *copy)
 {
-    const char *scope = id[0] ? "id" : revocation_scopes[GRANT_TOKEN].name;
-    const struct span subject = span_text(id[0] ? id : address);
-    if (revocation_find(view, scope, subject, client_id, revoked_ms) == 0)
-        (void)revocation_stage(batch, revocation_name(scope, subject, client_id, &batch->arena),
-                               revoked_ms, 0);
+    if (subject[0] && revocation_find(view, scope, span_text(subject), copy->client_id,
+                                      copy->revoked_ms) == 0)
+        (void)revocation_stage(
+            batch, revocation_name(scope, span_text(subject), copy->client_id, &batch->arena),
+            copy->revoked_ms, 0);
+}
+
+void grant_revocation_stage_copy(const struct statedb_view *view, struct object_batch *batch,
+                                 const Admin__TokenRevocation *copy)
+{
+    revocation_stage_unknown(view, batch, "id", copy->token_id, copy);
+    revocation_stage_unknown(view, batch, revocation_scopes[GRANT_TOKEN].name, copy->address,
+                             copy);
+    revocation_stage_unknown(view, batch, REVOCATION_ENTRY, copy->ldap_id, copy);
 }
 
 struct revocation_poll {
@@ -241,6 +260,15 @@ int grant_revocation_applies(const struct statedb_view *view, const struct grant
         rc = revocation_find(view, scope, grant->user, grant->client, login_ms);
     if (rc == 0 && has_client && grant->is_local_client)
         rc = revocation_find(view, "client", SPAN_NONE, grant->client, login_ms);
+    return rc;
+}
+
+int grant_revocation_applies_to_entry(const struct statedb_view *view, const char *ldap_id,
+                                      const char *client_id, uint64_t login_ms)
+{
+    int rc = revocation_find(view, REVOCATION_ENTRY, span_text(ldap_id), "", login_ms);
+    if (rc == 0 && client_id[0])
+        rc = revocation_find(view, REVOCATION_ENTRY, span_text(ldap_id), client_id, login_ms);
     return rc;
 }
 

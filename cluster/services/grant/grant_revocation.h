@@ -9,6 +9,7 @@
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/object/object_store.h"
 #include "presenced/admin/v1/directory.pb-c.h"
+#include "presenced/admin/v1/oauth.pb-c.h"
 
 /* The maximum total lifetime of the credentials derived from one login: a refresh token of 90
  * days, then an access token, then a SOAP session. */
@@ -22,6 +23,11 @@ void grant_revocation_stage_id(struct object_batch *batch, const char *id, uint6
  * this one. client_id "": through any client, or none. */
 void grant_revocation_stage_tokens(struct object_batch *batch, const Admin__EndUser *user,
                                    const char *client_id);
+
+/* Revokes the telephony clusters' tokens so far for every account of this LDAP entry, also a
+ * later one with another address. Does nothing for "". */
+void grant_revocation_stage_entry(struct object_batch *batch, const char *ldap_id,
+                                  const char *client_id);
 
 /* Revokes a user's grants of one kind so far, in this cluster; not for GRANT_PUSH. client: as
  * in struct grant; "": all. */
@@ -47,10 +53,10 @@ uint64_t grant_revocation_index(const struct statedb_view *view, struct span use
 /* Records the use of a single-use token. The operation fails if it was used before. */
 void grant_revocation_stage_use(struct object_batch *batch, const char *id, uint64_t expires_s);
 
-/* Stages a telephony cluster's revocation of an ID, or else of a user, unless it is known. */
+/* Stages a telephony cluster's revocation for each of token_id, address and ldap_id that is
+ * set, unless it is known. */
 void grant_revocation_stage_copy(const struct statedb_view *view, struct object_batch *batch,
-                                 const char *id, const char *address, const char *client_id,
-                                 uint64_t revoked_ms);
+                                 const Admin__TokenRevocation *copy);
 
 /* The TokenRevocations of users and grants from the last day, newest first. Returns 0 or a
  * store error. */
@@ -62,8 +68,10 @@ int grant_revocation_list_recent(const struct statedb_view *view, object_store_f
 void grant_revocation_poll(const struct statedb_view *view, uint64_t *seen_index,
                            void (*each)(struct span user, void *arg), void *arg);
 
-/* Both return 1, 0 or a store error. */
+/* These return 1, 0 or a store error. */
 int grant_revocation_applies(const struct statedb_view *view, const struct grant *grant);
+int grant_revocation_applies_to_entry(const struct statedb_view *view, const char *ldap_id,
+                                      const char *client_id, uint64_t login_ms);
 int grant_revocation_is_used(const struct statedb_view *view, const char *id);
 
 /* Whether the first operation of such a batch succeeded. */

@@ -128,11 +128,20 @@ static void sharing_import_one(const struct statedb_view *view, json_t *entry,
                     &named.user_id, "uri", &named.directory_uri, "lid", &named.ldap_id, "ccid",
                     &client_id) != 0 ||
         (uint64_t)at > monoclock_wall_us() / 1000 + SHARING_CLOCK_AHEAD_MAX_MS ||
-        strlen(id) > SHARING_ID_MAX || strlen(client_id) > SHARING_ID_MAX)
+        strlen(id) > SHARING_ID_MAX || strlen(client_id) > SHARING_ID_MAX ||
+        strlen(named.ldap_id) > SHARING_ID_MAX)
         return;
-    if (id[0] || oauth_sharing_find_user(view, &named, &arena, &user) == 1)
-        grant_revocation_stage_copy(view, batch, id, user ? user->address : "", client_id,
-                                    (uint64_t)at);
+    Admin__TokenRevocation copy = ADMIN__TOKEN_REVOCATION__INIT;
+    copy.revoked_ms = (uint64_t)at;
+    copy.token_id = UNCONST(id);
+    copy.client_id = UNCONST(client_id);
+    copy.ldap_id = UNCONST(named.ldap_id); /* the user may be synced later */
+    if (!id[0] && oauth_sharing_find_user(view, &named, &arena, &user) == 1) {
+        copy.address = user->address;
+        if (user->ldap_id[0])
+            copy.ldap_id = user->ldap_id;
+    }
+    grant_revocation_stage_copy(view, batch, &copy);
 }
 
 void oauth_sharing_stage_import(const struct statedb_view *view, struct span document,
@@ -141,8 +150,10 @@ void oauth_sharing_stage_import(const struct statedb_view *view, struct span doc
     json_t *json = json_loadb(document.ptr, document.size, JSON_REJECT_DUPLICATES, NULL);
     const json_t *entries = json_object_get(json, "revocations");
     const size_t count = json_array_size(entries);
-    /* Oldest first, so that a user's latest revocation wins. */
-    for (size_t i = MIN(count, OAUTH_SHARING_REVOCATIONS_MAX); i > 0; i--)
+    /* Oldest first, so that a user's latest revocation wins. The next sync brings what does not
+     * fit into the command. */
+    for (size_t i = MIN(count, OAUTH_SHARING_REVOCATIONS_MAX);
+         i > 0 && batch->count < OBJECT_BATCH_OPS_FULL; i--)
         sharing_import_one(view, json_array_get(entries, i - 1), batch);
     json_decref(json);
 }

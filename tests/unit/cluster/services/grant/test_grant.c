@@ -106,6 +106,26 @@ static void revocations_have_a_scope(void **state)
     }
 }
 
+static void a_copied_revocation_of_an_entry_needs_no_account(void **state)
+{
+    Admin__TokenRevocation copy = ADMIN__TOKEN_REVOCATION__INIT;
+    struct object_batch batch = {0};
+    const uint64_t at_ms = grant_stamp_now(view(), SPAN_NONE).login_ms - HOUR_MS;
+    (void)state;
+    copy.ldap_id = (char *)"e1";
+    copy.client_id = (char *)"Jabber";
+    copy.revoked_ms = at_ms;
+    grant_revocation_stage_copy(view(), &batch, &copy);
+    assert_int_equal(commit(&batch), STORE__RESULT__OUTCOME__DONE);
+    assert_int_equal(grant_revocation_applies_to_entry(view(), "e1", "jabber", at_ms), 1);
+    assert_int_equal(grant_revocation_applies_to_entry(view(), "e1", "jabber", at_ms + 1), 0);
+    assert_int_equal(grant_revocation_applies_to_entry(view(), "e1", "other", at_ms), 0);
+    assert_int_equal(grant_revocation_applies_to_entry(view(), "e2", "jabber", at_ms), 0);
+    grant_revocation_stage_copy(view(), &batch, &copy);
+    assert_int_equal(batch.count, 0);
+    object_batch_done(&batch);
+}
+
 static void add_user_name(struct span user, void *arg)
 {
     strbuf_printf(arg, "%.*s;", SPAN_ARG(user));
@@ -155,6 +175,7 @@ int main(void)
         GRANT_TEST(a_recreated_account_inherits_no_grant),
         GRANT_TEST(without_an_index_the_account_must_be_older),
         GRANT_TEST(revocations_have_a_scope),
+        GRANT_TEST(a_copied_revocation_of_an_entry_needs_no_account),
         GRANT_TEST(polling_reports_each_revocation_once),
         GRANT_TEST(each_generation_is_used_once),
     };
