@@ -8,9 +8,10 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from clusterwork import close, cluster, online
+from clusterwork import close, cluster, online, resume
+from people import condition
 from server import DOMAIN, PASSWORD
-from wire import can_sign_in, stream_error
+from wire import SM, SM_NS, can_sign_in, show, stream_error
 
 
 def apart():
@@ -52,6 +53,40 @@ def disabled_everywhere():
     asked.ctl("user", "enable", "bob")
     online(asked, "bob", "b").leave()
     alice.leave()
+
+
+@case
+def a_refusal_with_messaging_off_is_acknowledged_only_with_its_error():
+    """The error does not reach Alice, who resumes on another node and sends the message again."""
+    one, two, _ = sorted(cluster().nodes, key=lambda n: n.name)
+    one.ctl("setting", "set", "messages.enabled", "false")
+    probe = online(one, "alice", "probe")
+
+    def is_refused():
+        number = probe.message(f"carol@{DOMAIN}", "probe")
+        return any(e.get("id") == number and condition(e) for e in probe.drain())
+
+    wait_for("the setting", is_refused)
+    probe.leave()
+    alice = online(one, "alice", "a")
+    number = alice.message(f"bob@{DOMAIN}", "refused")
+    while alice.next().get("id") != number:
+        pass
+    before_error = alice.received - 1
+    alice.send(f"<r xmlns='{SM_NS}'/>")
+    while (count := alice.next()).tag != SM + "a":
+        pass
+    expect(count.get("h") == "0", show(count))
+    alice.cut()
+    alice.received = before_error
+    alice, answer = resume(two, alice, "alice")
+    expect(answer.get("h") == "0", show(answer))
+    alice.message(f"bob@{DOMAIN}", "refused", number)
+    expect(condition(alice.until(lambda e: e.get("id") == number)) == "service-unavailable")
+    alice.send(f"<a xmlns='{SM_NS}' h='{alice.received}'/>")
+    alice.wait_acknowledged(1)
+    alice.leave()
+    one.ctl("setting", "set", "messages.enabled", "--default")
 
 
 if __name__ == "__main__":

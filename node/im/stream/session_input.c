@@ -67,9 +67,23 @@ static void session_input_trace(const struct session *s, const struct packet *p,
                   p, s->live.resource);
 }
 
+/* Refuses a persistent message without the log. The safe count covers it only once the client
+ * has confirmed the error (inbound_seq.h). */
+static void session_input_refuse_unlogged(struct session *s, uint64_t n, struct packet *p,
+                                          const char *reason)
+{
+    struct pending_op op = {.session = s, .n = n, .packet = p};
+    inbound_seq_wait(&s->inbound, n, &op);
+    pending_op_will_refuse(&op);
+    inbound_seq_refused(&s->inbound, n);
+    session_output_refusal(s, p, reason, n);
+    session_input_pump(s);
+    session_input_moved(s);
+}
+
 /* A persistent message that must be bounced still goes to the log, which refuses it. The bounce
  * is then an inbox row, and survives a failure of this node like the safe count that covers
- * it. */
+ * it. The log does not check whether messaging is switched off. */
 void session_input_packet(struct session *s, uint64_t n, struct packet *p)
 {
     const bool is_off = packet_is_message(p) && !s->worker->settings.has_messages;
@@ -77,7 +91,11 @@ void session_input_packet(struct session *s, uint64_t n, struct packet *p)
         p->kind != PACKET_FAULT && p->kind != PACKET_REPLY && p->kind != PACKET_REPLY_FAULT;
     const char *refusal = session_input_refusal(s, p);
     session_input_trace(s, p, refusal != NULL);
-    if (refusal && (is_off || p->class == PACKET_PASS || !is_answerable)) {
+    if (is_off && p->class != PACKET_PASS && is_answerable) {
+        session_input_refuse_unlogged(s, n, p, refusal);
+        return;
+    }
+    if (refusal && (p->class == PACKET_PASS || !is_answerable)) {
         if (is_answerable)
             session_output_bounce(s, p, refusal, 0);
         pending_op_finish(s, n);
