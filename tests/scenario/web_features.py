@@ -417,6 +417,9 @@ def no_message_is_sent_twice_or_lost_in_silence():
         )
         page.see("article:has(.delivery.failed)", "after 1")
         page.see(chat.row(BOB), "Not sent.")
+        with page_of("sam") as other:  # it has only the server's state, as after a reload
+            chat.open_chat(other, BOB)
+            other.see("article:has(.delivery.failed)", "after 1")
 
         page.evaluate(chat.SLEEP)
         chat.say(page, "never sent")

@@ -35,7 +35,12 @@ export class Timeline {
   private readonly returned = new Map<string, string | undefined>();
   private folded?: Message[];
 
-  constructor(readonly isRoom: boolean) {}
+  /** wasReturned: tells the own messages that were returned to another page. Call invalidate() when that changes. */
+  constructor(readonly isRoom: boolean, private readonly wasReturned: (id: string) => boolean = () => false) {}
+
+  invalidate(): void {
+    this.folded = undefined;
+  }
 
   get firstId(): string | undefined {
     return this.range[0]?.stanzaId;
@@ -48,7 +53,7 @@ export class Timeline {
   get messages(): Message[] {
     if (this.folded) return this.folded;
     const items = [...this.range, ...this.tail].map((item): Item =>
-      (item.author === ME && this.returned.has(item.id) ? { ...item, delivery: "failed", problem: this.returned.get(item.id) } : item));
+      (item.author === ME && (this.returned.has(item.id) || this.wasReturned(item.id)) ? { ...item, delivery: "failed", problem: this.returned.get(item.id) } : item));
     const hidden = new Set(this.hasNewer ? items.slice(this.range.length) : []);
     for (const item of this.loose.filter(({ delivery }) => !delivery)) {
       items.splice(items.findLastIndex(({ time }) => time <= item.time) + 1, 0, item);

@@ -12,6 +12,7 @@ import { readPage } from "./archive";
 import { domain, explain, me, newId, quietly, send, sessionNumber, StanzaError, stream } from "./client";
 import type { Conversation } from "./conversation";
 import { check, refresh } from "./inbox";
+import { setReturned } from "./preferences";
 import { showsPresenceTo } from "./roster";
 import { changed, changedNow } from "./store";
 
@@ -123,6 +124,7 @@ export function receiveBounce(message: Element): Conversation | undefined {
   const { jid, kind } = outgoing.conversation;
   if (![jid, bare(jid), domainOf(jid), me, domain].includes(kind === "chat" ? bare(from) : from)) return undefined;
   setPhase(outgoing, "failed", explain(new StanzaError(message)), true);
+  if (kind !== "room") setReturned(jid, outgoing.item.id, true); // a room does not archive what it refuses
   return outgoing.conversation;
 }
 
@@ -133,6 +135,7 @@ export function retry(id: string): void {
   if (!outgoing) return;
   outgoing.sessions = [];
   outgoing.after = outgoing.conversation.counter.summary.newestId; // past a copy that was returned
+  setReturned(outgoing.conversation.jid, id, false);
   setPhase(outgoing, "waiting");
   transmit(outgoing);
 }

@@ -11,7 +11,7 @@ import { check, receivePosition, refresh } from "./inbox";
 import { enter, receiveBookmarks, receiveInvitation, rejoinLater } from "./membership";
 import { flushOutbox, isInOutbox, receiveBounce, receiveReflection, sendReceipt } from "./outbox";
 import { addressOf, parseLive } from "./parse";
-import { receivePreferences } from "./preferences";
+import { receivePreferences, setReturned } from "./preferences";
 import { CLIENT_NAME, FEATURES, INBOX, INBOX_ROOMS, receivePresence, receiveTemporary } from "./presence";
 import { exit, loadInfo, receiveOccupant, type Room, rooms, statusCodes } from "./room";
 import { blocked, receiveBlocking, receiveRoster, requests } from "./roster";
@@ -91,6 +91,7 @@ function receiveLateBounce(message: Element, problem: string): Conversation | un
   if (!isShown && !child(message, "delay")) return undefined;
   const conversation = conversationOf({ jid: from, kind: "chat" });
   conversation.timeline.setDelivery(id, "failed", problem, true);
+  setReturned(from, id, true);
   return conversation;
 }
 

@@ -114,6 +114,7 @@ export function startSession(next: Stream): void {
   onPreferences(() => {
     if (announced !== undefined) announce();
     updateSubscriptions();
+    for (const { timeline } of conversations.values()) timeline.invalidate();
   });
   onChange(readIfSeen);
   onChange(updateAlerts);
