@@ -18,11 +18,16 @@ static void rest_openapi_set(json_t *object, const char *key, json_t *value)
 static void rest_openapi_describe_role(json_t *operation, const struct rpc_method *method)
 {
     const char *text = json_string_value(json_object_get(operation, "description"));
+    const char *exception = method->role == RPC_ROLE_SENDER ? ", or at least helpdesk"
+                            : method->reads_messages        ? ", but not helpdesk"
+                                                            : "";
     rest_openapi_set(operation, "x-role", json_string(rpc_table_role_name(method->role)));
     rest_openapi_set(operation, "description",
                      json_sprintf("%s%sRole: %s%s.", text, text[0] ? "\n\n" : "",
-                                  rpc_table_role_name(method->role),
-                                  method->reads_messages ? ", but not helpdesk" : ""));
+                                  rpc_table_role_name(method->role), exception));
+    if (method->role == RPC_ROLE_SENDER)
+        rest_openapi_set(operation, "x-other-role",
+                         json_string(rpc_table_role_name(RPC_ROLE_HELPDESK)));
     if (method->reads_messages)
         rest_openapi_set(operation, "x-reads-messages", json_true());
     if (method->role == RPC_ROLE_ANYONE)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Serves /openapi.json: the generated document (rpc_api.h), completed from the server's tables.
  *
- * Each operation gets `x-role`, and its description names that role. The standard methods of a
+ * Each operation gets `x-role`, and its description names that role. No role ranks above
+ * `sender`, so `x-other-role` then gives the lowest of the others. The standard methods of a
  * configuration object get a summary, and Create its required fields. The schema of a
  * configuration object gets `x-kind` (its noun, title and path), and each of its fields the
  * rules of its kind: default, readOnly, writeOnly, `x-required`, `x-secret`, `x-create-only`,

@@ -53,6 +53,7 @@ VALUES = {
     "values": {"department": "x"},
     "Authority.name": "peering",
     "Backup.id": "1",
+    "Bulk_ImportContacts.columns": ["user_id", "contact_id"],
     "Bulk_RenameUsers.columns": ["name", "address"],
     "Bulk_SetSipCredentials.columns": ["name", "sip_password"],
     "CalendarServer.type": "caldav",
@@ -138,6 +139,13 @@ def every_operation_has_a_sentence_and_its_role():
     whole = operations()["User_Create"]
     for fault in ({"summary": ""}, {"summary": "helpdesk"}, {"x-role": None}):
         expect(not is_explained({**whole, **fault}), "not found:", fault)
+
+
+@case
+def sending_messages_names_its_other_roles():
+    send = operations()["Message_Send"]
+    expect(send["x-other-role"] == "helpdesk", send)
+    expect(send["description"].endswith("Role: sender, or at least helpdesk."), send)
 
 
 @case
