@@ -190,8 +190,6 @@ def a_room_refuses_what_its_remote_occupants_cannot_get():
     room, sender = occupant.create(owner), f"large@{CALLER}/r"
     namespace = "urn:example:".ljust(1024 - len("<i xmlns=''/>"), "n")
     large = f"<x xmlns='urn:example:a' xmlns:p='{namespace}'>{'<p:i/>' * 950}</x>"  # 950 KiB
-    owner.send(f"<message to='{room}' type='groupchat' id='large'>{large}</message>")
-    expect(condition(owner.until(lambda e: e.get("id") == "large")) == "resource-constraint")
     caller = Caller(world()[0].pki)
     expect(caller.authenticate())
     presence = f"<presence from='{sender}' to='{room}/guest'"

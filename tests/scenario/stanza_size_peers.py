@@ -50,20 +50,11 @@ def expect_too_large(client, name, attributes, content=""):
 
 
 @case
-def a_room_message_is_accepted_without_peers():
-    with contextlib.closing(Server()) as node:
-        node.start().add_users("alone")
-        host = signed_in(node, "alone")
-        room = create(host, "host")
-        say(host, room, "large", payload(ABOVE_QUEUE_KIB))
-        hear(host, room, "large")
-
-
-@case
-def a_room_message_is_refused_also_before_a_remote_occupant_enters():
+def a_room_message_is_refused_only_with_remote_occupants():
     host, guest = peered_clients()
     room = create(host, "host")
-    expect_too_large(host, "message", f"to='{room}' type='groupchat'", "<body>large</body>")
+    say(host, room, "local", payload(ABOVE_QUEUE_KIB))
+    hear(host, room, "local")
     entered(guest, room, "guest")
     for client in (host, guest):
         expect_too_large(client, "message", f"to='{room}' type='groupchat'", "<body>large</body>")

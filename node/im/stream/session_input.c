@@ -22,7 +22,6 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
-#include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
 #include "replication/replica.h"
 
@@ -365,20 +364,20 @@ static void session_input_fill_message(struct pending_op *op, Store__Origin *ori
  * than their queues do, and it would then be lost without an error. */
 static bool session_input_may_be_queued(const struct pending_op *op)
 {
-    CLEANUP(arena_done) struct arena arena = {0};
     const struct im *im = op->worker->im;
     const Store__Command *c = op->command;
+    Store__RoomRow *room = NULL;
 
     if (c && c->body_case == STORE__COMMAND__BODY_SUBSCRIBE)
         return im_peer_of(im, span_text(c->subscribe->to)) != 0;
     if (c) /* a remote user who enters later gets the occupant's presence too */
         return c->body_case == STORE__COMMAND__BODY_ROOM_ENTER;
     /* For other messages, the state machine checks the size and bounces them. */
-    if (span_is_none(op->packet->room))
+    if (span_is_none(op->packet->room) || read_room(im_view(im), op->packet->room, &room) != 1)
         return false;
-    /* A remote user who enters later gets the room's history and subject. */
-    const Store__PeerListRow *peers = read_peer_ids(im_view(im), &arena);
-    return peers && (peers->n_ids > 0 || peers->has_federation);
+    const bool has_mirrors = room->n_mirrors > 0;
+    store__room_row__free_unpacked(room, NULL);
+    return has_mirrors;
 }
 
 static int session_input_propose(struct pending_op *op,
