@@ -411,10 +411,6 @@ void bulk_contacts_submit(struct rpc_call *call, const ProtobufCMessage *request
     const size_t info = bulk_rows_column(ask->columns, ask->n_columns, "info");
     if (!bulk_rows_check(call, contacts_is_column))
         return;
-    if (ask->n_columns == 0 && !ask->more && !ask->job[0]) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "the table has no columns");
-        return;
-    }
     for (size_t i = 0; i < ask->n_rows; i++)
         if (info < ask->rows[i]->n_cells && ask->rows[i]->cells[info][0])
             bulk_rows_warn(call, ask->rows[i],

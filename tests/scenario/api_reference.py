@@ -53,7 +53,6 @@ VALUES = {
     "values": {"department": "x"},
     "Authority.name": "peering",
     "Backup.id": "1",
-    "Bulk_ImportContacts.columns": ["user_id", "contact_id"],
     "Bulk_RenameUsers.columns": ["name", "address"],
     "Bulk_SetSipCredentials.columns": ["name", "sip_password"],
     "CalendarServer.type": "caldav",

@@ -206,10 +206,6 @@ static void telephony_describe_group(struct rpc_call *call, const ProtobufCMessa
     void *stored = NULL;
     if (!services_context_has_directory(call))
         return;
-    if (!ask->name[0]) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "name is required");
-        return;
-    }
     if (!ask->description[0]) {
         if (object_store_read(view, kind, span_text(ask->name), &call->arena, &stored) != 1) {
             rpc_call_finish(call, request);
