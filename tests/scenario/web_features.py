@@ -411,15 +411,18 @@ def no_message_is_sent_twice_or_lost_in_silence():
 
         page.see(f"{chat.CURRENT} article:not(.is-unsent)", "after 1")
         error = "<service-unavailable xmlns='urn:ietf:params:xml:ns:xmpp-stanzas'/>"
-        bob.send(
-            f"<message to='{last.get('from')}' type='error' id='{last.get('id')}'>"
-            f"<error type='cancel'>{error}</error></message>"
-        )
+        for message_id in ("&amp;" * 300, "0" * 36, last.get("id")):  # only the last is Sam's
+            bob.send(
+                f"<message to='{last.get('from')}' type='error' id='{message_id}'>"
+                f"<error type='cancel'>{error}</error><delay xmlns='urn:xmpp:delay'/></message>"
+            )
         page.see("article:has(.delivery.failed)", "after 1")
         page.see(chat.row(BOB), "Not sent.")
-        with page_of("sam") as other:  # it has only the server's state, as after a reload
-            chat.open_chat(other, BOB)
-            other.see("article:has(.delivery.failed)", "after 1")
+        chat.say(page, "after the error")
+        page.see(f"{chat.CURRENT} article:not(.is-unsent)", "after the error")
+        page.reload()
+        page.see("article:has(.delivery.failed)", "after 1")
+        expect(chat.stored(page)["returned"] == last.get("id"), chat.stored(page))
 
         page.evaluate(chat.SLEEP)
         chat.say(page, "never sent")

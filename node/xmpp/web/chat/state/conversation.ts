@@ -10,7 +10,7 @@ import { readPage } from "./archive";
 import { explain, hasCondition, me, sessionNumber } from "./client";
 import type { Address, Kind } from "./parse";
 import { nameOf, person } from "./people";
-import { wasReturned } from "./preferences";
+import { wasReturned } from "./returned";
 import { type Room, roomOf } from "./room";
 import { changed } from "./store";
 
@@ -53,7 +53,7 @@ export class Conversation implements Address {
 
   constructor(readonly jid: string, readonly kind: Kind) {
     this.room = kind === "room" ? roomOf(jid) : undefined;
-    this.timeline = new Timeline(kind === "room", (id) => wasReturned(jid, id));
+    this.timeline = new Timeline(kind === "room", wasReturned);
     this.counter = new Counter(kind === "room", (item) => this.mentionsUser(item));
   }
 

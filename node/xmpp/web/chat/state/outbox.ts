@@ -12,7 +12,7 @@ import { readPage } from "./archive";
 import { domain, explain, me, newId, quietly, send, sessionNumber, StanzaError, stream } from "./client";
 import type { Conversation } from "./conversation";
 import { check, refresh } from "./inbox";
-import { setReturned } from "./preferences";
+import { isPageId, setReturned } from "./returned";
 import { showsPresenceTo } from "./roster";
 import { changed, changedNow } from "./store";
 
@@ -63,10 +63,10 @@ function acknowledged(outgoing: Outgoing): void {
   else quietly(conversation.readBack().then(() => refresh(conversation.jid)));
 }
 
-async function isArchived({ conversation, item, after }: Outgoing): Promise<boolean> {
+async function isArchived(conversation: Conversation, id: string, after?: string): Promise<boolean> {
   for (let count = 0; count < SEARCH_PAGES_MAX; count++) {
     const { items, isComplete } = await readPage(conversation, after ? { after } : { before: "" }, 100);
-    if (items.some(({ id, author }) => id === item.id && author === ME)) return true;
+    if (items.some((item) => item.id === id && item.author === ME)) return true;
     if (isComplete || !after) break;
     after = items.at(-1)?.stanzaId;
   }
@@ -77,7 +77,8 @@ async function isArchived({ conversation, item, after }: Outgoing): Promise<bool
 async function seek(outgoing: Outgoing): Promise<void> {
   const search = { session: sessionNumber, isRunning: true };
   outgoing.search = search;
-  const isFound = await isArchived(outgoing).catch((error: unknown) => (error instanceof StanzaError && !error.isTemporary ? false : undefined));
+  const isFound = await isArchived(outgoing.conversation, outgoing.item.id, outgoing.after)
+    .catch((error: unknown) => (error instanceof StanzaError && !error.isTemporary ? false : undefined));
   if (outgoing.search !== search) return;
   if (isFound === undefined && outgoing.phase === "waiting") return void setTimeout(() => outgoing.search === search && void seek(outgoing), SEARCH_AGAIN_MS);
   if (isFound && outgoing.phase === "waiting") setPhase(outgoing, "stored");
@@ -124,8 +125,13 @@ export function receiveBounce(message: Element): Conversation | undefined {
   const { jid, kind } = outgoing.conversation;
   if (![jid, bare(jid), domainOf(jid), me, domain].includes(kind === "chat" ? bare(from) : from)) return undefined;
   setPhase(outgoing, "failed", explain(new StanzaError(message)), true);
-  if (kind !== "room") setReturned(jid, outgoing.item.id, true); // a room does not archive what it refuses
+  if (kind !== "room" && outgoing.returned) setReturned(outgoing.item.id, true); // a room does not archive what it refuses
   return outgoing.conversation;
+}
+
+/** For a message of an earlier page. Anybody can send an error, so the archive must have the message. */
+export async function rememberReturned(conversation: Conversation, id: string): Promise<void> {
+  if (isPageId(id) && (await isArchived(conversation, id))) setReturned(id, true);
 }
 
 export const isInOutbox = (id: string) => outbox.has(id);
@@ -135,7 +141,7 @@ export function retry(id: string): void {
   if (!outgoing) return;
   outgoing.sessions = [];
   outgoing.after = outgoing.conversation.counter.summary.newestId; // past a copy that was returned
-  setReturned(outgoing.conversation.jid, id, false);
+  setReturned(id, false);
   setPhase(outgoing, "waiting");
   transmit(outgoing);
 }

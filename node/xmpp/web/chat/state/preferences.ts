@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The user's choices, and the marks of returned messages. They are in a private PEP node, so every tab and browser has the same.
+// The user's choices. They are in a private PEP node, so every tab and browser has the same.
 import { child, NS, stx } from "../connection/xml";
 import { type Language, language, setLanguage } from "../i18n";
 import { publish, readItems, report } from "./client";
 import { changedNow } from "./store";
-
-const RETURNED_MAX = 200;
-const RETURNED_LENGTH_MAX = 400; // a stranger can choose the ID
 
 const DEFAULTS = {
   show: "online" as "online" | "away" | "dnd",
@@ -21,8 +18,6 @@ const DEFAULTS = {
   awaited: [] as string[],
   theme: "system" as "system" | "light" | "dark",
   language: "" as Language | "",
-  /** "JID ID" of the newest own messages that were returned. The archive does not show that. */
-  returned: [] as string[],
 };
 
 export type Preferences = typeof DEFAULTS;
@@ -69,15 +64,4 @@ export function setPreferences(change: Partial<Preferences>): void {
   unconfirmed++;
   const payload = stx`<preferences xmlns="${NS.preferences}">${JSON.stringify(preferences)}</preferences>`;
   report(publish(NS.preferences, "current", payload).finally(() => unconfirmed--));
-}
-
-export function wasReturned(jid: string, id: string): boolean {
-  return preferences.returned.includes(`${jid} ${id}`);
-}
-
-export function setReturned(jid: string, id: string, isReturned: boolean): void {
-  const key = `${jid} ${id}`;
-  if (wasReturned(jid, id) === isReturned || key.length > RETURNED_LENGTH_MAX) return;
-  const others = preferences.returned.filter((one) => one !== key);
-  setPreferences({ returned: isReturned ? [...others, key].slice(-RETURNED_MAX) : others });
 }

@@ -9,9 +9,9 @@ import { explain, me, quietly, receiveAnswer, receiveResult, send, StanzaError }
 import { type Conversation, conversationOf, conversations } from "./conversation";
 import { check, receivePosition, refresh } from "./inbox";
 import { enter, receiveBookmarks, receiveInvitation, rejoinLater } from "./membership";
-import { flushOutbox, isInOutbox, receiveBounce, receiveReflection, sendReceipt } from "./outbox";
+import { flushOutbox, isInOutbox, receiveBounce, receiveReflection, rememberReturned, sendReceipt } from "./outbox";
 import { addressOf, parseLive } from "./parse";
-import { receivePreferences, setReturned } from "./preferences";
+import { receivePreferences } from "./preferences";
 import { CLIENT_NAME, FEATURES, INBOX, INBOX_ROOMS, receivePresence, receiveTemporary } from "./presence";
 import { exit, loadInfo, receiveOccupant, type Room, rooms, statusCodes } from "./room";
 import { blocked, receiveBlocking, receiveRoster, requests } from "./roster";
@@ -91,7 +91,7 @@ function receiveLateBounce(message: Element, problem: string): Conversation | un
   if (!isShown && !child(message, "delay")) return undefined;
   const conversation = conversationOf({ jid: from, kind: "chat" });
   conversation.timeline.setDelivery(id, "failed", problem, true);
-  setReturned(from, id, true);
+  quietly(rememberReturned(conversation, id));
   return conversation;
 }
 

@@ -114,7 +114,10 @@ export function startSession(next: Stream): void {
   onPreferences(() => {
     if (announced !== undefined) announce();
     updateSubscriptions();
+  });
+  addEventListener("storage", () => { // another tab may have changed the returned messages
     for (const { timeline } of conversations.values()) timeline.invalidate();
+    changed();
   });
   onChange(readIfSeen);
   onChange(updateAlerts);
