@@ -150,8 +150,7 @@ void oauth_sharing_stage_import(const struct statedb_view *view, struct span doc
     json_t *json = json_loadb(document.ptr, document.size, JSON_REJECT_DUPLICATES, NULL);
     const json_t *entries = json_object_get(json, "revocations");
     const size_t count = json_array_size(entries);
-    /* Oldest first, so that a user's latest revocation wins. The next sync brings what does not
-     * fit into the command. */
+    /* Oldest first, so that a user's latest revocation wins. */
     for (size_t i = MIN(count, OAUTH_SHARING_REVOCATIONS_MAX);
          i > 0 && batch->count < OBJECT_BATCH_OPS_FULL; i--)
         sharing_import_one(view, json_array_get(entries, i - 1), batch);

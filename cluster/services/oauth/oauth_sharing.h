@@ -39,7 +39,8 @@ const char *oauth_sharing_ldap_id(const struct statedb_view *view, const char *l
 /* Appends the JSON array of this cluster's recent revocations. Returns 0 or a store error. */
 int oauth_sharing_export(const struct statedb_view *view, struct strbuf *out);
 
-/* Stages the revocations of a key document that are new here. Entries that are malformed or
- * name no local user are skipped. */
+/* Stages the revocations of a key document that are new here. Skips malformed entries, and
+ * those for an unknown user without an LDAP ID. Stops at OBJECT_BATCH_OPS_FULL operations; a
+ * call after the commit stages the rest. */
 void oauth_sharing_stage_import(const struct statedb_view *view, struct span document,
                                 struct object_batch *batch);

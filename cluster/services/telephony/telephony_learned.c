@@ -15,7 +15,7 @@
 #include "cluster/services/telephony/telephony_remote.h"
 #include "proto/rpc/object/object_rules.h"
 
-enum { LEARNED_OPS_FULL = 400 }; /* a further cluster may bring 500 revocations */
+enum { LEARNED_OPS_FULL = 400 }; /* a further cluster waits for the next command */
 enum { LEARNED_SERVERS_MAX = 16 };
 
 void telephony_learned_export(const struct statedb_view *view, Admin__TokenKeyExport *answer,
@@ -247,7 +247,7 @@ bool telephony_learned_stage(const struct statedb_view *view,
     for (size_t i = 0; i < s.count; i++)
         if (strcmp(s.all[i]->uuid, hub->uuid) == 0)
             s.former_id = s.all[i]->cluster_id;
-    for (size_t i = 0; i < s.count; i++)
+    for (size_t i = 0; i < s.count && (!answer || batch->count < OBJECT_BATCH_OPS_FULL); i++)
         if (learned_is_ours(&s, s.all[i]) && (!learned_is_listed(first, s.all[i]->cluster_id) ||
                                               learned_find(&s, s.all[i]->cluster_id, false)))
             learned_stage_drop(&s, s.all[i]);
@@ -257,5 +257,5 @@ bool telephony_learned_stage(const struct statedb_view *view,
             return false;
         learned_stage_cluster(&s, e);
     }
-    return true;
+    return batch->count < OBJECT_BATCH_OPS_FULL;
 }

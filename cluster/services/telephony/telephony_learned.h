@@ -13,7 +13,8 @@ struct statedb_view;
 struct xml_node;
 
 /* Stages the differences from a hub's response to getTokenKeys; NULL removes everything learned
- * from that hub. Returns false if the batch could not hold all changes. Threads: any. */
+ * from that hub. Returns false if the batch is too full to be sure that it holds all changes,
+ * including the revocations of oauth_sharing_stage_import(). Threads: any. */
 bool telephony_learned_stage(const struct statedb_view *view,
                              const Admin__TelephonyCluster *hub, const struct xml_node *answer,
                              struct object_batch *batch);

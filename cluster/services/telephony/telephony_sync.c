@@ -62,7 +62,7 @@ struct keysync_run {
     uint64_t version; /* of the cluster object when the request was sent */
     unsigned attempts;
     bool is_background;
-    bool has_more; /* the hub's clusters did not all fit into the command */
+    bool has_more; /* revocations or a hub's clusters may not all have fit into the command */
     telephony_sync_done_fn done;
     void *arg;
 };
