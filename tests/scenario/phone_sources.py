@@ -137,6 +137,10 @@ def a_number_in_two_partitions_names_no_user():
     node().ctl("line", "update", f"4720@{users[1]}", "--user", users[0])
     publish(peer, "4720", document(y="confirmed"))
     shows(users[0], "confirmed")
+    for user, other in (users, users[::-1]):  # the same users in another order
+        node().ctl("line", "update", f"4720@{user}", "--user", user, "--user", other)
+    node().ctl("line", "add", "4720@unused", "--number", 4720, "--partition", "unused")
+    publish(peer, "4720", document(z="early"))
 
 
 @case
@@ -144,27 +148,36 @@ def a_number_in_two_partitions_names_no_line_of_a_telephony_cluster():
     remote, users = start(Telephony(pki=node().pki)), ("erin", "frank")
     for user in users:
         remote.ctl("enduser", "add", user, "--publish-phone-presence")
-    add_partitioned_lines(remote, "4721", users)
+    remote.ctl("line", "add", "4721@a", "--number", 4721, "--partition", "a")  # without users
+    add_partitioned_lines(remote, "4721", users[1:])
     with PhonePeer() as pbx:
         remote.ctl("acl", "add", pbx.address)
-        publish(pbx, "CSFfrank", document(x="confirmed"), to=remote)
+        publish(pbx, "CSFfrank", document(), to=remote)
+        etag = publish(pbx, "4721", document(x="confirmed"), to=remote)
+        expect(ctl_json(remote, "line", "show", "4721@frank")["state"] == "busy")
+        add_partitioned_lines(remote, "4721", users[:1])
+        publish(pbx, "4721", document(x="terminated"), etag, to=remote)
+        expect(ctl_json(remote, "line", "show", "4721@frank")["state"] == "idle")
         expect_ambiguous(pbx, remote, "4721")
     expect("several partitions" in remote.ctl("line", "state", 4721, "busy", may_fail=True).stderr)
 
 
 @case
 def a_number_in_two_partitions_is_not_subscribed_to():
-    peer, users = started.enter_context(PhonePeer()), sip_users(node(), "a", "b")
+    peer = started.enter_context(PhonePeer())
+    *users, without_line = sip_users(node(), "a", "b", "c")
     add_partitioned_lines(node(), "4722", users)
+    node().ctl("enduser", "update", without_line, "--telephone-number", "4722")
     node().ctl("line", "add", 4723, "--user", users[0])
     node().ctl("acl", "add", peer.address)
     options = ("--transport=udp", "--subscribe-by=number", "--event=dialog", "--mirror-dnd=false")
     node().ctl("gateway", "add", "partitions", "--address", peer.address, *options)
-    wire = signed_in(node(), users[0])
+    wires = [signed_in(node(), user) for user in (without_line, users[0])]
     peer.notify(peer.wait("SUBSCRIBE", "4723"), document(x="confirmed"), DIALOG)
     shows(users[0], "confirmed")
     expect(all(request.user != "4722" for request in peer.requests), peer.requests)
-    wire.leave()
+    for wire in wires:
+        wire.leave()
     node().ctl("gateway", "remove", "partitions", "--yes")
 
 

@@ -27,13 +27,25 @@ struct gateway_link {
     bool is_down;
 };
 
+static void link_add_number(const struct gateway_link *link, struct span number,
+                            struct strbuf *targets)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct statedb_view *view = replica_view(link->shared.context->replica);
+
+    if (phone_line_is_ambiguous(view, phone_line_by_number(view, number, &arena),
+                                link->shared.gateway->name))
+        return;
+    strbuf_add(targets, number);
+    strbuf_add_byte(targets, 0);
+}
+
 /* Appends the user parts to subscribe to, each followed by a NUL. */
 static void link_add_targets(const struct gateway_link *link,
                              const struct gateway_link_user *user, struct strbuf *targets)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const Admin__PresenceGateway *gateway = link->shared.gateway;
-    const struct statedb_view *view = replica_view(link->shared.context->replica);
     size_t count = 0;
 
     if (strcmp(gateway->subscribe_by, "number") != 0) {
@@ -44,13 +56,12 @@ static void link_add_targets(const struct gateway_link *link,
         const Admin__Line *line = user->lines.at[i];
         if (line->gateway[0] && strcasecmp(line->gateway, gateway->name) != 0)
             continue;
-        if (!phone_line_is_ambiguous(view, line, gateway->name))
-            strbuf_add(targets, span_of(line->number, strlen(line->number) + 1));
+        link_add_number(link, span_text(line->number), targets);
         count++;
     }
     const struct span digits = phone_users_digits(span_text(user->telephone_number), &arena);
     if (count == 0 && digits.size > 0)
-        strbuf_add(targets, span_of(digits.ptr, digits.size + 1));
+        link_add_number(link, digits, targets);
 }
 
 void gateway_link_update(struct gateway_link *link, const struct gateway_link_user *user)

@@ -246,6 +246,24 @@ static void line_commit_begin(struct line_publisher *publisher, struct line_chan
     }
 }
 
+/* The lines of a number that have the publication which the request modifies. */
+static struct phone_line_list line_change_find_published(const struct line_change *c,
+                                                         struct span number)
+{
+    struct arena *arena = &c->request->arena;
+    const struct phone_line_list all = phone_line_by_number(c->view, number, arena);
+    struct phone_line_list found = {.at = all.at};
+
+    for (size_t i = 0; i < all.count; i++) {
+        const struct phone_state_sources sources =
+            phone_state_sources(c->view, all.at[i], arena);
+        for (size_t k = 0; k < sources.count; k++)
+            if (span_is(c->request->message->if_match, phone_state_source(sources.at[k])))
+                found.at[found.count++] = all.at[i];
+    }
+    return found;
+}
+
 static void line_publish_handle(struct sip_incoming *request, void *state)
 {
     CLEANUP(strbuf_done) struct strbuf owner = {0};
@@ -259,6 +277,8 @@ static void line_publish_handle(struct sip_incoming *request, void *state)
 
     if (sip_address_unescape(message->uri.user, &request->arena, &name) == 0)
         c.target = phone_state_find(c.view, name, message->uri.host, &request->arena);
+    if (c.target.is_ambiguous && !span_is_none(message->if_match))
+        c.target.lines = line_change_find_published(&c, name);
     if (c.target.lines.count == 0) {
         sip_incoming_reply_status(request, 404,
                                   c.target.is_ambiguous

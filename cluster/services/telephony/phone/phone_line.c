@@ -85,22 +85,39 @@ static bool line_is_of_gateway(const struct statedb_view *view, const Admin__Lin
             !user->presence_gateway[0] || strcasecmp(user->presence_gateway, gateway) == 0)
             return true;
     }
-    return line->n_users == 0;
+    return false;
 }
 
-bool phone_line_is_ambiguous(const struct statedb_view *view, const Admin__Line *line,
+static bool line_has_users_of(const Admin__Line *whole, const Admin__Line *part)
+{
+    bool is_found = true;
+    for (size_t i = 0; is_found && i < part->n_users; i++) {
+        is_found = false;
+        for (size_t k = 0; !is_found && k < whole->n_users; k++)
+            is_found = strcmp(whole->users[k], part->users[i]) == 0;
+    }
+    return is_found;
+}
+
+bool phone_line_is_ambiguous(const struct statedb_view *view, struct phone_line_list lines,
                              const char *gateway)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const struct phone_line_list same =
-        phone_line_by_number(view, span_text(line->number), &arena);
+    const Admin__Line *first = NULL;
 
-    gateway = gateway ? gateway : line->gateway;
-    for (size_t i = 0; i < same.count; i++)
-        if (strcasecmp(same.at[i]->partition, line->partition) != 0 &&
-            !object_value_equal(same.at[i], line, "users") &&
-            (!gateway[0] || line_is_of_gateway(view, same.at[i], gateway, &arena)))
+    if (lines.count < 2)
+        return false;
+    for (size_t i = 0; i < lines.count; i++) {
+        const Admin__Line *line = lines.at[i];
+        if (line->n_users == 0 ||
+            (gateway && gateway[0] && !line_is_of_gateway(view, line, gateway, &arena)))
+            continue;
+        first = first ? first : line;
+        gateway = gateway ? gateway : line->gateway;
+        if (strcasecmp(first->partition, line->partition) != 0 &&
+            !(line_has_users_of(first, line) && line_has_users_of(line, first)))
             return true;
+    }
     return false;
 }
 

@@ -25,10 +25,10 @@ struct phone_line_list phone_line_by_number(const struct statedb_view *view, str
 struct phone_line_list phone_line_by_number_or_device(const struct statedb_view *view,
                                                       struct span name, struct arena *arena);
 
-/* Whether the line's number can also mean a line of other users in another partition. SIP
- * carries no partition, so such a number names no line. gateway: the one that uses the number,
- * or NULL. */
-bool phone_line_is_ambiguous(const struct statedb_view *view, const Admin__Line *line,
+/* Whether the lines of one number have different users in two partitions. SIP carries no
+ * partition, so such a number names no line. Lines without users do not count. gateway: the one
+ * that uses the number, or NULL. */
+bool phone_line_is_ambiguous(const struct statedb_view *view, struct phone_line_list lines,
                              const char *gateway);
 
 /* A MAC address in any usual notation as Cisco's device name, SEP and 12 digits; any other

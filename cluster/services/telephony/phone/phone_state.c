@@ -132,8 +132,15 @@ struct phone_state_target phone_state_find(const struct statedb_view *view, stru
     const bool is_number = target.lines.count > 0 && span_is(name, target.lines.at[0]->number);
     target.key =
         object_rules_fold(is_number ? name : span_text(phone_line_device(name, arena)), arena);
-    target.is_ambiguous = is_number && phone_line_is_ambiguous(view, target.lines.at[0], NULL);
+    target.is_ambiguous = is_number && phone_line_is_ambiguous(view, target.lines, NULL);
     if (target.is_ambiguous)
         target.lines.count = 0;
+    const Admin__Line **at = target.lines.at;
+    for (size_t i = 1; is_number && i < target.lines.count && at[0]->n_users == 0; i++)
+        if (at[i]->n_users > 0) {
+            const Admin__Line *unused = at[0];
+            at[0] = at[i];
+            at[i] = unused;
+        }
     return target;
 }

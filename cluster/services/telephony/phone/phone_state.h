@@ -66,6 +66,6 @@ struct phone_state_target {
 };
 
 /* By the user part and host of a URI; or by a key, with an empty host. Without lines there is
- * no such target. */
+ * no such target. A number's first line has users, if any of its lines has. */
 struct phone_state_target phone_state_find(const struct statedb_view *view, struct span name,
                                            struct span host, struct arena *arena);

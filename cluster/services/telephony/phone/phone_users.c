@@ -265,7 +265,7 @@ static void number_search_lines(struct number_search *search, const struct state
                 (void)number_search_add(user, search);
         }
         search->is_ambiguous = search->found.count > 0 && span_is(name, line->number) &&
-                               phone_line_is_ambiguous(view, line, search->gateway);
+                               phone_line_is_ambiguous(view, lines, search->gateway);
     }
 }
 
