@@ -46,8 +46,10 @@ static void remote_occupant_submit(const struct federation_input *in,
     request->session_id = (ProtobufCBinaryData){id.size, UNCONST(id.ptr)};
     item.body_case = PEERING__ITEM__BODY_ROOM_REQUEST;
     item.room_request = request;
-    /* The log accepts more than the queues to remote occupants. Leaving cannot be refused. */
-    if (peering__item__get_packed_size(&item) > APPLY_OUTBOX_ITEM_MAX) {
+    /* The log accepts more than the queues to remote occupants. Leaving cannot be refused.
+     * The state machine bounces a private message or invitation that its queue cannot take. */
+    if ((!request->stanza || strcmp(request->stanza->to, request->room) == 0) &&
+        peering__item__get_packed_size(&item) > APPLY_OUTBOX_ITEM_MAX) {
         if (kind != PEERING__ROOM_REQUEST__KIND__LEAVE) {
             federation_input_refuse(in, STANZA_ERROR_RESOURCE_CONSTRAINT);
             return;

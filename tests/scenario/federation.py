@@ -187,15 +187,17 @@ def rooms_keep_the_order_and_know_domains():
 @case
 def a_room_refuses_what_its_remote_occupants_cannot_get():
     owner = client(world()[0])
-    room, sender = occupant.create(owner), f"large@{CALLER}/r"
+    room, sender = occupant.create(owner, "host"), f"large@{CALLER}/r"
     namespace = "urn:example:".ljust(1024 - len("<i xmlns=''/>"), "n")
     large = f"<x xmlns='urn:example:a' xmlns:p='{namespace}'>{'<p:i/>' * 950}</x>"  # 950 KiB
     caller = Caller(world()[0].pki)
     expect(caller.authenticate())
     presence = f"<presence from='{sender}' to='{room}/guest'"
     message = f"<message from='{sender}' to='{room}' type='groupchat'>"
-    caller.send(f"{presence}><x xmlns='{PROTOCOL}/muc'/></presence>")
+    private = f"<message from='{sender}' to='{room}/host' type='chat'><body>private</body>"
+    caller.send(f"{presence}><x xmlns='{PROTOCOL}/muc'/></presence>{private}{large}</message>")
     caller.send(f"{message}<body>large</body>{large}</message>{message}<body>small</body></message>")
+    owner.wait_message("private")
     expect(occupant.hear(owner, room, "small")[1] == [])
     caller.send(f"{presence} type='unavailable'>{large}</presence>")
     expect("urn:example:a" not in show(owner.until(lambda e: e.get("type") == "unavailable")))

@@ -58,6 +58,10 @@ def a_room_message_is_refused_only_with_remote_occupants():
     entered(guest, room, "guest")
     for client in (host, guest):
         expect_too_large(client, "message", f"to='{room}' type='groupchat'", "<body>large</body>")
+    expect_too_large(host, "message", f"to='{room}/guest' type='chat'", "<body>large</body>")
+    content = f"<body>private</body>{payload(ABOVE_QUEUE_KIB)}"
+    host.send(f"<message to='{room}/host' type='chat'>{content}</message>")
+    host.wait_message("private")
     say(host, room, "fits", payload(FITS_KIB))
     hear(guest, room, "fits")
 

@@ -373,7 +373,8 @@ static bool session_input_may_be_queued(const struct pending_op *op)
     if (c) /* a remote user who enters later gets the occupant's presence too */
         return c->body_case == STORE__COMMAND__BODY_ROOM_ENTER;
     /* For other messages, the state machine checks the size and bounces them. */
-    if (span_is_none(op->packet->room) || read_room(im_view(im), op->packet->room, &room) != 1)
+    if (span_is_none(op->packet->room) || !span_equal(op->packet->to, op->packet->room) ||
+        read_room(im_view(im), op->packet->room, &room) != 1)
         return false;
     const bool has_mirrors = room->n_mirrors > 0;
     store__room_row__free_unpacked(room, NULL);
