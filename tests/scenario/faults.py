@@ -198,6 +198,7 @@ def machine_history_faults(cluster, people):
     diaries = calm_down(people)
     read = {user: dated_archive(cluster.nodes[0], user) for user in diaries}
     archives = {user: texts for user, (texts, _) in read.items()}
+    yield from (f"{p.user}: {len(p.unsafe)} stanzas never acknowledged" for p in people if p.unsafe)
     for diary in (d for d in diaries.values() if d.to):
         yield from date_faults(diary, read[diary.to][1])
         if len(cluster.nodes) == 2:

@@ -166,6 +166,7 @@ def quorumless_faults(sender, receiver, archive):
     for text, count in Counter(archive).items():
         if count > 1:
             yield f"archive of {receiver.user}: twice: {text}"
+    yield from receipt_faults(sender, receiver)
 
 
 def faults_of(diaries, archives):

@@ -126,12 +126,15 @@ class Roamer(threading.Thread):
     def begin_session(self):
         """Also after a resumption that failed: messages that were not acknowledged go again."""
         self.wire.bind("roamer")
-        self.wire.enable()
+        early = []  # to its full JID, which exists from now on
+        self.wire.enable(hear=early.append)
         self.sm_id = self.wire.sm_id
         self.diary.begin_session()
         self.unsafe = deque(one for one in self.unsafe if one[1])
         self.count = len(self.unsafe)
         self.send_again()
+        for element in early:
+            self.hear(element)
         self.show_status()
 
     def send_again(self):
@@ -214,6 +217,9 @@ class Roamer(threading.Thread):
         if kind == "close" or element.tag == STREAM + "error":
             raise Ended()
         self.wire.answer(element)
+        self.hear(element)
+
+    def hear(self, element):
         if element.tag != SM + "r":
             self.diary.note(f"{self.wire.received} {show(element)}")
         if element.tag == SM + "a":

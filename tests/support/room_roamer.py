@@ -15,8 +15,8 @@ from cases import wait_for
 from history import message_faults, number_of
 from occupant import MUC, create, entered, nick, say, told
 from people import condition, state
-from roamer import LOOK_S, Roamer
-from wire import CLIENT, SM, STREAM, Ended, show, signed_in
+from roamer import Roamer
+from wire import CLIENT, SM, Ended, show, signed_in
 
 LATE = "sent after leaving"
 
@@ -110,14 +110,7 @@ class RoomRoamer(Roamer):
         if number > self.newest.get(sender, 0) and not self.is_restless:
             self.early_states.append(f"{sender} {number}")
 
-    def listen(self):
-        try:
-            kind, element = self.wire.event(LOOK_S)
-        except TimeoutError:
-            return
-        if kind == "close" or element.tag == STREAM + "error":
-            raise Ended()
-        self.wire.answer(element)
+    def hear(self, element):
         self.diary.note(f"{self.wire.received} {show(element)}")
         if element.tag == SM + "a":
             self.asked_at = None

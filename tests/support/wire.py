@@ -182,9 +182,15 @@ class Wire:
         self.send(f"<iq type='{kind}' id='{number}'{where}>{payload}</iq>")
         return self.until(lambda e: e.tag == CLIENT + "iq" and e.get("id") == number)
 
-    def enable(self, is_resumable=True):
+    def enable(self, is_resumable=True, hear=lambda element: None):
+        """hear() gets the stanzas that precede the answer."""
+        def is_answer(element):
+            if element.tag in STANZAS:
+                hear(element)
+            return element.tag in (SM + "enabled", SM + "failed")
+
         self.send(f"<enable xmlns='{SM_NS}'" + (" resume='true'" if is_resumable else "") + "/>")
-        answer = self.until(lambda e: e.tag in (SM + "enabled", SM + "failed"))
+        answer = self.until(is_answer)
         expect(answer.tag == SM + "enabled", "no <enabled/>:", show(answer))
         self.sm_id, self.is_counting, self.received = answer.get("id"), True, 0
         return answer
