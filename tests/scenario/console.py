@@ -430,6 +430,8 @@ def a_backup_is_scheduled_taken_and_verified():
         page.press("main", "Add")
         page.fill("dialog", {"Name": "nightly", "Target": str(target), "Passphrase": "a horse"})
         page.press("dialog", "Save")
+        page.see("dialog", "The schedule is saved, but its target does not work")
+        page.press("dialog", "Close")
         page.press("main", "Back up now")
         page.press("dialog", "Confirm")
         page.see("td", "does not exist")
