@@ -33,7 +33,7 @@ struct federation_op {
     struct federation_inbox *inbox;
     Peering__Item *item;
     size_t slot, size;
-    uint64_t received_ms;
+    uint64_t received_ms, digest, arrival;
     enum receipt_state state;
     bool is_durable, is_addressed;
     bool needs_record; /* transient, but proposed first for the compliance record */
@@ -159,6 +159,8 @@ static void receipt_propose(struct federation_op *op)
     change.step = STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE;
     change.item = op->item;
     change.limits = &limits;
+    change.position = op->digest;
+    change.previous = op->arrival;
     op->state = RECEIPT_PROPOSED;
     federation_context_hold(c);
     federation_context_propose(c, &change, receipt_answered, op);
@@ -233,7 +235,8 @@ static void receipt_advance(struct federation_inbox *inbox)
 }
 
 void federation_inbox_add(struct federation_inbox *inbox, Peering__Item *item,
-                          struct span sender, enum federation_inbox_class class)
+                          struct span sender, enum federation_inbox_class class,
+                          struct federation_inbox_origin origin)
 {
     CLEANUP(strbuf_done) struct strbuf packed = {0};
     const bool needs_record = class == FEDERATION_INBOX_TRANSIENT &&
@@ -252,6 +255,8 @@ void federation_inbox_add(struct federation_inbox *inbox, Peering__Item *item,
         .slot = hashmap_hash(sender) % FEDERATION_INBOX_SLOTS,
         .size = packed.size,
         .received_ms = loop_now_ms(inbox->context->loop),
+        .digest = origin.digest,
+        .arrival = (uint64_t)origin.stream << 32 | ++inbox->added_count,
         .is_durable = is_durable,
         .needs_record = needs_record,
         .is_addressed = class == FEDERATION_INBOX_ADDRESSED};

@@ -29,6 +29,7 @@ struct federation_inbox {
     struct federation_op *first, *last;
     struct federation_op *next; /* the first that is not started */
     size_t count, size;
+    uint32_t added_count; /* wraps */
     uint32_t busy[FEDERATION_INBOX_SLOTS], deferred[FEDERATION_INBOX_SLOTS];
     uint64_t last_index;  /* log index of the last answered proposal */
     struct strbuf spread; /* concatenated packed frames for all nodes */
@@ -42,9 +43,16 @@ enum federation_inbox_class {
     FEDERATION_INBOX_ADDRESSED, /* durable, but only for the session with the full JID */
 };
 
+/* By which the state machine recognizes a message that was sent again (apply_federation.h). */
+struct federation_inbox_origin {
+    uint64_t digest; /* 0: it cannot be recognized */
+    uint32_t stream; /* random */
+};
+
 /* Copies the item. sender: the bare JID. */
 void federation_inbox_add(struct federation_inbox *inbox, Peering__Item *item,
-                          struct span sender, enum federation_inbox_class class);
+                          struct span sender, enum federation_inbox_class class,
+                          struct federation_inbox_origin origin);
 
 /* Call after a batch of additions. */
 void federation_inbox_flush(struct federation_inbox *inbox);

@@ -2,6 +2,8 @@
 #include "node/federation/federation_input.h"
 
 #include <assert.h>
+#include <openssl/sha.h>
+#include <string.h>
 
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
@@ -27,6 +29,8 @@
 #include "proto/xmpp/im/csi.h"
 #include "proto/xmpp/im/message_class.h"
 #include "proto/xmpp/im/presence_stanza.h"
+
+enum { FOREIGN_UNIQUE_ID_MIN = 16 }; /* bytes; shorter IDs may be counters that start again */
 
 char *federation_input_text(const struct federation_input *in, struct span text)
 {
@@ -196,7 +200,8 @@ static void foreign_stanza(const struct federation_input *in)
     federation_inbox_add(in->inbox, &item, address_bare(&in->from),
                          foreign_is_of_room(in)             ? FEDERATION_INBOX_ADDRESSED
                          : class.kind == MESSAGE_CLASS_PASS ? FEDERATION_INBOX_TRANSIENT
-                                                            : FEDERATION_INBOX_DURABLE);
+                                                            : FEDERATION_INBOX_DURABLE,
+                         in->origin);
 }
 
 /* Handles the answer to a capabilities request of federation_pep.h. Returns false for any other
@@ -228,7 +233,8 @@ static void foreign_subscription(const struct federation_input *in)
     subscription.body = federation_input_content(in, in->stanza.node);
     item.body_case = PEERING__ITEM__BODY_SUBSCRIPTION;
     item.subscription = &subscription;
-    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_DURABLE);
+    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_DURABLE,
+                         in->origin);
 }
 
 static void foreign_presence(const struct federation_input *in)
@@ -259,7 +265,8 @@ static void foreign_presence(const struct federation_input *in)
     presence.stamp_us = monoclock_wall_us();
     item.body_case = PEERING__ITEM__BODY_PRESENCE;
     item.presence = &presence;
-    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_TRANSIENT);
+    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_TRANSIENT,
+                         in->origin);
     /* XEP-0163, 4.3.4: without the contact's presence, only a probe shows a login. */
     if (in->stanza.type == STANZA_PROBE &&
         !federation_pep_follows(in->context, address_bare(&in->to), in->stanza.from))
@@ -275,6 +282,29 @@ static bool foreign_is_our_domain(struct span domain, void *arg)
     return im_peer_of(c->im, domain) != ROUTING_FEDERATION;
 }
 
+/* A resent message differs at most in a delay stamp. A room's history has one too, and rightly
+ * arrives again at each join, so it gets no digest. */
+static uint64_t foreign_digest(const struct stanza *s)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    unsigned char hash[SHA256_DIGEST_LENGTH];
+    uint64_t digest = 0;
+
+    if (s->kind != STANZA_MESSAGE || s->id.size < FOREIGN_UNIQUE_ID_MIN ||
+        (s->type == STANZA_GROUPCHAT && xml_node_child(s->node, "delay", XMPP_NS_DELAY)))
+        return 0;
+    strbuf_add_u64be(&text, s->type);
+    xml_writer_attr(&text, "from", s->from);
+    xml_writer_attr(&text, "to", s->to);
+    xml_writer_attr(&text, "id", s->id);
+    for (const struct xml_node *n = s->node->first_child; n; n = n->next)
+        if (!xml_node_is(n, "delay", XMPP_NS_DELAY))
+            xml_writer_node(&text, n, SPAN(XMPP_NS_CLIENT));
+    (void)SHA256((const unsigned char *)text.data, text.size, hash);
+    memcpy(&digest, hash, sizeof(digest));
+    return digest;
+}
+
 void federation_input_take(struct federation_input *in)
 {
     struct federation_context *c = in->context;
@@ -285,6 +315,7 @@ void federation_input_take(struct federation_input *in)
     (void)delay_strip(in->stanza.node, foreign_is_our_domain, c);
     (void)stanza_id_strip(in->stanza.node, foreign_is_our_domain, c);
     (void)carbons_strip(in->stanza.node);
+    in->origin.digest = foreign_digest(&in->stanza);
     if (foreign_forward_pong(in))
         return;
     /* A peer cluster accepts stanzas only from this cluster's own users. */

@@ -17,6 +17,7 @@ struct federation_input {
     struct arena *arena;
     struct stanza stanza;
     struct address from, to;
+    struct federation_inbox_origin origin; /* the caller sets only its stream */
 };
 
 void federation_input_take(struct federation_input *in);

@@ -56,7 +56,8 @@ static void remote_occupant_submit(const struct federation_input *in,
         }
         request->body = (ProtobufCBinaryData){0};
     }
-    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_DURABLE);
+    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_DURABLE,
+                         in->origin);
 }
 
 /* The payload without the elements that only the room may add. */
@@ -226,7 +227,8 @@ static void remote_occupant_pass(const struct federation_input *in, Peering__Sta
 
     item.body_case = PEERING__ITEM__BODY_STANZA;
     item.stanza = stanza;
-    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_TRANSIENT);
+    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_TRANSIENT,
+                         in->origin);
 }
 
 struct remote_occupant_account {

@@ -43,6 +43,7 @@ struct federation_peer {
     char id[2 * INCOMING_ID_SIZE];
     struct incoming_claim claims[FEDERATION_SERVER_DOMAINS_MAX];
     size_t claim_count, request_count;
+    uint32_t number; /* random */
     bool is_authenticated;
 };
 
@@ -229,8 +230,10 @@ static void incoming_opened(struct federation_stream *s, const struct server_str
 
 static void incoming_stanza(struct federation_peer *p, const struct xml_reader_event *event)
 {
-    struct federation_input in = {
-        .context = p->server->context, .inbox = p->server->inbox, .arena = event->arena};
+    struct federation_input in = {.context = p->server->context,
+                                  .inbox = p->server->inbox,
+                                  .arena = event->arena,
+                                  .origin.stream = p->number};
     enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
     const int rc = server_stream_adopt(event->node)
                        ? stanza_parse(event->node, &in.stanza, &condition)
@@ -335,6 +338,7 @@ static void incoming_accepted(int fd, const struct sockaddr_storage *address, vo
         return;
     }
     p->server = server;
+    entropy_fill(&p->number, sizeof(p->number));
     LIST_INSERT_HEAD(&server->peers, p, entry);
     server->count++;
     if (port->is_direct_tls)

@@ -185,6 +185,27 @@ def rooms_keep_the_order_and_know_domains():
 
 
 @case
+def a_message_that_is_resent_on_another_stream_arrives_once():
+    reader, unique = client(world()[0]), "0123456789abcdef"
+    delay = "<delay xmlns='urn:xmpp:delay' stamp='2026-01-01T00:00:00Z'/>"
+
+    def arrivals(*messages):
+        caller, bodies = Caller(world()[0].pki), []
+        expect(caller.authenticate())
+        for number, text, more in (*messages, ("last", "end", "")):
+            caller.send(f"<message from='resender@{CALLER}/r' to='{reader.jid}' type='chat' "
+                        f"id='{number}'><body>{text}</body>{more}</message>")
+        while "end" not in bodies:
+            message = reader.until(lambda e: e.get("from", "").startswith("resender@"))
+            bodies.append(message.findtext("{jabber:client}body"))
+        return bodies[:-1]
+
+    expect(arrivals((unique, "a", ""), (unique, "a", ""), ("1", "b", "")) == ["a", "a", "b"])
+    again = arrivals((unique, "a", ""), (unique, "a", delay), (unique, "c", ""), ("1", "b", ""))
+    expect(again == ["c", "b"], again)
+
+
+@case
 def a_room_refuses_what_its_remote_occupants_cannot_get():
     owner = client(world()[0])
     room, sender = occupant.create(owner, "host"), f"large@{CALLER}/r"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/peer/apply_federation.h"
 
+#include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/peer/apply_inbound.h"
@@ -8,6 +9,8 @@
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/peer/apply_room_mirror.h"
 #include "replication/read/read_peer.h"
+
+enum { FEDERATION_RESENT_LEVEL = 3 };
 
 /* Keeps the first secret, so that dialback keys in flight stay valid. */
 static void federation_store_row(struct apply *a, const Store__FederationRow *given)
@@ -81,6 +84,41 @@ static void federation_finish_items(struct apply *a, const Store__PeerChange *c)
     }
 }
 
+static void federation_digest_key(struct apply *a, uint64_t digest, uint64_t buckets_ago)
+{
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+
+    strbuf_add_u64be(&bytes, digest);
+    keyspace_origin_id(&a->key, a->group, a->stamp_us / KEYSPACE_BUCKET_US - buckets_ago,
+                       SPAN(""), SPAN(""), strbuf_span(&bytes));
+}
+
+/* An equal message on the same stream is one that its author has repeated. */
+static bool federation_is_resent(struct apply *a, uint64_t digest, uint64_t arrival)
+{
+    for (uint64_t ago = 0; ago < 2; ago++) {
+        federation_digest_key(a, digest, ago);
+        const uint64_t former = apply_get_number(a, KEYSPACE_ORIGIN_IDS);
+        if (former)
+            return former == arrival || former >> 32 != arrival >> 32;
+    }
+    return false;
+}
+
+static void federation_receive(struct apply *a, const Store__PeerChange *c)
+{
+    const bool has_digest = c->position && apply_has_level(a, FEDERATION_RESENT_LEVEL);
+
+    if (has_digest && federation_is_resent(a, c->position, c->previous))
+        return;
+    a->peer = ROUTING_FEDERATION;
+    apply_inbound_item(a, c->item, c->limits);
+    if (!has_digest || a->result->outcome != STORE__RESULT__OUTCOME__DONE)
+        return;
+    federation_digest_key(a, c->position, 0);
+    apply_put_number(a, KEYSPACE_ORIGIN_IDS, c->previous);
+}
+
 void apply_federation_change(struct apply *a, const Store__PeerChange *c)
 {
     if (c->step == STORE__PEER_CHANGE__STEP__FEDERATION_DONE) {
@@ -90,8 +128,7 @@ void apply_federation_change(struct apply *a, const Store__PeerChange *c)
         federation_switch(a, c->queue_max);
     } else if (c->step == STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE && c->item &&
                c->limits) {
-        a->peer = ROUTING_FEDERATION;
-        apply_inbound_item(a, c->item, c->limits);
+        federation_receive(a, c);
     } else {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
     }

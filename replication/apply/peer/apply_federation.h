@@ -2,7 +2,12 @@
 /* XMPP federation in the store: the FEDERATION steps of PeerChange.
  *
  * All federated domains count as one peer, ROUTING_FEDERATION, and share its durable queue
- * (apply_outbox.h). The domains progress independently, so items leave the queue one by one. */
+ * (apply_outbox.h). The domains progress independently, so items leave the queue one by one.
+ *
+ * A server whose stream broke may send messages again, and a node repeats a proposal whose
+ * outcome it does not know. FEDERATION_RECEIVE therefore has a digest of its message in
+ * `position`, or 0, and in `previous` the numbers of its stream (high half) and of its arrival.
+ * From level 3, a message accepted in the last five to ten minutes has no second effect. */
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"

@@ -112,6 +112,46 @@ static Store__Result receive_addressed(const char *to, uint32_t kind)
     return store_peer_apply(&s, c);
 }
 
+/* Returns whether the message was stored. */
+static bool receive_on(uint64_t stream, uint32_t arrival, uint64_t digest, const char *to)
+{
+    Store__PeerChange c = STORE_PEER_STEP(FEDERATION_RECEIVE, 0);
+    Store__PeerLimits limits = STORE__PEER_LIMITS__INIT;
+    Peering__Stanza stanza = PEERING__STANZA__INIT;
+    Peering__Item item = PEERING__ITEM__INIT;
+    const size_t before = strlen(store_inbox(&s, STORE_ALICE));
+
+    stanza.from = store_text(&s, REMOTE "/desk");
+    stanza.to = store_text(&s, to);
+    item.body_case = PEERING__ITEM__BODY_STANZA;
+    item.stanza = &stanza;
+    limits.inbox_max = 100;
+    c.item = &item;
+    c.limits = &limits;
+    c.position = digest;
+    c.previous = stream << 32 | arrival;
+    (void)store_peer_apply(&s, c);
+    return strlen(store_inbox(&s, STORE_ALICE)) > before;
+}
+
+static void a_resent_message_is_stored_once(void **state)
+{
+    (void)state;
+    assert_true(receive_on(1, 1, 77, STORE_ALICE));
+    assert_false(receive_on(1, 1, 77, STORE_ALICE)); /* a repeated proposal */
+    assert_false(receive_on(2, 1, 77, STORE_ALICE));
+    assert_true(receive_on(1, 2, 77, STORE_ALICE)); /* repeated by its author */
+    assert_true(receive_on(2, 2, 78, STORE_ALICE));
+    assert_true(receive_on(1, 3, 0, STORE_ALICE));
+    assert_true(receive_on(2, 3, 0, STORE_ALICE));
+    assert_false(receive_on(1, 4, 79, "nobody@demo.example"));
+    assert_true(receive_on(2, 4, 79, STORE_ALICE)); /* a refused one has another chance */
+    s.stamp_us += KEYSPACE_BUCKET_US;
+    assert_false(receive_on(3, 1, 77, STORE_ALICE));
+    s.stamp_us += KEYSPACE_BUCKET_US;
+    assert_true(receive_on(3, 2, 77, STORE_ALICE));
+}
+
 static void addressed_stanzas_end_with_their_session(void **state)
 {
     (void)state;
@@ -185,6 +225,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_remote_domains_are_federated, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_resent_message_is_stored_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(addressed_stanzas_end_with_their_session, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(privacy_lists_tell_room_presence_from_messages, set_up,
