@@ -282,15 +282,23 @@ static bool foreign_is_our_domain(struct span domain, void *arg)
     return im_peer_of(c->im, domain) != ROUTING_FEDERATION;
 }
 
-/* A resent message differs at most in a delay stamp. A room's history has one too, and rightly
- * arrives again at each join, so it gets no digest. */
+/* What a server may add or omit when it sends a message again. */
+static bool foreign_is_stamp(const struct xml_node *n)
+{
+    return !n->first_child && (xml_node_is(n, "delay", XMPP_NS_DELAY) ||
+                               xml_node_is(n, "occupant-id", XMPP_NS_OCCUPANT_ID));
+}
+
+/* 0 for what rightly arrives again: a room's history at each join, and the error for each
+ * attempt to send a message. */
 static uint64_t foreign_digest(const struct stanza *s)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     unsigned char hash[SHA256_DIGEST_LENGTH];
     uint64_t digest = 0;
 
-    if (s->kind != STANZA_MESSAGE || s->id.size < FOREIGN_UNIQUE_ID_MIN ||
+    if (s->kind != STANZA_MESSAGE || s->type == STANZA_ERROR ||
+        s->id.size < FOREIGN_UNIQUE_ID_MIN ||
         (s->type == STANZA_GROUPCHAT && xml_node_child(s->node, "delay", XMPP_NS_DELAY)))
         return 0;
     strbuf_add_u64be(&text, s->type);
@@ -298,7 +306,7 @@ static uint64_t foreign_digest(const struct stanza *s)
     xml_writer_attr(&text, "to", s->to);
     xml_writer_attr(&text, "id", s->id);
     for (const struct xml_node *n = s->node->first_child; n; n = n->next)
-        if (!xml_node_is(n, "delay", XMPP_NS_DELAY))
+        if (!foreign_is_stamp(n))
             xml_writer_node(&text, n, SPAN(XMPP_NS_CLIENT));
     (void)SHA256((const unsigned char *)text.data, text.size, hash);
     memcpy(&digest, hash, sizeof(digest));
@@ -312,10 +320,10 @@ void federation_input_take(struct federation_input *in)
     metric_add(c->received, 1);
     in->stanza.from = address_full(&in->from);
     in->stanza.to = address_full(&in->to);
+    in->origin.digest = foreign_digest(&in->stanza);
     (void)delay_strip(in->stanza.node, foreign_is_our_domain, c);
     (void)stanza_id_strip(in->stanza.node, foreign_is_our_domain, c);
     (void)carbons_strip(in->stanza.node);
-    in->origin.digest = foreign_digest(&in->stanza);
     if (foreign_forward_pong(in))
         return;
     /* A peer cluster accepts stanzas only from this cluster's own users. */

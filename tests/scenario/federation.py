@@ -188,12 +188,14 @@ def rooms_keep_the_order_and_know_domains():
 def a_message_that_is_resent_on_another_stream_arrives_once():
     reader, unique = client(world()[0]), "0123456789abcdef"
     delay = "<delay xmlns='urn:xmpp:delay' stamp='2026-01-01T00:00:00Z'/>"
+    error = "<error type='cancel'><gone xmlns='urn:ietf:params:xml:ns:xmpp-stanzas'/></error>"
 
     def arrivals(*messages):
         caller, bodies = Caller(world()[0].pki), []
         expect(caller.authenticate())
         for number, text, more in (*messages, ("last", "end", "")):
-            caller.send(f"<message from='resender@{CALLER}/r' to='{reader.jid}' type='chat' "
+            kind = "error" if more == error else "chat"
+            caller.send(f"<message from='resender@{CALLER}/r' to='{reader.jid}' type='{kind}' "
                         f"id='{number}'><body>{text}</body>{more}</message>")
         while "end" not in bodies:
             message = reader.until(lambda e: e.get("from", "").startswith("resender@"))
@@ -203,6 +205,7 @@ def a_message_that_is_resent_on_another_stream_arrives_once():
     expect(arrivals((unique, "a", ""), (unique, "a", ""), ("1", "b", "")) == ["a", "a", "b"])
     again = arrivals((unique, "a", ""), (unique, "a", delay), (unique, "c", ""), ("1", "b", ""))
     expect(again == ["c", "b"], again)
+    expect(arrivals((unique, "d", error)) == arrivals((unique, "d", error)) == ["d"])
 
 
 @case

@@ -156,7 +156,9 @@ def a_number_in_two_partitions_names_no_line_of_a_telephony_cluster():
         etag = publish(pbx, "4721", document(x="confirmed"), to=remote)
         expect(ctl_json(remote, "line", "show", "4721@frank")["state"] == "busy")
         add_partitioned_lines(remote, "4721", users[:1])
-        publish(pbx, "4721", document(x="terminated"), etag, to=remote)
+        etag = publish(pbx, "4721", document(x="terminated"), etag, to=remote)
+        headers = DIALOG | {"SIP-If-Match": etag}
+        expect(pbx.ask(remote, "PUBLISH", "4721", document(y="early"), headers).status == 404)
         expect(ctl_json(remote, "line", "show", "4721@frank")["state"] == "idle")
         expect_ambiguous(pbx, remote, "4721")
     expect("several partitions" in remote.ctl("line", "state", 4721, "busy", may_fail=True).stderr)

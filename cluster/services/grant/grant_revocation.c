@@ -266,8 +266,6 @@ int grant_revocation_applies(const struct statedb_view *view, const struct grant
 int grant_revocation_applies_to_entry(const struct statedb_view *view, const char *ldap_id,
                                       const char *client_id, uint64_t login_ms)
 {
-    if (object_store_version(view, &kinds_oauth_revocation) == 0)
-        return 0;
     int rc = revocation_find(view, REVOCATION_ENTRY, span_text(ldap_id), "", login_ms);
     if (rc == 0 && client_id[0])
         rc = revocation_find(view, REVOCATION_ENTRY, span_text(ldap_id), client_id, login_ms);

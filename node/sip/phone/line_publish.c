@@ -50,6 +50,7 @@ struct line_change {
     int dnd;                      /* from the document: 1 set, 0 clear, -1 neither */
     struct presence_state *calls; /* from a dialog document, else NULL */
     bool is_partial;
+    bool had_call; /* the publication that it modifies */
     struct object_batch batch;
 };
 
@@ -163,6 +164,7 @@ static bool line_change_replace(struct line_change *c, const Admin__Line *line)
             (is_match || span_is(c->request->trunk, source->publisher)))
             line_change_merge(c, line, source, is_match);
         is_found |= is_match;
+        c->had_call |= is_match && (source->flags & LINE_PUBLISH_CALL);
     }
     /* Leave room for the API's sources. Idle publications are evicted first. */
     if (!is_found && oldest && sources.count >= PHONE_STATE_SOURCES_MAX - 2)
@@ -187,6 +189,10 @@ static bool line_change_stage(struct line_change *c, const struct line_commit *c
     }
     if (c->calls)
         line_state_set_calls(&c->state, c->calls, &c->request->arena);
+    if (c->target.is_ambiguous && !c->had_call && (c->state.flags & LINE_PUBLISH_CALL)) {
+        sip_incoming_reply_status(c->request, 404, "the number is in several partitions");
+        return false;
+    }
     (void)sip_sources_heard(c->request,
                             c->state.flags & LINE_PUBLISH_CALL ? commit->expires : 0, false);
     c->state.publisher = arena_text(&c->request->arena, c->request->trunk);

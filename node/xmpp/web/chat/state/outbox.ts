@@ -126,10 +126,11 @@ export function receiveBounce(message: Element): Conversation | undefined {
   if (![jid, bare(jid), domainOf(jid), me, domain].includes(kind === "chat" ? bare(from) : from)) return undefined;
   setPhase(outgoing, "failed", explain(new StanzaError(message)), true);
   if (kind !== "room" && outgoing.returned) setReturned(outgoing.item.id, true); // a room does not archive what it refuses
+  else if (kind === "chat") quietly(rememberReturned(outgoing.conversation, outgoing.item.id));
   return outgoing.conversation;
 }
 
-/** For a message of an earlier page. Anybody can send an error, so the archive must have the message. */
+/** For a message that is not known to be stored. Anybody can send an error, so the archive must have the message. */
 export async function rememberReturned(conversation: Conversation, id: string): Promise<void> {
   if (isPageId(id) && (await isArchived(conversation, id))) setReturned(id, true);
 }
