@@ -15,6 +15,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from history import faults_of
+from machine_faults import LASTING_S
 from released import RELEASE_0_3_0, released_build
 from roamer import Roamer
 from server import Cluster
@@ -124,13 +125,20 @@ class TwoSites:
             now > then for now, then in zip(counts(), before, strict=True)), LIMIT_S)
 
     def lose(self, site, hold_s=0, from_clients=True):
+        """Without from_clients, its nodes serve their clients without a quorum for hold_s."""
         other = "b" if site == "a" else "a"
         self.wait_progress("ab")
         wait_spread(self.nodes, self.files())  # those that were uploaded during an earlier cut
         self.network.cut_site(site, from_clients)
+        began = time.monotonic()
         time.sleep(hold_s)
+        if not from_clients:
+            self.network.cut_site(site)
+            for person in self.people:
+                person.diary.outages += [(node.name, began + LASTING_S, time.monotonic())
+                                         for node in self.site(site)]
         wait_for(f"all clients in site {other}", lambda: all(
-            p.wire.server.name[0] == other for p in self.people) or not from_clients, LIMIT_S)
+            p.wire.server.name[0] == other for p in self.people), LIMIT_S)
         self.wait_progress(other)
         wait_finding(self.site(other)[0], "raft", f"would not survive the loss of site {other}")
         with self.network.among_clients():
@@ -179,7 +187,7 @@ def distant_sites_are_cut_off_in_turn():
     with contextlib.ExitStack() as stack:
         sites = TwoSites(stack, chance, round_trip_ms=80, loss_percent=1)
         for site in "ab" + "".join(chance.choices("ab", k=int(os.getenv("PRESENCED_COUNT", "3")))):
-            sites.lose(site, chance.uniform(0, 15), from_clients=chance.random() < 0.7)
+            sites.lose(site, chance.uniform(0, 20), from_clients=chance.random() < 0.7)
             sites.cluster.wait_well(LIMIT_S)
         sites.finish()
 
