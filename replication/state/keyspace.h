@@ -50,6 +50,7 @@
  *   archive_with  user\0 contact\0 index:u64             u64: timestamp; only in user's archive
  *   inbox         user\0 index:u64                       InboxRow
  *   origin_ids    bucket:u64 sender\0 hash:16            DedupeRow
+ *                 bucket:u64 \0 hash:16                  u64: a federated message's arrival
  *   feed          index:u64 part:u32                     FeedRow
  *   feed_of       user\0 index:u64                       empty: the user's messages that no
  *                                                        archive row refers to
