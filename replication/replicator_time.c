@@ -55,17 +55,19 @@ static void time_update(struct replicator *r)
     const struct trusted_time_facts facts = time_facts(r);
     trusted_time_update(t, &facts);
     r->time.is_decided |= t->has_heard && facts.log_us > 0;
-    /* Until this node is up, its state may lack a doubt that its log has. And has_heard counts
-     * it as a voter, so beside a single voter it need not have heard anybody. */
+    /* Deletion needs a confirmed time in two cases. A node that is not up yet may lack a doubt
+     * that its log has. A non-voter may know no other clock, because has_heard counts it as a
+     * voter. */
     const struct membership_member *self = membership_find(facts.members, r->config->node_id);
-    const bool may_judge = r->is_up && self && self->role == MEMBERSHIP_VOTER;
+    const bool is_running_voter = r->is_up && self && self->role == MEMBERSHIP_VOTER;
     const struct replica_time time = {
         .offset_us = t->offset_us,
         .earliest_offset_us = t->basis == TRUSTED_TIME_GUESSED ? t->floor_us : t->offset_us,
         .log_us = r->run.stamp_us,
         .basis = t->basis,
         .has_majority = t->has_majority,
-        .may_expire = t->may_expire && (may_judge || t->basis == TRUSTED_TIME_CONFIRMED)};
+        .may_expire =
+            t->may_expire && (is_running_voter || t->basis == TRUSTED_TIME_CONFIRMED)};
     if (r->io.timed)
         r->io.timed(&time, r->io.arg);
 }

@@ -43,7 +43,7 @@ enum federation_inbox_class {
     FEDERATION_INBOX_ADDRESSED, /* durable, but only for the session with the full JID */
 };
 
-/* By which the state machine recognizes a message that was sent again (apply_federation.h). */
+/* Lets the state machine detect a resent message (apply_federation.h). */
 struct federation_inbox_origin {
     uint64_t digest; /* 0: it cannot be recognized */
     uint32_t stream; /* random */

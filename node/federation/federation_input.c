@@ -282,15 +282,15 @@ static bool foreign_is_our_domain(struct span domain, void *arg)
     return im_peer_of(c->im, domain) != ROUTING_FEDERATION;
 }
 
-/* What a server may add or omit when it sends a message again. */
-static bool foreign_is_stamp(const struct xml_node *n)
+/* Elements that a server may add or omit when it resends a message. */
+static bool foreign_may_differ(const struct xml_node *n)
 {
     return !n->first_child && (xml_node_is(n, "delay", XMPP_NS_DELAY) ||
                                xml_node_is(n, "occupant-id", XMPP_NS_OCCUPANT_ID));
 }
 
-/* 0 for what rightly arrives again: a room's history at each join, and the error for each
- * attempt to send a message. */
+/* Identifies a message for duplicate detection. Returns 0 for stanzas that must not be dropped:
+ * room history repeats at each join, and an error at each attempt to send a message. */
 static uint64_t foreign_digest(const struct stanza *s)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
@@ -306,7 +306,7 @@ static uint64_t foreign_digest(const struct stanza *s)
     xml_writer_attr(&text, "to", s->to);
     xml_writer_attr(&text, "id", s->id);
     for (const struct xml_node *n = s->node->first_child; n; n = n->next)
-        if (!foreign_is_stamp(n))
+        if (!foreign_may_differ(n))
             xml_writer_node(&text, n, SPAN(XMPP_NS_CLIENT));
     (void)SHA256((const unsigned char *)text.data, text.size, hash);
     memcpy(&digest, hash, sizeof(digest));

@@ -43,7 +43,7 @@ struct federation_peer {
     char id[2 * INCOMING_ID_SIZE];
     struct incoming_claim claims[FEDERATION_SERVER_DOMAINS_MAX];
     size_t claim_count, request_count;
-    uint32_t number; /* random */
+    uint32_t number; /* random; tells streams apart in duplicate detection */
     bool is_authenticated;
 };
 

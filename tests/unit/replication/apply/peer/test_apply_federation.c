@@ -121,7 +121,7 @@ static bool receive_on(uint64_t stream, uint32_t arrival, uint64_t digest, const
     Peering__Item item = PEERING__ITEM__INIT;
     const size_t before = strlen(store_inbox(&s, STORE_ALICE));
 
-    stanza.from = store_text(&s, REMOTE "/desk");
+    stanza.from = store_text(&s, REMOTE "/laptop");
     stanza.to = store_text(&s, to);
     item.body_case = PEERING__ITEM__BODY_STANZA;
     item.stanza = &stanza;
