@@ -151,6 +151,27 @@ def statuses_and_marks_outlast_a_node():
 
 
 @case
+def an_unacknowledged_status_does_not_hide_a_later_one():
+    """Bob resumes elsewhere and resends nothing, so his next stanza reuses a number."""
+    nodes, room, (alice, bob, carol) = occupied_room()
+    bob.send("<iq type='get' id='ping'><ping xmlns='urn:xmpp:ping'/></iq>")
+    set_status(bob, room, "bob", "lunch")
+    alice.until(lambda e: status_of(e) == "lunch")
+    nodes[1].kill()
+    bob.cut()
+    bob, answer = resume(nodes[2], bob, "bob")
+    expect(int(answer.get("h")) < 3, "the status was acknowledged", show(answer))
+    set_status(bob, room, "robert", "back")
+    for wire in (alice, bob, carol):
+        renamed = told(wire, room, "robert")
+        expect(status_of(renamed) == "back", show(renamed))
+    nodes[1].start()
+    cluster().wait_well()
+    for wire in (alice, bob, carol):
+        wire.leave()
+
+
+@case
 def a_refusal_without_a_quorum_is_acknowledged_only_with_its_error():
     """The error does not reach Alice, who resumes on another node after the outage."""
     nodes, room, (alice, bob, _) = occupied_room()

@@ -60,6 +60,7 @@ struct actor_msg {
      * and its sequence number. */
     char sender_id[SESSION_ID_SIZE];
     uint64_t n;
+    uint64_t epoch; /* ACTOR_MSG_ROOM: the sender's at stanza n */
     struct send_marks_mark by;
     struct receipt_relay_origin origin; /* of a relayed receipt */
     size_t count;                       /* ACTOR_MSG_RESERVED: sessions that were asked */

@@ -41,9 +41,9 @@ static struct span room_status_bytes(ProtobufCBinaryData bytes)
 
 /* ---- Delivery --------------------------------------------------------------------------- */
 
-/* p: a chat state, or a status as PACKET_AVAILABLE. */
-static void room_status_fan_out(struct im_worker *w, struct span id, uint64_t n, uint64_t after,
-                                struct packet *p)
+/* p: the note's chat state, or its status as PACKET_AVAILABLE. */
+static void room_status_fan_out(struct im_worker *w, const Live__RoomStatus *note,
+                                uint64_t after, struct packet *p)
 {
     const uint64_t hash = hashmap_hash(p->room);
     for (unsigned i = 0; i < w->im->config.worker_count; i++) {
@@ -51,9 +51,10 @@ static void room_status_fan_out(struct im_worker *w, struct span id, uint64_t n,
             continue;
         struct actor_msg *msg = actor_msg_new(ACTOR_MSG_ROOM);
         actor_msg_add_user(msg, p->room);
-        memcpy(msg->sender_id, id.ptr, SESSION_ID_SIZE);
+        memcpy(msg->sender_id, note->session_id.data, SESSION_ID_SIZE);
         msg->worker = w->im->workers[i];
-        msg->n = n;
+        msg->n = note->n;
+        msg->epoch = note->epoch;
         msg->after_index = after;
         msg->packet = packet_ref(p);
         actor_msg_send(w, msg);
@@ -82,7 +83,7 @@ static void room_status_deliver(struct im_worker *w, const struct actor_msg *msg
     if (!room ||
         read_room_occupant(im_view(w->im), fields.room,
                            span_of(msg->sender_id, SESSION_ID_SIZE), &row) < 1 ||
-        row->changed > w->feed.position || row->n > msg->n)
+        row->changed > w->feed.position || room_table_is_outdated(row, msg->epoch, msg->n))
         return;
     if (fields.kind == PACKET_AVAILABLE) {
         occupancy_notify_status(w, room, row, fields.body);
@@ -109,7 +110,8 @@ static bool room_status_keep(struct im_worker *w, struct span id, struct room_ta
         return false;
     struct packet *p =
         packet_new(&(struct packet){.kind = PACKET_AVAILABLE, .room = e.room, .body = e.body});
-    room_status_fan_out(w, id, e.n, e.after, p);
+    const Live__RoomStatus note = room_table_note(id, &e);
+    room_status_fan_out(w, &note, e.after, p);
     packet_unref(p);
     return true;
 }
@@ -255,7 +257,7 @@ static void room_status_publish_state(struct session *s, uint64_t n, uint64_t af
     packet_borrow_row(p, &row);
     note.chat_state = &row.message;
     live_send_room_status(s, 0, &note, after);
-    room_status_fan_out(s->worker, session_info_id(s), n, after, p);
+    room_status_fan_out(s->worker, &note, after, p);
 }
 
 /* A stanza that the client resends after a resumption may be older than the row. */
@@ -305,7 +307,7 @@ static void room_status_receive(struct im_worker *w, const Live__Note *note)
         if (room_status_is_from_former_owner(w, id, m->epoch))
             return;
         struct packet *p = packet_of_row(m->chat_state, 0);
-        room_status_fan_out(w, id, m->n, note->after_index, p);
+        room_status_fan_out(w, m, note->after_index, p);
         packet_unref(p);
         return;
     }

@@ -43,12 +43,17 @@ static struct room_table_entry *room_table_entry(const struct room_table *t, str
     return e;
 }
 
+bool room_table_is_outdated(const Store__RoomOccupantRow *row, uint64_t epoch, uint64_t n)
+{
+    return row->n > n || row->epoch > epoch;
+}
+
 const struct room_table_entry *room_table_find(const struct room_table *t, struct span room,
                                                const Store__RoomOccupantRow *row)
 {
     const struct room_table_entry *e =
         room_table_entry(t, span_of(row->session_id.data, row->session_id.len), room);
-    return e && e->n >= row->n ? e : NULL;
+    return e && !room_table_is_outdated(row, e->epoch, e->n) ? e : NULL;
 }
 
 uint64_t room_table_show(struct room_table *t, struct span room, Store__RoomOccupantRow *row,

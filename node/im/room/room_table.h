@@ -45,6 +45,9 @@ void room_table_init(struct room_table *t);
 void room_table_done(struct room_table *t);
 
 const struct room_table_entry *room_table_first(const struct room_table *t, struct span id);
+/* Whether the row has a later stanza than stanza n of this epoch. The number alone does not
+ * tell: after a resumption, a client that does not resend uses unacknowledged ones again. */
+bool room_table_is_outdated(const Store__RoomOccupantRow *row, uint64_t epoch, uint64_t n);
 /* The entry that replaces the body of this row, or NULL. */
 const struct room_table_entry *room_table_find(const struct room_table *t, struct span room,
                                                const Store__RoomOccupantRow *row);

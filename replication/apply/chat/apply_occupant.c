@@ -324,9 +324,14 @@ static bool occupant_find_room(struct apply *a, struct occupant_entry *e)
     return true;
 }
 
-static uint64_t occupant_n(struct apply *a)
+/* Takes the presence from the client's stanza, and notes which stanza that is. */
+static void occupant_set_body(struct apply *a, Store__RoomOccupantRow *row,
+                              const Store__RoomEnter *c)
 {
-    return apply_has_level(a, READ_ROOM_LEVEL) ? a->session->durable_n : 0;
+    const bool has_level = apply_has_level(a, READ_ROOM_LEVEL);
+    row->body = c->body;
+    row->n = has_level ? a->session->durable_n : 0;
+    row->epoch = has_level ? a->session->epoch : 0;
 }
 
 static void occupant_come_in(struct apply *a, struct occupant_entry *e)
@@ -339,10 +344,9 @@ static void occupant_come_in(struct apply *a, struct occupant_entry *e)
     row.nick = e->command->nick;
     row.affiliation = e->affiliation;
     row.role = e->role;
-    row.body = e->command->body;
     row.entered = row.changed = a->index;
     row.peer = a->peer;
-    row.n = occupant_n(a);
+    occupant_set_body(a, &row, e->command);
     occupant_resize(a, &e->room,
                     occupant_people(e->room.row) +
                         !apply_room_row_has_person(a, e->room.name, e->user));
@@ -383,8 +387,7 @@ static void occupant_show(struct apply *a, struct occupant_entry *e)
         occupant_has_body(row, e->command) && apply_has_level(a, READ_ROOM_LEVEL) &&
         apply_room_row_by_nick(a, e->room.name, row->nick).count == 1)
         return;
-    row->body = e->command->body;
-    row->n = occupant_n(a);
+    occupant_set_body(a, row, e->command);
     apply_occupant_change(a, &e->room, row, row->affiliation, row->role, &event);
 }
 
