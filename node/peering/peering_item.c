@@ -239,7 +239,7 @@ static void item_downgrade_room(Store__RoomConfig *config, Store__RoomOccupantRo
         config->hidden_roles = config->large_above = 0;
     if (occupant) {
         occupant->is_hidden = false;
-        occupant->n = 0;
+        occupant->n = occupant->epoch = 0;
     }
 }
 

@@ -84,6 +84,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__room_event__descriptor, "was_shown", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__room_occupant_row__descriptor, "is_hidden", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__room_occupant_row__descriptor, "n", 3},
+    {STORE__COMMAND__BODY_PEER_CHANGE, &store__room_occupant_row__descriptor, "epoch", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__room_config__descriptor, "hidden_roles", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__room_config__descriptor, "large_above", 3},
     {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_config__descriptor, "hidden_roles", 3},

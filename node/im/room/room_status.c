@@ -202,7 +202,8 @@ static bool room_status_show(struct session *s, uint64_t n, struct span room,
     if (span_equal(e.own, own) && span_equal(e.body, former ? former->body : own) &&
         !(n && room_status_shares_nick(w, room, row)))
         return false;
-    e.n = n ? n : former ? former->n : row->n;
+    /* The number from a former epoch may be used again. */
+    e.n = n ? n : former && former->epoch == s->live.epoch ? former->n : row->n;
     e.epoch = s->live.epoch;
     e.version = ++s->live.version;
     e.after = MAX(row->changed, s->live.last_put);

@@ -58,6 +58,15 @@ static void an_earlier_release_gets_no_new_room_field(void **state)
     update.sequence = update.sent_us = update.request = 1;
     assert_true(peering_item_downgrade(&item));
     assert_int_equal(peering__room_update__get_packed_size(&update), 0);
+
+    Store__RoomOccupantRow occupant = STORE__ROOM_OCCUPANT_ROW__INIT;
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+    occupant.is_hidden = true;
+    occupant.n = occupant.epoch = 1;
+    event.occupant = &occupant;
+    update.event = &event;
+    assert_true(peering_item_downgrade(&item));
+    assert_int_equal(store__room_occupant_row__get_packed_size(&occupant), 0);
     update.digest = 1;
     assert_false(peering_item_downgrade(&item));
 }
