@@ -7,6 +7,7 @@
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/log/crc32c.h"
 #include "replication/read/read_spool.h"
 
 enum {
@@ -203,6 +204,47 @@ void apply_dedupe_resume_failed(struct apply *a, const Store__SessionRow *sessio
         if (rows.count < DEDUPE_STEP)
             return;
     }
+}
+
+/* ---- Spooled messages -------------------------------------------------------------------- */
+
+static uint32_t dedupe_id_hash(const Store__MessagePut *c)
+{
+    return crc32c_add(crc32c_add(0, span_text(c->origin_id)), span_text(c->id));
+}
+
+void apply_dedupe_remember_spooled(struct apply *a, Store__SessionRow *session,
+                                   const Store__MessagePut *c)
+{
+    const bool has_earlier = session->spooled_n > session->durable_n;
+    const size_t count = has_earlier ? session->n_spooled_ids : 0;
+
+    /* An incomplete list would let a resent message pass. */
+    session->n_spooled_ids = 0;
+    if (apply_has_level(a, 3) && (!has_earlier || count > 0) &&
+        count < APPLY_DEDUPE_SPOOLED_MAX) {
+        uint32_t *ids = arena_zeroed(a->arena, (count + 1) * sizeof(*ids));
+        for (size_t i = 0; i < count; i++)
+            ids[i] = session->spooled_ids[i];
+        ids[count] = dedupe_id_hash(c);
+        session->spooled_ids = ids;
+        session->n_spooled_ids = count + 1;
+    }
+    session->spooled_n = MAX(session->spooled_n, c->spooled->n);
+    apply_session_put(a, session);
+}
+
+bool apply_dedupe_was_spooled(const struct apply *a, const Store__MessagePut *c)
+{
+    const Store__SessionRow *session = a->session;
+
+    if (!session || c->room[0] || c->origin->n > session->spooled_n)
+        return false;
+    const uint32_t hash = dedupe_id_hash(c);
+    for (size_t i = 0; i < session->n_spooled_ids; i++)
+        if (session->spooled_ids[i] == hash)
+            return true;
+    return session->n_spooled_ids == 0;
 }
 
 /* ---- Removal ----------------------------------------------------------------------------- */

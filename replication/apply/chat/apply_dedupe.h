@@ -23,6 +23,8 @@ enum {
      * More than a session can send in its burst (1 MiB). Takes about 10 ms, during which later
      * commands wait. */
     APPLY_DEDUPE_LOOKS_MAX = 4096,
+    /* IDs in a session's row. With more spooled messages, the stanza number alone decides. */
+    APPLY_DEDUPE_SPOOLED_MAX = 256,
 };
 
 /* Whether the message is a duplicate. If so, it is reassigned to the requesting session, whose
@@ -37,6 +39,13 @@ void apply_dedupe_remember_resent(struct apply *a, const Store__MessagePut *c);
 /* The log index of such a copy of the session's message, or 0. session may be NULL. */
 uint64_t apply_dedupe_resent_as(struct apply *a, const Store__SessionRow *session,
                                 const Store__MessagePut *c);
+
+/* Records that a message of the session was stored from a spool. Its client may still resume
+ * and resend it, or send a new message under its number. */
+void apply_dedupe_remember_spooled(struct apply *a, Store__SessionRow *session,
+                                   const Store__MessagePut *c);
+/* Whether the requesting session resends such a message. */
+bool apply_dedupe_was_spooled(const struct apply *a, const Store__MessagePut *c);
 
 /* For a message from the server itself: whether one with its recipient and origin id was stored
  * recently, and records that this one was. */

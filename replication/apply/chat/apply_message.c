@@ -489,8 +489,7 @@ bool apply_message_is_new(struct apply *a, const Store__MessagePut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return false;
     }
-    const bool was_spooled = a->session && !c->room[0] && c->origin->n <= a->session->spooled_n;
-    if (was_spooled || apply_dedupe_is_copy(a, c)) {
+    if (apply_dedupe_was_spooled(a, c) || apply_dedupe_is_copy(a, c)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
         return false;
     }

@@ -111,6 +111,8 @@ bool apply_session_origin(struct apply *a, const Store__Origin *origin)
 
     /* The stanza counts as handled even if the command is refused. */
     row->durable_n = origin->n;
+    if (origin->n > row->spooled_n)
+        row->n_spooled_ids = 0;
     if (origin->safe > row->safe)
         row->safe = origin->safe;
     apply_session_put(a, row);

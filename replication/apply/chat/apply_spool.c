@@ -142,10 +142,8 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
         return;
     }
-    if (session && spooled->session_epoch != 0 && spooled->n > session->spooled_n) {
-        session->spooled_n = spooled->n; /* its client may still resume and resend it */
-        apply_session_put(a, session);
-    }
+    if (session && spooled->session_epoch != 0)
+        apply_dedupe_remember_spooled(a, session, c);
     const char *refusal = gone.recipient ? "no-such-user" : spooled_refusal(a, &c);
     if (refusal) {
         apply_compliance_message(a, c); /* an early copy may have been delivered */

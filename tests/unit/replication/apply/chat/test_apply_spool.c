@@ -2,6 +2,7 @@
 /* Spooled messages are stored once and in order, whatever has happened to their session. */
 #include "tests/support/unit.h"
 
+#include "replication/apply/chat/apply_dedupe.h"
 #include "replication/apply/chat/apply_spool.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_identity.h"
@@ -229,6 +230,46 @@ static void a_client_resends_on_another_node_after_the_spool_is_committed(void *
     assert_int_equal(put_normally(s, 2).outcome, DUPLICATE);
 }
 
+/* Commits stanzas 1 to count from a spool; the client resumes before all of them. */
+static void spool_and_resume(struct store *s, uint64_t count)
+{
+    (void)store_bind(s, 'a', STORE_ALICE, "a", true);
+    for (uint64_t n = 1; n <= count; n++) {
+        const Store__Spooled spooled = {.sequence = n, .n = n, .session_epoch = 1};
+        assert_int_equal(put_spooled(s, 'a', STORE_BOB, spooled).outcome, DONE);
+    }
+    assert_int_equal(store_resume(s, 'a', STORE_ALICE, 1, 0).outcome, DONE);
+}
+
+static int put_resumed(struct store *s, uint64_t n, const char *id)
+{
+    return store_message(s, (struct store_message){.from = STORE_ALICE "/a",
+                                                   .to = STORE_BOB,
+                                                   .session = 'a',
+                                                   .epoch = 2,
+                                                   .n = n,
+                                                   .prev = n - 1,
+                                                   .origin_id = id})
+        .outcome;
+}
+
+static void a_new_message_may_take_the_number_of_a_spooled_one(void **state)
+{
+    struct store *s = *state;
+    spool_and_resume(s, 3);
+    assert_int_equal(put_resumed(s, 1, "new"), DONE);
+    assert_int_equal(put_resumed(s, 2, "id"), DUPLICATE);
+    assert_int_equal(put_resumed(s, 3, "newer"), DONE);
+    assert_int_equal(put_resumed(s, 4, "id"), DONE);
+}
+
+static void no_resent_message_passes_after_too_many_spooled_ones(void **state)
+{
+    struct store *s = *state;
+    spool_and_resume(s, APPLY_DEDUPE_SPOOLED_MAX + 2);
+    assert_int_equal(put_resumed(s, 1, "unknown"), DUPLICATE);
+}
+
 static void a_resent_message_is_spooled_by_the_new_node(void **state)
 {
     struct store *s = *state;
@@ -338,6 +379,8 @@ int main(void)
         CASE(an_original_is_found_before_the_applied_index_by_id_and_recipient),
         CASE(a_client_resends_on_another_node_before_the_spool_is_committed),
         CASE(a_client_resends_on_another_node_after_the_spool_is_committed),
+        CASE(a_new_message_may_take_the_number_of_a_spooled_one),
+        CASE(no_resent_message_passes_after_too_many_spooled_ones),
         CASE(a_resent_message_is_spooled_by_the_new_node),
         CASE(a_refusal_is_returned_to_the_sender),
         CASE(a_successor_of_the_recipient_gets_nothing),
