@@ -73,7 +73,8 @@ static bool original_matches(const struct original_search *search, const Store__
     const Store__MessagePut *put = search->put;
 
     if (original_bytes_equal(row->session_id, put->spooled->session_id))
-        return row->n == put->spooled->n;
+        return row->n == put->spooled->n && (strcmp(row->origin_id, put->origin_id) == 0 ||
+                                             !read_node_has_level(search->view, 3));
     const size_t bare_size = strcspn(put->from, "/");
     return put->spooled->may_be_resent && put->origin_id[0] != '\0' &&
            strcmp(row->origin_id, put->origin_id) == 0 && strcmp(row->to, put->to) == 0 &&

@@ -34,6 +34,7 @@ struct early_delivery_identity {
 
 struct early_delivery_copy {
     struct early_delivery_identity identity;
+    uint64_t id_hash; /* after a resumption, a new message may have the same identity */
     uint64_t row;     /* log index of the message; 0: it is not stored yet */
     uint64_t seq;     /* its outbound sequence number; 0: not written */
     uint64_t content; /* of a spooled message with an ID: see early_delivery_resent() */
@@ -58,6 +59,11 @@ static struct early_delivery_copy *early_delivery_find(const struct session *s,
 {
     const struct early_delivery_identity identity = early_delivery_identity_of(p);
     return hashmap_find(&s->early.copies, early_delivery_key(&identity));
+}
+
+static uint64_t early_delivery_id_hash(const struct packet *p)
+{
+    return p->id.size ? hashmap_hash(p->id) : 0;
 }
 
 static uint64_t early_delivery_content(const struct packet *p)
@@ -178,6 +184,7 @@ bool early_delivery_begin(struct session *s, const struct packet *p,
         return false;
     struct early_delivery_copy *copy = mem_zeroed(1, sizeof(*copy));
     copy->identity = early_delivery_identity_of(p);
+    copy->id_hash = early_delivery_id_hash(p);
     copy->content = p->spool_sequence ? early_delivery_content(p) : 0;
     copy->applied = replica_applied(im_replica(s->worker->im));
     hashmap_set(&s->early.copies, early_delivery_key(&copy->identity), copy);
@@ -245,6 +252,8 @@ bool early_delivery_stored(struct session *s, const struct packet *p)
 {
     struct early_delivery_copy *copy = p->n ? early_delivery_find(s, p) : NULL;
     const bool is_confirmed = packet_was_early(p, session_info_id(s)); /* per the log */
+    if (copy && copy->id_hash != early_delivery_id_hash(p))
+        copy = NULL;
     if (!copy && !is_confirmed)
         copy = early_delivery_resent(s, p);
     if (!copy && !is_confirmed)

@@ -216,6 +216,8 @@ static uint32_t dedupe_id_hash(const Store__MessagePut *c)
 void apply_dedupe_remember_spooled(struct apply *a, Store__SessionRow *session,
                                    const Store__MessagePut *c)
 {
+    if (!session || c->spooled->session_epoch == 0)
+        return;
     const bool has_earlier = session->spooled_n > session->durable_n;
     const size_t count = has_earlier ? session->n_spooled_ids : 0;
 

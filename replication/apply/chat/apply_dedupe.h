@@ -41,7 +41,7 @@ uint64_t apply_dedupe_resent_as(struct apply *a, const Store__SessionRow *sessio
                                 const Store__MessagePut *c);
 
 /* Records that a message of the session was stored from a spool. Its client may still resume
- * and resend it, or send a new message under its number. */
+ * and resend it, or send a new message under its number. session may be NULL. */
 void apply_dedupe_remember_spooled(struct apply *a, Store__SessionRow *session,
                                    const Store__MessagePut *c);
 /* Whether the requesting session resends such a message. */

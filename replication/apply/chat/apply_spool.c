@@ -123,13 +123,14 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
     }
     if (!spooled_is_next(a, spooled) || !apply_message_is_new(a, c))
         return;
+    Store__SessionRow *session =
+        apply_session_find(a, span_of(spooled->session_id.data, spooled->session_id.len));
     if (c->is_transient) { /* its node has delivered it; proposed only from level 3 on */
+        apply_dedupe_remember_spooled(a, session, c);
         apply_compliance_message(a, spooled_follow_renames(a, c, &(struct spooled_gone){0}));
         return;
     }
 
-    Store__SessionRow *session =
-        apply_session_find(a, span_of(spooled->session_id.data, spooled->session_id.len));
     const uint64_t original = spooled_original(a, c, session);
     char *addressed = c->to;
     struct spooled_gone gone;
@@ -142,8 +143,7 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
         return;
     }
-    if (session && spooled->session_epoch != 0)
-        apply_dedupe_remember_spooled(a, session, c);
+    apply_dedupe_remember_spooled(a, session, c);
     const char *refusal = gone.recipient ? "no-such-user" : spooled_refusal(a, &c);
     if (refusal) {
         apply_compliance_message(a, c); /* an early copy may have been delivered */

@@ -106,6 +106,21 @@ static void a_missed_copy_is_delivered_after_a_takeover(void **state)
     imclient_await(&t->b2, "M " ALICE "/x m");
 }
 
+/* The sender resumes on another node and does not resend, so a new message gets the number. */
+static void a_copy_hides_no_new_message_with_its_number(void **state)
+{
+    struct test *t = *state;
+    const uint64_t h = t->a.seqs[t->a.count - 1];
+    set_outage(t->a.session, true);
+    imclient_say(&t->a, BOB, "m");
+    degraded_send_session(t->a.session);
+    imclient_await(&t->b, "M " ALICE "/x m");
+    imclient_resume(&t->a2, &t->c.nodes[N3], &t->a, (uint32_t)h);
+    assert_int_equal(t->a2.resumed_h, 1);
+    imclient_say(&t->a2, BOB, "new");
+    imclient_await(&t->b, "M " ALICE "/x new");
+}
+
 /* ---- An early copy that overtakes an older message --------------------------------------- */
 
 enum { IS_ANSWERED = 1, IS_DETACHED = 2 };
@@ -365,6 +380,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_received_copy_is_not_repeated_after_a_takeover, setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_missed_copy_is_delivered_after_a_takeover, setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_copy_hides_no_new_message_with_its_number, setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(later_commands_wait_until_a_refusal_is_logged, setup,
                                         imcluster_teardown),

@@ -31,13 +31,11 @@ static int teardown(void **state)
     return 0;
 }
 
-/* Applies a spooled message from alice with the origin ID "id". Zero fields get their
- * defaults. */
-static Store__Result put_spooled(struct store *s, char session, const char *to,
-                                 Store__Spooled fields)
+/* Applies a spooled message from alice. Zero fields get their defaults. */
+static Store__Result put_spooled_as(struct store *s, char session, const char *to,
+                                    Store__Spooled fields, Store__MessagePut c)
 {
     Store__Spooled initial = STORE__SPOOLED__INIT;
-    Store__MessagePut c = STORE__MESSAGE_PUT__INIT;
     fields.base = initial.base;
     fields.from_account = fields.from_account ? fields.from_account : initial.from_account;
     fields.to_account = fields.to_account ? fields.to_account : initial.to_account;
@@ -49,9 +47,17 @@ static Store__Result put_spooled(struct store *s, char session, const char *to,
     c.to = store_text(s, to);
     c.class_ = STORE__MESSAGE_CLASS__KEEP;
     c.body = store_bytes("<body>hello</body>");
-    c.origin_id = store_text(s, "id");
     c.spooled = &fields;
     return store_apply(s, STORE_COMMAND(MESSAGE_PUT, message_put, &c));
+}
+
+/* The same, with the origin ID "id". */
+static Store__Result put_spooled(struct store *s, char session, const char *to,
+                                 Store__Spooled fields)
+{
+    Store__MessagePut c = STORE__MESSAGE_PUT__INIT;
+    c.origin_id = store_text(s, "id");
+    return put_spooled_as(s, session, to, fields, c);
 }
 
 static Store__Result put_normally(struct store *s, uint64_t epoch)
@@ -263,6 +269,29 @@ static void a_new_message_may_take_the_number_of_a_spooled_one(void **state)
     assert_int_equal(put_resumed(s, 4, "id"), DONE);
 }
 
+static void a_spooled_message_is_stored_beside_a_new_one_with_its_number(void **state)
+{
+    struct store *s = *state;
+    const Store__Spooled spooled = {.sequence = 1, .session_epoch = 1};
+    spool_and_resume(s, 0);
+    assert_int_equal(put_resumed(s, 1, "new"), DONE);
+    assert_int_equal(put_spooled(s, 'a', STORE_BOB, spooled).outcome, DONE);
+}
+
+static void a_transient_message_is_recognized_among_stored_ones(void **state)
+{
+    struct store *s = *state;
+    Store__MessagePut transient = STORE__MESSAGE_PUT__INIT;
+    Store__Spooled spooled = {.sequence = 1, .session_epoch = 1};
+    transient.origin_id = store_text(s, "transient");
+    transient.is_transient = true;
+    spool_and_resume(s, 0);
+    assert_int_equal(put_spooled_as(s, 'a', STORE_BOB, spooled, transient).outcome, DONE);
+    spooled.sequence = spooled.n = 2;
+    assert_int_equal(put_spooled(s, 'a', STORE_BOB, spooled).outcome, DONE);
+    assert_int_equal(put_resumed(s, 1, "transient"), DUPLICATE);
+}
+
 static void no_resent_message_passes_after_too_many_spooled_ones(void **state)
 {
     struct store *s = *state;
@@ -380,6 +409,8 @@ int main(void)
         CASE(a_client_resends_on_another_node_before_the_spool_is_committed),
         CASE(a_client_resends_on_another_node_after_the_spool_is_committed),
         CASE(a_new_message_may_take_the_number_of_a_spooled_one),
+        CASE(a_spooled_message_is_stored_beside_a_new_one_with_its_number),
+        CASE(a_transient_message_is_recognized_among_stored_ones),
         CASE(no_resent_message_passes_after_too_many_spooled_ones),
         CASE(a_resent_message_is_spooled_by_the_new_node),
         CASE(a_refusal_is_returned_to_the_sender),
