@@ -518,7 +518,7 @@ def drain_recovery_and_a_lost_quorum():
         act(page, f"{section('Nodes')} {row('n2')}", "Drain")
         page.go("overview")
         page.see("[data-node=n2].warn", "Drained")
-        for other in nodes.nodes[1:3]:
+        for other in nodes.nodes[1:4]:  # n4 may have taken over a vote
             other.kill()
         page.see(f"{header('Topology')} .badge.bad", "No quorum")
         inspect(page, "no-quorum")
