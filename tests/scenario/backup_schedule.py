@@ -218,31 +218,36 @@ def bad_schedules_are_refused():
 
 @case
 def many_small_uploads():
-    """Written to the nodes' disks, because the limits concern their number."""
+    """Written to the nodes' disks, because the limits concern their number. Each is on two nodes,
+    which may still make another copy."""
     nodes, count = cluster().nodes, 3000
     add_uploads(10)
     (sample,) = [p for n in nodes for p in (n.folder / "data/uploads").glob("*/*")
                  if p.stat().st_size == 256 + 10][:1]
-    paths = []
-    for number in range(count):
-        name = os.urandom(16).hex()
-        paths.append(nodes[number % 3].folder / "data/uploads" / name[:2] / name)
-        paths[-1].parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(sample, paths[-1])
+    names = [os.urandom(16).hex() for _ in range(count)]
+    places = [[n.folder / "data/uploads" / name[:2] / name for n in nodes] for name in names]
+    for number, paths in enumerate(places):
+        for path in (paths[number % 3], paths[number % 3 - 1]):
+            path.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(sample, path)
+
+    def expire(some):
+        for paths in some:
+            for path in paths:
+                path.unlink(missing_ok=True)
+
     try:
         with schedule("many", "--keep-count", 1) as target, blank() as fresh:
             expect(int(take(nodes[0])["uploads"]) == len(files) + count, "not all were found")
             restore(fresh, target, "--isolated")
             expect(len(stored(fresh)) == len(files) + count, "not all were restored")
             before = objects(target, "uploads")
-            for path in paths[:1000]:
-                path.unlink()  # expired
+            expire(places[:1000])
             take(nodes[0])
             after = objects(target, "uploads")
             expect(after < before and len(before - after) == 1000, len(before), len(after))
     finally:
-        for path in paths:
-            path.unlink(missing_ok=True)
+        expire(places)
 
 
 @case
@@ -325,7 +330,7 @@ def damage_is_named_and_repaired():
         for path in objects(target, "database") - old:  # the index, the manifest and each file
             whole = path.read_bytes()
             path.unlink()
-            fails(fresh, verify, path.name, "is missing")
+            fails(fresh, verify, path.name, "is missing", "--backup")
             path.write_bytes(whole[:-1])
             fails(fresh, verify, path.name, "is damaged or truncated")
             path.write_bytes(whole)

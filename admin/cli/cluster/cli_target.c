@@ -298,6 +298,9 @@ static int target_read_index(struct cli_target *t)
     int rc = repository_index_open(&t->repository, directory ? directory : "/tmp", &t->index);
     if (rc == 0)
         rc = repository_index_fetch(&t->repository, s, t->index);
+    if (t->index && (rc == ERR_CORRUPT || rc == ERR_NOT_FOUND))
+        return target_fail(&t->target, rc, "choose another backup with --backup",
+                           "backup %s lacks its index: %s", s->name, t->target.error);
     if (rc == 0)
         rc = repository_index_walk(&t->repository, t->index, target_add_part, t);
     for (size_t i = 1; i < t->part_count; i++)
