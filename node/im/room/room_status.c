@@ -106,14 +106,16 @@ static bool room_status_keep(struct im_worker *w, struct span id, struct room_ta
 {
     e.position = w->feed.position;
     e.changed_ms = im_worker_now_ms(w);
-    if (!room_table_put(&w->statuses, id, &e))
-        return false;
+    /* The payloads may be those of the former entry, which the table frees. */
     struct packet *p =
         packet_new(&(struct packet){.kind = PACKET_AVAILABLE, .room = e.room, .body = e.body});
-    const Live__RoomStatus note = room_table_note(id, &e);
-    room_status_fan_out(w, &note, e.after, p);
+    const Live__RoomStatus note =
+        room_table_note(id, &(struct room_table_entry){.epoch = e.epoch, .n = e.n});
+    const bool is_new = room_table_put(&w->statuses, id, &e);
+    if (is_new)
+        room_status_fan_out(w, &note, e.after, p);
     packet_unref(p);
-    return true;
+    return is_new;
 }
 
 /* ---- Storing a status for remote occupants ----------------------------------------------- */
