@@ -216,7 +216,7 @@ int replica_open(const struct replica_config *config, const struct replica_event
     }
     rc = loop_start(r->loop);
     if (rc < 0)
-        return rc;
+        return rc; /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees it */
     r->is_loop_started = true;
     *ret_replica = STEAL(r);
     return 0;

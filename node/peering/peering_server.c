@@ -286,7 +286,7 @@ static uint64_t peering_conn_find_peer(const struct rpc_conn *c)
     const struct read_peer_list all = read_peer_all(peering_conn_context(c)->view, &arena);
 
     for (size_t i = 0; leaf && i < 2 * all.count; i++) {
-        const Store__PeerRow *row = all.rows[i % all.count];
+        const Store__PeerRow *row = all.rows[i < all.count ? i : i - all.count];
         if (!row->is_removing &&
             peering_is_issued_by(leaf, i < all.count ? row->cluster->authority
                                                      : read_peer_next_authority(row)))

@@ -162,6 +162,7 @@ static bool are_domain_labels(struct span name, bool *ret_has_alabel)
     while (true) {
         const size_t size = span_index(name, '.');
         const struct span label = span_first(name, size);
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): size is 0 without text */
         if (size == 0 || size > LABEL_MAX || label.ptr[0] == '-' || label.ptr[size - 1] == '-')
             return false;
         has_alabel = has_alabel || span_has_prefix(label, SPAN("xn--"));

@@ -24,6 +24,7 @@ enum pgfeed_table_type {
 
 enum { PGFEED_TABLE_STRING_MAX = 4000 }; /* the width of body_string and message_string */
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): only in small constant tables */
 struct pgfeed_table_column {
     const char *name;
     enum pgfeed_table_type type;

@@ -39,7 +39,7 @@ static void session_query_add(struct admin_hooks_ask *ask, const struct live_ses
         .address = im_command_text(span_text(about.address)),
         .tls = im_command_text(span_text(about.tls)),
         .show = im_command_text(span_text(about.show)),
-        .priority = l->is_available ? l->shown->priority : 0,
+        .priority = l->is_available && l->shown ? l->shown->priority : 0,
         .node_id = l->node_id,
         .since_us = l->bound_us,
         .unacked_count = s ? session_unacked(s) : 0,

@@ -443,15 +443,18 @@ struct outbound_queue_item *outbound_queue_resume(struct outbound_queue *o, uint
 static void outbound_queue_drop_refusals_in(struct outbound_queue *o,
                                             struct outbound_queue_list *list, uint64_t after)
 {
-    for (struct outbound_queue_item *item = list->head, *next; item; item = next) {
-        next = item->next;
-        if (item->refused_n <= after)
+    struct outbound_queue_list kept = {0};
+    while (list->head) {
+        struct outbound_queue_item *item = outbound_queue_pop(list);
+        if (item->refused_n <= after) {
+            outbound_queue_append(&kept, item);
             continue;
-        outbound_queue_unlink(list, item);
+        }
         o->other_sent_count -= list == &o->sent;
         outbound_queue_count(o, item, false);
         outbound_queue_item_free(item);
     }
+    *list = kept;
 }
 
 void outbound_queue_drop_refusals(struct outbound_queue *o, uint64_t after)
