@@ -131,10 +131,14 @@ static bool archive_keep_resolve(struct rpc_call *call, struct archive_keep *kee
     char **users = arena_zeroed(&call->arena, (ask->n_users + 1) * sizeof(char *));
     keep->rooms = arena_zeroed(&call->arena, (ask->n_users + 1) * sizeof(char *));
     for (size_t i = 0; i < ask->n_users; i++) {
-        if (!admin_room_is_address(call, ask->users[i]))
+        if (!admin_room_is_address(call, ask->users[i])) {
             users[body->n_users++] = ask->users[i];
-        else if (!(keep->rooms[keep->room_count++] = admin_room_existing(call, ask->users[i])))
+            continue;
+        }
+        char *room = admin_room_existing(call, ask->users[i]);
+        if (!room)
             return false;
+        keep->rooms[keep->room_count++] = room;
     }
     if (keep->room_count > 0 && keep->policy.kind == STORE__ARCHIVE_POLICY__KIND__OFF) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,

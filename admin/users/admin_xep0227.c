@@ -204,16 +204,17 @@ static bool portable_find_user(struct rpc_call *call, const Admin__RestoreUserRe
         return false;
     }
     struct object_error error;
+    const char *user = NULL;
     if (!ask->is_new)
-        piece->user = ask->is_dry_run ? directory_account_jid(call, ask->user)
-                                      : directory_account_existing(call, ask->user);
-    else if ((piece->user =
-                  directory_account_new(piece->view, &call->arena, ask->user, &error)))
-        rpc_call_note_user(call, piece->user);
+        user = ask->is_dry_run ? directory_account_jid(call, ask->user)
+                               : directory_account_existing(call, ask->user);
+    else if ((user = directory_account_new(piece->view, &call->arena, ask->user, &error)))
+        rpc_call_note_user(call, user);
     else
         object_rpc_fail(call, &error);
-    if (!piece->user)
+    if (!user)
         return false;
+    piece->user = user;
     const bool is_stored = read_user(piece->view, span_text(piece->user), &row) == 1;
     if (is_stored)
         store__user_row__free_unpacked(row, NULL);

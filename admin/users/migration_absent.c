@@ -191,9 +191,9 @@ static int absent_fill(struct absent_page *p, const Admin__ListAbsentRequest *as
 void migration_absent_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Admin__ListAbsentRequest *ask = (const void *)request;
-    struct absent_page p = {
-        .arena = &call->arena, .view = job_api_view(call), .as_of_us = ask->as_of_us};
+    struct absent_page p = {.arena = &call->arena, .as_of_us = ask->as_of_us};
 
+    p.view = job_api_view(call);
     if (!p.view)
         return;
     if (ask->as_of_us == 0 || (unsigned)ask->kind > ADMIN__LIST_ABSENT_REQUEST__KIND__ROOMS) {

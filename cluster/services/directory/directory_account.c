@@ -96,9 +96,10 @@ char **directory_account_jids(struct rpc_call *call, char *const *texts, size_t 
 {
     char **users = arena_zeroed(&call->arena, (count + 1) * sizeof(char *));
     for (size_t i = 0; i < count; i++) {
-        users[i] = UNCONST(directory_account_jid(call, texts[i]));
-        if (!users[i])
+        const char *user = directory_account_jid(call, texts[i]);
+        if (!user)
             return NULL;
+        users[i] = UNCONST(user);
     }
     return users;
 }

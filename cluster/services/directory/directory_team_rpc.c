@@ -168,12 +168,12 @@ void directory_team_rpc_change(struct rpc_call *call, const ProtobufCMessage *re
     const Admin__ChangeTeamRequest *ask = (const void *)request;
     Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
     change.team = ask->team;
-    change.joining = directory_account_jids(call, ask->joining, ask->n_joining);
     change.n_joining = ask->n_joining;
+    change.n_leaving = ask->n_leaving;
+    change.joining = directory_account_jids(call, ask->joining, ask->n_joining);
     if (!change.joining)
         return;
     change.leaving = directory_account_jids(call, ask->leaving, ask->n_leaving);
-    change.n_leaving = ask->n_leaving;
     if (!change.leaving || (ask->n_leaving > 0 && !team_may_lose_users(call, ask->team)))
         return;
     team_propose(call, team_begin_edit(call, change), team_changed);

@@ -136,10 +136,11 @@ static bool job_page_add(const void *object, void *arg)
 void job_api_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Admin__ListObjectsRequest *ask = (const void *)request;
-    struct job_page page = {call, job_api_view(call), ADMIN__JOB_LIST__INIT,
-                            ask->page_size ? ask->page_size : JOB_PAGE_DEFAULT};
-    if (!page.view)
+    const struct statedb_view *view = job_api_view(call);
+    if (!view)
         return;
+    struct job_page page = {call, view, ADMIN__JOB_LIST__INIT,
+                            ask->page_size ? ask->page_size : JOB_PAGE_DEFAULT};
     page.max = MIN(page.max, JOB_PAGE_MAX);
     page.list.objects = arena_zeroed(&call->arena, page.max * sizeof(void *));
     const int rc = object_store_list(page.view, &kinds_ldap_job, SPAN(""),

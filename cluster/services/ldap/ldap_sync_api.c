@@ -70,11 +70,11 @@ static bool sync_resolve_users(struct rpc_call *call, Admin__LdapSyncRequest *as
     }
     ask->take_over = arena_zeroed(&call->arena, (ask->n_take_over + 1) * sizeof(char *));
     for (size_t i = 0; i < ask->n_take_over; i++) {
-        ask->take_over[i] = strcmp(names[i], "*") == 0
-                                ? names[i]
-                                : UNCONST(directory_account_existing(call, names[i]));
-        if (!ask->take_over[i])
+        const char *user =
+            strcmp(names[i], "*") == 0 ? names[i] : directory_account_existing(call, names[i]);
+        if (!user)
             return false;
+        ask->take_over[i] = UNCONST(user);
     }
     return true;
 }

@@ -193,10 +193,11 @@ static bool setup_find_renewed(struct peer_setup *setup, const char *name)
     for (size_t i = 0; i < all.count; i++)
         if (strcmp(all.rows[i]->name, name) == 0)
             setup->peer = all.rows[i]->id;
-    if (!setup->peer)
-        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl peer list",
-                      "a renewal needs the name of an existing peer");
-    return setup->peer != 0;
+    if (setup->peer)
+        return true;
+    rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl peer list",
+                  "a renewal needs the name of an existing peer");
+    return false;
 }
 
 void peer_setup_token(struct rpc_call *call, const ProtobufCMessage *request)

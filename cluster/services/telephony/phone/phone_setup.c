@@ -318,10 +318,10 @@ void phone_setup_readdress(struct rpc_call *call, const ProtobufCMessage *reques
     const Admin__ReaddressRequest *ask = (const void *)request;
     const Admin__TelephonyCluster *cluster =
         object_rpc_read(call, &kinds_telephony_cluster, ask->name);
-    struct readdress *r = arena_zeroed(&call->arena, sizeof(*r));
 
     if (!cluster)
         return;
+    struct readdress *r = arena_zeroed(&call->arena, sizeof(*r));
     *r = (struct readdress){.call = call,
                             .edit = {.view = replica_view(services_context_of(call)->replica),
                                      .arena = &call->arena,
