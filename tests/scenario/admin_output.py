@@ -114,6 +114,20 @@ def an_export_reports_in_json():
 
 
 @case
+def a_bad_name_in_a_list_is_refused():
+    """A failed call is freed at once, which the sanitized run checks."""
+    for *arguments, bad in (
+        ("team", "join", "sales", "alice", "no name"),
+        ("team", "leave", "sales", "alice", "no name"),
+        ("archive", "keep", "forever", "alice", "no name"),
+        ("archive", "keep", "forever", "alice", f"absent@conference.{DOMAIN}"),
+    ):
+        done = node().ctl(*arguments, bad, may_fail=True)
+        is_named = "invalid user" in done.stderr or "absent" in done.stderr
+        expect(done.returncode == 1 and is_named, arguments, done.stderr)
+
+
+@case
 def a_second_backup_waits_for_its_checkpoint():
     phrase = node().folder / "phrase"
     phrase.write_text("correct horse battery staple")
