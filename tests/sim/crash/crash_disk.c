@@ -123,7 +123,7 @@ static void resize(struct strbuf *b, uint64_t size)
 static void disk_commit(struct crash_disk *d)
 {
     for (size_t i = 0; i < d->open_count; i++)
-        names_take(&d->committed, d->open[i]);
+        names_take(&d->committed, &d->open[i]);
     d->open_count = 0;
     for (size_t i = 0; i < d->file_count; i++)
         d->files[i].is_named = false;
@@ -172,10 +172,9 @@ void crash_disk_take(struct crash_disk *d, const struct crash_journal_item *item
         disk_file(d, named->file)->is_named = true;
     if (d->open_count == d->open_capacity) {
         d->open_capacity = d->open_capacity ? d->open_capacity * 2 : 64;
-        d->open =
-            mem_resized(d->open, d->open_capacity, sizeof(const struct crash_journal_item *));
+        d->open = mem_resized(d->open, d->open_capacity, sizeof(*d->open));
     }
-    d->open[d->open_count++] = item;
+    d->open[d->open_count++] = *item; /* the journal moves its items when it grows */
 }
 
 void crash_disk_settle(struct crash_disk *d)
@@ -265,7 +264,7 @@ void crash_disk_cut(const struct crash_disk *d, struct prng *prng, const char *d
         names_add(&names, d->committed.names[i].path, d->committed.names[i].file);
     const size_t kept = prng_below(prng, d->open_count + 1);
     for (size_t i = 0; i < kept; i++)
-        names_take(&names, d->open[i]);
+        names_take(&names, &d->open[i]);
 
     const enum disk_loss loss = (enum disk_loss)prng_below(prng, DISK_LOSSES);
     disk_make_directory(dir, "");

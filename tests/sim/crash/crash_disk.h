@@ -37,7 +37,7 @@ struct crash_disk {
     struct crash_disk_file *files; /* by number */
     size_t file_count;
     struct crash_disk_names now, committed;
-    const struct crash_journal_item **open; /* directory changes not yet committed */
+    struct crash_journal_item *open; /* directory changes not yet committed */
     size_t open_count, open_capacity;
 };
 
