@@ -135,10 +135,10 @@ static bool archive_keep_resolve(struct rpc_call *call, struct archive_keep *kee
             users[body->n_users++] = ask->users[i];
             continue;
         }
-        char *room = admin_room_existing(call, ask->users[i]);
-        if (!room)
+        char *address = admin_room_existing(call, ask->users[i]);
+        if (!address)
             return false;
-        keep->rooms[keep->room_count++] = room;
+        keep->rooms[keep->room_count++] = address;
     }
     if (keep->room_count > 0 && keep->policy.kind == STORE__ARCHIVE_POLICY__KIND__OFF) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
