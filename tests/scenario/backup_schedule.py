@@ -219,7 +219,7 @@ def bad_schedules_are_refused():
 @case
 def many_small_uploads():
     """Written to the nodes' disks, because the limits concern their number. Each is on two nodes,
-    which may still make another copy."""
+    so that the upload repair has nothing to copy."""
     nodes, count = cluster().nodes, 3000
     add_uploads(10)
     (sample,) = [p for n in nodes for p in (n.folder / "data/uploads").glob("*/*")

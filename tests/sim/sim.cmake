@@ -44,7 +44,9 @@ add_executable(sim_services ${service_sources} tests/sim/sim_node.c tests/sim/si
 target_compile_options(sim_services PRIVATE ${our_warnings})
 target_link_libraries(sim_services PRIVATE sim node)
 target_link_options(sim_services PRIVATE LINKER:--as-needed)
-if(PRESENCED_UNITY) # a folder's object links the real replica and links too; ours come first
+# A unity object also pulls in replica.c and links.c. The simulator's replacements come first, so
+# the linker takes those. The other builds still report duplicate symbols.
+if(PRESENCED_UNITY)
     target_link_options(sim_services PRIVATE LINKER:--allow-multiple-definition)
 endif()
 foreach(call applier_apply apply_message_delivered send_marks_add read_feed_wanted live_session_is_older
