@@ -247,7 +247,7 @@ static void spool_and_resume(struct store *s, uint64_t count)
     assert_int_equal(store_resume(s, 'a', STORE_ALICE, 1, 0).outcome, DONE);
 }
 
-static int put_resumed(struct store *s, uint64_t n, const char *id)
+static Store__Result__Outcome put_resumed(struct store *s, uint64_t n, const char *id)
 {
     return store_message(s, (struct store_message){.from = STORE_ALICE "/a",
                                                    .to = STORE_BOB,
