@@ -28,7 +28,7 @@ BY_NAME = ("desktop", "clean_install", "container", "ansible_role", "api_schema"
 FUZZ_RUNS = 1_000_000  # of each fuzzer that is asked for, however long they take
 SCRIPT_LIMIT_S = 900
 SCRIPT_LONG_LIMIT_S = 3600
-BENCH_LIMIT_S = SIM_LIMIT_S = 3 * 3600
+BENCH_LIMIT_S = SIM_LIMIT_S = NAMED_SCRIPT_LIMIT_S = 3 * 3600
 SIM_WHOLE = ("lives", "mutants", "services", "crash")  # of the simulator: whole clusters
 OTHERS = ("presenced_tomorrow", "presenced_later", "presenced_libc", "failing_sync", "prober",
           "judge")  # programs that scenarios want beside ours
@@ -274,8 +274,8 @@ def part_scripts(part, names, presets):
     def results_of(script):
         is_long = names and not chosen[script.stem]
         omitted = {**long_only(script), **dict.fromkeys(done.get(script.stem, ()), IN_FIRST_LEVEL)}
-        return tap(part, script, chosen[script.stem],
-                   SCRIPT_LONG_LIMIT_S if is_long else SCRIPT_LIMIT_S,
+        limit_s = SCRIPT_LONG_LIMIT_S if is_all else SCRIPT_LIMIT_S
+        return tap(part, script, chosen[script.stem], NAMED_SCRIPT_LIMIT_S if names else limit_s,
                    ["--long"] if is_long else [], f"./tests/run {part}", None if names else omitted)
 
     yield from run_scripts([s for s in scripts(part) if s.stem in chosen], results_of)
