@@ -6,6 +6,7 @@ import contextlib
 import functools
 import json
 import pathlib
+import signal
 import sys
 import uuid
 import zipfile
@@ -23,7 +24,7 @@ from provisioning import ctl_json
 from released import RELEASE_0_2_0, released_build
 from server import DOMAIN, Cluster, Server
 from sip_site import setting
-from wire import CLIENT, show, signed_in
+from wire import CLIENT, SM, Wire, show, signed_in
 
 NO_STORE = "<no-store xmlns='urn:xmpp:hints'/>"
 stack = contextlib.ExitStack()
@@ -224,6 +225,44 @@ def without_a_quorum_nothing_evades_the_record():
         expect(following.findtext(CLIENT + "body") == "last", show(following))
         expect(texts(node) == ["spooled", "transient", "last"], texts(node))
         expect("transient" not in "".join(show(message) for _, message in held.archive()))
+
+
+@case
+def a_resent_transient_message_is_recorded_once():
+    """Its node spools it and fails before the acknowledgement, so the client resends it."""
+    with contextlib.closing(Cluster(3)) as cluster:
+        node, *others = cluster.nodes
+        node.add_users("held", "free")
+        node.ctl("archive", "keep", "hold", "held")
+        cluster.wait_well()
+        held, free = signed_in(node, "held"), signed_in(node, "free")
+        free.enable()
+        free.message(HELD, "first")
+        free.wait_acknowledged(1)
+        for other in others:  # they keep their mirror of the session
+            other.process.send_signal(signal.SIGSTOP)
+        wait_for("the outage", lambda: "degraded mode begins" in node.log.read_text(), 60)
+
+        def send(sender):
+            sender.message(HELD, "transient", "t", extra=NO_STORE)
+            sender.message(HELD, "stored", "s")
+
+        send(free)
+        held.wait_message("stored", 60)
+        node.kill()
+        for other in others:
+            other.process.send_signal(signal.SIGCONT)
+        node.spawn()
+        cluster.wait_well()
+        wait_for("the spool's commit", lambda: texts(node) == ["first", "transient", "stored"], 60)
+        again = Wire(others[0])
+        again.login("free")
+        answer = again.resume(free.sm_id, free.received)
+        expect(answer.tag == SM + "resumed" and answer.get("h") == "1", show(answer))
+        send(again)
+        again.message(HELD, "last")
+        again.wait_acknowledged(4)
+        expect(texts(node) == ["first", "transient", "stored", "last"], texts(node))
 
 
 @case

@@ -31,7 +31,7 @@ from roamer import Roamer
 from room_roamer import open_room, room_faults
 from server import DOMAIN, ROOT, Cluster
 from sip_site import metric
-from wire import CLIENT, SM, SM_NS, signed_in
+from wire import CLIENT, SM, SM_NS, Wire, signed_in
 
 FAULTS, FAULTS_LONG = 4, 150  # a case
 PAIRS = 3
@@ -355,6 +355,48 @@ def committed_message_is_not_repeated_from_the_spool():
         network.heal()
         again = bodies(fence(anna, otto, CALM_S))
         expect(not again, again)
+
+
+@case
+def an_early_copy_hides_no_spooled_message_with_its_number():
+    """The sender resumes and does not resend, so in the next outage a new message has the number
+    of a copy that the recipient has confirmed."""
+    with contextlib.closing(Cluster(5)) as cluster:
+        first, second, *others = cluster.nodes
+        first.add_users("anna", "otto")
+        wait_for("five voters", lambda: "standby" not in first.ctl(
+            "cluster", "status", may_fail=True).stdout, CALM_S)
+        cluster.wait_well()
+        anna, otto = signed_in(first, "anna"), signed_in(second, "otto")
+        anna.enable()
+        anna.message(otto.jid, "before")
+        otto.wait_message("before")
+        anna.wait_acknowledged(1)
+        for node in others:
+            node.kill()
+        wait_degraded(first)
+        anna.message(otto.jid, "old")
+        otto.wait_message("old", CALM_S)
+        first.kill()
+        for node in others[:2]:
+            node.start()
+        wait_for("quorum", lambda: second.ctl("setting", "set", "inbox.max", "1000",
+                                              may_fail=True).returncode == 0, CALM_S)
+        again = Wire(second)
+        again.login("anna")
+        answer = again.resume(anna.sm_id, anna.received)
+        expect(answer.tag == SM + "resumed" and answer.get("h") == "1", answer.attrib)
+        outages = second.log.read_text().count("degraded mode begins")
+        others[0].kill()
+        wait_for("second outage",
+                 lambda: second.log.read_text().count("degraded mode begins") > outages, CALM_S)
+        for text in ("new", "newer"):
+            again.message(otto.jid, text)
+        wait_for("full spool", lambda: metric(second, "spool_messages") == 2, CALM_S)
+        others[0].start()
+        again.wait_acknowledged(3, CALM_S)
+        came = bodies(fence(again, otto, CALM_S))
+        expect(came == ["new", "newer"], came)
 
 
 @case

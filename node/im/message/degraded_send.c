@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/message/degraded_send.h"
 
+#include <string.h>
+
 #include "base/util/err.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
@@ -146,7 +148,10 @@ static void degraded_send_spool(struct pending_op *op)
     if (!may_move)
         s->live.local_n = MAX(s->live.local_n, op->n);
     op->is_spooling = true;
-    spool_send_message(s->worker, op->packet, options, degraded_send_spooled, op);
+    struct packet spooled = *op->packet; /* a transient one has no identity yet */
+    memcpy(spooled.sender_id, s->live.id, PACKET_SENDER_SIZE);
+    spooled.n = op->n;
+    spool_send_message(s->worker, &spooled, options, degraded_send_spooled, op);
 }
 
 bool degraded_send_awaits_commit(const struct session *s)

@@ -30,11 +30,11 @@ struct early_delivery_source {
 struct early_delivery_identity {
     char sender_id[PACKET_SENDER_SIZE];
     uint64_t n;
+    uint64_t id_hash; /* after a resumption, a new message may have the same number */
 };
 
 struct early_delivery_copy {
     struct early_delivery_identity identity;
-    uint64_t id_hash; /* after a resumption, a new message may have the same identity */
     uint64_t row;     /* log index of the message; 0: it is not stored yet */
     uint64_t seq;     /* its outbound sequence number; 0: not written */
     uint64_t content; /* of a spooled message with an ID: see early_delivery_resent() */
@@ -44,7 +44,8 @@ struct early_delivery_copy {
 
 static struct early_delivery_identity early_delivery_identity_of(const struct packet *p)
 {
-    struct early_delivery_identity identity = {.n = p->n};
+    struct early_delivery_identity identity = {.n = p->n,
+                                               .id_hash = p->id.size ? hashmap_hash(p->id) : 0};
     memcpy(identity.sender_id, p->sender_id, PACKET_SENDER_SIZE);
     return identity;
 }
@@ -59,11 +60,6 @@ static struct early_delivery_copy *early_delivery_find(const struct session *s,
 {
     const struct early_delivery_identity identity = early_delivery_identity_of(p);
     return hashmap_find(&s->early.copies, early_delivery_key(&identity));
-}
-
-static uint64_t early_delivery_id_hash(const struct packet *p)
-{
-    return p->id.size ? hashmap_hash(p->id) : 0;
 }
 
 static uint64_t early_delivery_content(const struct packet *p)
@@ -164,10 +160,15 @@ bool early_delivery_follows(struct session *s, const struct packet *p, uint64_t 
  * log. If not, this copy must wait for it. */
 static bool early_delivery_is_next(const struct session *s, const struct packet *p)
 {
-    struct packet former = *p;
-    former.n = p->former_n;
-    if (p->former_n == 0 || early_delivery_find(s, &former))
+    if (p->former_n == 0)
         return true;
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&s->early.copies, &position, NULL, &value);) {
+        const struct early_delivery_copy *copy = value;
+        if (copy->identity.n == p->former_n &&
+            memcmp(copy->identity.sender_id, p->sender_id, PACKET_SENDER_SIZE) == 0)
+            return true;
+    }
     /* The stored predecessor must come through the feed first. Until then this copy is refused,
      * and its sender retransmits it. */
     return early_delivery_has_stanza(s->worker, p, p->former_n, true) &&
@@ -184,7 +185,6 @@ bool early_delivery_begin(struct session *s, const struct packet *p,
         return false;
     struct early_delivery_copy *copy = mem_zeroed(1, sizeof(*copy));
     copy->identity = early_delivery_identity_of(p);
-    copy->id_hash = early_delivery_id_hash(p);
     copy->content = p->spool_sequence ? early_delivery_content(p) : 0;
     copy->applied = replica_applied(im_replica(s->worker->im));
     hashmap_set(&s->early.copies, early_delivery_key(&copy->identity), copy);
@@ -252,8 +252,6 @@ bool early_delivery_stored(struct session *s, const struct packet *p)
 {
     struct early_delivery_copy *copy = p->n ? early_delivery_find(s, p) : NULL;
     const bool is_confirmed = packet_was_early(p, session_info_id(s)); /* per the log */
-    if (copy && copy->id_hash != early_delivery_id_hash(p))
-        copy = NULL;
     if (!copy && !is_confirmed)
         copy = early_delivery_resent(s, p);
     if (!copy && !is_confirmed)
