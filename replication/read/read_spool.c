@@ -73,8 +73,10 @@ static bool original_matches(const struct original_search *search, const Store__
     const Store__MessagePut *put = search->put;
 
     if (original_bytes_equal(row->session_id, put->spooled->session_id))
-        return row->n == put->spooled->n && (strcmp(row->origin_id, put->origin_id) == 0 ||
-                                             !read_node_has_level(search->view, 3));
+        return row->n == put->spooled->n &&
+               (!read_node_has_level(search->view, 3) ||
+                (strcmp(row->origin_id, put->origin_id) == 0 &&
+                 (put->origin_id[0] != '\0' || original_has_content(search, row->body))));
     const size_t bare_size = strcspn(put->from, "/");
     return put->spooled->may_be_resent && put->origin_id[0] != '\0' &&
            strcmp(row->origin_id, put->origin_id) == 0 && strcmp(row->to, put->to) == 0 &&

@@ -18,13 +18,14 @@ import uploads
 from cases import case, expect, wait_for
 from compliance_traffic import CHAT_STATE, HELD, Site, expect_recorded, receive
 from node_time import move_time
+from outage import losing_quorum, resume_after_outage
 from peers import wait_drained
 from people import condition
 from provisioning import ctl_json
 from released import RELEASE_0_2_0, released_build
 from server import DOMAIN, Cluster, Server
 from sip_site import setting
-from wire import CLIENT, SM, Wire, show, signed_in
+from wire import CLIENT, show, signed_in
 
 NO_STORE = "<no-store xmlns='urn:xmpp:hints'/>"
 stack = contextlib.ExitStack()
@@ -239,9 +240,9 @@ def a_resent_transient_message_is_recorded_once():
         free.enable()
         free.message(HELD, "first")
         free.wait_acknowledged(1)
-        for other in others:  # they keep their mirror of the session
-            other.process.send_signal(signal.SIGSTOP)
-        wait_for("the outage", lambda: "degraded mode begins" in node.log.read_text(), 60)
+        with losing_quorum(node):
+            for other in others:  # they keep their mirror of the session
+                other.process.send_signal(signal.SIGSTOP)
 
         def send(sender):
             sender.message(HELD, "transient", "t", extra=NO_STORE)
@@ -255,10 +256,7 @@ def a_resent_transient_message_is_recorded_once():
         node.spawn()
         cluster.wait_well()
         wait_for("the spool's commit", lambda: texts(node) == ["first", "transient", "stored"], 60)
-        again = Wire(others[0])
-        again.login("free")
-        answer = again.resume(free.sm_id, free.received)
-        expect(answer.tag == SM + "resumed" and answer.get("h") == "1", show(answer))
+        again = resume_after_outage(others[0], "free", free, 1)
         send(again)
         again.message(HELD, "last")
         again.wait_acknowledged(4)

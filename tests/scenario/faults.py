@@ -26,12 +26,13 @@ from history import Diary, date_faults, faults_of, quorumless_faults, receipt_fa
 from machine_faults import MachineNemesis, cluster_for_faults
 from nemesis import Nemesis
 from network import Network
+from outage import losing_quorum, resume_after_outage
 from people import bodies, fence
 from roamer import Roamer
 from room_roamer import open_room, room_faults
 from server import DOMAIN, ROOT, Cluster
 from sip_site import metric
-from wire import CLIENT, SM, SM_NS, Wire, signed_in
+from wire import CLIENT, SM, SM_NS, signed_in
 
 FAULTS, FAULTS_LONG = 4, 150  # a case
 PAIRS = 3
@@ -372,24 +373,17 @@ def an_early_copy_hides_no_spooled_message_with_its_number():
         anna.message(otto.jid, "before")
         otto.wait_message("before")
         anna.wait_acknowledged(1)
-        for node in others:
-            node.kill()
-        wait_degraded(first)
+        with losing_quorum(first):
+            for node in others:
+                node.kill()
         anna.message(otto.jid, "old")
         otto.wait_message("old", CALM_S)
         first.kill()
         for node in others[:2]:
             node.start()
-        wait_for("quorum", lambda: second.ctl("setting", "set", "inbox.max", "1000",
-                                              may_fail=True).returncode == 0, CALM_S)
-        again = Wire(second)
-        again.login("anna")
-        answer = again.resume(anna.sm_id, anna.received)
-        expect(answer.tag == SM + "resumed" and answer.get("h") == "1", answer.attrib)
-        outages = second.log.read_text().count("degraded mode begins")
-        others[0].kill()
-        wait_for("second outage",
-                 lambda: second.log.read_text().count("degraded mode begins") > outages, CALM_S)
+        again = resume_after_outage(second, "anna", anna, 1)
+        with losing_quorum(second):
+            others[0].kill()
         for text in ("new", "newer"):
             again.message(otto.jid, text)
         wait_for("full spool", lambda: metric(second, "spool_messages") == 2, CALM_S)

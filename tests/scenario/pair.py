@@ -348,6 +348,7 @@ def full_spool_and_resent_messages():
     large = {alice.message(bob.jid, f"{i} " + "x" * 20000): i for i in range(4)}
     expect(error_for(alice, list(large)[3]) == "resource-constraint")
     expect(metric(survivor, "spool_refused_total") == 1)
+    expect(error_for(bob, bob.message(alice.jid, "small")) == "resource-constraint")
     confirm(bob)
     expect(survivor.stop() == 0, "no orderly stop without a quorum")
     survivor.spawn()

@@ -30,7 +30,7 @@ struct early_delivery_source {
 struct early_delivery_identity {
     char sender_id[PACKET_SENDER_SIZE];
     uint64_t n;
-    uint64_t id_hash; /* after a resumption, a new message may have the same number */
+    uint64_t id_hash; /* or that of the body: after a resumption, a number may be used again */
 };
 
 struct early_delivery_copy {
@@ -44,8 +44,8 @@ struct early_delivery_copy {
 
 static struct early_delivery_identity early_delivery_identity_of(const struct packet *p)
 {
-    struct early_delivery_identity identity = {.n = p->n,
-                                               .id_hash = p->id.size ? hashmap_hash(p->id) : 0};
+    struct early_delivery_identity identity = {
+        .n = p->n, .id_hash = p->id.size ? hashmap_hash(p->id) : read_spool_body_hash(p->body)};
     memcpy(identity.sender_id, p->sender_id, PACKET_SENDER_SIZE);
     return identity;
 }

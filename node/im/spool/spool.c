@@ -202,9 +202,13 @@ static int spool_write_request(struct spool *spool, struct spool_request *reques
     const size_t size = store__message_put__get_packed_size(&request->put);
     if (size > COMMAND_SIZE_MAX - SPOOL_COMMAND_MARGIN)
         return ERR_TOO_BIG;
-    if (spool->file.size + spool->file.pending.size + SPOOL_FILE_HEAD_SIZE + size >
+    /* No smaller message passes a refused one, whose number would then count as spooled. */
+    spool->refused_size = MAX(size, spool->count ? spool->refused_size : 0);
+    if (spool->file.size + spool->file.pending.size + SPOOL_FILE_HEAD_SIZE +
+            spool->refused_size >
         request->size_max)
         return ERR_FULL;
+    spool->refused_size = 0;
     packed.size =
         store__message_put__pack(&request->put, (uint8_t *)strbuf_reserve(&packed, size));
     spool_add_entry(spool, &request->put,

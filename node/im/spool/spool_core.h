@@ -35,6 +35,7 @@ struct spool {
     struct spool_request *unsynced, *unsynced_tail;
     struct message sync;
     bool is_sync_asked, is_refusing;
+    size_t refused_size; /* of the largest message that did not fit since one did */
 
     struct proposal *batch; /* SPOOL_DRAIN_BATCH proposals, while the spool is not empty */
     size_t flight_count;

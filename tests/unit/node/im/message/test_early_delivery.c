@@ -121,6 +121,41 @@ static void a_copy_hides_no_new_message_with_its_number(void **state)
     imclient_await(&t->b, "M " ALICE "/x new");
 }
 
+static void say_without_id(struct imclient *c, const char *text)
+{
+    imclient_send(c, (struct packet){.kind = PACKET_CHAT,
+                                     .class = PACKET_KEEP,
+                                     .is_important = true,
+                                     .to = span_text(BOB),
+                                     .body = span_text(text)});
+}
+
+static void messages_without_an_id_differ_by_their_body(void **state)
+{
+    struct test *t = *state;
+    const uint64_t h = t->a.seqs[t->a.count - 1];
+    set_outage(t->a.session, true);
+    say_without_id(&t->a, "m");
+    degraded_send_session(t->a.session);
+    imclient_await(&t->b, "M " ALICE "/x m");
+    imclient_resume(&t->a2, &t->c.nodes[N3], &t->a, (uint32_t)h);
+    say_without_id(&t->a2, "new");
+    imclient_await(&t->b, "M " ALICE "/x new");
+}
+
+static void a_message_without_an_id_arrives_once(void **state)
+{
+    struct test *t = *state;
+    set_outage(t->a.session, true);
+    say_without_id(&t->a, "m");
+    degraded_send_session(t->a.session);
+    imclient_await(&t->b, "M " ALICE "/x m");
+    set_outage(t->a.session, false);
+    imclient_say(&t->a, BOB, "next");
+    imclient_await(&t->b, "M " ALICE "/x next");
+    assert_int_equal(imclient_times(&t->b, "M " ALICE "/x m"), 1);
+}
+
 /* ---- An early copy that overtakes an older message --------------------------------------- */
 
 enum { IS_ANSWERED = 1, IS_DETACHED = 2 };
@@ -382,6 +417,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_missed_copy_is_delivered_after_a_takeover, setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_copy_hides_no_new_message_with_its_number, setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(messages_without_an_id_differ_by_their_body, setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_message_without_an_id_arrives_once, setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(later_commands_wait_until_a_refusal_is_logged, setup,
                                         imcluster_teardown),

@@ -46,7 +46,7 @@ static Store__Result put_spooled_as(struct store *s, char session, const char *t
     c.from = store_text(s, STORE_ALICE "/a");
     c.to = store_text(s, to);
     c.class_ = STORE__MESSAGE_CLASS__KEEP;
-    c.body = store_bytes("<body>hello</body>");
+    c.body = c.body.len ? c.body : store_bytes("<body>hello</body>");
     c.spooled = &fields;
     return store_apply(s, STORE_COMMAND(MESSAGE_PUT, message_put, &c));
 }
@@ -278,6 +278,19 @@ static void a_spooled_message_is_stored_beside_a_new_one_with_its_number(void **
     assert_int_equal(put_spooled(s, 'a', STORE_BOB, spooled).outcome, DONE);
 }
 
+static void spooled_messages_without_an_id_differ_by_their_body(void **state)
+{
+    struct store *s = *state;
+    Store__MessagePut c = STORE__MESSAGE_PUT__INIT;
+    Store__Spooled spooled = {.sequence = 1, .session_epoch = 1};
+    spool_and_resume(s, 0);
+    assert_int_equal(put_resumed(s, 1, NULL), DONE);
+    assert_int_equal(put_spooled_as(s, 'a', STORE_BOB, spooled, c).outcome, DUPLICATE);
+    spooled.sequence = 2;
+    c.body = store_bytes("<body>another</body>");
+    assert_int_equal(put_spooled_as(s, 'a', STORE_BOB, spooled, c).outcome, DONE);
+}
+
 static void a_transient_message_is_recognized_among_stored_ones(void **state)
 {
     struct store *s = *state;
@@ -410,6 +423,7 @@ int main(void)
         CASE(a_client_resends_on_another_node_after_the_spool_is_committed),
         CASE(a_new_message_may_take_the_number_of_a_spooled_one),
         CASE(a_spooled_message_is_stored_beside_a_new_one_with_its_number),
+        CASE(spooled_messages_without_an_id_differ_by_their_body),
         CASE(a_transient_message_is_recognized_among_stored_ones),
         CASE(no_resent_message_passes_after_too_many_spooled_ones),
         CASE(a_resent_message_is_spooled_by_the_new_node),

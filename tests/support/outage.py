@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Waits for a node to enter degraded mode, and for a client to resume after it."""
+
+import contextlib
+
+from cases import expect, wait_for
+from wire import SM, Wire, show
+
+LIMIT_S = 60
+
+
+@contextlib.contextmanager
+def losing_quorum(node):
+    """Waits for the degraded mode that the block causes."""
+
+    def count():
+        return node.log.read_text().count("degraded mode begins")
+
+    before = count()
+    yield
+    wait_for("degraded mode", lambda: count() > before, LIMIT_S)
+
+
+def resume_after_outage(node, user, former, h):
+    """Resumes the stream of former once the node can. The server must have counted h stanzas."""
+
+    def attempt():
+        wire = Wire(node)
+        wire.login(user)
+        answer = wire.resume(former.sm_id, former.received)
+        if "resource-constraint" in show(answer):
+            wire.socket.close()
+            return None
+        expect(answer.tag == SM + "resumed" and answer.get("h") == str(h), show(answer))
+        return wire
+
+    return wait_for("resumption", attempt, LIMIT_S)
