@@ -347,8 +347,8 @@ def committed_message_is_not_repeated_from_the_spool():
         leader, (near, far) = cluster.leader(), cluster.followers()
         anna, otto = signed_in(near, "anna"), signed_in(far, "otto")
         expect(not bodies(fence(anna, otto)))
-        for node in (leader, far):
-            network.cut_way(node.address, near.address)
+        for node in (far, leader):
+            network.cut_data(node.address, near.address)
         anna.message(otto.jid, "once")
         otto.until(lambda e: e.findtext(CLIENT + "body") == "once", CALM_S)
         wait_for("loss of both links", lambda: near.log.read_text().count("is unreachable") == 2, CALM_S)

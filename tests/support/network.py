@@ -29,10 +29,12 @@ libc = ctypes.CDLL(None, use_errno=True)
 RULES = """table inet cuts {
     set from { type ipv4_addr; }
     set callers { type ipv4_addr; }
+    set talkers { type ipv4_addr; }
     chain arriving {
         type filter hook input priority 0
         ip saddr @from drop
         ip saddr @callers tcp dport 7500 drop
+        ip saddr @talkers tcp flags & psh == psh drop
     }
 }"""
 
@@ -143,6 +145,11 @@ class Network:
         self.at(self.places[target], "nft", "add", "element", "inet", "cuts", "from",
                 f"{{ {source} }}")
 
+    def cut_data(self, source, target):
+        """Like cut_way(), but TCP's acknowledgements arrive, so that target can go on sending."""
+        self.at(self.places[target], "nft", "add", "element", "inet", "cuts", "talkers",
+                f"{{ {source} }}")
+
     def block_link_port(self, source, target):
         """source cannot reach the link port of target. Connections the other way still work."""
         self.at(self.places[target], "nft", "add", "element", "inet", "cuts", "callers",
@@ -160,7 +167,8 @@ class Network:
     def heal(self):
         """Everybody reaches everybody."""
         for place in self.places.values():
-            self.at(place, "nft", "flush set inet cuts from; flush set inet cuts callers")
+            self.at(place, "nft", "; ".join(f"flush set inet cuts {name}"
+                                            for name in ("from", "callers", "talkers")))
 
     def close(self):
         """Ends the namespaces and whatever still runs in them."""
