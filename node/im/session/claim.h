@@ -39,6 +39,7 @@ struct session_request {
     uint32_t client_h;                          /* as sent by the client */
     uint64_t h;                                 /* the full count */
     uint64_t epoch;                             /* expected epoch */
+    uint64_t known_epoch; /* resume: the newest that this node knew when the request arrived */
     uint64_t safe;        /* takeover: the mirror's safe count, if it is ahead of the log */
     uint64_t seen_index;  /* bind: newer sessions of the resource are not replaced */
     uint64_t login_index; /* bind: of session_options */

@@ -363,6 +363,20 @@ static bool resumption_is_count_lost(const struct im_worker *w, const Store__Ses
             copy->local_n > MAX(row->safe, copy->safe));
 }
 
+/* Whether the client may have given up this request, and resumed elsewhere. A takeover would
+ * then renumber stanzas that it has received, and its next h would confirm others. An h beyond
+ * that of the last claim proves that this request is the newer one. */
+static bool resumption_is_overtaken(const struct session_request *r,
+                                    const Store__SessionRow *row)
+{
+    if (r->epoch)
+        return r->epoch != row->epoch;
+    if (row->epoch == 1)
+        return false;
+    const bool is_behind = r->client_h - (uint32_t)row->client_h >= UINT32_MAX / 2;
+    return is_behind || (r->client_h == (uint32_t)row->claim_h && row->epoch > r->known_epoch);
+}
+
 /* Resumes a session that this node does not serve, from the newest mirror. If no node has a
  * mirror, the session ends, but the stanzas that were received still count. */
 static void resumption_elsewhere(struct session_request *r)
@@ -375,7 +389,7 @@ static void resumption_elsewhere(struct session_request *r)
     const bool is_mine = rc == 1 && strcmp(row->user, r->user_name) == 0;
     const bool is_living = is_mine && row->ended_us == 0;
     const bool may_resume = is_living && row->is_resumable && copy;
-    const bool is_overtaken = is_living && r->epoch && r->epoch != row->epoch;
+    const bool is_overtaken = is_living && resumption_is_overtaken(r, row);
     r->outcome = is_overtaken ? SESSION_RESUME_BUSY : SESSION_RESUME_UNKNOWN;
     if (is_living)
         r->epoch = row->epoch;
@@ -491,9 +505,8 @@ static void resumption_informed(struct read_index_read *read, void *owner)
         resumption_read_refused(r, rc);
 }
 
-/* Starts with a linearizable read. This node may lag, and the client may give up and resume on
- * another node meanwhile. The claim therefore expects the epoch from when the request arrived:
- * any later claim comes from a more recent request of the client, and must win. */
+/* Starts with a linearizable read, because this node may lag. Its result may include the claim
+ * of a more recent request of the client, which must win: see resumption_is_overtaken(). */
 static void resumption_inform(struct session_request *r)
 {
     r->barrier.home = r->worker->loop;
@@ -526,6 +539,15 @@ static void resumption_timed_out(struct wheel_timer *t, void *arg)
     r->resumed(r->arg, SESSION_RESUME_BUSY, NULL, 0);
 }
 
+static uint64_t resumption_known_epoch(const struct im_worker *w, struct span id)
+{
+    const struct live_session *copy = hashmap_find(&w->copies, id);
+    Store__SessionRow *row = NULL;
+    const uint64_t stored = read_session(im_view(w->im), id, &row) == 1 ? row->epoch : 0;
+    store__session_row__free_unpacked(row, NULL);
+    return MAX(stored, copy ? copy->epoch : 0);
+}
+
 void resumption_start(struct im_worker *w, struct span user, struct span session_id,
                       uint32_t client_h, const struct frontend *frontend, void *arg,
                       session_resumed_fn resumed, struct session_request **ret_request)
@@ -540,6 +562,7 @@ void resumption_start(struct im_worker *w, struct span user, struct span session
     }
     memcpy(r->id, session_id.ptr, SESSION_ID_SIZE);
     r->client_h = client_h;
+    r->known_epoch = resumption_known_epoch(w, session_id);
     r->leader_wait = (struct wheel_timer){.expired = resumption_timed_out, .arg = r};
     loop_timer_after(w->loop, &r->leader_wait, DEGRADED_MODE_LOOK_MS);
     resumption_inform(r);

@@ -6,6 +6,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/session/claim.h"
 #include "node/im/session/session.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/progress.h"
@@ -293,6 +294,46 @@ static void resumption_retries_a_refused_read(void **state)
     faults_reset();
 }
 
+/* Bob's request waits at N3 while he gives up, and resumes at N1. */
+static void an_abandoned_request_does_not_take_the_session(void **state)
+{
+    struct test *t = *state;
+    struct im_worker *w = im_worker_of(t->c.nodes[N3].im, SPAN(BOB));
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    const uint32_t h = (uint32_t)t->b.seqs[t->b.count - 1];
+    assert_int_equal(faults_arm("resumption.read", 1, 1), 0);
+    session_resume(w, SPAN(BOB), span_of(t->b.id, sizeof(t->b.id)), h, &imclient_front, &t->b3,
+                   imclient_resumed, &t->b3.request);
+    IMWORLD_UNTIL(&t->c.nodes[N3], faults_passed("resumption.read") == 1);
+    faults_reset();
+    wheel_cancel(loop_wheel(w->loop), &t->b3.request->retry);
+
+    imclient_resume(&t->b2, &t->c.nodes[N1], &t->b, h);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+    loop_timer_after(w->loop, &t->b3.request->retry, 0);
+    IMWORLD_UNTIL(&t->c.nodes[N3], t->b3.is_resumed);
+    assert_int_equal(t->b3.resumed, SESSION_RESUME_BUSY);
+    imclient_say(&t->a, BOB, "m");
+    imclient_await(&t->b2, "M " ALICE "/x m");
+}
+
+/* The same request is delayed on its way to N3, and Bob has resumed with a higher h. */
+static void a_request_with_an_old_h_does_not_take_the_session(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_say(&t->a, BOB, "m");
+    imclient_await(&t->b, "M " ALICE "/x m");
+    const uint32_t h = (uint32_t)t->b.seqs[t->b.count - 1];
+    imclient_resume(&t->b2, &t->c.nodes[N1], &t->b, h);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+    imclient_resume(&t->b3, &t->c.nodes[N3], &t->b, h - 1);
+    assert_int_equal(t->b3.resumed, SESSION_RESUME_BUSY);
+}
+
 /* The presence update has arrived, but is held behind a message that was lost when its node
  * failed. */
 static void a_held_presence_update_is_used_on_takeover(void **state)
@@ -425,6 +466,10 @@ int main(void)
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(resumption_retries_a_refused_read, imcluster_setup,
                                         imcluster_teardown),
+        cmocka_unit_test_setup_teardown(an_abandoned_request_does_not_take_the_session,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_request_with_an_old_h_does_not_take_the_session,
+                                        imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_held_presence_update_is_used_on_takeover,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_late_update_reaches_the_new_node, imcluster_setup,
