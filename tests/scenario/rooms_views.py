@@ -60,6 +60,9 @@ class Visitor:
         """Its connection breaks, and it resumes at any node."""
         self.wire.cut()
         back, answer = resume(node, self.wire, self.user)
+        if "resource-constraint" in show(answer):  # the node had not learned of its last move
+            back.cut()
+            back, answer = resume(node, self.wire, self.user)
         expect(answer.tag == SM + "resumed", self.user, show(answer))
         self.story.append(f"resumed at {node.name}")
         self.wire = back

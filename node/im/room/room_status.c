@@ -263,6 +263,15 @@ static void room_status_publish_state(struct session *s, uint64_t n, uint64_t af
     room_status_fan_out(s->worker, &note, after, p);
 }
 
+static bool room_status_is_from_former_owner(const struct im_worker *w, struct span id,
+                                             uint64_t epoch)
+{
+    Store__SessionRow *row = NULL;
+    const bool is_former = read_session(im_view(w->im), id, &row) == 1 && row->epoch > epoch;
+    store__session_row__free_unpacked(row, NULL);
+    return is_former;
+}
+
 /* A stanza that the client resends after a resumption may be older than the row. */
 static void room_status_publish(struct session *s, const struct actor_msg *msg)
 {
@@ -276,7 +285,8 @@ static void room_status_publish(struct session *s, const struct actor_msg *msg)
         return;
     progress_transient(s, msg->n);
     if (p->kind != PACKET_AVAILABLE &&
-        (s->is_fenced || inbound_seq_follows_refusal(&s->inbound, msg->n)))
+        (s->is_fenced || inbound_seq_follows_refusal(&s->inbound, msg->n) ||
+         room_status_is_from_former_owner(w, session_info_id(s), s->live.epoch)))
         return; /* the client may resend an earlier message on another node */
     /* A chat state also follows what its sender has seen of the room. */
     const uint64_t after = MAX(msg->after_index, at->room->last_event);
@@ -286,15 +296,6 @@ static void room_status_publish(struct session *s, const struct actor_msg *msg)
         occupancy_notify_occupant(at, row); /* the client may wait for the reflection */
     else if (msg->is_held)                  /* a remote occupant may have entered meanwhile */
         room_status_refresh_one(s, at);
-}
-
-static bool room_status_is_from_former_owner(const struct im_worker *w, struct span id,
-                                             uint64_t epoch)
-{
-    Store__SessionRow *row = NULL;
-    const bool is_former = read_session(im_view(w->im), id, &row) == 1 && row->epoch > epoch;
-    store__session_row__free_unpacked(row, NULL);
-    return is_former;
 }
 
 static void room_status_receive(struct im_worker *w, const Live__Note *note)

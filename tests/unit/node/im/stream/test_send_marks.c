@@ -6,6 +6,7 @@
 #include "node/im/message/degraded_send.h"
 #include "node/im/stream/send_marks.h"
 #include "node/im/stream/session_output.h"
+#include "replication/replica.h"
 #include "tests/support/imcluster.h"
 
 static uint64_t applied(const struct test *t)
@@ -67,6 +68,8 @@ static void a_received_message_is_not_repeated_after_two_takeovers(void **state)
     const uint32_t h = (uint32_t)session_sent(t->b.session);
     imcluster_kill(&t->c, N2);
     imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, h);
+    const uint64_t claimed = replica_applied(im_replica(t->c.nodes[N3].im));
+    IMWORLD_UNTIL(&t->c.nodes[N1], replica_applied(im_replica(t->c.nodes[N1].im)) >= claimed);
     imclient_resume(&t->b3, &t->c.nodes[N1], &t->b, h);
     imclient_say(&t->a, BOB, "next");
     imclient_await(&t->b3, "M " ALICE "/x next");
