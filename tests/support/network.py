@@ -29,12 +29,12 @@ libc = ctypes.CDLL(None, use_errno=True)
 RULES = """table inet cuts {
     set from { type ipv4_addr; }
     set callers { type ipv4_addr; }
-    set talkers { type ipv4_addr; }
+    set data_from { type ipv4_addr; }
     chain arriving {
         type filter hook input priority 0
         ip saddr @from drop
         ip saddr @callers tcp dport 7500 drop
-        ip saddr @talkers tcp flags & psh == psh drop
+        ip saddr @data_from tcp flags & psh == psh drop
     }
 }"""
 
@@ -147,7 +147,7 @@ class Network:
 
     def cut_data(self, source, target):
         """Like cut_way(), but TCP's acknowledgements arrive, so that target can go on sending."""
-        self.at(self.places[target], "nft", "add", "element", "inet", "cuts", "talkers",
+        self.at(self.places[target], "nft", "add", "element", "inet", "cuts", "data_from",
                 f"{{ {source} }}")
 
     def block_link_port(self, source, target):
@@ -168,7 +168,7 @@ class Network:
         """Everybody reaches everybody."""
         for place in self.places.values():
             self.at(place, "nft", "; ".join(f"flush set inet cuts {name}"
-                                            for name in ("from", "callers", "talkers")))
+                                            for name in ("from", "callers", "data_from")))
 
     def close(self):
         """Ends the namespaces and whatever still runs in them."""

@@ -4,7 +4,8 @@
 import contextlib
 
 from cases import expect, wait_for
-from wire import SM, Wire, show
+from clusterwork import resume
+from wire import SM, show
 
 LIMIT_S = 60
 
@@ -25,11 +26,9 @@ def resume_after_outage(node, user, former, h):
     """Resumes the stream of former once the node can. The server must have counted h stanzas."""
 
     def attempt():
-        wire = Wire(node)
-        wire.login(user)
-        answer = wire.resume(former.sm_id, former.received)
+        wire, answer = resume(node, former, user)
         if "resource-constraint" in show(answer):
-            wire.socket.close()
+            wire.cut()
             return None
         expect(answer.tag == SM + "resumed" and answer.get("h") == str(h), show(answer))
         return wire

@@ -30,7 +30,7 @@ struct early_delivery_source {
 struct early_delivery_identity {
     char sender_id[PACKET_SENDER_SIZE];
     uint64_t n;
-    uint64_t id_hash; /* or that of the body: after a resumption, a number may be used again */
+    uint64_t id_hash; /* of the ID, or else of the body; n can repeat after a resumption */
 };
 
 struct early_delivery_copy {

@@ -202,7 +202,8 @@ static int spool_write_request(struct spool *spool, struct spool_request *reques
     const size_t size = store__message_put__get_packed_size(&request->put);
     if (size > COMMAND_SIZE_MAX - SPOOL_COMMAND_MARGIN)
         return ERR_TOO_BIG;
-    /* No smaller message passes a refused one, whose number would then count as spooled. */
+    /* After a refusal, smaller messages are refused too. Otherwise the refused one would count
+     * as spooled, by its lower stanza number, and be dropped when the client resends it. */
     spool->refused_size = MAX(size, spool->count ? spool->refused_size : 0);
     if (spool->file.size + spool->file.pending.size + SPOOL_FILE_HEAD_SIZE +
             spool->refused_size >
