@@ -44,6 +44,9 @@ chan wire = [MESSAGES + OTHERS] of { byte }; /* to it: a message's number from 1
 byte h;                                      /* stanzas it has */
 byte seen;                                   /* messages it has */
 byte late_h;                                 /* that late_claim tells */
+#ifdef DELAYED_REQUEST
+byte last_h;                                 /* in the log: that of the newest claim */
+#endif
 byte others = OTHERS;                        /* still to be sent to it */
 
 hidden byte i, stanza, last_mark, is_free;
@@ -162,6 +165,9 @@ inline take_claim(client_h) {
 #ifdef MIRRORED
     claim_h[epoch] = client_h;
 #endif
+#ifdef DELAYED_REQUEST
+    last_h = client_h;
+#endif
     last_mark = 0;
     cancelled = 0;
     i = 0;
@@ -223,9 +229,11 @@ end:
         wire ? stanza -> h++;
         if
         :: stanza > 0 ->
+#ifndef DELAYED_REQUEST
             assert(stanza > seen);      /* else it came twice */
-            assert(stanza == seen + 1); /* else one is lost, or comes too late */
-            seen = stanza
+#endif
+            assert(stanza <= seen + 1); /* else one is lost, or comes too late */
+            seen = (stanza > seen -> stanza : seen)
         :: else
         fi
     }
@@ -260,13 +268,25 @@ end:
     :: d_step {
         late_claim > 0 ->
         if
-        :: IS_CLAIM_GOOD(late_claim) -> take_claim(late_h)
+        :: IS_CLAIM_GOOD(late_claim) ->
+            take_claim(late_h);
+#ifdef UNANSWERED_OWNER
+            /* Its owner numbers stanzas, although no client has answered. */
+            lives[epoch] = true;
+            sent[epoch] = late_h;
+            next[epoch] = position;
+#endif
+            skip
         :: else
         fi;
         late_claim = 0;
         late_h = 0
     }
     :: d_step { late_claim > 0 -> late_claim = 0; late_h = 0 }
+#ifdef DELAYED_REQUEST
+    /* The request reaches its node only after a newer claim with the same h. */
+    :: d_step { late_claim > 0 && late_claim < epoch && late_h == last_h -> late_claim = epoch }
+#endif
 #ifdef LATE_EPOCH
     /* Its node was refused, and looks what to expect now. */
     :: d_step { late_claim > 0 && late_claim < epoch -> late_claim = epoch }

@@ -12,7 +12,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from clusterwork import close, cluster
+from clusterwork import close, cluster, online, resume
 from server import DOMAIN, PASSWORD
 from wire import SM, Wire, show
 
@@ -106,6 +106,33 @@ def a_count_is_good_once_in_the_cluster():
     answer = device.connect(cluster().nodes[2]).sign_in(bind(), count="7")
     expect(answer.tag == SASL2 + "failure", "a copy was taken:", show(answer))
     address_in(device.connect(cluster().nodes[2]).sign_in(bind(), count="8"))
+
+
+@case
+def a_delayed_request_to_resume_loses_no_message():
+    """Bob has abandoned a request to the third node. It arrives after he has resumed elsewhere."""
+    first, second, third = cluster().nodes
+    alice, former = online(first, "alice", "desk"), online(first, "bob", "laptop")
+    former.wait_acknowledged(0)
+    former.cut()
+    used, answer = resume(second, former, "bob")
+    expect(answer.tag == SM + "resumed", show(answer))
+    used.send(f"<iq type='get' id='ping' to='{DOMAIN}'><ping xmlns='urn:xmpp:ping'/></iq>")
+    while used.next().get("id") != "ping":  # counted, but not acknowledged
+        pass
+
+    def deliver_the_request():  # a node refuses it until it knows of the newer one
+        wire, answer = resume(third, former, "bob")
+        return answer.tag == SM + "resumed" and wire
+    abandoned = wait_for("takeover by the delayed request", deliver_the_request)
+    alice.message(former.jid, "meanwhile")
+    alice.wait_acknowledged(1)
+    expect(abandoned.next().tag == SM + "r", "a stanza was sent before the client answered")
+    bob, answer = resume(first, used, "bob")
+    expect(answer.tag == SM + "resumed", show(answer))
+    bob.wait_message("meanwhile")
+    bob.leave()
+    alice.leave()
 
 
 @case

@@ -85,6 +85,7 @@ struct session {
     bool is_safe_sent;   /* other nodes have yet to acknowledge live_send_safe() */
     bool is_resumable, is_resumable_stored;
     bool is_resuming; /* its claim is in flight; nothing else is proposed meanwhile */
+    bool awaits_ack;  /* its queue stays frozen until its client answers (resumption.h) */
     bool is_ending;   /* no further input or output */
     bool is_close_scheduled;
     bool is_orderly; /* closed by its client, so the last count is final */

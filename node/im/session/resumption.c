@@ -35,6 +35,26 @@ enum {
 
 /* ---- Resuming a local session ----------------------------------------------------------- */
 
+/* row: as the claim left it. */
+static bool resumption_may_be_abandoned(const Store__SessionRow *row)
+{
+    return row->n_former_claim_h > 0 && row->former_claim_h[0] == row->claim_h;
+}
+
+static void resumption_thaw(struct session *s)
+{
+    s->awaits_ack = false;
+    outbound_queue_thaw(&s->outbound);
+    session_output_pump(s);
+    spool_backlog_flush(s->worker, s->live.bare);
+}
+
+void resumption_acked(struct session *s)
+{
+    if (s->awaits_ack)
+        resumption_thaw(s);
+}
+
 static void resumption_complete(struct session *s)
 {
     struct session_request *r = s->resume;
@@ -56,11 +76,10 @@ static void resumption_complete(struct session *s)
     s->safe_reported = session_info_safe(s);
     outbound_queue_set_active(&s->outbound, true); /* XEP-0352: not restored */
     claim_answer_resume(r, SESSION_RESUMED, s, s->safe_reported);
-    if (s->frontend) {
-        outbound_queue_thaw(&s->outbound);
-        session_output_pump(s);
-        spool_backlog_flush(s->worker, s->live.bare);
-    }
+    if (s->frontend && s->frontend->request_ack && s->awaits_ack)
+        s->frontend->request_ack(s->arg);
+    else if (s->frontend)
+        resumption_thaw(s);
 }
 
 /* The client lacks the error of a refused message, so h must stay below that message. As in a
@@ -78,6 +97,7 @@ static void resumption_rewind(struct session *s)
     const uint64_t safe = MAX(s->inbound.safe, MAX(s->safe_local, row->safe));
     inbound_seq_done(&s->inbound);
     inbound_seq_restore(&s->inbound, safe, row->durable_n);
+    s->awaits_ack = s->awaits_ack || resumption_may_be_abandoned(row);
     store__session_row__free_unpacked(row, NULL);
     outbound_queue_drop_refusals(&s->outbound, safe);
     s->is_dropped = false;
@@ -220,6 +240,7 @@ static void resumption_taken_over(struct session_request *r)
     struct session *s = takeover_session(r->user, copy, row);
     log_info("im: session resumed on this node", LOG_SPAN("address", session_info_address(s)));
     takeover_catch_up(s, row, &r->sent, since_ms);
+    s->awaits_ack = resumption_may_be_abandoned(row);
     store__session_row__free_unpacked(row, NULL);
     s->resume = r;
     session_teardown_wait(s);
@@ -363,18 +384,18 @@ static bool resumption_is_count_lost(const struct im_worker *w, const Store__Ses
             copy->local_n > MAX(row->safe, copy->safe));
 }
 
-/* Whether the client may have given up this request, and resumed elsewhere. A takeover would
- * then renumber stanzas that it has received, and its next h would confirm others. An h beyond
- * that of the last claim proves that this request is the newer one. */
+/* Whether the client has probably given up this request, and resumed elsewhere. A takeover
+ * would then repeat messages that it has received. An h beyond that of the last claim proves
+ * that this request is the newer one. */
 static bool resumption_is_overtaken(const struct session_request *r,
                                     const Store__SessionRow *row)
 {
-    if (r->epoch)
-        return r->epoch != row->epoch;
     if (row->epoch == 1)
         return false;
     const bool is_behind = r->client_h - (uint32_t)row->client_h >= UINT32_MAX / 2;
-    return is_behind || (r->client_h == (uint32_t)row->claim_h && row->epoch > r->known_epoch);
+    if (is_behind || r->epoch)
+        return is_behind || r->epoch != row->epoch;
+    return r->client_h == (uint32_t)row->claim_h && row->epoch > r->known_epoch;
 }
 
 /* Resumes a session that this node does not serve, from the newest mirror. If no node has a
@@ -442,6 +463,17 @@ static bool resumption_has_moved(const struct session *s)
     return has_moved;
 }
 
+/* Returns false if the client cannot have that many stanzas. After an abandoned request, its h
+ * includes those of the stream that it has used instead. */
+static bool resumption_expand_h(struct session_request *r, struct session *s)
+{
+    if (s->awaits_ack)
+        outbound_queue_skip(&s->outbound,
+                            resumption_full_h(s->outbound.acked_seq, r->client_h));
+    r->h = outbound_queue_full_count(&s->outbound, r->client_h);
+    return r->h != UINT64_MAX;
+}
+
 static void resumption_look(struct session_request *r)
 {
     struct session *s = hashmap_find(&r->worker->sessions, span_of(r->id, SESSION_ID_SIZE));
@@ -457,12 +489,11 @@ static void resumption_look(struct session_request *r)
         resumption_elsewhere(r);
         return;
     }
-    r->h = outbound_queue_full_count(&s->outbound, r->client_h);
     if (!span_is(s->live.bare, r->user_name) || !s->is_resumable) {
         r->outcome = SESSION_RESUME_UNKNOWN;
     } else if (s->is_resuming || s->resume) {
         r->outcome = SESSION_RESUME_BUSY;
-    } else if (r->h != UINT64_MAX) {
+    } else if (resumption_expand_h(r, s)) {
         resumption_here(r, s);
         return;
     } else {

@@ -4,7 +4,12 @@
  *   this node:  freeze, end the old stream -> claim (compare-and-set) -> applied ->
  *               renumber from the client's count -> all input takes effect -> resumed()
  *   other node: claim -> applied -> the mirror becomes a session (takeover.h) -> resumed()
- *   gone:       SessionEnd reports what was received -> resumed(FAILED) */
+ *   gone:       SessionEnd reports what was received -> resumed(FAILED)
+ *
+ * A request with the h of the previous claim may be one that the client abandoned, and that was
+ * delayed. The client then counts the stanzas of another stream, and its next h would confirm
+ * messages that got their numbers here. If such a request changes the numbers, as a takeover
+ * does, nothing is marked or written until the client has answered <r/>. */
 #pragma once
 
 #include <stdint.h>
@@ -18,5 +23,7 @@ void resumption_start(struct im_worker *w, struct span user, struct span session
 
 /* Answers the resume once the claimed session has no stanza in progress. */
 void resumption_continue(struct session *s);
+/* The client has acknowledged, so it has not abandoned the stream. */
+void resumption_acked(struct session *s);
 /* The session ended while a resume was waiting for it. */
 void resumption_failed(struct session *s);

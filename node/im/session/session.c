@@ -348,12 +348,17 @@ int session_acked(struct session *s, uint32_t h)
 {
     if (!s->outbound.has_acks)
         return ERR_PROTOCOL;
+    if (h - (uint32_t)s->outbound.acked_seq > UINT32_MAX / 2) { /* stale */
+        resumption_acked(s);
+        return 0;
+    }
     const uint64_t seq = outbound_queue_full_count(&s->outbound, h);
     if (seq == UINT64_MAX)
-        return h - (uint32_t)s->outbound.acked_seq > UINT32_MAX / 2 ? 0 : ERR_PROTOCOL;
+        return ERR_PROTOCOL;
     const uint64_t refused_n =
         session_output_confirmed(s, outbound_queue_confirm(&s->outbound, seq));
     progress_touch(s);
+    resumption_acked(s);
     session_output_pump(s);
     if (refused_n && !s->is_ending) {
         inbound_seq_confirm_refusals(&s->inbound, refused_n);

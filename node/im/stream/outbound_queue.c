@@ -386,6 +386,13 @@ void outbound_queue_restore(struct outbound_queue *o, uint64_t h)
                                  .is_frozen = true};
 }
 
+void outbound_queue_skip(struct outbound_queue *o, uint64_t h)
+{
+    assert(o->written_seq == o->acked_seq && h >= o->acked_seq);
+    o->written_seq = o->acked_seq = h;
+    (void)outbound_queue_resume(o, h); /* renumbers, and confirms nothing */
+}
+
 uint64_t outbound_queue_full_count(const struct outbound_queue *o, uint32_t h)
 {
     const uint32_t ahead = h - (uint32_t)o->acked_seq;

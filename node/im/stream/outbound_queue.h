@@ -166,6 +166,8 @@ void outbound_queue_enable(struct outbound_queue *o, bool has_marks);
 
 /* Continues from another node's state, where the client has h stanzas. Starts frozen. */
 void outbound_queue_restore(struct outbound_queue *o, uint64_t h);
+/* Between a resume and the thaw: the client has h stanzas, but none of this queue. */
+void outbound_queue_skip(struct outbound_queue *o, uint64_t h);
 
 /* Expands a count modulo 2^32 to the full count. UINT64_MAX if the client cannot have it. */
 uint64_t outbound_queue_full_count(const struct outbound_queue *o, uint32_t h);

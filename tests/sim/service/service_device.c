@@ -162,6 +162,13 @@ static void answer_happens(struct sim_clock_event *event, void *arg)
     service_stream_send_up(d->stream, SERVICE_UP_ANSWER, d->has);
 }
 
+static void device_answer_later(struct service_device *d)
+{
+    struct service *s = d->service;
+    if (!d->answer.place)
+        sim_clock_set(&s->clock, &d->answer, s->clock.now_us + service_below(s, ANSWER_US));
+}
+
 static void device_received(struct service_device *d, uint64_t place, struct span text)
 {
     struct service *s = d->service;
@@ -171,8 +178,7 @@ static void device_received(struct service_device *d, uint64_t place, struct spa
     d->has++;
     SERVICE_TRACE(s, "%s gets %" PRIu64 ": %.*s", d->address, d->has, SPAN_ARG(text));
     service_judge_got(d, text);
-    if (!d->answer.place)
-        sim_clock_set(&s->clock, &d->answer, s->clock.now_us + service_below(s, ANSWER_US));
+    device_answer_later(d);
 }
 
 /* ---- Connecting -------------------------------------------------------------------------- */
@@ -306,8 +312,10 @@ void service_device_receive(struct service_device *d, enum service_event event, 
         device_acked(d, number);
         break;
     case SERVICE_DOWN_REQUEST:
-        if (service_below(s, 8) > 0) /* otherwise it is slow */
+        if (service_below(s, 8) > 0)
             answer_happens(NULL, d);
+        else
+            device_answer_later(d);
         break;
     case SERVICE_DOWN_BOUND:
         device_bound(d, number, text);

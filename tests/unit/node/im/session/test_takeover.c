@@ -10,6 +10,8 @@
 #include "node/im/session/session.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/progress.h"
+#include "node/im/stream/session_input.h"
+#include "node/im/stream/session_output.h"
 #include "node/im/sync/feed.h"
 #include "node/im/sync/im_peer.h"
 #include "replication/replica.h"
@@ -334,6 +336,105 @@ static void a_request_with_an_old_h_does_not_take_the_session(void **state)
     assert_int_equal(t->b3.resumed, SESSION_RESUME_BUSY);
 }
 
+static size_t ack_request_count;
+
+static void count_ack_request(void *arg)
+{
+    (void)arg;
+    ack_request_count++;
+}
+
+/* Gives the client one stanza without a send mark: the error for a refused message. */
+static void refuse_a_message(struct imclient *c)
+{
+    struct packet *p =
+        packet_new(&(struct packet){.kind = PACKET_CHAT, .body = SPAN("refused")});
+    const uint64_t n = session_count(c->session);
+    session_input_drop(c->session);
+    session_output_refusal(c->session, p, "resource-constraint", n);
+    packet_unref(p);
+    imclient_await(c, "E refused resource-constraint");
+}
+
+/* Bob resumes at `first` and gets a stanza. Then another request with the same h arrives at N3,
+ * on the stream b3. Returns that h. */
+static uint32_t resume_twice_with_one_h(struct test *t, size_t first)
+{
+    static struct frontend frontend;
+    frontend = imclient_front;
+    frontend.request_ack = count_ack_request;
+    ack_request_count = 0;
+    struct imworld *node = &t->c.nodes[N3];
+    struct im_worker *w = im_worker_of(node->im, SPAN(BOB));
+    const struct span id = span_of(t->b.id, sizeof(t->b.id));
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    const uint32_t h = (uint32_t)t->b.seqs[t->b.count - 1];
+    imclient_resume(&t->b2, &t->c.nodes[first], &t->b, h);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+    refuse_a_message(&t->b2);
+    const struct live_session *copy = NULL;
+    IMWORLD_UNTIL(node,
+                  first == N3 || ((copy = hashmap_find(&w->copies, id)) && copy->epoch == 2));
+
+    t->b3.w = node;
+    session_resume(w, SPAN(BOB), id, h, &frontend, &t->b3, imclient_resumed, &t->b3.request);
+    IMWORLD_UNTIL(node, t->b3.is_resumed);
+    assert_int_equal(t->b3.resumed, SESSION_RESUMED);
+    imclient_say(&t->a, BOB, "m");
+    IMWORLD_UNTIL(node, t->b3.session->outbound.packet_count > 0 || t->b3.count > 0);
+    return h;
+}
+
+/* The second request was the older one. Bob's h counts the error, and must not confirm "m". */
+static void resume_after_a_delayed_request(struct test *t, size_t first, size_t node)
+{
+    resume_twice_with_one_h(t, first);
+    const uint32_t h = (uint32_t)t->b2.seqs[t->b2.count - 1];
+    IMWORLD_UNTIL(&t->c.nodes[N2], t->b.is_ended);
+    imclient_forget(&t->b);
+    t->b.is_ended = false;
+    imclient_resume(&t->b, &t->c.nodes[node], &t->b2, h);
+    assert_int_equal(t->b.resumed, SESSION_RESUMED);
+    imclient_await(&t->b, "M " ALICE "/x m [late]");
+    assert_int_equal(t->b.seqs[0], h + 1);
+}
+
+static void a_delayed_request_loses_no_message(void **state)
+{
+    resume_after_a_delayed_request(*state, N1, N2);
+}
+
+static void the_node_of_a_delayed_request_accepts_a_higher_h(void **state)
+{
+    resume_after_a_delayed_request(*state, N1, N3);
+}
+
+/* The owner drops the error, so the numbers change without a takeover. */
+static void a_delayed_request_to_the_owner_loses_no_message(void **state)
+{
+    resume_after_a_delayed_request(*state, N3, N3);
+}
+
+static void a_new_owner_sends_once_its_client_has_answered(void **state)
+{
+    struct test *t = *state;
+    const uint32_t h = resume_twice_with_one_h(t, N1);
+    assert_int_equal(ack_request_count, 1);
+    assert_int_equal(t->b3.count, 0);
+    assert_int_equal(session_acked(t->b3.session, h), 0);
+    imclient_await(&t->b3, "M " ALICE "/x m [late]");
+}
+
+static void an_answer_with_a_stale_h_counts_too(void **state)
+{
+    struct test *t = *state;
+    const uint32_t h = resume_twice_with_one_h(t, N1);
+    assert_int_equal(session_acked(t->b3.session, h - 1), 0);
+    imclient_await(&t->b3, "M " ALICE "/x m [late]");
+}
+
 /* The presence update has arrived, but is held behind a message that was lost when its node
  * failed. */
 static void a_held_presence_update_is_used_on_takeover(void **state)
@@ -469,6 +570,16 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_abandoned_request_does_not_take_the_session,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_request_with_an_old_h_does_not_take_the_session,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_delayed_request_loses_no_message, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(the_node_of_a_delayed_request_accepts_a_higher_h,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_new_owner_sends_once_its_client_has_answered,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(an_answer_with_a_stale_h_counts_too, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_delayed_request_to_the_owner_loses_no_message,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_held_presence_update_is_used_on_takeover,
                                         imcluster_setup, imcluster_teardown),
