@@ -97,7 +97,6 @@ static void resumption_rewind(struct session *s)
     const uint64_t safe = MAX(s->inbound.safe, MAX(s->safe_local, row->safe));
     inbound_seq_done(&s->inbound);
     inbound_seq_restore(&s->inbound, safe, row->durable_n);
-    s->awaits_ack = s->awaits_ack || resumption_may_be_abandoned(row);
     store__session_row__free_unpacked(row, NULL);
     outbound_queue_drop_refusals(&s->outbound, safe);
     s->is_dropped = false;
@@ -176,6 +175,7 @@ static void resumption_claimed(struct session_request *r)
     }
     if (row->safe > s->safe_applied)
         s->safe_applied = row->safe;
+    s->awaits_ack = resumption_may_be_abandoned(row);
     store__session_row__free_unpacked(row, NULL);
     resumption_renumber(s, r->h);
     s->resume = r;
@@ -463,8 +463,8 @@ static bool resumption_has_moved(const struct session *s)
     return has_moved;
 }
 
-/* Returns false if the client cannot have that many stanzas. After an abandoned request, its h
- * includes those of the stream that it has used instead. */
+/* Returns false if h is impossible. If the last request may have been abandoned, h can count
+ * stanzas of an earlier stream, and the queue is renumbered to follow them. */
 static bool resumption_expand_h(struct session_request *r, struct session *s)
 {
     if (s->awaits_ack)

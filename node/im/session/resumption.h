@@ -6,10 +6,11 @@
  *   other node: claim -> applied -> the mirror becomes a session (takeover.h) -> resumed()
  *   gone:       SessionEnd reports what was received -> resumed(FAILED)
  *
- * A request with the h of the previous claim may be one that the client abandoned, and that was
- * delayed. The client then counts the stanzas of another stream, and its next h would confirm
- * messages that got their numbers here. If such a request changes the numbers, as a takeover
- * does, nothing is marked or written until the client has answered <r/>. */
+ * A request with the h of the previous claim may be a delayed one that the client has
+ * abandoned. The client then counts the stanzas of another stream, and its next h would
+ * acknowledge messages that it never received. After such a claim, no send mark is stored and
+ * no stanza is sent until the client has answered <r/>. A front end without request_ack() does
+ * not wait. */
 #pragma once
 
 #include <stdint.h>

@@ -107,7 +107,7 @@ struct outbound_queue {
     bool has_acks, has_marks;
     bool is_reserved; /* last_seq + 1 is */
     bool is_inactive; /* CSI */
-    bool is_frozen;   /* no stream, or a resume is in progress */
+    bool is_frozen;   /* no stream, or a resume is in progress or awaits the client */
 };
 
 struct outbound_queue_item *outbound_queue_item_new(void);

@@ -10,8 +10,6 @@
 #include "node/im/session/session.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/progress.h"
-#include "node/im/stream/session_input.h"
-#include "node/im/stream/session_output.h"
 #include "node/im/sync/feed.h"
 #include "node/im/sync/im_peer.h"
 #include "replication/replica.h"
@@ -344,18 +342,6 @@ static void count_ack_request(void *arg)
     ack_request_count++;
 }
 
-/* Gives the client one stanza without a send mark: the error for a refused message. */
-static void refuse_a_message(struct imclient *c)
-{
-    struct packet *p =
-        packet_new(&(struct packet){.kind = PACKET_CHAT, .body = SPAN("refused")});
-    const uint64_t n = session_count(c->session);
-    session_input_drop(c->session);
-    session_output_refusal(c->session, p, "resource-constraint", n);
-    packet_unref(p);
-    imclient_await(c, "E refused resource-constraint");
-}
-
 /* Bob resumes at `first` and gets a stanza. Then another request with the same h arrives at N3,
  * on the stream b3. Returns that h. */
 static uint32_t resume_twice_with_one_h(struct test *t, size_t first)
@@ -373,7 +359,8 @@ static uint32_t resume_twice_with_one_h(struct test *t, size_t first)
     const uint32_t h = (uint32_t)t->b.seqs[t->b.count - 1];
     imclient_resume(&t->b2, &t->c.nodes[first], &t->b, h);
     assert_int_equal(t->b2.resumed, SESSION_RESUMED);
-    refuse_a_message(&t->b2);
+    session_write(t->b2.session, SPAN("an IQ"));
+    imclient_await(&t->b2, "an IQ");
     const struct live_session *copy = NULL;
     IMWORLD_UNTIL(node,
                   first == N3 || ((copy = hashmap_find(&w->copies, id)) && copy->epoch == 2));
@@ -387,7 +374,7 @@ static uint32_t resume_twice_with_one_h(struct test *t, size_t first)
     return h;
 }
 
-/* The second request was the older one. Bob's h counts the error, and must not confirm "m". */
+/* The second request was the older one. Bob's h counts the IQ, and must not confirm "m". */
 static void resume_after_a_delayed_request(struct test *t, size_t first, size_t node)
 {
     resume_twice_with_one_h(t, first);
@@ -411,7 +398,6 @@ static void the_node_of_a_delayed_request_accepts_a_higher_h(void **state)
     resume_after_a_delayed_request(*state, N1, N3);
 }
 
-/* The owner drops the error, so the numbers change without a takeover. */
 static void a_delayed_request_to_the_owner_loses_no_message(void **state)
 {
     resume_after_a_delayed_request(*state, N3, N3);
