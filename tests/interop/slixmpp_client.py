@@ -208,6 +208,29 @@ async def resume():
 
 
 @case
+async def resume_twice_with_the_same_h():
+    """After the second resumption, the server sends stanzas only once slixmpp has answered <r/>."""
+    alice, bob = await Client("alice").enter(), await Client("bob").enter()
+    await bob.wait("sm_enabled")
+    bob.comes_back = True
+    counts = []
+
+    def note_h(stanza):
+        if stanza.name == "resume":
+            counts.append(stanza["h"])
+        return stanza
+    bob.add_filter("out", note_h)
+    while len(counts) < 2 or counts[-1] != counts[-2]:  # late stanzas of the login change h
+        expect(len(counts) < 10, counts)
+        bob.transport.abort()
+        await bob.wait("session_resumed")
+    alice.send_message(mto=bob.boundjid.full, mbody="after both", mtype="chat")
+    await bob.wait("message", lambda m: m["body"] == "after both")
+    await alice.leave()
+    await bob.leave()
+
+
+@case
 async def privacy_lists():
     alice, bob = await friends("alice", "bob")
     alice.register_plugin("xep_0016")

@@ -112,7 +112,7 @@ def a_count_is_good_once_in_the_cluster():
 def a_delayed_request_to_resume_loses_no_message():
     """Bob has abandoned a request to the third node. It arrives after he has resumed elsewhere."""
     first, second, third = cluster().nodes
-    alice, former = online(first, "alice", "desk"), online(first, "bob", "laptop")
+    alice, former = online(first, "alice", "phone"), online(first, "bob", "laptop")
     former.wait_acknowledged(0)
     former.cut()
     used, answer = resume(second, former, "bob")

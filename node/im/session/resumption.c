@@ -35,7 +35,7 @@ enum {
 
 /* ---- Resuming a local session ----------------------------------------------------------- */
 
-/* row: as the claim left it. */
+/* Whether the claim that produced this row repeats the h of the previous claim. */
 static bool resumption_may_be_abandoned(const Store__SessionRow *row)
 {
     return row->n_former_claim_h > 0 && row->former_claim_h[0] == row->claim_h;
@@ -463,8 +463,8 @@ static bool resumption_has_moved(const struct session *s)
     return has_moved;
 }
 
-/* Returns false if h is impossible. If the last request may have been abandoned, h can count
- * stanzas of an earlier stream, and the queue is renumbered to follow them. */
+/* Returns false if h is impossible. While awaits_ack is set, a higher h is not checked: it can
+ * count stanzas of an earlier stream, and acknowledges nothing in this queue. */
 static bool resumption_expand_h(struct session_request *r, struct session *s)
 {
     if (s->awaits_ack)

@@ -166,7 +166,8 @@ void outbound_queue_enable(struct outbound_queue *o, bool has_marks);
 
 /* Continues from another node's state, where the client has h stanzas. Starts frozen. */
 void outbound_queue_restore(struct outbound_queue *o, uint64_t h);
-/* Between a resume and the thaw: the client has h stanzas, but none of this queue. */
+/* Between a resume and the thaw: renumbers all items to follow h, which counts stanzas of an
+ * earlier stream. Nothing is confirmed, so a wrong h loses nothing. */
 void outbound_queue_skip(struct outbound_queue *o, uint64_t h);
 
 /* Expands a count modulo 2^32 to the full count. UINT64_MAX if the client cannot have it. */
