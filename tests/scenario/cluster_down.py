@@ -50,14 +50,18 @@ def found_down(made, node, limit_s):
 
 @case
 def killed():
-    """A follower and the leader die: everybody knows within two seconds."""
+    """A follower and the leader die: everybody knows within two seconds of having a leader.
+    Only a leader marks a node down, and split votes can prolong its election."""
     made = cluster()
     for choose in (lambda: made.followers()[0], made.leader):
         node = choose()
         starts = int(row(made.nodes[0], node)["epoch"])
         node.kill()
-        found_down(made, node, 8 if "san" in node.build.name else 2)
-        node.start()
+        try:
+            made.leader()
+            found_down(made, node, 8 if "san" in node.build.name else 2)
+        finally:
+            node.start()
         made.wait_well()
         told = row(node, node)
         expect(not told.get("isDown") and int(told["epoch"]) == starts + 1, told)
