@@ -238,17 +238,21 @@ def idle_follower_answers_at_once():
     alice = signed_in(made.followers()[0], "alice", has_presence=False)
     alice.enable()
     times_ms = []
-    for _ in range(60):
-        time.sleep(0.013)  # somewhere between two heartbeats, which are 100 ms apart
-        begun = time.monotonic()
-        alice.message(f"carol@{DOMAIN}", "one")
-        alice.send(f"<r xmlns='{SM_NS}'/>")
-        alice.until(lambda e: e.tag == SM + "a" and int(e.get("h")) == len(times_ms) + 1)
-        times_ms.append(1000 * (time.monotonic() - begun))
+
+    def is_quick():
+        """A busy machine slows one batch; waiting for heartbeats would give 50 ms in each."""
+        for _ in range(60):
+            time.sleep(0.013)  # somewhere between two heartbeats, which are 100 ms apart
+            begun = time.monotonic()
+            alice.message(f"carol@{DOMAIN}", "one")
+            alice.send(f"<r xmlns='{SM_NS}'/>")
+            alice.until(lambda e: e.tag == SM + "a" and int(e.get("h")) == len(times_ms) + 1)
+            times_ms.append(1000 * (time.monotonic() - begun))
+        median = statistics.median(times_ms[-60:])
+        print(f"# acknowledged after {median:.1f} ms", flush=True)
+        return median < 25
+    wait_for("batch with a median under 25 ms", is_quick, 20)
     alice.leave()
-    median = statistics.median(times_ms)
-    print(f"# acknowledged after {median:.1f} ms, at most {max(times_ms):.1f}", flush=True)
-    expect(median < 25, "median of", median, "ms: who waits for a heartbeat has 50")
 
 
 # ---- Reads

@@ -7,7 +7,6 @@ import os
 import pathlib
 import subprocess
 import sys
-import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
@@ -205,8 +204,10 @@ def wrong_authority():
 def dead_server_shows():
     """Killed in the middle: not a run in which all went well."""
     server = server_of("release")
-    run = started("release", "chat", "--users", 10, "--seconds", 1.5, "--rate", 500)
-    time.sleep(1)
+    phase = server.folder / "phase"
+    run = started("release", "chat", "--users", 10, "--seconds", 4, "--rate", 500,
+                  "--phase-file", phase)
+    wait_for("messages", lambda: phase.exists() and "begin" in phase.read_text(), LIMIT_S)
     server.kill()
     code, report, _ = ended(run)
     expect(code in (1, 3) and report["failed"] > 0, code, report)

@@ -321,7 +321,8 @@ def check():
     make_certificate(server.pki, "n1", f"/CN=n1.{DOMAIN}",
                      f"subjectAltName=DNS:{DOMAIN},IP:{server.address}", days=0)
     server.process.send_signal(signal.SIGHUP)
-    time.sleep(1)
+    wait_for("report of the certificate",
+             lambda: "n1.pem has expired" in server.ctl("check", may_fail=True).stdout)
     done = server.ctl("check", may_fail=True)
     expect(done.returncode == 4, done.returncode, done.stdout)
 

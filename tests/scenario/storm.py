@@ -377,9 +377,10 @@ def an_import_that_nobody_waits_for():
     command = [str(server.build / "presencectl"), "--socket", f"{server.folder}/run/admin.sock",
                "user", "import", str(server.folder / "many.csv")]
     for end in (signal.SIGINT, signal.SIGTERM):
+        before_s = spent_s(server)
         client = subprocess.Popen(
             command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
-        time.sleep(0.7)
+        wait_for("hashing", lambda: spent_s(server) - before_s > 0.3)
         if end == signal.SIGINT:
             client.send_signal(end)
             client.wait(10)

@@ -263,10 +263,12 @@ tls:
         return done
 
     def insist(self, *arguments, stdin=""):
-        """The same, and again while that is its hint: a leader has just gone."""
+        """The same, and again while the refusal is temporary, as during an election."""
         def done():
             answer = self.ctl(*arguments, stdin=stdin, may_fail=True)
-            expect(answer.returncode == 0 or "again in a moment" in answer.stderr, "presencectl",
+            is_temporary = any(text in answer.stderr
+                               for text in ("again in a moment", "no leader at the moment"))
+            expect(answer.returncode == 0 or is_temporary, "presencectl",
                    *arguments, "ended with", answer.returncode, answer.stdout, answer.stderr)
             return answer.returncode == 0 and answer
         return wait_for(f"leader for presencectl {arguments[0]}", done, START_LIMIT_S)
