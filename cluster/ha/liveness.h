@@ -4,8 +4,8 @@
  * applied in time. An expired lease is logged (NodeDown), and so is the return of a node with
  * the same epoch after a partition.
  *
- * A killed process is detected at once: its port refuses connections and it has no links. One
- * observer may be wrong, so all live nodes must agree.
+ * A killed process is detected at the next connection attempt: its port refuses it, and it has
+ * no links. One observer may be wrong, so all live nodes must agree.
  *
  * A new leader does not restart the leases, because every node receives all reports. It only
  * waits briefly for reports in transit, and longer for nodes to which it has a link. The same

@@ -50,8 +50,8 @@ def found_down(made, node, limit_s):
 
 @case
 def killed():
-    """A follower and the leader die: everybody knows within two seconds of having a leader.
-    Only a leader marks a node down, and split votes can prolong its election."""
+    """A killed follower or leader is marked down within 2 s. The election is not counted,
+    because split votes can prolong it."""
     made = cluster()
     for choose in (lambda: made.followers()[0], made.leader):
         node = choose()

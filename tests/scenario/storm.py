@@ -357,16 +357,10 @@ def asked_twice_to_stop():
     stopped(server)
 
 
-def spent_s(server):
-    """CPU seconds of the process."""
-    fields = pathlib.Path(f"/proc/{server.process.pid}/stat").read_text().rpartition(")")[2]
-    return sum(int(n) for n in fields.split()[11:13]) / os.sysconf("SC_CLK_TCK")
-
-
 def is_quiet(server):
-    before = spent_s(server)
+    before = server.cpu_seconds()
     time.sleep(1)
-    return spent_s(server) - before < 0.3
+    return server.cpu_seconds() - before < 0.3
 
 
 @case
@@ -377,10 +371,10 @@ def an_import_that_nobody_waits_for():
     command = [str(server.build / "presencectl"), "--socket", f"{server.folder}/run/admin.sock",
                "user", "import", str(server.folder / "many.csv")]
     for end in (signal.SIGINT, signal.SIGTERM):
-        before_s = spent_s(server)
+        before_s = server.cpu_seconds()
         client = subprocess.Popen(
             command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
-        wait_for("hashing", lambda: spent_s(server) - before_s > 0.3)
+        wait_for("hashing", lambda: server.cpu_seconds() - before_s > 0.3)
         if end == signal.SIGINT:
             client.send_signal(end)
             client.wait(10)
