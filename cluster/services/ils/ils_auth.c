@@ -7,6 +7,7 @@
 #include <openssl/x509v3.h>
 
 #include "base/net/bytestream.h"
+#include "base/net/name_lookup.h"
 #include "base/util/hex.h"
 #include "cluster/services/config/node_config.h"
 
@@ -44,9 +45,16 @@ static X509_STORE *ils_auth_trust(const char *pem)
     return store;
 }
 
+static bool ils_auth_is_named(X509 *leaf, const char *host)
+{
+    return name_lookup_is_literal(host)
+               ? X509_check_ip_asc(leaf, host, 0) == 1
+               : host[0] && host[0] != '.' && X509_check_host(leaf, host, 0, 0, NULL) == 1;
+}
+
 /* No key usage is required: public CAs no longer issue server certificates for client use. */
 bool ils_auth_check_certificate(const Admin__IlsConfig *config, struct bytestream *stream,
-                                const char *host, struct strbuf *why)
+                                const Peering__Endpoint *callee, struct strbuf *why)
 {
     const SSL *ssl = bytestream_tls(stream);
     X509 *leaf = SSL_get0_peer_certificate(ssl);
@@ -63,15 +71,18 @@ bool ils_auth_check_certificate(const Admin__IlsConfig *config, struct bytestrea
         abort(); /* out of memory */
     X509_VERIFY_PARAM *rules = X509_STORE_CTX_get0_param(check);
     (void)X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN);
-    const bool is_named = !host || X509_VERIFY_PARAM_set1_ip_asc(rules, host) == 1 ||
-                          X509_VERIFY_PARAM_set1_host(rules, host, 0) == 1;
-    const bool is_trusted = is_named && X509_verify_cert(check) == 1;
+    const bool is_trusted = X509_verify_cert(check) == 1;
+    const bool is_named = !callee || ils_auth_is_named(leaf, callee->host) ||
+                          ils_auth_is_named(leaf, callee->client_host);
     if (!is_trusted)
         strbuf_add_text(why, X509_verify_cert_error_string(X509_STORE_CTX_get_error(check)));
+    else if (!is_named)
+        strbuf_printf(why, "name mismatch: it is not for %s",
+                      callee->client_host[0] ? callee->client_host : callee->host);
     X509_STORE_CTX_free(check);
     X509_STORE_free(store);
     ERR_clear_error();
-    return is_trusted;
+    return is_trusted && is_named;
 }
 
 /* ---- Passwords -------------------------------------------------------------------------- */

@@ -25,10 +25,11 @@ struct tls_context *ils_auth_tls(const struct node_config *node, enum ils_auth_s
 /* IlsConfig.password_key for a password. Takes tens of milliseconds. */
 char *ils_auth_derive(const char *password, struct arena *arena);
 
-/* Whether TLS authentication is off or accepts the other side. host: the name that the
- * certificate must have, or NULL. */
+/* Whether TLS authentication is off or accepts the other side. The certificate of a callee
+ * must have the node's host name (RFC 9525), or else the address that is dialled. callee is
+ * NULL for a caller, whose name is not checked. */
 bool ils_auth_check_certificate(const Admin__IlsConfig *config, struct bytestream *stream,
-                                const char *host, struct strbuf *why);
+                                const Peering__Endpoint *callee, struct strbuf *why);
 
 /* Builds the Hello of the given side, in the arena. */
 Peering__IlsHello *ils_auth_hello(const Admin__IlsConfig *config, const Peering__IlsMember *own,

@@ -121,7 +121,7 @@ static void ils_client_opened(const struct node_subject *name, void *arg)
     (void)name;
 
     strbuf_add_text(&why, "its certificate is not trusted here: ");
-    if (!ils_auth_check_certificate(c->config.config, stream, c->config.to->host, &why)) {
+    if (!ils_auth_check_certificate(c->config.config, stream, c->config.to, &why)) {
         node_client_close(c->connection, ERR_TLS, why.data);
         return;
     }
