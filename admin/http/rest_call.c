@@ -9,6 +9,7 @@
 #include "base/util/container_of.h"
 #include "base/util/decimal.h"
 #include "base/util/mem.h"
+#include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/object/object_kind.h"
 #include "proto/rpc/rpc_json.h"
 #include "proto/rpc/rpc_json_input.h"
@@ -64,6 +65,10 @@ static json_t *rest_call_document(const struct rest_call *c, struct span bytes)
         rest_call_omit_secrets(document, kind);
     for (size_t i = 0; kind && i < json_array_size(list); i++)
         rest_call_omit_secrets(json_array_get(list, i), kind);
+    /* The same for a room, which is no configuration object. */
+    if (type == &admin__room__descriptor &&
+        json_is_true(json_object_get(document, "hasPassword")))
+        (void)json_object_del(json_object_get(document, "options"), "password");
     return document;
 }
 

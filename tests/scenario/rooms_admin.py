@@ -125,6 +125,27 @@ def every_option_reaches_the_form_and_the_occupants():
 
 
 @case
+def writing_back_the_options_keeps_the_password():
+    (owner, guest), room = people("owner", "guest"), new_room()
+    body = {"room": room, "owner": owner, "options": {"password": "hunter2"}}
+    created = admin_call(server(), "/v1/rooms", body).json()
+    with admin_session(server()) as session:
+        url = f"https://{server().address}:9443/v1/rooms/{room}"
+
+        def patch(options):
+            return session.patch(url, json={"options": options}, timeout=60).json()
+
+        for reply in (created, session.get(url, timeout=60).json(), patch({"name": "Ops"})):
+            options = reply["options"] | {"description": "changed"}
+            now = patch(options)
+            expect(now["hasPassword"] and now["options"] == options, now)
+        visitor = online(guest)
+        expect(enter(visitor, room, "Guest").error == "not-authorized", "it needs no password")
+        entered(visitor, room, "Guest", "<password>hunter2</password>")
+        expect(not patch({"password": ""})["hasPassword"], "the password cannot be removed")
+
+
+@case
 def http_changes_the_options_that_it_names():
     (owner,), room = people("owner"), new_room()
     body = {"room": room, "owner": owner, "options": {"listed": False, "membersOnly": True}}
