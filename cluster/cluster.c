@@ -112,6 +112,7 @@ static void cluster_look_at_self(const struct cluster *c, struct cluster_report 
     if (strcmp(ret->trouble, STATE_REPAIR_NO_SOURCE) != 0)
         checkpoint_pull_report(&c->pull, ret);
     (void)snprintf(ret->duplicate, sizeof(ret->duplicate), "%s", links_duplicate(c->links));
+    (void)snprintf(ret->removed, sizeof(ret->removed), "%s", links_removed(c->links));
 }
 
 static void cluster_notify_others(struct cluster *c)
@@ -275,8 +276,8 @@ static void cluster_link_changed(uint64_t peer, bool is_up, int rc, const char *
     const Store__NodeRow *row = node_view_find(&c->view, peer);
     const char *name = row ? row->name : "unknown";
     const bool is_news = node_view_link(&c->view, peer, is_up, why);
-    if (rc == ERR_FOREIGN)
-        replica_exclude(c->replica);
+    if (rc == ERR_FOREIGN || rc == ERR_REMOVED)
+        replica_exclude(c->replica, rc == ERR_FOREIGN);
     if (rc == ERR_CORRUPT && c->config.replaced)
         c->config.replaced("data_dir is from before this node last joined again",
                            c->config.arg);

@@ -15,6 +15,7 @@
 #include "cluster/services/config/node_config.h"
 #include "node/node_identity.h"
 #include "node/node_rejoin.h"
+#include "node/node_store.h"
 #include "node/presence_node.h"
 #include "replication/recovery.h"
 #include "replication/replica.h"
@@ -30,8 +31,8 @@ static int recovery_failed(const struct node_config *config, int rc, const struc
 {
     (void)fprintf(stderr, "presenced: %s cannot be recovered: %s\n", config->name,
                   why->data ? why->data : err_name(rc));
-    return rc == ERR_CORRUPT || rc == ERR_FOREIGN ? PRESENCE_NODE_EXIT_STORE_DAMAGED
-                                                  : PRESENCE_NODE_EXIT_CANNOT_START;
+    return node_store_is_unusable(rc) ? PRESENCE_NODE_EXIT_STORE_DAMAGED
+                                      : PRESENCE_NODE_EXIT_CANNOT_START;
 }
 
 static void recovery_print(const struct node_config *config,

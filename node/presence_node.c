@@ -126,7 +126,7 @@ static void node_try_serving(void *arg)
     /* The node may have joined since its start. */
     const int loaded = node_store_load_settings(node->replica, &why);
     if (loaded < 0)
-        node_store_failed(loaded, why.data, node);
+        node_store_failed(loaded, why.data, node->config->data_dir);
     if (node->config->role == NODE_CONFIG_WITNESS) {
         store__cluster_row__free_unpacked(cluster, NULL);
         atomic_cell_set(&node->phase, NODE_VOTING);
@@ -350,6 +350,12 @@ static void node_read_limits(struct cluster_limits *ret_limits, void *arg)
                    settings.leader_site);
 }
 
+static void node_replica_failed(int rc, const char *why, void *arg)
+{
+    const struct presence_node *node = arg;
+    node_store_failed(rc, why, node->config->data_dir);
+}
+
 static void node_log_lost(const char *why, void *arg)
 {
     const struct presence_node *node = arg;
@@ -370,7 +376,7 @@ static int node_open_replica(struct presence_node *node, struct strbuf *why)
     if (rc < 0)
         return rc;
 
-    const struct replica_events events = {.failed = node_store_failed,
+    const struct replica_events events = {.failed = node_replica_failed,
                                           .log_lost = node_log_lost,
                                           .changed = node_replica_changed,
                                           .send = node_send,
@@ -555,13 +561,6 @@ static void node_done(struct presence_node *node)
     stop_watchdog_free(node->watchdog);
 }
 
-static enum presence_node_exit node_exit_of(int rc)
-{
-    if (rc == ERR_CORRUPT || rc == ERR_FOREIGN)
-        return PRESENCE_NODE_EXIT_STORE_DAMAGED;
-    return PRESENCE_NODE_EXIT_CANNOT_START;
-}
-
 int presence_node_run(const struct node_config *config, const char *version)
 {
     struct presence_node node = {
@@ -582,7 +581,9 @@ int presence_node_run(const struct node_config *config, const char *version)
     const int rc = node_open(&node, &why);
     if (rc < 0) {
         log_error("node: cannot start", LOG_STR("why", strbuf_span(&why).ptr), LOG_RC(rc));
-        node.exit = node_exit_of(rc);
+        node_store_report_spool(rc, config->data_dir);
+        node.exit = node_store_is_unusable(rc) ? PRESENCE_NODE_EXIT_STORE_DAMAGED
+                                               : PRESENCE_NODE_EXIT_CANNOT_START;
     } else {
         log_info("node: started", LOG_STR("version", version));
         node_report_expiry(config, node.tls[0]);

@@ -227,7 +227,8 @@ int replica_open(const struct replica_config *config, const struct replica_event
 enum replica_ask {
     REPLICA_CLOSE,
     REPLICA_FOUND,
-    REPLICA_EXCLUDE,
+    REPLICA_REMOVED,
+    REPLICA_LOST,
     REPLICA_LISTEN,
     REPLICA_UNLISTEN,
 };
@@ -259,8 +260,9 @@ static void request_arrived(struct message *self, void *owner)
     case REPLICA_FOUND:
         (void)replicator_found(r->replicator);
         break;
-    case REPLICA_EXCLUDE:
-        replicator_exclude(r->replicator);
+    case REPLICA_REMOVED:
+    case REPLICA_LOST:
+        replicator_exclude(r->replicator, request->ask == REPLICA_LOST);
         break;
     case REPLICA_LISTEN:
         commit_watch_add(&r->listeners, wakeup_ref(request->wakeup), request->filter);
@@ -296,9 +298,9 @@ void replica_found(struct replica *r)
     request(r, REPLICA_FOUND, NULL);
 }
 
-void replica_exclude(struct replica *r)
+void replica_exclude(struct replica *r, bool is_lost)
 {
-    request(r, REPLICA_EXCLUDE, NULL);
+    request(r, is_lost ? REPLICA_LOST : REPLICA_REMOVED, NULL);
 }
 
 void replica_listen(struct replica *r, struct wakeup *w)

@@ -101,9 +101,9 @@ void replica_free(struct replica *r);
 /* Bootstraps a new cluster with this node as its only member. Does nothing if a log exists. */
 void replica_found(struct replica *r);
 
-/* The cluster was recovered without this node, whose state may have diverged. The store fails
- * with ERR_FOREIGN and can never be opened again. */
-void replica_exclude(struct replica *r);
+/* This node is no longer a member: it was removed, or (is_lost) the cluster was recovered
+ * without it. The store fails with ERR_REMOVED and can never be opened again. */
+void replica_exclude(struct replica *r, bool is_lost);
 
 /* Delivers a message from another member's events.send; from is authenticated. Returns 0; or
  * ERR_FULL (over REPLICA_MAIL_SIZE_MAX bytes queued), ERR_CLOSED or ERR_TOO_BIG: the message is

@@ -510,14 +510,13 @@ int replicator_found(struct replicator *r)
     return rc;
 }
 
-void replicator_exclude(struct replicator *r)
+void replicator_exclude(struct replicator *r, bool is_lost)
 {
+    const uint64_t mark = is_lost ? RAFTDB_LOST : RAFTDB_REMOVED;
     if (r->is_failed)
         return;
-    (void)raftdb_mark_diverged(r->raftdb, RAFTDB_LOST);
-    replicator_fail(r, ERR_FOREIGN,
-                    "this node was removed by a lost-majority recovery: empty its data_dir and "
-                    "join it again");
+    (void)raftdb_mark_diverged(r->raftdb, mark);
+    replicator_fail(r, ERR_REMOVED, raftdb_removal_text(mark));
 }
 
 void replicator_bootstrap_restored(struct replicator *r, Store__Checkpoint *about,

@@ -90,7 +90,7 @@ void replicator_free(struct replicator *r);
 int replicator_found(struct replicator *r);
 
 /* See replica_exclude(). */
-void replicator_exclude(struct replicator *r);
+void replicator_exclude(struct replicator *r, bool is_lost);
 
 /* Fills in this node's view of the Raft group. */
 void replicator_look(const struct replicator *r, struct replica_group *group);

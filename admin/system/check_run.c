@@ -365,6 +365,11 @@ static void check_node(struct check_report *c)
                              "the original, stop the other one and restart it",
                              "%s refuses a duplicate of %s", node->name,
                              node->report.duplicate);
+        if (node->report.removed[0] && node->silent_ms <= CLUSTER_HEALTH_SILENT_MS)
+            check_report_add(c, "node.removed", WARN,
+                             "stop that node: messages of its clients are not delivered",
+                             "the removed node %s still runs, and calls %s",
+                             node->report.removed, node->name);
     }
     CLEANUP(cluster_nodes_release)
     struct cluster_nodes *all = cluster_nodes(c->services->cluster);

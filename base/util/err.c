@@ -25,6 +25,7 @@ const char *err_name(int code)
         NAME(ERR_UNKNOWN);
         NAME(ERR_TLS);
         NAME(ERR_FOREIGN);
+        NAME(ERR_REMOVED);
 #undef NAME
     default:
         return code == 0 ? "OK" : uv_err_name(code);

@@ -27,6 +27,7 @@ enum err_code {
     ERR_UNKNOWN = -5013,    /* a proposal whose outcome is not known yet */
     ERR_TLS = -5014,        /* certificate, key or handshake */
     ERR_FOREIGN = -5015,    /* data that belongs to another cluster or node */
+    ERR_REMOVED = -5016,    /* this node was removed from its cluster */
 };
 
 /* Short stable name, e.g. "ERR_FULL" or "ECONNRESET". Never NULL; static memory. */

@@ -56,6 +56,12 @@ static inline int span_compare(struct span a, struct span b)
     return order ? order : (a.size > b.size) - (a.size < b.size);
 }
 
+static inline bool span_has_suffix(struct span s, struct span suffix)
+{
+    return suffix.size == 0 || (s.size >= suffix.size && memcmp(s.ptr + s.size - suffix.size,
+                                                                suffix.ptr, suffix.size) == 0);
+}
+
 static inline bool span_has_prefix(struct span s, struct span prefix)
 {
     return s.size >= prefix.size &&

@@ -49,6 +49,7 @@ struct cluster_report {
     bool is_serving;                   /* its front ends are open, with or without a quorum */
     bool is_polled;                    /* the receiver had to ask for it (report_poll.h) */
     char duplicate[CLUSTER_TEXT_SIZE]; /* "NAME at ADDRESS", which it has just refused; or "" */
+    char removed[CLUSTER_TEXT_SIZE];   /* the same, of a removed node that keeps calling */
     enum cluster_integrity integrity;
     struct cluster_snapshot snapshot;
     char version[CLUSTER_NAME_SIZE];

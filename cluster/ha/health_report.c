@@ -71,6 +71,7 @@ void health_report_pack(const struct cluster_report *report, uint64_t now_us,
     wire.is_releasing = report->is_releasing;
     wire.is_serving = report->is_serving;
     wire.duplicate = UNCONST(report->duplicate);
+    wire.removed = UNCONST(report->removed);
     live.body_case = LINK__LIVE__BODY_REPORT;
     live.report = &wire;
     rpc_message_pack(&live.base, out);
@@ -112,6 +113,7 @@ int health_report_unpack(struct span message, struct cluster_report *ret_report,
     ret_report->impairment =
         (enum impairment)MIN(wire->impairment, (uint32_t)IMPAIRMENT_NO_PROGRESS);
     (void)snprintf(ret_report->duplicate, sizeof(ret_report->duplicate), "%s", wire->duplicate);
+    (void)snprintf(ret_report->removed, sizeof(ret_report->removed), "%s", wire->removed);
     ret_report->integrity =
         (enum cluster_integrity)MIN(wire->integrity, CLUSTER_INTEGRITY_REPAIRING);
     ret_report->snapshot.is_active =

@@ -155,7 +155,7 @@ static void link_set_pause(struct link *l, int rc)
     l->up_since_ms = 0;
     l->pause_ms = backoff_next(l->pause_ms, LINK_PAUSE_MIN_MS, LINK_PAUSE_MAX_MS);
     /* A denial is unlikely to end soon. */
-    if (rc == ERR_DENIED || rc == ERR_EXISTS)
+    if (rc == ERR_DENIED || rc == ERR_EXISTS || rc == ERR_REMOVED)
         l->pause_ms = LINK_PAUSE_MAX_MS;
     const uint64_t half_ms = l->pause_ms / 2;
     wheel_set(loop_wheel(l->home->loop), &l->pause,
@@ -216,6 +216,27 @@ static void link_go_up(struct link *l)
     link_notify(l, true, 0, "");
 }
 
+/* The error that links_events.changed reports for a failed Hello. */
+static int link_refusal(const struct node_call_answer *answer)
+{
+    switch (answer->status) {
+    case RPC_STATUS_ABORTED:
+        return ERR_FOREIGN;
+    case RPC_STATUS_ALREADY_EXISTS:
+        return ERR_EXISTS;
+    case RPC_STATUS_DATA_LOSS:
+        return ERR_CORRUPT;
+    case RPC_STATUS_PERMISSION_DENIED:
+        return span_has_suffix(answer->message, SPAN(LINK_HELLO_REMOVED)) ? ERR_REMOVED
+                                                                          : ERR_DENIED;
+    case RPC_STATUS_FAILED_PRECONDITION:
+    case RPC_STATUS_UNAUTHENTICATED:
+        return ERR_DENIED;
+    default:
+        return ERR_CLOSED;
+    }
+}
+
 static void link_hello_answered(const struct node_call_answer *answer, void *arg)
 {
     struct link *l = arg;
@@ -233,15 +254,7 @@ static void link_hello_answered(const struct node_call_answer *answer, void *arg
     else
         (void)snprintf(why, sizeof(why), "the node refused the link: %.*s",
                        SPAN_ARG(answer->message));
-    const bool is_refused = answer->status == RPC_STATUS_FAILED_PRECONDITION ||
-                            answer->status == RPC_STATUS_PERMISSION_DENIED ||
-                            answer->status == RPC_STATUS_UNAUTHENTICATED;
-    const int rc = answer->status == RPC_STATUS_ABORTED ? ERR_FOREIGN /* link_server.h */
-                   : answer->status == RPC_STATUS_ALREADY_EXISTS ? ERR_EXISTS
-                   : answer->status == RPC_STATUS_DATA_LOSS      ? ERR_CORRUPT
-                   : is_refused                                  ? ERR_DENIED
-                                                                 : ERR_CLOSED;
-    node_client_close(l->client, rc, why);
+    node_client_close(l->client, link_refusal(answer), why);
 }
 
 static void link_opened(const struct node_subject *name, void *arg)

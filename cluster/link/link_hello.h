@@ -40,3 +40,7 @@ void link_hello_fill(const struct link_hello_self *self, Link__Hello *ret_hello)
  * or ERR_FOREIGN, ERR_DENIED or ERR_PROTOCOL, and an error message in why. */
 int link_hello_check(const struct link_hello_self *self, const struct node_subject *name,
                      const Link__Hello *hello, struct strbuf *ret_why);
+
+/* How the refusal of a removed node ends. Its status, PERMISSION_DENIED, has other causes too,
+ * so this text is part of the protocol. */
+#define LINK_HELLO_REMOVED "was removed from the cluster"

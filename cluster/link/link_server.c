@@ -18,6 +18,12 @@
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_message.h"
 
+struct refused_caller {
+    char text[NODE_SUBJECT_NAME_SIZE + 64]; /* "NAME at ADDRESS" */
+    uint64_t at_ms;                         /* when it was last refused */
+    bool is_repeated;
+};
+
 struct link_server {
     struct link_server_config config;
     struct tls_context *tls;
@@ -30,8 +36,7 @@ struct link_server {
     size_t call_count;
     bool is_closing;
     struct message end;
-    char duplicate[NODE_SUBJECT_NAME_SIZE + 64];
-    uint64_t duplicate_ms; /* when it was last refused */
+    struct refused_caller duplicate, removed;
 };
 
 struct link_server_conn {
@@ -73,21 +78,47 @@ static const struct {
     enum rpc_status status;
     const char *why;
 } refusals[] = {
-    [LINK_SERVER_REMOVED] = {RPC_STATUS_PERMISSION_DENIED, "was removed from the cluster"},
+    [LINK_SERVER_REMOVED] = {RPC_STATUS_PERMISSION_DENIED, LINK_HELLO_REMOVED},
     [LINK_SERVER_LOST] = {RPC_STATUS_ABORTED, "was removed by a lost-majority recovery"},
     [LINK_SERVER_REPLACED] = {RPC_STATUS_DATA_LOSS, "has joined again under another id"},
 };
+
+static const char *refused_text(const struct link_server *s, const struct refused_caller *r)
+{
+    return loop_now_ms(s->config.loop) - r->at_ms < LINK_SERVER_REFUSED_MS ? r->text : "";
+}
+
+/* Returns false if the refusal repeats a recent one. */
+static bool refused_note(const struct link_server *s, struct refused_caller *r,
+                         const char *name, const char *address)
+{
+    const bool is_new = !refused_text(s, r)[0];
+    (void)snprintf(r->text, sizeof(r->text), "%s at %.45s", name, address);
+    r->at_ms = loop_now_ms(s->config.loop);
+    r->is_repeated = !is_new;
+    return is_new;
+}
+
+static void caller_refuse_former_member(struct rpc_call *call, enum link_server_verdict verdict,
+                                        const char *address)
+{
+    const struct link_server_conn *c = call->caller.line;
+    struct link_server *s = caller_server(c);
+    if (verdict == LINK_SERVER_REMOVED && refused_note(s, &s->removed, c->name.name, address))
+        log_warn("cluster: refused a removed node", LOG_STR("peer", c->name.name),
+                 LOG_STR("address", address));
+    rpc_call_fail(call, refusals[verdict].status, NULL, "%s %s", c->name.name,
+                  refusals[verdict].why);
+}
 
 static void caller_refuse_duplicate(struct rpc_call *call, const char *name,
                                     const char *address)
 {
     const struct link_server_conn *c = call->caller.line;
     struct link_server *s = caller_server(c);
-    if (!link_server_duplicate(s)[0])
+    if (refused_note(s, &s->duplicate, name, address))
         log_error("cluster: refused a duplicate of a running node", LOG_STR("peer", name),
                   LOG_STR("address", address));
-    (void)snprintf(s->duplicate, sizeof(s->duplicate), "%s at %.45s", name, address);
-    s->duplicate_ms = loop_now_ms(s->config.loop);
     rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL,
                   "%s is already running at another address", name);
 }
@@ -120,9 +151,12 @@ bool link_server_requires_secret(struct rpc_call *call)
 
 const char *link_server_duplicate(const struct link_server *s)
 {
-    return loop_now_ms(s->config.loop) - s->duplicate_ms < LINK_SERVER_DUPLICATE_MS
-               ? s->duplicate
-               : "";
+    return refused_text(s, &s->duplicate);
+}
+
+const char *link_server_removed(const struct link_server *s)
+{
+    return s->removed.is_repeated ? refused_text(s, &s->removed) : "";
 }
 
 /* Two processes cannot listen at one place, so a caller from the same place has restarted. */
@@ -161,17 +195,16 @@ static bool caller_admits(struct link_server_conn *c, struct rpc_call *call,
                            other->place != caller_place(c, hello);
     const bool is_contested =
         is_redial && caller_is_running(other) && other->place != caller_place(c, hello);
+    const char *address = hello->n_addresses ? hello->addresses[0] : "";
     if (version < 0)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL, "%s", why.data);
     else if (verdict != LINK_SERVER_WELCOME)
-        rpc_call_fail(call, refusals[verdict].status, NULL, "%s %s", c->name.name,
-                      refusals[verdict].why);
+        caller_refuse_former_member(call, verdict, address);
     else if (is_contested && !hello->is_duplicate && caller_may_fall_silent(other))
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "%s still has its former connection",
                       c->name.name);
     else if (hello->is_duplicate || is_contested || (is_second && caller_is_running(other)))
-        caller_refuse_duplicate(call, c->name.name,
-                                hello->n_addresses ? hello->addresses[0] : "");
+        caller_refuse_duplicate(call, c->name.name, address);
     else if (other && (is_second || other->epoch > hello->epoch) &&
              other->missed_count < LINK_SERVER_DOUBTFUL_PINGS)
         rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL,

@@ -26,7 +26,7 @@ struct link_server; /* opaque */
 /* Membership status of a node that sends Hello. */
 enum link_server_verdict {
     LINK_SERVER_WELCOME,
-    LINK_SERVER_REMOVED,
+    LINK_SERVER_REMOVED,  /* by an administrator: LINK_HELLO_REMOVED makes it stop */
     LINK_SERVER_LOST,     /* declared lost by a recovery: ABORTED makes it stop */
     LINK_SERVER_REPLACED, /* it has joined again since: DATA_LOSS makes this old copy do so too
                            */
@@ -41,9 +41,9 @@ enum {
     LINK_SERVER_JOINER_BODY_MAX = 16384,   /* request size without a certificate */
     LINK_SERVER_SILENT_PINGS = 8,          /* pings that a caller may miss */
     LINK_SERVER_DOUBTFUL_PINGS = 3,        /* missed: its host may have restarted */
-    LINK_SERVER_RUNNING_MS = 1500,    /* a node that sent something this recently is running */
-    LINK_SERVER_DUPLICATE_MS = 12000, /* a refused duplicate calls again within this time */
-    LINK_SERVER_JOINER_PINGS = 30,    /* lifetime without a certificate: a minute */
+    LINK_SERVER_RUNNING_MS = 1500,  /* a node that sent something this recently is running */
+    LINK_SERVER_REFUSED_MS = 12000, /* a refused node calls again within this time */
+    LINK_SERVER_JOINER_PINGS = 30,  /* lifetime without a certificate: a minute */
 };
 
 /* The meaning of a method's role on this port. */
@@ -99,6 +99,9 @@ bool link_server_requires_secret(struct rpc_call *call);
 
 /* "NAME at ADDRESS" of a duplicate that was refused and may still run; or "". */
 const char *link_server_duplicate(const struct link_server *s);
+/* The same for a removed node that calls repeatedly. Releases before 0.5.0 do, and keep
+ * serving. */
+const char *link_server_removed(const struct link_server *s);
 
 /* Closes the connections of nodes that are no longer accepted. */
 void link_server_review(struct link_server *s);

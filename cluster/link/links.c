@@ -425,6 +425,11 @@ const char *links_duplicate(const struct links *l)
     return link_server_duplicate(l->server);
 }
 
+const char *links_removed(const struct links *l)
+{
+    return link_server_removed(l->server);
+}
+
 void links_set_epoch(struct links *l, uint64_t epoch)
 {
     l->self.epoch = epoch;

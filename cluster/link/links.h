@@ -38,9 +38,9 @@ struct links_events {
                      void *arg);
     /* Our link to a node came up, went down, or failed to connect (reported for each attempt).
      * Down: sent messages may be lost. rc is UV_ECONNREFUSED only if the host refused the
-     * connection, ERR_FOREIGN only if the cluster was recovered without us, ERR_EXISTS only if
-     * we are a duplicate, and ERR_CORRUPT only if our id was replaced. why is a human-readable
-     * phrase. */
+     * connection, ERR_REMOVED only if an administrator removed us, ERR_FOREIGN only if the
+     * cluster was recovered without us, ERR_EXISTS only if we are a duplicate, and ERR_CORRUPT
+     * only if our id was replaced. why is a human-readable phrase. */
     void (*changed)(uint64_t peer, bool is_up, int rc, const char *why, void *arg);
     /* Whether the node was removed, so that its id is refused. May be NULL. */
     bool (*is_removed)(uint64_t node_id, void *arg);
@@ -99,8 +99,9 @@ void links_reconnect(struct links *l);
  * it cannot take the original's place while that restarts. Not from inside an event. */
 void links_set_duplicate(struct links *l);
 
-/* See link_server_duplicate(). */
+/* See link_server_duplicate() and link_server_removed(). */
 const char *links_duplicate(const struct links *l);
+const char *links_removed(const struct links *l);
 
 /* Sets this node's epoch, once known, for new connections. */
 void links_set_epoch(struct links *l, uint64_t epoch);

@@ -22,6 +22,7 @@ from server import DOMAIN, Cluster, Server
 from wire import CLIENT, signed_in
 
 FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
+REMOVED = 3  # exit status of presenced
 seed = int(os.environ.get("PRESENCED_SEED", random.randrange(1 << 32)))
 chance = random.Random(seed)
 clusters, others = [], []
@@ -131,6 +132,7 @@ def tokens_refused():
 
     joins(node, elsewhere, elsewhere.ctl("node", "token").stdout, OK, "n9 is ready")
     elsewhere.ctl("node", "remove", "n9", "--yes")
+    node.process.expect_end(REMOVED)
 
 
 @case
@@ -214,7 +216,7 @@ def full():
         first.ctl("node", "remove", node.name, "--yes")
         wait_for(f"group without {node.name}",
                  lambda: first.ctl("cluster", "status", may_fail=True).returncode == 0, 30)
-        node.stop()
+        node.process.expect_end(REMOVED)
         made.nodes.remove(node)
         others.append(node)
     wait_for("three voters", lambda: [n["vote"] for n in made.status()["nodes"]]
@@ -396,10 +398,8 @@ def dead_node_replaced():
     made.add(name)
     made.wait_well()
     expect(len(made.status()["nodes"]) == 3, made.status())
-    dead.start_blank()
-    wait_for("the old one to say so", lambda: dead.ctl("cluster", "status",
-                                                       may_fail=True).returncode == DEGRADED)
-    time.sleep(1)  # it must not find a way in
+    dead.spawn()
+    dead.process.expect_end(REMOVED)
     expect(len(made.status()["nodes"]) == 3, made.status())
     made.wait_well()
 

@@ -199,6 +199,7 @@ def an_old_secret_and_a_removed_name_stay_outside():
         expect("only 2 of the 3 nodes are seeds" in found, found)
 
         n1.insist("node", "remove", "n3", "--yes")
+        n3.process.expect_end(3)
         wipe(n3)
         n3.spawn()
         wait_says(n3, "an administrator has removed the node of this name")

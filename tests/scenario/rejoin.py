@@ -178,6 +178,54 @@ def removed_node_needs_a_token():
 
 
 @case
+def node_removed_while_down_never_serves_and_keeps_its_spool():
+    with contextlib.closing(Cluster(3)) as made:
+        *members, node = made.nodes
+        members[0].add_users("alice", "bob")
+        signed_in(node, "bob").leave()
+        made.wait_well()
+        for member in members:
+            member.kill()
+        alice = signed_in(node, "alice")
+        alice.enable()
+        alice.message(f"bob@{DOMAIN}", "only in the spool")
+        alice.wait_acknowledged(1)
+        node.kill()
+
+        def start_members():
+            for member in members:
+                member.spawn()
+            for member in members:
+                member.wait_clients()
+
+        def expect_no_start():
+            node.log.write_text("")
+            node.spawn()
+            node.process.expect_end(DAMAGED)
+            log = node.log.read_text()
+            expect("this node was removed from the cluster" in log and "messages=1" in log, log)
+            expect("node: ready" not in log, log)
+
+        start_members()
+        members[0].insist("node", "remove", node.name, "--yes")
+        made.wait_well()
+        expect_no_start()
+        wait_for("report", lambda: any("refused a removed node" in m.tail() for m in members))
+        for member in members:
+            member.kill()
+        expect_no_start()
+
+        start_members()
+        spool = (node.folder / "data/spool").read_bytes()
+        node.forget_all()
+        (node.folder / "data/spool").write_bytes(spool)
+        node.join(members[0])
+        bob = signed_in(members[0], "bob", has_presence=False)
+        bob.send("<presence/>")
+        bob.wait_message("only in the spool")
+
+
+@case
 def pair_stops_and_the_remedy_keeps_the_spool():
     with contextlib.closing(Cluster(2)) as made:
         intact, node = made.nodes

@@ -369,7 +369,7 @@ def the_web_client_uses_only_the_proxy_and_fails_over():
         listed = ctl_json(s.n1, "session", "list", "alice")["sessions"]
         name = next(one["node"] for one in listed if one["resource"].startswith("web-"))
         failed, other = (s.n1, s.n2) if name == "n1" else (s.n2, s.n1)
-        with contextlib.closing(s.central.add(role="witness")):  # keeps the quorum
+        with contextlib.closing(s.central.add(role="witness")) as witness:  # keeps the quorum
             s.central.wait_well()
             wire = signed_in(other, "bob")
             failed.kill()
@@ -379,6 +379,7 @@ def the_web_client_uses_only_the_proxy_and_fails_over():
             seconds = time.monotonic() - began
             failed.start()
             s.n1.insist("node", "remove", s.central.nodes.pop().name, "--yes")
+            witness.process.expect_end(3)
         print(f"# a message arrived {seconds:.1f} s after the kill")
         expect({host.split(":")[0] for host in alice.hosts()} == {s.public}, alice.hosts())
     s.central.wait_well()

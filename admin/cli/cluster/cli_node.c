@@ -308,7 +308,8 @@ int cli_node_remove(struct cli_command *command)
     (void)printf("node %s removed; its data_dir cannot be reused\n", name);
     if (answer->spooled_messages > 0)
         (void)printf("warning: it last reported %" PRIu64
-                     " spooled messages, which no other node has\n",
+                     " spooled messages, which no other node has; keep the file `spool` of its "
+                     "data_dir\n",
                      answer->spooled_messages);
     return CLI_EXIT_OK;
 }

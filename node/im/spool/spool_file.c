@@ -60,13 +60,16 @@ static int spool_file_open_named(const struct spool_file *f, const char *name, i
     return fd < 0 ? -errno : fd;
 }
 
-int spool_file_open(struct spool_file *f, const char *data_dir, spool_file_record_fn each,
-                    void *arg, uint64_t *ret_damaged_size)
+/* Parses the file without changing it. *ret_size is that of the whole file. */
+static int spool_file_load(struct spool_file *f, const char *data_dir,
+                           spool_file_record_fn each, void *arg,
+                           struct spool_file_scan *ret_scan, size_t *ret_size)
 {
     struct stat status;
 
     *f = (struct spool_file){.data_dir = mem_text(data_dir, strlen(data_dir)), .fd = -1};
-    *ret_damaged_size = 0;
+    *ret_scan = (struct spool_file_scan){0};
+    *ret_size = 0;
     const int fd = spool_file_open_named(f, "spool", 0);
     if (fd < 0)
         return fd == -ENOENT ? 0 : fd;
@@ -79,11 +82,38 @@ int spool_file_open(struct spool_file *f, const char *data_dir, spool_file_recor
     void *bytes = mmap(NULL, size, PROT_READ, MAP_PRIVATE, fd, 0);
     if (bytes == MAP_FAILED)
         return -errno;
-    const struct spool_file_scan scan = spool_file_parse(span_of(bytes, size), each, arg);
+    *ret_scan = spool_file_parse(span_of(bytes, size), each, arg);
+    *ret_size = size;
     (void)munmap(bytes, size);
+    return 0;
+}
+
+int spool_file_open(struct spool_file *f, const char *data_dir, spool_file_record_fn each,
+                    void *arg, uint64_t *ret_damaged_size)
+{
+    struct spool_file_scan scan;
+    size_t size = 0;
+
+    const int rc = spool_file_load(f, data_dir, each, arg, &scan, &size);
     f->size = scan.end;
     *ret_damaged_size = scan.damaged_size;
-    return scan.end < size && ftruncate(fd, (off_t)scan.end) < 0 ? -errno : 0;
+    return scan.end < size && ftruncate(f->fd, (off_t)scan.end) < 0 ? -errno : rc;
+}
+
+static void spool_file_count_record(const struct spool_file_record *record, void *arg)
+{
+    size_t *count = arg;
+    *count += record->type == SPOOL_FILE_MESSAGE;
+}
+
+size_t spool_file_count(const char *data_dir)
+{
+    CLEANUP(spool_file_close) struct spool_file f = {0};
+    struct spool_file_scan scan;
+    size_t size = 0, count = 0;
+
+    (void)spool_file_load(&f, data_dir, spool_file_count_record, &count, &scan, &size);
+    return count;
 }
 
 void spool_file_close(struct spool_file *f)

@@ -54,6 +54,10 @@ int spool_file_open(struct spool_file *f, const char *data_dir, spool_file_recor
                     void *arg, uint64_t *ret_damaged_size);
 void spool_file_close(struct spool_file *f);
 
+/* The number of messages in the file; 0 if it cannot be read. Another thread may have it open.
+ */
+size_t spool_file_count(const char *data_dir);
+
 /* Queues a record, and returns the offset that its payload will have. */
 uint64_t spool_file_add(struct spool_file *f, enum spool_file_type type, struct span payload);
 void spool_file_add_number(struct spool_file *f, enum spool_file_type type, uint64_t number);

@@ -29,7 +29,7 @@ static void code_has_its_name(void **state)
 static void all_of_ours_have_one_of_their_own(void **state)
 {
     (void)state;
-    for (int code = ERR_PROTOCOL; code >= ERR_FOREIGN; code--) {
+    for (int code = ERR_PROTOCOL; code >= ERR_REMOVED; code--) {
         assert_int_equal(strncmp(err_name(code), "ERR_", 4), 0);
         for (int other = ERR_PROTOCOL; other > code; other--)
             assert_string_not_equal(err_name(code), err_name(other));

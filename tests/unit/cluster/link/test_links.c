@@ -126,7 +126,7 @@ struct refusal_case {
 };
 
 static const struct refusal_case refusals[] = {
-    {"a removed node", REMOVED, ERR_DENIED, "n1 was removed from the cluster"},
+    {"a removed node", REMOVED, ERR_REMOVED, "n1 was removed from the cluster"},
     {"a node declared lost", LOST, ERR_FOREIGN, "was removed by a lost-majority recovery"},
     {"another cluster with the same CA", OTHER_CLUSTER, ERR_DENIED,
      "another node answers at that address"},
@@ -184,7 +184,7 @@ static void removing_a_node_closes_its_links(void **state)
     w.nodes[1].removed = 1;
     links_set_peers(w.nodes[1].links, NULL, 0);
     assert_false(links_is_up(w.nodes[1].links, 1));
-    LINKWORLD_UNTIL(&w, w.nodes[0].rc == ERR_DENIED);
+    LINKWORLD_UNTIL(&w, w.nodes[0].rc == ERR_REMOVED);
     assert_int_equal(w.nodes[0].ups, 1);
     assert_int_equal(w.nodes[1].downs, 0); /* it closed the link itself */
     linkworld_close(&w);
