@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Everything that the admin server offers: the list of modules (services_module.h), and the
- * methods that belong to no module, with their roles and handlers. */
+/* Everything that the admin server offers: the list of modules (services_module.h). */
 #pragma once
 
 #include "base/util/arena.h"
@@ -9,6 +8,5 @@
 /* Passes the list to services_module_register(). */
 void admin_methods_register_modules(void);
 
-/* All methods, in the arena: those without a module, then the modules', then the object kinds'.
- */
+/* All methods, in the arena: the modules', then the object kinds'. */
 struct rpc_table admin_methods_table(struct arena *arena);

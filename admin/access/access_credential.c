@@ -17,7 +17,7 @@
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/object/object_rpc.h"
 #include "cluster/services/object/object_store.h"
-#include "presenced/admin/v1/access.pb-c.h"
+#include "presenced/admin/v1/access.rpc.h"
 #include "proto/rpc/object/kinds_access.h"
 #include "replication/read/read_node.h"
 
@@ -91,11 +91,12 @@ static void credential_store(struct rpc_call *call, admin_credential *c,
     services_propose(call, object_batch_command(&batch), credential_changed);
 }
 
-static void credential_create_token(struct rpc_call *call, const ProtobufCMessage *request)
+static void credential_create_token(struct rpc_call *call,
+                                    const Admin__CreateApiTokenRequest *request)
 {
     enum { DIGITS = ACCESS_CALLER_ID_SIZE + ACCESS_CALLER_SECRET_SIZE };
-    const Admin__CreateApiTokenRequest *ask = (const void *)request;
-    admin_credential *c = credential_begin(call, ask->holder, ask->role, ask->valid_seconds);
+    admin_credential *c =
+        credential_begin(call, request->holder, request->role, request->valid_seconds);
     char random[DIGITS / 2];
     if (!c)
         return;
@@ -109,8 +110,9 @@ static void credential_create_token(struct rpc_call *call, const ProtobufCMessag
     c->secret_hash.data =
         SHA256((const uint8_t *)digits + ACCESS_CALLER_ID_SIZE, ACCESS_CALLER_SECRET_SIZE,
                arena_zeroed(&call->arena, ACCESS_CALLER_HASH_SIZE));
-    c->expires_us = c->created_us +
-                    (ask->valid_seconds ? ask->valid_seconds : CREDENTIAL_VALID_S) * 1000000;
+    c->expires_us =
+        c->created_us +
+        (request->valid_seconds ? request->valid_seconds : CREDENTIAL_VALID_S) * 1000000;
     credential_store(call, c, OBJECT_BATCH_CREATE);
 }
 
@@ -133,13 +135,13 @@ static bool credential_describe(admin_credential *c, const char *pem, struct are
 }
 
 static void credential_create_certificate(struct rpc_call *call,
-                                          const ProtobufCMessage *request)
+                                          const Admin__CreateAdminCertificateRequest *request)
 {
-    const Admin__CreateAdminCertificateRequest *ask = (const void *)request;
     CLEANUP(read_node_authority_done) Store__AuthorityRow *row = NULL;
     CLEANUP(strbuf_wipe) struct strbuf signing = {0}, key = {0}, pem = {0}, why = {0};
     struct cluster_ca *ca = NULL;
-    admin_credential *c = credential_begin(call, ask->holder, ask->role, ask->valid_seconds);
+    admin_credential *c =
+        credential_begin(call, request->holder, request->role, request->valid_seconds);
     if (!c)
         return;
     if (read_node_authority(services_context_view(call), &row) < 1 ||
@@ -148,13 +150,13 @@ static void credential_create_certificate(struct rpc_call *call,
                       "the cluster has no CA yet");
         return;
     }
-    if (ask->signing_request[0])
-        strbuf_add_text(&signing, ask->signing_request);
+    if (request->signing_request[0])
+        strbuf_add_text(&signing, request->signing_request);
     else
         cluster_ca_request(&signing, &key);
     const int rc = cluster_ca_sign_admin(
         ca, rpc_table_role_parse(span_text(c->role)), c->holder, strbuf_span(&signing),
-        (int64_t)(c->created_us / 1000000), (int64_t)ask->valid_seconds, &pem, &why);
+        (int64_t)(c->created_us / 1000000), (int64_t)request->valid_seconds, &pem, &why);
     cluster_ca_free(ca);
     if (rc < 0 || !credential_describe(c, pem.data, &call->arena)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "it cannot be signed: %s",
@@ -166,25 +168,24 @@ static void credential_create_certificate(struct rpc_call *call,
     credential_store(call, c, OBJECT_BATCH_CREATE);
 }
 
-static void credential_revoke(struct rpc_call *call, const ProtobufCMessage *request)
+static void credential_revoke(struct rpc_call *call,
+                              const Admin__RevokeAdminCertificateRequest *request)
 {
-    const Admin__RevokeAdminCertificateRequest *ask = (const void *)request;
     char *none = arena_zeroed(&call->arena, 1);
     admin_credential *c = credential_new(call, none, none);
     if (!services_context_has_directory(call))
         return;
-    if (credential_describe(c, ask->certificate, &call->arena))
+    if (credential_describe(c, request->certificate, &call->arena))
         credential_store(call, c, OBJECT_BATCH_PUT);
     else
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "certificate is not a PEM certificate");
 }
 
-static void credential_delete(struct rpc_call *call, const ProtobufCMessage *request)
+static void credential_delete(struct rpc_call *call, const Admin__ObjectRequest *request)
 {
-    const Admin__ObjectRequest *ask = (const void *)request;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    admin_credential *c = object_rpc_read(call, call->method->data, ask->name);
+    admin_credential *c = object_rpc_read(call, call->method->data, request->name);
     if (!c)
         return;
     object_batch_delete(&batch, call->method->data, span_text(c->name));
@@ -217,10 +218,9 @@ static bool credential_page_add(const void *object, void *arg)
     return true;
 }
 
-static void credential_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void credential_list(struct rpc_call *call, const Admin__ListObjectsRequest *request)
 {
-    const Admin__ListObjectsRequest *ask = (const void *)request;
-    const size_t requested = ask->page_size ? ask->page_size : CREDENTIAL_PAGE;
+    const size_t requested = request->page_size ? request->page_size : CREDENTIAL_PAGE;
     struct credential_page page = {.arena = &call->arena,
                                    .list = ADMIN__ADMIN_CREDENTIAL_LIST__INIT,
                                    .max = MIN(requested, CREDENTIAL_PAGE_MAX)};
@@ -228,7 +228,7 @@ static void credential_list(struct rpc_call *call, const ProtobufCMessage *reque
         return;
     page.list.credentials = arena_zeroed(&call->arena, page.max * sizeof(void *));
     const int rc = object_store_list(services_context_view(call), call->method->data,
-                                     span_text(ask->prefix), span_text(ask->page_token),
+                                     span_text(request->prefix), span_text(request->page_token),
                                      credential_page_add, &page);
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
@@ -237,28 +237,18 @@ static void credential_list(struct rpc_call *call, const ProtobufCMessage *reque
         rpc_call_finish(call, &page.list.base);
 }
 
-#define CREDENTIAL_METHOD(service, method, in_, out_, handle_, kind_)                          \
-    {                                                                                          \
-        .path = "/presenced.admin.v1." service "/" method, .in = &admin__##in_##__descriptor,  \
-        .out = &admin__##out_##__descriptor, .role = RPC_ROLE_ADMIN, .handle = (handle_),      \
-        .data = &kinds_access_##kind_                                                          \
-    }
+#define CREDENTIAL_METHOD(method, handler, kind)                                               \
+    ADMIN_METHOD_WITH(method, ADMIN, handler, .data = &kinds_access_##kind)
 
 static const struct rpc_method credential_methods[] = {
-    CREDENTIAL_METHOD("ApiTokenService", "Create", create_api_token_request, admin_credential,
-                      credential_create_token, token),
-    CREDENTIAL_METHOD("ApiTokenService", "List", list_objects_request, admin_credential_list,
-                      credential_list, token),
-    CREDENTIAL_METHOD("ApiTokenService", "Delete", object_request, admin_credential,
-                      credential_delete, token),
-    CREDENTIAL_METHOD("AdminCertificateService", "Create", create_admin_certificate_request,
-                      admin_credential, credential_create_certificate, certificate),
-    CREDENTIAL_METHOD("AdminCertificateService", "List", list_objects_request,
-                      admin_credential_list, credential_list, certificate),
-    CREDENTIAL_METHOD("AdminCertificateService", "Delete", object_request, admin_credential,
-                      credential_delete, certificate),
-    CREDENTIAL_METHOD("AdminCertificateService", "Revoke", revoke_admin_certificate_request,
-                      admin_credential, credential_revoke, certificate),
+    CREDENTIAL_METHOD(ApiTokenService_Create, credential_create_token, token),
+    CREDENTIAL_METHOD(ApiTokenService_List, credential_list, token),
+    CREDENTIAL_METHOD(ApiTokenService_Delete, credential_delete, token),
+    CREDENTIAL_METHOD(AdminCertificateService_Create, credential_create_certificate,
+                      certificate),
+    CREDENTIAL_METHOD(AdminCertificateService_List, credential_list, certificate),
+    CREDENTIAL_METHOD(AdminCertificateService_Delete, credential_delete, certificate),
+    CREDENTIAL_METHOD(AdminCertificateService_Revoke, credential_revoke, certificate),
 };
 
 const struct services_module access_credential_module = {SERVICES_METHODS(credential_methods)};

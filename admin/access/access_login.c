@@ -18,7 +18,7 @@
 #include "cluster/services/login/login_event.h"
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/sso/sso_site.h"
-#include "presenced/admin/v1/access.pb-c.h"
+#include "presenced/admin/v1/access.rpc.h"
 #include "proto/rpc/object/kinds_access.h"
 #include "replication/replica.h"
 
@@ -104,18 +104,17 @@ static void login_checked(struct admin_hooks_login *check, unsigned status, cons
                       "try again later", "%s", text);
 }
 
-static void login_begin(struct rpc_call *call, const ProtobufCMessage *request)
+static void login_begin(struct rpc_call *call, const Admin__LoginRequest *request)
 {
-    const Admin__LoginRequest *ask = (const void *)request;
     const struct admin_hooks *hooks = services_context_of(call)->hooks;
     struct login_call *login = arena_zeroed(&call->arena, sizeof(*login));
     if (!services_context_has_directory(call))
         return;
     login->call = call;
-    const bool is_sso = ask->sso_token[0];
+    const bool is_sso = request->sso_token[0];
     login->check =
-        (struct admin_hooks_login){.user = is_sso ? ask->sso_secret : ask->user,
-                                   .password = is_sso ? ask->sso_token : ask->password,
+        (struct admin_hooks_login){.user = is_sso ? request->sso_secret : request->user,
+                                   .password = is_sso ? request->sso_token : request->password,
                                    .is_sso = is_sso,
                                    .peer = access_caller_peer(&call->caller),
                                    .checked = login_checked};
@@ -125,9 +124,8 @@ static void login_begin(struct rpc_call *call, const ProtobufCMessage *request)
         login_checked(&login->check, 503, "this node cannot check passwords");
 }
 
-static void login_options(struct rpc_call *call, const ProtobufCMessage *request)
+static void login_options(struct rpc_call *call, const Admin__LoginOptionsRequest *request)
 {
-    const Admin__LoginOptionsRequest *ask = (const void *)request;
     const struct services_context *services = services_context_of(call);
     Admin__LoginOptions answer = ADMIN__LOGIN_OPTIONS__INIT;
     CLEANUP(strbuf_done) struct strbuf url = {0};
@@ -136,7 +134,7 @@ static void login_options(struct rpc_call *call, const ProtobufCMessage *request
         sso_site_read(replica_view(services->replica), services->node, &call->arena, &site) ==
             0 &&
         site.settings->provider[0] && site.settings->console) {
-        const char *base = sso_site_find_host(&site, span_text(ask->host));
+        const char *base = sso_site_find_host(&site, span_text(request->host));
         strbuf_printf(&url, "%s" SSO_SITE_CONSOLE_PATH, base ? base : site.own_url);
         answer.sso_url = url.data;
         answer.recovery_login = site.settings->recovery_login;
@@ -144,7 +142,7 @@ static void login_options(struct rpc_call *call, const ProtobufCMessage *request
     rpc_call_finish(call, &answer.base);
 }
 
-static void login_identity(struct rpc_call *call, const ProtobufCMessage *request)
+static void login_identity(struct rpc_call *call, const Admin__IdentityRequest *request)
 {
     (void)request;
     login_answer(call, call->caller.name, call->caller.role, SPAN(""));
@@ -156,7 +154,7 @@ static void login_ended(struct rpc_call *call, const Store__Result *result)
     login_identity(call, NULL);
 }
 
-static void login_end(struct rpc_call *call, const ProtobufCMessage *request)
+static void login_end(struct rpc_call *call, const Admin__IdentityRequest *request)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     Admin__AdminCredential ended = ADMIN__ADMIN_CREDENTIAL__INIT;
@@ -171,12 +169,10 @@ static void login_end(struct rpc_call *call, const ProtobufCMessage *request)
 }
 
 static const struct rpc_method login_methods[] = {
-    SERVICES_METHOD("AuthService", "Login", login_request, identity, ANYONE, login_begin),
-    SERVICES_METHOD("AuthService", "Logout", identity_request, identity, VIEWER, login_end),
-    SERVICES_METHOD("AuthService", "GetIdentity", identity_request, identity, VIEWER,
-                    login_identity),
-    SERVICES_METHOD("AuthService", "GetOptions", login_options_request, login_options, ANYONE,
-                    login_options),
+    ADMIN_METHOD(AuthService_Login, ANYONE, login_begin),
+    ADMIN_METHOD(AuthService_Logout, VIEWER, login_end),
+    ADMIN_METHOD(AuthService_GetIdentity, VIEWER, login_identity),
+    ADMIN_METHOD(AuthService_GetOptions, ANYONE, login_options),
 };
 
 const struct services_module access_login_module = {SERVICES_METHODS(login_methods)};

@@ -20,7 +20,8 @@
 #include "cluster/services/jobs/job_store.h"
 #include "cluster/services/object/audit_row.h"
 #include "cluster/services/object/object_store.h"
-#include "presenced/admin/v1/access.pb-c.h"
+#include "presenced/admin/v1/access.rpc.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/object/kinds_access.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/replica.h"
@@ -233,7 +234,7 @@ static void audit_store_import(struct wheel_timer *timer, void *arg)
 
     (void)timer;
     wheel_cancel(loop_wheel(t->services->loop), &import->timer);
-    audit_store_table(t->services, "/presenced.admin.v1.UserService/Import", &import->caller,
+    audit_store_table(t->services, RPC_PATH(UserService_Import), &import->caller,
                       import->users.data, import->rows,
                       json_pack("{s:b}", "isDryRun", import->is_dry_run));
     import->rows = 0;
@@ -245,29 +246,30 @@ static void audit_store_import(struct wheel_timer *timer, void *arg)
 static bool audit_add_import(struct audit_trail *t, const struct rpc_call *call,
                              enum rpc_status status)
 {
-    const Admin__ImportUsersRequest *ask = (const void *)call->request;
+    const Admin__ImportUsersRequest *request =
+        RPC_CALL_REQUEST(call, Admin__ImportUsersRequest);
     struct audit_import *import = &t->import;
     struct loop *loop = t->services->loop;
 
     if (wheel_is_set(&import->timer) &&
-        (status != RPC_STATUS_OK || import->is_dry_run != (bool)ask->is_dry_run ||
+        (status != RPC_STATUS_OK || import->is_dry_run != (bool)request->is_dry_run ||
          strcmp(import->caller.name, call->caller.name) != 0 ||
          strcmp(import->caller.address, call->caller.address) != 0))
         audit_store_import(NULL, t);
     if (status != RPC_STATUS_OK || t->is_closed ||
-        (!ask->more && !wheel_is_set(&import->timer)))
+        (!request->more && !wheel_is_set(&import->timer)))
         return false;
     import->caller = call->caller;
-    import->is_dry_run = ask->is_dry_run;
-    import->rows += ask->n_rows;
+    import->is_dry_run = request->is_dry_run;
+    import->rows += request->n_rows;
     if (call->users && import->users.size + strlen(call->users) < AUDIT_IMPORT_USERS_SIZE)
         strbuf_printf(&import->users, "%s%s", import->users.size ? " " : "", call->users);
-    if (!ask->more) {
+    if (!request->more) {
         audit_store_import(NULL, t);
         return true;
     }
     log_info("admin: part of an import ended", LOG_STR("caller", call->caller.name),
-             LOG_U64("rows", ask->n_rows));
+             LOG_U64("rows", request->n_rows));
     if (!wheel_is_set(&import->timer))
         loop_timer_after(loop, &import->timer, AUDIT_IMPORT_MS);
     return true;
@@ -278,16 +280,17 @@ static bool audit_add_import(struct audit_trail *t, const struct rpc_call *call,
 static bool audit_add_upload(struct services_context *services, const struct rpc_call *call)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Admin__BulkRowsRequest *ask = (const void *)call->request;
+    const Admin__BulkRowsRequest *request = RPC_CALL_REQUEST(call, Admin__BulkRowsRequest);
     const Admin__Job *job =
-        ask->job[0] ? job_store_read(replica_view(services->replica), ask->job, &arena) : NULL;
+        request->job[0] ? job_store_read(replica_view(services->replica), request->job, &arena)
+                        : NULL;
 
-    if (!job || ask->more)
+    if (!job || request->more)
         return job ? strcmp(job->submitted_by, call->caller.name) == 0
-                   : !ask->job[0] && ask->more;
+                   : !request->job[0] && request->more;
     json_t *columns = json_array();
-    for (size_t i = 0; i < ask->n_columns; i++)
-        (void)json_array_append_new(columns, json_string(ask->columns[i]));
+    for (size_t i = 0; i < request->n_columns; i++)
+        (void)json_array_append_new(columns, json_string(request->columns[i]));
     audit_store_table(services, call->method->path, &call->caller, NULL, job->total,
                       json_pack("{s:s,s:s,s:b,s:o,s:s}", "job", job->name, "subject",
                                 job->subject, "dryRun", job->dry_run, "columns", columns,
@@ -352,16 +355,16 @@ struct audit_search {
     bool sees_criteria; /* the caller may search messages */
 };
 
-static bool audit_matches(const Admin__ListAuditRecordsRequest *ask, const audit_record *r)
+static bool audit_matches(const Admin__ListAuditRecordsRequest *request, const audit_record *r)
 {
     const char *const texts[] = {r->caller,  r->address, r->node,    r->method,
                                  r->request, r->code,    r->message, r->users};
     bool has_text = false;
     for (size_t i = 0; i < COUNT_OF(texts); i++)
-        has_text = has_text || strcasestr(texts[i], ask->text);
-    return has_text && strcasestr(r->caller, ask->caller) &&
-           strcasestr(r->method, ask->method) &&
-           (!ask->refused_only || strcmp(r->code, "OK") != 0);
+        has_text = has_text || strcasestr(texts[i], request->text);
+    return has_text && strcasestr(r->caller, request->caller) &&
+           strcasestr(r->method, request->method) &&
+           (!request->refused_only || strcmp(r->code, "OK") != 0);
 }
 
 /* The record as the caller may see it. The filters get this too, so that they reveal no more.
@@ -400,19 +403,18 @@ static bool audit_visit(const void *object, void *arg)
     return true;
 }
 
-static void audit_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void audit_list(struct rpc_call *call, const Admin__ListAuditRecordsRequest *request)
 {
-    const Admin__ListAuditRecordsRequest *ask = (const void *)request;
-    const size_t requested = ask->page_size ? ask->page_size : AUDIT_PAGE;
-    struct audit_search s = {.ask = ask,
+    const size_t requested = request->page_size ? request->page_size : AUDIT_PAGE;
+    struct audit_search s = {.ask = request,
                              .arena = &call->arena,
                              .list = ADMIN__AUDIT_RECORD_LIST__INIT,
                              .max = MIN(requested, AUDIT_PAGE_MAX),
                              .sees_criteria =
                                  rpc_table_includes(call->caller.role, RPC_ROLE_AUDITOR)};
-    const char *after = ask->page_token[0] || !ask->until_us
-                            ? ask->page_token
-                            : audit_row_name(ask->until_us, "", &call->arena);
+    const char *after = request->page_token[0] || !request->until_us
+                            ? request->page_token
+                            : audit_row_name(request->until_us, "", &call->arena);
     if (!services_context_has_directory(call))
         return;
     s.list.records = arena_zeroed(&call->arena, s.max * sizeof(void *));
@@ -459,8 +461,7 @@ static void audit_free(void *state)
 }
 
 static const struct rpc_method audit_methods[] = {
-    SERVICES_METHOD("AuditRecordService", "List", list_audit_records_request, audit_record_list,
-                    AUDITOR, audit_list),
+    ADMIN_METHOD(AuditRecordService_List, AUDITOR, audit_list),
 };
 
 const struct services_module audit_trail_module = {SERVICES_METHODS(audit_methods),

@@ -109,16 +109,18 @@ static const char *cisco_value(struct cisco_table *t, Admin__BulkRow *row, const
 
 void bulk_cisco_convert(struct rpc_call *call)
 {
-    const Admin__BulkRowsRequest *ask = (const void *)call->request;
-    const size_t status = bulk_rows_column(ask->columns, ask->n_columns, BULK_CISCO_STATUS);
+    const Admin__BulkRowsRequest *request = RPC_CALL_REQUEST(call, Admin__BulkRowsRequest);
+    const size_t status =
+        bulk_rows_column(request->columns, request->n_columns, BULK_CISCO_STATUS);
     struct cisco_table t = {
-        .call = call, .view = job_api_view(call), .is_export = status < ask->n_columns};
+        .call = call, .view = job_api_view(call), .is_export = status < request->n_columns};
     (void)topology_read(t.view, &call->arena, &t.topology);
-    for (size_t i = 0; i < ask->n_rows; i++) {
-        Admin__BulkRow *row = ask->rows[i];
+    for (size_t i = 0; i < request->n_rows; i++) {
+        Admin__BulkRow *row = request->rows[i];
         for (size_t k = 0; k < row->n_cells; k++) {
             const char *cell = row->cells[k];
-            const char *value = cell[0] ? cisco_value(&t, row, ask->columns[k], cell) : cell;
+            const char *value =
+                cell[0] ? cisco_value(&t, row, request->columns[k], cell) : cell;
             if (!value)
                 row->n_cells = 0;
             else if (value != cell)
@@ -126,5 +128,5 @@ void bulk_cisco_convert(struct rpc_call *call)
         }
     }
     if (t.is_export)
-        ask->columns[status] = arena_text(&call->arena, SPAN("disabled"));
+        request->columns[status] = arena_text(&call->arena, SPAN("disabled"));
 }

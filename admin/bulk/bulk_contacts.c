@@ -405,15 +405,14 @@ static bool contacts_is_column(const char *name)
     return false;
 }
 
-void bulk_contacts_submit(struct rpc_call *call, const ProtobufCMessage *request)
+void bulk_contacts_submit(struct rpc_call *call, const Admin__BulkRowsRequest *request)
 {
-    const Admin__BulkRowsRequest *ask = (const void *)request;
-    const size_t info = bulk_rows_column(ask->columns, ask->n_columns, "info");
+    const size_t info = bulk_rows_column(request->columns, request->n_columns, "info");
     if (!bulk_rows_check(call, contacts_is_column))
         return;
-    for (size_t i = 0; i < ask->n_rows; i++)
-        if (info < ask->rows[i]->n_cells && ask->rows[i]->cells[info][0])
-            bulk_rows_warn(call, ask->rows[i],
+    for (size_t i = 0; i < request->n_rows; i++)
+        if (info < request->rows[i]->n_cells && request->rows[i]->cells[info][0])
+            bulk_rows_warn(call, request->rows[i],
                            "of a non-presence contact's vCard, only the name and one number "
                            "are kept, as the nickname");
     bulk_rows_store(call, &bulk_contacts_type);

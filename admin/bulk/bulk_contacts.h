@@ -5,6 +5,7 @@
 #pragma once
 
 #include "cluster/services/jobs/job_run.h"
+#include "presenced/admin/v1/job.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
 /* In the State column: the contact is listed without a presence subscription. */
@@ -12,4 +13,4 @@
 
 extern const struct job_type bulk_contacts_type;
 
-void bulk_contacts_submit(struct rpc_call *call, const ProtobufCMessage *request);
+void bulk_contacts_submit(struct rpc_call *call, const Admin__BulkRowsRequest *request);

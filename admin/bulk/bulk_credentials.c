@@ -47,13 +47,14 @@ const struct job_type bulk_credentials_type = {.name = "set-sip-credentials",
                                                .step = sip_password_step};
 
 /* The digests depend on the user's address, which is only known after staging the user. */
-static bool sip_password_stage(struct object_edit *edit, const Admin__BulkRowsRequest *ask,
+static bool sip_password_stage(struct object_edit *edit, const Admin__BulkRowsRequest *request,
                                const Admin__BulkRow *row, bool is_new)
 {
     static const char *const fields[] = {
         BULK_CREDENTIALS_COLUMN, "name", "address", "directory_uri",
         "user_principal_name",   "mail"};
-    const char *name = row->cells[bulk_rows_column(ask->columns, ask->n_columns, "name")];
+    const char *name =
+        row->cells[bulk_rows_column(request->columns, request->n_columns, "name")];
     Admin__EndUser *former = NULL;
 
     if (!is_new && directory_user_resolve(edit->view, span_text(name), edit->arena, &former,
@@ -63,7 +64,7 @@ static bool sip_password_stage(struct object_edit *edit, const Admin__BulkRowsRe
     edit->object = former ? object_value_clone(former, edit->arena)
                           : object_rules_new(edit->kind, edit->arena);
     for (size_t i = 0; i < (is_new ? COUNT_OF(fields) : 1); i++) {
-        const size_t column = bulk_rows_column(ask->columns, ask->n_columns, fields[i]);
+        const size_t column = bulk_rows_column(request->columns, request->n_columns, fields[i]);
         if (column < row->n_cells)
             *(char **)object_value_at(edit->object, fields[i]) = row->cells[column];
     }
@@ -72,13 +73,13 @@ static bool sip_password_stage(struct object_edit *edit, const Admin__BulkRowsRe
 
 void bulk_credentials_hash(struct rpc_call *call, bool is_new)
 {
-    const Admin__BulkRowsRequest *ask = (const void *)call->request;
+    const Admin__BulkRowsRequest *request = RPC_CALL_REQUEST(call, Admin__BulkRowsRequest);
     const size_t column =
-        bulk_rows_column(ask->columns, ask->n_columns, BULK_CREDENTIALS_COLUMN);
+        bulk_rows_column(request->columns, request->n_columns, BULK_CREDENTIALS_COLUMN);
 
-    for (size_t i = 0; i < ask->n_rows; i++) {
+    for (size_t i = 0; i < request->n_rows; i++) {
         CLEANUP(object_batch_done) struct object_batch discarded = {0};
-        Admin__BulkRow *row = ask->rows[i];
+        Admin__BulkRow *row = request->rows[i];
         if (column >= row->n_cells || !row->cells[column][0])
             continue;
         struct object_edit edit = {.view = job_api_view(call),
@@ -86,7 +87,7 @@ void bulk_credentials_hash(struct rpc_call *call, bool is_new)
                                    .batch = &discarded,
                                    .kind = &kinds_directory_user,
                                    .role = RPC_ROLE_ADMIN};
-        if (sip_password_stage(&edit, ask, row, is_new)) {
+        if (sip_password_stage(&edit, request, row, is_new)) {
             row->cells[column] = ((Admin__EndUser *)edit.object)->sip_digests;
         } else {
             row->error = rpc_call_text(call, edit.error.text);
@@ -100,13 +101,11 @@ static bool sip_password_is_column(const char *name)
     return strcmp(name, "name") == 0 || strcmp(name, BULK_CREDENTIALS_COLUMN) == 0;
 }
 
-void bulk_credentials_submit(struct rpc_call *call, const ProtobufCMessage *request)
+void bulk_credentials_submit(struct rpc_call *call, const Admin__BulkRowsRequest *request)
 {
-    const Admin__BulkRowsRequest *ask = (const void *)request;
-
     if (!bulk_rows_check(call, sip_password_is_column))
         return;
-    if (ask->n_columns != 2) {
+    if (request->n_columns != 2) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the columns \"name\" and \"" BULK_CREDENTIALS_COLUMN "\" are required");
         return;

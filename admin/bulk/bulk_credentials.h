@@ -4,6 +4,7 @@
 #pragma once
 
 #include "cluster/services/jobs/job_run.h"
+#include "presenced/admin/v1/job.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
 #define BULK_CREDENTIALS_COLUMN "sip_password"
@@ -11,7 +12,7 @@
 extern const struct job_type bulk_credentials_type;
 
 /* BulkService/SetSipCredentials. */
-void bulk_credentials_submit(struct rpc_call *call, const ProtobufCMessage *request);
+void bulk_credentials_submit(struct rpc_call *call, const Admin__BulkRowsRequest *request);
 
 /* Replaces each SIP password in the call's BulkRowsRequest by its digests, or gives the row an
  * error. is_new: the rows describe users to create. */

@@ -66,12 +66,11 @@ static bool delete_is_column(const char *name)
     return strcmp(name, "name") == 0;
 }
 
-void bulk_delete_submit(struct rpc_call *call, const ProtobufCMessage *request)
+void bulk_delete_submit(struct rpc_call *call, const Admin__BulkRowsRequest *request)
 {
-    const Admin__BulkRowsRequest *ask = (const void *)request;
     if (!bulk_rows_check(call, delete_is_column))
         return;
-    if (ask->n_columns == 1)
+    if (request->n_columns == 1)
         bulk_rows_store(call, &bulk_delete_type);
     else
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,

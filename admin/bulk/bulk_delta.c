@@ -81,17 +81,16 @@ void bulk_delta_created(struct job_run *run, Store__ObjectOp *op, const Admin__E
  * user's values that is not known. */
 static void delta_assume(struct job_run *run, Store__SourceRow *row, const Admin__EndUser *here)
 {
-    Admin__EndUser *fresh = object_rules_new(&kinds_directory_user, &run->scratch);
+    Admin__EndUser *fresh = OBJECT_NEW(kinds_directory_user, &run->scratch);
     const Admin__LdapDirectory *directory = NULL;
     const Admin__FeatureGroupTemplate *group = NULL;
 
     if (here->ldap_directory[0] &&
-        object_store_read(run->view, &kinds_ldap_directory, span_text(here->ldap_directory),
-                          &run->scratch, &directory) == 1 &&
+        OBJECT_READ(run->view, kinds_ldap_directory, span_text(here->ldap_directory),
+                    &run->scratch, &directory) == 1 &&
         directory->feature_group_template[0] &&
-        object_store_read(run->view, &kinds_directory_template,
-                          span_text(directory->feature_group_template), &run->scratch,
-                          &group) == 1) {
+        OBJECT_READ(run->view, kinds_directory_template,
+                    span_text(directory->feature_group_template), &run->scratch, &group) == 1) {
         fresh->home_cluster = group->home_cluster;
         fresh->im_enabled = group->im_enabled;
         fresh->calendar_presence = group->calendar_presence;

@@ -63,9 +63,10 @@ static bool export_add_user(const void *object, void *arg)
 {
     const Admin__EndUser *user = object;
     struct export_page *page = arg;
-    const Admin__ExportContactsRequest *ask = (const void *)page->call->request;
+    const Admin__ExportContactsRequest *request =
+        RPC_CALL_REQUEST(page->call, Admin__ExportContactsRequest);
     page->user = span_text(user->address);
-    if (bulk_query_matches(ask->where, ask->n_where, user, &page->call->arena))
+    if (bulk_query_matches(request->where, request->n_where, user, &page->call->arena))
         page->rc = read_roster(page->view, page->user, export_add_contact, page);
     if (!page->is_full && ++page->user_count == EXPORT_PAGE_USERS) {
         page->is_full = true;
@@ -138,8 +139,9 @@ static bool export_add_entry(const void *object, void *arg)
 {
     const Admin__EndUser *user = object;
     struct export_page *page = arg;
-    const Admin__ExportUsersRequest *ask = (const void *)page->call->request;
-    if (bulk_query_matches(ask->where, ask->n_where, user, &page->call->arena)) {
+    const Admin__ExportUsersRequest *request =
+        RPC_CALL_REQUEST(page->call, Admin__ExportUsersRequest);
+    if (bulk_query_matches(request->where, request->n_where, user, &page->call->arena)) {
         struct span cells[EXPORT_COLUMNS];
         for (size_t i = 0; i < EXPORT_COLUMNS; i++)
             cells[i] = export_cell(user, export_columns[i].field, &page->call->arena);
@@ -191,13 +193,13 @@ static void export_answer(struct rpc_call *call, const ProtobufCMessageDescripto
         rpc_call_finish(call, answer);
 }
 
-void bulk_export_contacts(struct rpc_call *call, const ProtobufCMessage *request)
+void bulk_export_contacts(struct rpc_call *call, const Admin__ExportContactsRequest *request)
 {
     (void)request;
     export_answer(call, &admin__export_contacts_response__descriptor, export_fill_page);
 }
 
-void bulk_export_users(struct rpc_call *call, const ProtobufCMessage *request)
+void bulk_export_users(struct rpc_call *call, const Admin__ExportUsersRequest *request)
 {
     (void)request;
     export_answer(call, &admin__export_users_response__descriptor, export_fill_users);

@@ -32,8 +32,8 @@ static bool insert_apply_template(struct job_run *run, const char *name, Admin__
     const Admin__FeatureGroupTemplate *group = NULL;
     if (!name[0])
         return true;
-    if (object_store_read(run->view, &kinds_directory_template, span_text(name), &run->scratch,
-                          &group) != 1)
+    if (OBJECT_READ(run->view, kinds_directory_template, span_text(name), &run->scratch,
+                    &group) != 1)
         return object_value_fail(error, RPC_STATUS_FAILED_PRECONDITION, NULL,
                                  "there is no feature group template %.200s", name);
     user->home_cluster = group->home_cluster;
@@ -143,7 +143,7 @@ static void insert_row(struct job_run *run, const Admin__JobChunk *chunk,
 {
     const size_t name = bulk_rows_column(chunk->columns, chunk->n_columns, "name");
     const struct job_item item = {row->line, row->cells[name], &run->job->created};
-    Admin__EndUser *user = object_rules_new(&kinds_directory_user, &run->scratch);
+    Admin__EndUser *user = OBJECT_NEW(kinds_directory_user, &run->scratch);
     Admin__EndUser *found = NULL;
     struct object_error error;
     char position[16];
@@ -276,11 +276,11 @@ static bool insert_is_column(const char *name)
     return field ? !(field->flags & OBJECT_READ_ONLY) : strcmp(name, BULK_CISCO_STATUS) == 0;
 }
 
-static const char *insert_cell(const Admin__BulkRowsRequest *ask, const Admin__BulkRow *row,
+static const char *insert_cell(const Admin__BulkRowsRequest *request, const Admin__BulkRow *row,
                                const char *name)
 {
-    const size_t column = bulk_rows_column(ask->columns, ask->n_columns, name);
-    return column < ask->n_columns && column < row->n_cells ? row->cells[column] : "";
+    const size_t column = bulk_rows_column(request->columns, request->n_columns, name);
+    return column < request->n_columns && column < row->n_cells ? row->cells[column] : "";
 }
 
 /* Applies the password policy. A refused row keeps only its error. */
@@ -288,14 +288,14 @@ static bool insert_has_good_password(struct rpc_call *call,
                                      const struct cluster_settings *settings,
                                      Admin__BulkRow *row)
 {
-    const Admin__BulkRowsRequest *ask = (const void *)call->request;
-    const char *address = insert_cell(ask, row, "address");
+    const Admin__BulkRowsRequest *request = RPC_CALL_REQUEST(call, Admin__BulkRowsRequest);
+    const char *address = insert_cell(request, row, "address");
     struct object_error error;
 
-    if (directory_password_check(settings, span_text(insert_cell(ask, row, "password")),
-                                 insert_cell(ask, row, "name"),
-                                 address[0] ? address : insert_cell(ask, row, "directory_uri"),
-                                 &error))
+    if (directory_password_check(
+            settings, span_text(insert_cell(request, row, "password")),
+            insert_cell(request, row, "name"),
+            address[0] ? address : insert_cell(request, row, "directory_uri"), &error))
         return true;
     row->error = rpc_call_text(call, error.text);
     row->n_cells = 0;
@@ -304,34 +304,34 @@ static bool insert_has_good_password(struct rpc_call *call,
 
 static void insert_submit(struct rpc_call *call, const struct job_type *type)
 {
-    const Admin__BulkRowsRequest *ask = (const void *)call->request;
+    const Admin__BulkRowsRequest *request = RPC_CALL_REQUEST(call, Admin__BulkRowsRequest);
     if (!bulk_rows_check(call, insert_is_column))
         return;
     bulk_cisco_convert(call);
     if (!bulk_rows_check_columns(call, insert_is_column)) /* "status" has become "disabled" */
         return;
-    if (bulk_rows_column(ask->columns, ask->n_columns, "name") == ask->n_columns) {
+    if (bulk_rows_column(request->columns, request->n_columns, "name") == request->n_columns) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the column \"name\" is missing");
         return;
     }
-    if (ask->feature_group_template[0] &&
-        !object_rpc_read(call, &kinds_directory_template, ask->feature_group_template))
+    if (request->feature_group_template[0] &&
+        !OBJECT_RPC_READ(call, kinds_directory_template, request->feature_group_template))
         return;
     bulk_credentials_hash(call, type == &bulk_insert_type);
     struct cluster_settings settings;
     cluster_settings_get(&settings, job_api_view(call));
     struct insert_upload *upload = arena_zeroed(&call->arena, sizeof(*upload));
     upload->type = type;
-    upload->column = bulk_rows_column(ask->columns, ask->n_columns, "password");
-    for (size_t i = 0; i < ask->n_rows; i++) {
-        if (upload->column >= ask->rows[i]->n_cells ||
-            !ask->rows[i]->cells[upload->column][0] ||
-            !insert_has_good_password(call, &settings, ask->rows[i]))
+    upload->column = bulk_rows_column(request->columns, request->n_columns, "password");
+    for (size_t i = 0; i < request->n_rows; i++) {
+        if (upload->column >= request->rows[i]->n_cells ||
+            !request->rows[i]->cells[upload->column][0] ||
+            !insert_has_good_password(call, &settings, request->rows[i]))
             continue;
         upload->passwords[upload->count].password =
-            span_text(ask->rows[i]->cells[upload->column]);
-        upload->rows[upload->count++] = ask->rows[i];
+            span_text(request->rows[i]->cells[upload->column]);
+        upload->rows[upload->count++] = request->rows[i];
     }
     if (upload->count == 0) {
         bulk_rows_store(call, type);
@@ -345,13 +345,13 @@ static void insert_submit(struct rpc_call *call, const struct job_type *type)
                              upload->passwords, upload->count, insert_hashed, call);
 }
 
-void bulk_insert_submit(struct rpc_call *call, const ProtobufCMessage *request)
+void bulk_insert_submit(struct rpc_call *call, const Admin__BulkRowsRequest *request)
 {
     (void)request;
     insert_submit(call, &bulk_insert_type);
 }
 
-void bulk_insert_submit_update(struct rpc_call *call, const ProtobufCMessage *request)
+void bulk_insert_submit_update(struct rpc_call *call, const Admin__BulkRowsRequest *request)
 {
     (void)request;
     insert_submit(call, &bulk_insert_update_type);

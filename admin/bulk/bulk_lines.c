@@ -31,10 +31,9 @@ static void line_row_apply(struct job_run *run, const Admin__JobChunk *chunk,
     const Admin__Line *former = NULL;
 
     (void)arg;
-    (void)object_store_read(run->view, &kinds_phone_line, span_text(name), &run->scratch,
-                            &former);
+    (void)OBJECT_READ(run->view, kinds_phone_line, span_text(name), &run->scratch, &former);
     Admin__Line *line = former ? object_value_clone(former, &run->scratch)
-                               : object_rules_new(&kinds_phone_line, &run->scratch);
+                               : OBJECT_NEW(kinds_phone_line, &run->scratch);
     for (size_t i = 0; i < row->n_cells; i++)
         if (row->cells[i][0])
             line_row_fill(line, chunk->columns[i], row->cells[i], &run->scratch);
@@ -56,13 +55,11 @@ static bool line_rows_is_column(const char *name)
     return field ? !(field->flags & OBJECT_READ_ONLY) : strcmp(name, "name") == 0;
 }
 
-void bulk_lines_submit(struct rpc_call *call, const ProtobufCMessage *request)
+void bulk_lines_submit(struct rpc_call *call, const Admin__BulkRowsRequest *request)
 {
-    const Admin__BulkRowsRequest *ask = (const void *)request;
-
     if (!bulk_rows_check(call, line_rows_is_column))
         return;
-    if (bulk_rows_column(ask->columns, ask->n_columns, "name") == ask->n_columns)
+    if (bulk_rows_column(request->columns, request->n_columns, "name") == request->n_columns)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the column \"name\" is missing");
     else

@@ -4,9 +4,10 @@
 #pragma once
 
 #include "cluster/services/jobs/job_run.h"
+#include "presenced/admin/v1/job.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
 extern const struct job_type bulk_lines_type;
 
 /* BulkService/ImportLines. */
-void bulk_lines_submit(struct rpc_call *call, const ProtobufCMessage *request);
+void bulk_lines_submit(struct rpc_call *call, const Admin__BulkRowsRequest *request);

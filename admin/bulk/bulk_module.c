@@ -10,32 +10,21 @@
 #include "admin/bulk/bulk_rebalance.h"
 #include "admin/bulk/bulk_rename.h"
 #include "admin/bulk/bulk_update.h"
+#include "presenced/admin/v1/job.rpc.h"
 
 static const struct rpc_method bulk_methods[] = {
-    SERVICES_METHOD("BulkService", "UpdateUsers", update_users_request, job, ADMIN,
-                    bulk_update_submit),
-    SERVICES_METHOD("BulkService", "InsertUsers", bulk_rows_request, job, ADMIN,
-                    bulk_insert_submit),
-    SERVICES_METHOD("BulkService", "UpdateListedUsers", bulk_rows_request, job, ADMIN,
-                    bulk_insert_submit_update),
-    SERVICES_METHOD("BulkService", "DeleteUsers", bulk_rows_request, job, ADMIN,
-                    bulk_delete_submit),
-    SERVICES_METHOD("BulkService", "ExportUsers", export_users_request, export_users_response,
-                    ADMIN, bulk_export_users),
-    SERVICES_METHOD("BulkService", "SetSipCredentials", bulk_rows_request, job, ADMIN,
-                    bulk_credentials_submit),
-    SERVICES_METHOD("BulkService", "ImportLines", bulk_rows_request, job, ADMIN,
-                    bulk_lines_submit),
-    SERVICES_METHOD("BulkService", "ImportContacts", bulk_rows_request, job, ADMIN,
-                    bulk_contacts_submit),
-    SERVICES_METHOD("BulkService", "RenameUsers", bulk_rows_request, job, ADMIN,
-                    bulk_rename_submit),
-    SERVICES_METHOD("BulkService", "ConvertAddresses", convert_addresses_request, job, ADMIN,
-                    bulk_rename_submit_convert),
-    SERVICES_METHOD("BulkService", "ExportContacts", export_contacts_request,
-                    export_contacts_response, ADMIN, bulk_export_contacts),
-    SERVICES_METHOD("BulkService", "RebalanceUsers", rebalance_request, job, OPERATOR,
-                    bulk_rebalance_submit),
+    ADMIN_METHOD(BulkService_UpdateUsers, ADMIN, bulk_update_submit),
+    ADMIN_METHOD(BulkService_InsertUsers, ADMIN, bulk_insert_submit),
+    ADMIN_METHOD(BulkService_UpdateListedUsers, ADMIN, bulk_insert_submit_update),
+    ADMIN_METHOD(BulkService_DeleteUsers, ADMIN, bulk_delete_submit),
+    ADMIN_METHOD(BulkService_ExportUsers, ADMIN, bulk_export_users),
+    ADMIN_METHOD(BulkService_SetSipCredentials, ADMIN, bulk_credentials_submit),
+    ADMIN_METHOD(BulkService_ImportLines, ADMIN, bulk_lines_submit),
+    ADMIN_METHOD(BulkService_ImportContacts, ADMIN, bulk_contacts_submit),
+    ADMIN_METHOD(BulkService_RenameUsers, ADMIN, bulk_rename_submit),
+    ADMIN_METHOD(BulkService_ConvertAddresses, ADMIN, bulk_rename_submit_convert),
+    ADMIN_METHOD(BulkService_ExportContacts, ADMIN, bulk_export_contacts),
+    ADMIN_METHOD(BulkService_RebalanceUsers, OPERATOR, bulk_rebalance_submit),
 };
 
 static const struct job_type *const bulk_job_types[] = {

@@ -227,7 +227,7 @@ static bool rebalance_check(struct rpc_call *call, const struct statedb_view *vi
     return false;
 }
 
-void bulk_rebalance_submit(struct rpc_call *call, const ProtobufCMessage *request)
+void bulk_rebalance_submit(struct rpc_call *call, const Admin__RebalanceRequest *request)
 {
     Admin__RebalanceRequest *ask = object_value_clone(request, &call->arena);
     const struct statedb_view *view = job_api_view(call);

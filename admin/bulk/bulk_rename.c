@@ -92,14 +92,12 @@ static bool renaming_is_column(const char *name)
            strcmp(name, "new_name") == 0;
 }
 
-void bulk_rename_submit(struct rpc_call *call, const ProtobufCMessage *request)
+void bulk_rename_submit(struct rpc_call *call, const Admin__BulkRowsRequest *request)
 {
-    const Admin__BulkRowsRequest *ask = (const void *)request;
-
     if (!bulk_rows_check(call, renaming_is_column))
         return;
-    if (bulk_rows_column(ask->columns, ask->n_columns, "name") == ask->n_columns ||
-        bulk_rows_column(ask->columns, ask->n_columns, "address") == ask->n_columns)
+    if (bulk_rows_column(request->columns, request->n_columns, "name") == request->n_columns ||
+        bulk_rows_column(request->columns, request->n_columns, "address") == request->n_columns)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the columns \"name\" and \"address\" are required");
     else
@@ -112,32 +110,33 @@ void bulk_rename_submit(struct rpc_call *call, const ProtobufCMessage *request)
 static const char *convert_address(struct job_run *run, const Admin__EndUser *user)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
-    const Admin__ConvertAddressesRequest *ask = run->job->checkpoint->convert;
+    const Admin__ConvertAddressesRequest *request = run->job->checkpoint->convert;
 
-    if (!ask->scheme[0]) {
+    if (!request->scheme[0]) {
         strbuf_printf(&text, "%.*s@%s",
                       SPAN_ARG(directory_user_local_part(span_text(user->address))),
-                      ask->to_domain);
+                      request->to_domain);
         return arena_text(&run->scratch, strbuf_span(&text));
     }
-    const bool is_uri = strcmp(ask->scheme, "directory-uri") == 0;
+    const bool is_uri = strcmp(request->scheme, "directory-uri") == 0;
     if (is_uri && !user->directory_uri[0])
         return NULL;
     /* The default ID of an account outside the default domain is its whole address. */
     if (!is_uri && strcmp(user->name, user->address) == 0)
         return user->address;
     return directory_address_derive(run->view, user, is_uri,
-                                    ask->to_domain[0] ? ask->to_domain : NULL, &run->scratch);
+                                    request->to_domain[0] ? request->to_domain : NULL,
+                                    &run->scratch);
 }
 
 static void convert_user(struct job_run *run, const Admin__EndUser *former)
 {
-    const Admin__ConvertAddressesRequest *ask = run->job->checkpoint->convert;
+    const Admin__ConvertAddressesRequest *request = run->job->checkpoint->convert;
     const struct job_item item = {0, former->address, &run->job->updated};
 
-    if ((ask->from_domain[0] &&
-         !span_is(address_domain_of(span_text(former->address)), ask->from_domain)) ||
-        !bulk_query_matches(ask->where, ask->n_where, former, &run->scratch))
+    if ((request->from_domain[0] &&
+         !span_is(address_domain_of(span_text(former->address)), request->from_domain)) ||
+        !bulk_query_matches(request->where, request->n_where, former, &run->scratch))
         return;
     const char *address = convert_address(run, former);
     const bool is_unchanged = address && strcmp(address, former->address) == 0;
@@ -178,13 +177,14 @@ static bool convert_visit(const void *object, void *arg)
 /* A conversion of all users also sets the scheme, so that new users get such addresses too. */
 static void convert_set_scheme(struct job_run *run)
 {
-    const Admin__ConvertAddressesRequest *ask = run->job->checkpoint->convert;
+    const Admin__ConvertAddressesRequest *request = run->job->checkpoint->convert;
     Store__SettingSet set = STORE__SETTING_SET__INIT;
 
-    if (!ask->scheme[0] || ask->n_where > 0 || ask->from_domain[0] || run->job->dry_run)
+    if (!request->scheme[0] || request->n_where > 0 || request->from_domain[0] ||
+        run->job->dry_run)
         return;
     set.name = arena_text(&run->scratch, SPAN(DIRECTORY_ADDRESS_SCHEME));
-    set.value = ask->scheme;
+    set.value = request->scheme;
     const Store__Command *command = STORE_COMMAND(SETTING_SET, setting_set, &set);
     job_run_send(run, (struct job_item){0, DIRECTORY_ADDRESS_SCHEME, NULL}, command);
 }
@@ -241,18 +241,19 @@ static bool convert_check_domain(struct rpc_call *call, char **domain)
     return false;
 }
 
-static const char *convert_refusal(const Admin__ConvertAddressesRequest *ask)
+static const char *convert_refusal(const Admin__ConvertAddressesRequest *request)
 {
-    const bool is_uri = strcmp(ask->scheme, "directory-uri") == 0;
+    const bool is_uri = strcmp(request->scheme, "directory-uri") == 0;
 
-    if (!ask->scheme[0] && !ask->to_domain[0])
+    if (!request->scheme[0] && !request->to_domain[0])
         return "give a scheme or a new domain";
-    if (ask->scheme[0] && !is_uri && strcmp(ask->scheme, "user-id") != 0)
+    if (request->scheme[0] && !is_uri && strcmp(request->scheme, "user-id") != 0)
         return "the scheme is user-id or directory-uri";
-    return is_uri && ask->to_domain[0] ? "a directory URI has a domain of its own" : NULL;
+    return is_uri && request->to_domain[0] ? "a directory URI has a domain of its own" : NULL;
 }
 
-void bulk_rename_submit_convert(struct rpc_call *call, const ProtobufCMessage *request)
+void bulk_rename_submit_convert(struct rpc_call *call,
+                                const Admin__ConvertAddressesRequest *request)
 {
     Admin__ConvertAddressesRequest *ask = object_value_clone(request, &call->arena);
     CLEANUP(object_batch_done) struct object_batch batch = {0};

@@ -19,13 +19,13 @@ size_t bulk_rows_column(char *const *columns, size_t count, const char *name)
 
 bool bulk_rows_check_columns(struct rpc_call *call, bool (*is_column)(const char *name))
 {
-    const Admin__BulkRowsRequest *ask = (const void *)call->request;
-    for (size_t i = 0; i < ask->n_columns; i++) {
-        if (is_column(ask->columns[i]) &&
-            bulk_rows_column(ask->columns, i, ask->columns[i]) == i)
+    const Admin__BulkRowsRequest *request = RPC_CALL_REQUEST(call, Admin__BulkRowsRequest);
+    for (size_t i = 0; i < request->n_columns; i++) {
+        if (is_column(request->columns[i]) &&
+            bulk_rows_column(request->columns, i, request->columns[i]) == i)
             continue;
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
-                      "the column \"%.64s\" is unknown or appears twice", ask->columns[i]);
+                      "the column \"%.64s\" is unknown or appears twice", request->columns[i]);
         return false;
     }
     return true;
@@ -33,10 +33,10 @@ bool bulk_rows_check_columns(struct rpc_call *call, bool (*is_column)(const char
 
 bool bulk_rows_check(struct rpc_call *call, bool (*is_column)(const char *name))
 {
-    const Admin__BulkRowsRequest *ask = (const void *)call->request;
+    const Admin__BulkRowsRequest *request = RPC_CALL_REQUEST(call, Admin__BulkRowsRequest);
     if (!job_api_view(call))
         return false;
-    if (ask->n_rows > BULK_ROWS_PART_MAX || ask->n_ignored_columns > ROWS_IGNORED_MAX ||
+    if (request->n_rows > BULK_ROWS_PART_MAX || request->n_ignored_columns > ROWS_IGNORED_MAX ||
         protobuf_c_message_get_packed_size(call->request) > BULK_ROWS_PART_SIZE) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "send the table in smaller parts",
                       "a part has at most %d rows and %d KiB", BULK_ROWS_PART_MAX,
@@ -45,9 +45,9 @@ bool bulk_rows_check(struct rpc_call *call, bool (*is_column)(const char *name))
     }
     if (!bulk_rows_check_columns(call, is_column))
         return false;
-    for (size_t i = 0; i < ask->n_rows; i++) {
-        Admin__BulkRow *row = ask->rows[i];
-        if (!row->error[0] && row->n_cells != ask->n_columns)
+    for (size_t i = 0; i < request->n_rows; i++) {
+        Admin__BulkRow *row = request->rows[i];
+        if (!row->error[0] && row->n_cells != request->n_columns)
             row->error =
                 arena_text(&call->arena, SPAN("the row needs one cell for each column"));
         if (row->error[0])
@@ -87,68 +87,71 @@ static void rows_drop_repeated_warnings(Admin__BulkRow *row, Admin__JobCheckpoin
 
 static Admin__Job *rows_new_job(struct rpc_call *call, const struct job_type *type)
 {
-    const Admin__BulkRowsRequest *ask = (const void *)call->request;
-    Admin__Job *job = job_store_new(type->name, ask->subject, call->caller.name, &call->arena);
-    job->dry_run = ask->dry_run;
-    job->checkpoint->skip_existing = ask->skip_existing;
-    job->checkpoint->is_migration = ask->is_migration;
-    if (ask->is_migration)
-        job->checkpoint->as_of_us = ask->as_of_us ? ask->as_of_us : monoclock_wall_us();
-    job->checkpoint->not_moved = ask->not_moved && ask->is_migration;
-    job->checkpoint->keep_empty = ask->keep_empty;
-    job->ignored_columns = ask->ignored_columns;
-    job->n_ignored_columns = ask->n_ignored_columns;
+    const Admin__BulkRowsRequest *request = RPC_CALL_REQUEST(call, Admin__BulkRowsRequest);
+    Admin__Job *job =
+        job_store_new(type->name, request->subject, call->caller.name, &call->arena);
+    job->dry_run = request->dry_run;
+    job->checkpoint->skip_existing = request->skip_existing;
+    job->checkpoint->is_migration = request->is_migration;
+    if (request->is_migration)
+        job->checkpoint->as_of_us = request->as_of_us ? request->as_of_us : monoclock_wall_us();
+    job->checkpoint->not_moved = request->not_moved && request->is_migration;
+    job->checkpoint->keep_empty = request->keep_empty;
+    job->ignored_columns = request->ignored_columns;
+    job->n_ignored_columns = request->n_ignored_columns;
     for (size_t i = 0; i < job->n_ignored_columns; i++)
         job->ignored_columns[i] = arena_text(
             &call->arena, utf8_cut(span_text(job->ignored_columns[i]), ROWS_IGNORED_SIZE));
     job->checkpoint->feature_group_template = arena_text(
-        &call->arena, utf8_cut(span_text(ask->feature_group_template), OBJECT_TEXT_MAX));
+        &call->arena, utf8_cut(span_text(request->feature_group_template), OBJECT_TEXT_MAX));
     return job;
 }
 
 void bulk_rows_store(struct rpc_call *call, const struct job_type *type)
 {
-    const Admin__BulkRowsRequest *ask = (const void *)call->request;
-    Admin__Job *job = ask->job[0] ? job_api_read(call, ask->job) : rows_new_job(call, type);
+    const Admin__BulkRowsRequest *request = RPC_CALL_REQUEST(call, Admin__BulkRowsRequest);
+    Admin__Job *job =
+        request->job[0] ? job_api_read(call, request->job) : rows_new_job(call, type);
     if (!job)
         return;
-    if (ask->job[0] && job_store_is(job, JOB_CANCELLED)) {
+    if (request->job[0] && job_store_is(job, JOB_CANCELLED)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
                       "job %s was cancelled, so the upload has stopped", job->name);
         return;
     }
-    if (ask->job[0] &&
+    if (request->job[0] &&
         (!job_store_is(job, JOB_UPLOADING) || strcmp(job->type, type->name) != 0)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
                       "job %s (%s, %s) takes no such rows", job->name, job->type, job->state);
         return;
     }
-    if (ask->dry_run && !type->has_dry_run) {
+    if (request->dry_run && !type->has_dry_run) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s has no dry run", type->name);
         return;
     }
     /* An older leader would ignore such a job, or these options. */
-    if ((type->level == 2 || ask->dry_run || ask->skip_existing || ask->is_migration ||
-         bulk_rows_column(ask->columns, ask->n_columns, "info") < ask->n_columns) &&
+    if ((type->level == 2 || request->dry_run || request->skip_existing ||
+         request->is_migration ||
+         bulk_rows_column(request->columns, request->n_columns, "info") < request->n_columns) &&
         !read_node_has_level(job_api_view(call), 2)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "finish the upgrade",
                       "this job needs release 0.3.0 or later on every node");
         return;
     }
-    if (job->total + ask->n_rows > BULK_ROWS_MAX) {
+    if (job->total + request->n_rows > BULK_ROWS_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "split the file",
                       "a job has at most %d rows", BULK_ROWS_MAX);
         return;
     }
-    for (size_t i = 0; i < ask->n_rows; i++)
-        rows_drop_repeated_warnings(ask->rows[i], job->checkpoint, &call->arena);
+    for (size_t i = 0; i < request->n_rows; i++)
+        rows_drop_repeated_warnings(request->rows[i], job->checkpoint, &call->arena);
     Admin__JobChunk chunk = ADMIN__JOB_CHUNK__INIT;
-    chunk.columns = ask->columns;
-    chunk.n_columns = ask->n_columns;
-    chunk.rows = ask->rows;
-    chunk.n_rows = ask->n_rows;
-    job->state = rpc_call_text(call, ask->more ? JOB_UPLOADING : JOB_QUEUED);
-    job->total += (uint32_t)ask->n_rows;
+    chunk.columns = request->columns;
+    chunk.n_columns = request->n_columns;
+    chunk.rows = request->rows;
+    chunk.n_rows = request->n_rows;
+    job->state = rpc_call_text(call, request->more ? JOB_UPLOADING : JOB_QUEUED);
+    job->total += (uint32_t)request->n_rows;
     const uint32_t number = job->checkpoint->input_count++;
 
     CLEANUP(object_batch_done) struct object_batch batch = {0};

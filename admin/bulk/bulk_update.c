@@ -75,14 +75,16 @@ const struct job_type bulk_update_type = {.name = "update-users", .step = update
 
 /* ---- The request ---------------------------------------------------------------------- */
 
-static bool update_check_mask(const Admin__UpdateUsersRequest *ask, struct object_error *error)
+static bool update_check_mask(const Admin__UpdateUsersRequest *request,
+                              struct object_error *error)
 {
-    if (ask->n_fields == 0 || ask->n_fields > kinds_directory_user.field_count || !ask->values)
+    if (request->n_fields == 0 || request->n_fields > kinds_directory_user.field_count ||
+        !request->values)
         return object_value_fail(error, RPC_STATUS_INVALID_ARGUMENT, NULL,
                                  "the field mask must name each field to change once");
-    for (size_t i = 0; i < ask->n_fields; i++) {
+    for (size_t i = 0; i < request->n_fields; i++) {
         const struct object_field *field =
-            object_kind_field(&kinds_directory_user, span_text(ask->fields[i]));
+            object_kind_field(&kinds_directory_user, span_text(request->fields[i]));
         if (field && (field->flags & (OBJECT_PASSWORD | OBJECT_SECRET | OBJECT_UNIQUE) ||
                       strcmp(field->name, "name") == 0 || strcmp(field->name, "address") == 0))
             return object_value_fail(error, RPC_STATUS_INVALID_ARGUMENT,
@@ -94,11 +96,11 @@ static bool update_check_mask(const Admin__UpdateUsersRequest *ask, struct objec
 
 /* Returns a user that has only the masked values, after checking them on a sample; or NULL. */
 static void *update_check_values(const struct statedb_view *view,
-                                 const Admin__UpdateUsersRequest *ask, struct arena *arena,
+                                 const Admin__UpdateUsersRequest *request, struct arena *arena,
                                  struct object_error *error)
 {
     CLEANUP(object_batch_done) struct object_batch discarded = {0};
-    Admin__EndUser *sample = object_rules_new(&kinds_directory_user, arena);
+    Admin__EndUser *sample = OBJECT_NEW(kinds_directory_user, arena);
     sample->name = arena_text(arena, SPAN("sample"));
     struct object_edit edit = {.view = view,
                                .arena = arena,
@@ -107,8 +109,8 @@ static void *update_check_values(const struct statedb_view *view,
                                .former = sample,
                                .object = object_value_clone(sample, arena),
                                .role = RPC_ROLE_ADMIN};
-    if (!object_rules_merge(edit.kind, edit.object, ask->values, ask->fields, ask->n_fields,
-                            false, error))
+    if (!object_rules_merge(edit.kind, edit.object, request->values, request->fields,
+                            request->n_fields, false, error))
         return NULL;
     if (object_edit_stage(&edit))
         return edit.object;
@@ -116,7 +118,7 @@ static void *update_check_values(const struct statedb_view *view,
     return NULL;
 }
 
-void bulk_update_submit(struct rpc_call *call, const ProtobufCMessage *request)
+void bulk_update_submit(struct rpc_call *call, const Admin__UpdateUsersRequest *request)
 {
     Admin__UpdateUsersRequest *ask = object_value_clone(request, &call->arena);
     const struct statedb_view *view = job_api_view(call);

@@ -13,6 +13,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/jobs/job_api.h"
+#include "presenced/admin/v1/compliance.rpc.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
@@ -178,7 +179,7 @@ static Admin__Job *search_read_job(struct rpc_call *call, const char *id)
 /* A job's criteria are put into the request, so that the audit record has them. */
 static bool search_take_job(struct rpc_call *call, const Admin__Job **ret_job)
 {
-    search_request *ask = UNCONST(call->request);
+    search_request *ask = UNCONST(RPC_CALL_REQUEST(call, Admin__SearchMessagesRequest));
 
     if (!ask->job[0])
         return true;
@@ -203,21 +204,21 @@ static bool search_take_token(struct rpc_call *call, const char *token, uint64_t
     return false;
 }
 
-static void search_search(struct rpc_call *call, const ProtobufCMessage *request)
+static void search_search(struct rpc_call *call, const Admin__SearchMessagesRequest *request)
 {
-    const search_request *ask = (const void *)request;
     CLEANUP(page_free) struct search_page *p = mem_zeroed(1, sizeof(*p));
     uint64_t first = 0;
 
-    if (!search_take_job(call, &p->job) || !search_take_token(call, ask->page_token, &first) ||
-        !compliance_query_of_call(&p->query, call, ask->criteria))
+    if (!search_take_job(call, &p->job) ||
+        !search_take_token(call, request->page_token, &first) ||
+        !compliance_query_of_call(&p->query, call, request->criteria))
         return; /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees it */
     p->work = (struct compliance_work){.run = page_run, .done = page_done};
     p->call = call;
     p->scan = compliance_scan_new(services_context_of(call)->replica, first);
     if (p->job)
         p->scan.end = p->job->checkpoint->search->end;
-    p->max = !ask->page_size ? PAGE_DEFAULT : MIN(ask->page_size, PAGE_MAX);
+    p->max = !request->page_size ? PAGE_DEFAULT : MIN(request->page_size, PAGE_MAX);
     if (compliance_work_submit(services_context_of(call), &p->work) == 0)
         p = NULL;
     else
@@ -225,21 +226,21 @@ static void search_search(struct rpc_call *call, const ProtobufCMessage *request
                       "too many searches are waiting on this node");
 }
 
-static void search_start_job(struct rpc_call *call, const ProtobufCMessage *request)
+static void search_start_job(struct rpc_call *call, const Admin__SearchMessagesRequest *request)
 {
-    const search_request *ask = (const void *)request;
     CLEANUP(compliance_query_done) struct compliance_query query = {0};
     const Admin__Job *former = NULL;
     uint64_t first = 0;
 
-    if (search_take_job(call, &former) && search_take_token(call, ask->page_token, &first) &&
-        compliance_query_of_call(&query, call, ask->criteria))
+    if (search_take_job(call, &former) &&
+        search_take_token(call, request->page_token, &first) &&
+        compliance_query_of_call(&query, call, request->criteria))
         compliance_job_submit(call, &query, first);
 }
 
-static void search_cancel(struct rpc_call *call, const ProtobufCMessage *request)
+static void search_cancel(struct rpc_call *call, const Admin__ObjectRequest *request)
 {
-    Admin__Job *job = search_read_job(call, ((const Admin__ObjectRequest *)request)->name);
+    Admin__Job *job = search_read_job(call, request->name);
 
     if (job)
         job_api_cancel_job(call, job);
@@ -247,11 +248,10 @@ static void search_cancel(struct rpc_call *call, const ProtobufCMessage *request
 
 /* A node that is behind would leave out the latest messages. */
 static const struct rpc_method search_methods[] = {
-    COMPLIANCE_SEARCH_METHOD("Search", search_messages_request, search_messages_response,
-                             search_search, .is_consistent = true),
-    COMPLIANCE_SEARCH_METHOD("StartSearch", search_messages_request, job, search_start_job,
+    COMPLIANCE_SEARCH_METHOD(ComplianceService_Search, search_search, .is_consistent = true),
+    COMPLIANCE_SEARCH_METHOD(ComplianceService_StartSearch, search_start_job,
                              .is_consistent = true),
-    COMPLIANCE_SEARCH_METHOD("CancelSearch", object_request, job, search_cancel,
+    COMPLIANCE_SEARCH_METHOD(ComplianceService_CancelSearch, search_cancel,
                              .is_consistent = true),
 };
 

@@ -6,11 +6,7 @@
 #include "cluster/services/core/services_module.h"
 
 /* A row of the method table for ComplianceService. */
-#define COMPLIANCE_SEARCH_METHOD(method, in_, out_, handle_, ...)                              \
-    {                                                                                          \
-        .path = "/presenced.admin.v1.ComplianceService/" method,                               \
-        .in = &admin__##in_##__descriptor, .out = &admin__##out_##__descriptor,                \
-        .role = RPC_ROLE_AUDITOR, .reads_messages = true, .handle = (handle_), __VA_ARGS__     \
-    }
+#define COMPLIANCE_SEARCH_METHOD(method, handler, ...)                                         \
+    ADMIN_METHOD_WITH(method, AUDITOR, handler, .reads_messages = true, __VA_ARGS__)
 
 extern const struct services_module compliance_search_module;

@@ -18,6 +18,7 @@
 #include "base/util/hex.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
+#include "presenced/admin/v1/compliance.rpc.h"
 
 enum {
     EXPORT_ID_BYTES = 16,
@@ -130,27 +131,26 @@ static int export_session_start(struct export_session *s, struct rpc_call *call)
     return compliance_work_submit(services, &s->work);
 }
 
-static void export_session_open(struct rpc_call *call, const ProtobufCMessage *request)
+static void export_session_open(struct rpc_call *call, const Admin__OpenExportRequest *request)
 {
-    const Admin__OpenExportRequest *ask = (const void *)request;
     struct export_sessions *all =
         services_module_state(services_context_of(call), &export_api_module);
     CLEANUP(export_session_free) struct export_session *s = mem_zeroed(1, sizeof(*s));
 
     s->reading_socket = -1;
-    s->run.has_lines = !ask->format[0] || strcmp(ask->format, "jsonl") == 0;
-    s->run.has_mail = !ask->format[0] || strcmp(ask->format, "mail") == 0;
-    s->run.utc_offset_minutes = ask->utc_offset_minutes;
+    s->run.has_lines = !request->format[0] || strcmp(request->format, "jsonl") == 0;
+    s->run.has_mail = !request->format[0] || strcmp(request->format, "mail") == 0;
+    s->run.utc_offset_minutes = request->utc_offset_minutes;
     for (size_t i = 0; i < COMPLIANCE_WORK_EXPORTS_MAX && !all->is_closed; i++)
         s->slot = all->slots[i] ? s->slot : &all->slots[i];
-    if (!compliance_query_of_call(&s->run.query, call, ask->criteria))
+    if (!compliance_query_of_call(&s->run.query, call, request->criteria))
         return;
     int rc = 0;
     if (!s->run.has_lines && !s->run.has_mail) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the format must be jsonl or mail");
-    } else if (ask->utc_offset_minutes > EXPORT_OFFSET_MAX_MINUTES ||
-               ask->utc_offset_minutes < -EXPORT_OFFSET_MAX_MINUTES) {
+    } else if (request->utc_offset_minutes > EXPORT_OFFSET_MAX_MINUTES ||
+               request->utc_offset_minutes < -EXPORT_OFFSET_MAX_MINUTES) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the offset from UTC may be at most 14 hours");
     } else if (!s->slot) {
@@ -196,29 +196,28 @@ static void export_session_send(struct rpc_call *call, struct export_session *s)
         export_session_end(s);
 }
 
-static void export_session_read(struct rpc_call *call, const ProtobufCMessage *request)
+static void export_session_read(struct rpc_call *call, const Admin__ReadExportRequest *request)
 {
-    const Admin__ReadExportRequest *ask = (const void *)request;
     const struct export_sessions *all =
         services_module_state(services_context_of(call), &export_api_module);
     struct export_session *s = NULL;
 
     for (size_t i = 0; i < COMPLIANCE_WORK_EXPORTS_MAX; i++)
-        if (all->slots[i] && strcmp(all->slots[i]->id, ask->id) == 0 &&
+        if (all->slots[i] && strcmp(all->slots[i]->id, request->id) == 0 &&
             strcmp(all->slots[i]->caller, call->caller.name) == 0)
             s = all->slots[i];
     if (!s) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "start the export again",
                       "this node has no such export of yours; one ends a minute after its last "
                       "call");
-    } else if (ask->cancel) {
+    } else if (request->cancel) {
         export_session_answer(call, s, SPAN(""), false);
         export_session_end(s);
     } else if (!s->is_running && s->rc < 0) {
         rpc_call_fail(call, RPC_STATUS_ABORTED, NULL, "the export failed: %s (%s)",
                       export_session_failure(s->rc), err_name(s->rc));
         export_session_end(s);
-    } else if (ask->offset != s->offset) {
+    } else if (request->offset != s->offset) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "start the export again",
                       "the offset is not the number of bytes that the node has sent");
     } else {
@@ -243,10 +242,10 @@ static void export_sessions_close(void *state)
 }
 
 static const struct rpc_method export_session_methods[] = {
-    COMPLIANCE_SEARCH_METHOD("OpenExport", open_export_request, export_piece,
-                             export_session_open, .is_consistent = true),
-    COMPLIANCE_SEARCH_METHOD("ReadExport", read_export_request, export_piece,
-                             export_session_read, .is_piece = true),
+    COMPLIANCE_SEARCH_METHOD(ComplianceService_OpenExport, export_session_open,
+                             .is_consistent = true),
+    COMPLIANCE_SEARCH_METHOD(ComplianceService_ReadExport, export_session_read,
+                             .is_piece = true),
 };
 
 const struct services_module export_api_module = {SERVICES_METHODS(export_session_methods),

@@ -14,7 +14,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/object/object_store.h"
-#include "presenced/admin/v1/event.pb-c.h"
+#include "presenced/admin/v1/event.rpc.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -156,9 +156,8 @@ static void event_tick(struct wheel_timer *timer, void *arg)
     loop_timer_after(s->services->loop, timer, EVENT_INTERVAL_MS);
 }
 
-static void event_watch(struct rpc_call *call, const ProtobufCMessage *request)
+static void event_watch(struct rpc_call *call, const Admin__WatchEventsRequest *request)
 {
-    const Admin__WatchEventsRequest *ask = (const void *)request;
     struct event_stream *s =
         services_module_state(services_context_of(call), &event_stream_module);
     if (!call->exchange) { /* the client left during a consistent read */
@@ -166,7 +165,7 @@ static void event_watch(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     }
     const struct span last_id = http_msg_find(&call->exchange->request, "last-event-id");
-    uint64_t after = ask->after, first = s->tick;
+    uint64_t after = request->after, first = s->tick;
     if (last_id.size && decimal_u64(last_id, &after) < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "Last-Event-ID is not a number");
         return;
@@ -183,11 +182,11 @@ static void event_watch(struct rpc_call *call, const ProtobufCMessage *request)
     while (first > 0 && s->tick - first < EVENT_HISTORY &&
            s->samples[(first - 1) % EVENT_HISTORY].time_us > after)
         first--;
-    const bool is_short = ask->seconds > 0 && ask->seconds < EVENT_SECONDS_MAX;
+    const bool is_short = request->seconds > 0 && request->seconds < EVENT_SECONDS_MAX;
     *w = (struct event_watcher){.call = call,
                                 .tick = after ? first : s->tick,
-                                .last_tick =
-                                    s->tick + (is_short ? ask->seconds : EVENT_SECONDS_MAX)};
+                                .last_tick = s->tick +
+                                             (is_short ? request->seconds : EVENT_SECONDS_MAX)};
     call->user = w;
     call->gone = event_end;
     CLEANUP(arena_done) struct arena arena = {0};
@@ -228,12 +227,7 @@ static void event_free(void *state)
 }
 
 static const struct rpc_method event_methods[] = {
-    {.path = "/presenced.admin.v1.EventService/Watch",
-     .in = &admin__watch_events_request__descriptor,
-     .out = &admin__event__descriptor,
-     .kind = RPC_KIND_SERVER_STREAM,
-     .role = RPC_ROLE_VIEWER,
-     .handle = event_watch},
+    ADMIN_METHOD(EventService_Watch, VIEWER, event_watch),
 };
 
 const struct services_module event_stream_module = {SERVICES_METHODS(event_methods),

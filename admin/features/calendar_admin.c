@@ -11,6 +11,7 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/object/object_rpc.h"
+#include "presenced/admin/v1/calendar.rpc.h"
 #include "proto/rpc/object/kinds_calendar.h"
 #include "replication/replica.h"
 
@@ -113,7 +114,8 @@ static void calendar_admin_ask(const struct services_context *services,
         calendar_admin_answer(query, ERR_CLOSED);
 }
 
-static void calendar_admin_get_status(struct rpc_call *call, const ProtobufCMessage *request)
+static void calendar_admin_get_status(struct rpc_call *call,
+                                      const Admin__CalendarStatusRequest *request)
 {
     (void)request;
     if (services_context_has_directory(call))
@@ -121,10 +123,10 @@ static void calendar_admin_get_status(struct rpc_call *call, const ProtobufCMess
                            (struct calendar_admin_query){.call = call});
 }
 
-static void calendar_admin_ask_user(struct rpc_call *call, const ProtobufCMessage *request,
-                                    bool is_refresh)
+static void calendar_admin_ask_user(struct rpc_call *call,
+                                    const Admin__CalendarUserRequest *request, bool is_refresh)
 {
-    const char *name = ((const Admin__CalendarUserRequest *)request)->user;
+    const char *name = request->user;
     const struct services_context *services = services_context_of(call);
     Admin__EndUser *user = NULL;
     struct object_error error;
@@ -148,12 +150,14 @@ static void calendar_admin_ask_user(struct rpc_call *call, const ProtobufCMessag
                                                                    .call = call});
 }
 
-static void calendar_admin_get_user(struct rpc_call *call, const ProtobufCMessage *request)
+static void calendar_admin_get_user(struct rpc_call *call,
+                                    const Admin__CalendarUserRequest *request)
 {
     calendar_admin_ask_user(call, request, false);
 }
 
-static void calendar_admin_refresh(struct rpc_call *call, const ProtobufCMessage *request)
+static void calendar_admin_refresh(struct rpc_call *call,
+                                   const Admin__CalendarUserRequest *request)
 {
     calendar_admin_ask_user(call, request, true);
 }
@@ -165,14 +169,10 @@ static void calendar_admin_check(struct check_report *c)
 }
 
 static const struct rpc_method calendar_admin_methods[] = {
-    SERVICES_METHOD("CalendarServerService", "Test", calendar_server_request, connection_test,
-                    ADMIN, calendar_probe_test),
-    SERVICES_METHOD("CalendarService", "GetStatus", calendar_status_request, calendar_status,
-                    VIEWER, calendar_admin_get_status),
-    SERVICES_METHOD("CalendarService", "GetUser", calendar_user_request, calendar_user,
-                    HELPDESK, calendar_admin_get_user),
-    SERVICES_METHOD("CalendarService", "Refresh", calendar_user_request, calendar_user,
-                    HELPDESK, calendar_admin_refresh),
+    ADMIN_METHOD(CalendarServerService_Test, ADMIN, calendar_probe_test),
+    ADMIN_METHOD(CalendarService_GetStatus, VIEWER, calendar_admin_get_status),
+    ADMIN_METHOD(CalendarService_GetUser, HELPDESK, calendar_admin_get_user),
+    ADMIN_METHOD(CalendarService_Refresh, HELPDESK, calendar_admin_refresh),
 };
 
 static const struct object_hooks calendar_admin_hooks[] = {

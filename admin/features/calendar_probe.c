@@ -132,7 +132,7 @@ static void calendar_probe_continue(struct calendar_probe *t)
     http_client_send(client, &request, calendar_probe_answered, t);
 }
 
-void calendar_probe_test(struct rpc_call *call, const ProtobufCMessage *request)
+void calendar_probe_test(struct rpc_call *call, const Admin__CalendarServerRequest *request)
 {
     struct object_probe *probe = object_probe_begin(call, &kinds_calendar_server);
     const int64_t now_s = (int64_t)(monoclock_wall_us() / 1000000);

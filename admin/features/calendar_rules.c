@@ -44,7 +44,7 @@ static bool calendar_rules_domains(struct object_edit *edit, const Admin__Calend
     Admin__CalendarServer **others = NULL;
     size_t count = 0;
 
-    (void)object_store_all(edit->view, &kinds_calendar_server, edit->arena, &others, &count);
+    (void)OBJECT_ALL(edit->view, kinds_calendar_server, edit->arena, &others, &count);
     for (size_t n = 0; s->enabled && n < count; n++) {
         const Admin__CalendarServer *other = others[n];
         if (!other->enabled || (former && strcmp(former->uuid, other->uuid) == 0))

@@ -12,7 +12,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_domain.h"
-#include "presenced/admin/v1/federation.pb-c.h"
+#include "presenced/admin/v1/federation.rpc.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
@@ -50,9 +50,8 @@ static Admin__FederationStream *federation_describe(const Store__FederationRoute
 }
 
 /* A page token is "REMOTE LOCAL" of the last stream shown; a space sorts before any letter. */
-static void federation_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void federation_list(struct rpc_call *call, const Admin__ListFederationRequest *request)
 {
-    const Admin__ListFederationRequest *ask = (const void *)request;
     Admin__FederationList list = ADMIN__FEDERATION_LIST__INIT;
     Admin__FederationStream *streams[FEDERATION_PAGE];
     CLEANUP(strbuf_done) struct strbuf key = {0};
@@ -76,7 +75,7 @@ static void federation_list(struct rpc_call *call, const ProtobufCMessage *reque
         strbuf_clear(&key);
         strbuf_printf(&key, "%s %s", row->routes[i]->remote_domain,
                       row->routes[i]->local_domain);
-        if (strcmp(key.data, ask->page_token) > 0)
+        if (strcmp(key.data, request->page_token) > 0)
             streams[list.n_streams++] = federation_describe(row->routes[i], &call->arena);
     }
     rpc_call_finish(call, &list.base);
@@ -174,8 +173,7 @@ static void federation_check(struct check_report *c)
 }
 
 static const struct rpc_method federation_methods[] = {
-    SERVICES_METHOD("FederationService", "List", list_federation_request, federation_list,
-                    VIEWER, federation_list),
+    ADMIN_METHOD(FederationService_List, VIEWER, federation_list),
 };
 
 static const struct check_report_family federation_checks[] = {

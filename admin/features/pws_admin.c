@@ -11,6 +11,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_user.h"
+#include "presenced/admin/v1/pws.rpc.h"
 #include "replication/replica.h"
 
 enum { PWS_ADMIN_FINDINGS_MAX = 10 };
@@ -117,22 +118,20 @@ static void pws_admin_ask(const struct services_context *services,
         pws_admin_answer(query, rc);
 }
 
-static void pws_admin_get_status(struct rpc_call *call, const ProtobufCMessage *request)
+static void pws_admin_get_status(struct rpc_call *call, const Admin__PwsStatusRequest *request)
 {
-    const Admin__PwsStatusRequest *ask = (const void *)request;
     if (services_context_has_users(call))
         pws_admin_ask(services_context_of(call),
                       (struct pws_admin_query){
-                          .application = ask->name, .user = ask->name, .call = call});
+                          .application = request->name, .user = request->name, .call = call});
 }
 
-static void pws_admin_logout(struct rpc_call *call, const ProtobufCMessage *request)
+static void pws_admin_logout(struct rpc_call *call, const Admin__PwsLogoutRequest *request)
 {
-    const Admin__PwsLogoutRequest *ask = (const void *)request;
     if (services_context_has_users(call))
         pws_admin_ask(services_context_of(call),
-                      (struct pws_admin_query){.application = ask->application,
-                                               .user = ask->user,
+                      (struct pws_admin_query){.application = request->application,
+                                               .user = request->user,
                                                .is_logout = true,
                                                .call = call});
 }
@@ -145,10 +144,8 @@ static void pws_admin_check(struct check_report *c)
 }
 
 static const struct rpc_method pws_admin_methods[] = {
-    SERVICES_METHOD("PwsService", "GetStatus", pws_status_request, pws_status, VIEWER,
-                    pws_admin_get_status),
-    SERVICES_METHOD("PwsService", "Logout", pws_logout_request, pws_logout_result, HELPDESK,
-                    pws_admin_logout),
+    ADMIN_METHOD(PwsService_GetStatus, VIEWER, pws_admin_get_status),
+    ADMIN_METHOD(PwsService_Logout, HELPDESK, pws_admin_logout),
 };
 
 static const struct check_report_family pws_admin_checks[] = {

@@ -7,7 +7,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_account.h"
-#include "presenced/admin/v1/sip.pb-c.h"
+#include "presenced/admin/v1/sip.rpc.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -130,23 +130,22 @@ void sip_admin_answer(struct sip_admin_query *query, int rc)
     loop_reply(query->home, &query->message);
 }
 
-static void sip_admin_ask(struct rpc_call *call, const ProtobufCMessage *request,
+static void sip_admin_ask(struct rpc_call *call, const Admin__ListSipRequest *request,
                           enum sip_admin_list list)
 {
-    const Admin__ListSipRequest *ask = (const void *)request;
     const struct services_context *services = services_context_of(call);
     const char *user = NULL;
     if (!services_context_has_users(call) ||
-        (ask->user[0] && !(user = directory_account_jid(call, ask->user))))
+        (request->user[0] && !(user = directory_account_jid(call, request->user))))
         return;
     struct sip_admin_query *query = mem_zeroed(1, sizeof(*query));
     query->list = list;
     query->user = user ? arena_copy(&query->arena, span_text(user)) : SPAN_NONE;
     query->call = call;
     query->home = services->loop;
-    query->after = arena_copy(&query->arena, span_text(ask->page_token));
-    query->page_size = ask->page_size > 0 && ask->page_size < SIP_ADMIN_ROWS_MAX
-                           ? ask->page_size
+    query->after = arena_copy(&query->arena, span_text(request->page_token));
+    query->page_size = request->page_size > 0 && request->page_size < SIP_ADMIN_ROWS_MAX
+                           ? request->page_size
                            : SIP_ADMIN_ROWS_MAX;
     query->rows = mem_zeroed(2 * (query->page_size + 1), sizeof(*query->rows));
     const int rc = services->hooks->list_sip
@@ -156,28 +155,25 @@ static void sip_admin_ask(struct rpc_call *call, const ProtobufCMessage *request
         sip_admin_answer(query, rc);
 }
 
-static void sip_admin_registrations(struct rpc_call *call, const ProtobufCMessage *request)
+static void sip_admin_registrations(struct rpc_call *call, const Admin__ListSipRequest *request)
 {
     sip_admin_ask(call, request, SIP_ADMIN_REGISTRATIONS);
 }
 
-static void sip_admin_subscriptions(struct rpc_call *call, const ProtobufCMessage *request)
+static void sip_admin_subscriptions(struct rpc_call *call, const Admin__ListSipRequest *request)
 {
     sip_admin_ask(call, request, SIP_ADMIN_SUBSCRIPTIONS);
 }
 
-static void sip_admin_publications(struct rpc_call *call, const ProtobufCMessage *request)
+static void sip_admin_publications(struct rpc_call *call, const Admin__ListSipRequest *request)
 {
     sip_admin_ask(call, request, SIP_ADMIN_PUBLICATIONS);
 }
 
 static const struct rpc_method sip_admin_methods[] = {
-    SERVICES_METHOD("SipService", "ListRegistrations", list_sip_request, sip_record_list,
-                    VIEWER, sip_admin_registrations),
-    SERVICES_METHOD("SipService", "ListSubscriptions", list_sip_request, sip_record_list,
-                    VIEWER, sip_admin_subscriptions),
-    SERVICES_METHOD("SipService", "ListPublications", list_sip_request, sip_record_list, VIEWER,
-                    sip_admin_publications),
+    ADMIN_METHOD(SipService_ListRegistrations, VIEWER, sip_admin_registrations),
+    ADMIN_METHOD(SipService_ListSubscriptions, VIEWER, sip_admin_subscriptions),
+    ADMIN_METHOD(SipService_ListPublications, VIEWER, sip_admin_publications),
 };
 
 const struct services_module sip_admin_module = {SERVICES_METHODS(sip_admin_methods)};

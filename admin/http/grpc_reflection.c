@@ -57,15 +57,15 @@ static void grpc_reflection_file(reflection_response *answer, size_t file, uint6
 }
 
 /* The index of the requested file, or file_count if there is none. */
-static size_t grpc_reflection_find(const Grpc__Reflection__V1__ServerReflectionRequest *ask)
+static size_t grpc_reflection_find(const Grpc__Reflection__V1__ServerReflectionRequest *request)
 {
-    const bool is_name = ask->message_request_case == ASKS(FILE_BY_FILENAME);
-    const bool is_symbol = ask->message_request_case == ASKS(FILE_CONTAINING_SYMBOL);
+    const bool is_name = request->message_request_case == ASKS(FILE_BY_FILENAME);
+    const bool is_symbol = request->message_request_case == ASKS(FILE_CONTAINING_SYMBOL);
     for (size_t i = 0; is_name && i < rpc_api.file_count; i++)
-        if (strcmp(rpc_api.files[i].name, ask->file_by_filename) == 0)
+        if (strcmp(rpc_api.files[i].name, request->file_by_filename) == 0)
             return i;
     for (size_t i = 0; is_symbol && i < rpc_api.symbol_count; i++)
-        if (strcmp(rpc_api.symbols[i].name, ask->file_containing_symbol) == 0)
+        if (strcmp(rpc_api.symbols[i].name, request->file_containing_symbol) == 0)
             return rpc_api.symbols[i].file;
     return rpc_api.file_count;
 }
@@ -94,14 +94,14 @@ static void grpc_reflection_received(struct rpc_call *call, struct span message)
                       "a stream takes at most 1,000 well-formed reflection requests");
         return;
     }
-    Grpc__Reflection__V1__ServerReflectionRequest *ask = (void *)unpacked;
-    const size_t file = grpc_reflection_find(ask);
-    answer.valid_host = ask->host;
-    answer.original_request = ask;
-    if (ask->message_request_case == ASKS(LIST_SERVICES)) {
+    Grpc__Reflection__V1__ServerReflectionRequest *request = (void *)unpacked;
+    const size_t file = grpc_reflection_find(request);
+    answer.valid_host = request->host;
+    answer.original_request = request;
+    if (request->message_request_case == ASKS(LIST_SERVICES)) {
         grpc_reflection_list(&answer, &arena);
-    } else if (ask->message_request_case == ASKS(ALL_EXTENSION_NUMBERS_OF_TYPE)) {
-        none.base_type_name = ask->all_extension_numbers_of_type;
+    } else if (request->message_request_case == ASKS(ALL_EXTENSION_NUMBERS_OF_TYPE)) {
+        none.base_type_name = request->all_extension_numbers_of_type;
         answer.message_response_case = ANSWERS(ALL_EXTENSION_NUMBERS_RESPONSE);
         answer.all_extension_numbers_response = &none;
     } else if (file < rpc_api.file_count) {

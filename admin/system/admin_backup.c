@@ -14,7 +14,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_account.h"
-#include "presenced/admin/v1/backup.pb-c.h"
+#include "presenced/admin/v1/backup.rpc.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/checkpoint_source.h"
 #include "replication/raft/command.h"
@@ -242,14 +242,13 @@ static void backup_is_up_to_date(struct read_index_read *read, void *owner)
     backup_ask_source(ask);
 }
 
-void admin_backup_open(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_backup_open(struct rpc_call *call, const Admin__OpenBackupRequest *request)
 {
     const struct services_context *services = services_context_of(call);
-    const Admin__OpenBackupRequest *asked = (const void *)request;
     if (!services_context_has_users(call))
         return;
     if (statedb_damage_is_found(replica_view(services->replica), NULL)) {
-        const char *other = asked->accepts_other_node && !admin_fanout_is_forwarded(call)
+        const char *other = request->accepts_other_node && !admin_fanout_is_forwarded(call)
                                 ? backup_other_node(call)
                                 : NULL;
         if (other)
@@ -281,20 +280,28 @@ static void backup_give_piece(struct backup_ask *ask)
     rpc_call_finish(ask->call, &answer.base);
 }
 
-void admin_backup_read(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_backup_read(struct rpc_call *call, const Admin__ReadBackupRequest *request)
 {
-    const Admin__ReadBackupRequest *asked = (const void *)request;
-    if (asked->id == 0) {
+    if (request->id == 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "a checkpoint id is required");
         return;
     }
-    if (asked->node[0] && !admin_fanout_is_forwarded(call)) {
-        backup_forward(call, asked->node);
+    if (request->node[0] && !admin_fanout_is_forwarded(call)) {
+        backup_forward(call, request->node);
         return;
     }
     struct backup_ask *ask = backup_ask_new(call, backup_give_piece);
-    ask->source_request.id = asked->id;
-    ask->source_request.file = asked->file;
-    ask->source_request.offset = asked->offset;
+    ask->source_request.id = request->id;
+    ask->source_request.file = request->file;
+    ask->source_request.offset = request->offset;
     backup_ask_source(ask);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method admin_backup_methods[] = {
+    ADMIN_METHOD(BackupService_Open, ADMIN, admin_backup_open),
+    ADMIN_METHOD_WITH(BackupService_Read, ADMIN, admin_backup_read, .is_piece = true),
+};
+
+const struct services_module admin_backup_module = {SERVICES_METHODS(admin_backup_methods)};

@@ -4,7 +4,6 @@
  * encrypts them, so the passphrase never reaches the server. */
 #pragma once
 
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
-void admin_backup_open(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_backup_read(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_backup_module;

@@ -8,6 +8,7 @@
 #include "base/util/err.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/check_family.h"
 
 enum { CHECK_DEADLINE_MS = 45000 }; /* a node may wait for several servers in turn */
@@ -119,42 +120,41 @@ static void check_ask_others(struct rpc_call *call, check_run_set families, cons
 }
 
 /* Fails the call for an unknown family, unless a newer node has forwarded it. */
-static bool check_read_families(struct rpc_call *call, const Admin__RunChecksRequest *ask,
+static bool check_read_families(struct rpc_call *call, const Admin__RunChecksRequest *request,
                                 check_run_set *ret_families)
 {
-    *ret_families = ask->n_families ? 0 : check_run_all();
-    for (size_t i = 0; i < ask->n_families; i++) {
+    *ret_families = request->n_families ? 0 : check_run_all();
+    for (size_t i = 0; i < request->n_families; i++) {
         CLEANUP(strbuf_done) struct strbuf names = {0};
-        *ret_families |= check_run_family(ask->families[i]);
-        if (check_run_family(ask->families[i]) || admin_fanout_is_forwarded(call))
+        *ret_families |= check_run_family(request->families[i]);
+        if (check_run_family(request->families[i]) || admin_fanout_is_forwarded(call))
             continue;
         for (size_t n = 0; check_family_at(n); n++)
             strbuf_printf(&names, "%s%s", n ? " " : "", check_family_at(n)->name);
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, names.data, "unknown check \"%.40s\"",
-                      ask->families[i]);
+                      request->families[i]);
         return false;
     }
     return true;
 }
 
-void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_check_run(struct rpc_call *call, const Admin__RunChecksRequest *request)
 {
-    const Admin__RunChecksRequest *ask = (const void *)request;
     struct services_context *services = services_context_of(call);
     struct check_call *c = call->user = arena_zeroed(&call->arena, sizeof(*c));
     bool is_here = true;
 
-    if (!check_read_families(call, ask, &c->families) ||
-        (!ask->is_local && !admin_fanout_select(call, ask->node, &is_here)))
+    if (!check_read_families(call, request, &c->families) ||
+        (!request->is_local && !admin_fanout_select(call, request->node, &is_here)))
         return;
-    check_run_set elsewhere = ask->is_local ? 0 : c->families;
+    check_run_set elsewhere = request->is_local ? 0 : c->families;
     if (is_here && services->node->role == NODE_CONFIG_FULL)
         elsewhere &= ~check_run_cluster_wide();
     c->open_count = 1 + (elsewhere != 0);
     if (!is_here)
         c->families = 0;
     if (elsewhere)
-        check_ask_others(call, elsewhere, ask->node);
+        check_ask_others(call, elsewhere, request->node);
     check_run_start(services, c->families, check_ran_here, call);
 }
 
@@ -205,9 +205,19 @@ static void check_problems_gathered(struct rpc_call *call, struct admin_fanout_a
     rpc_call_finish(call, &own.base);
 }
 
-void admin_check_problems(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_check_problems(struct rpc_call *call,
+                                 const Admin__ListCheckProblemsRequest *request)
 {
     (void)request;
     admin_fanout_ask(
         call, &(struct admin_fanout){.with_witnesses = true, .done = check_problems_gathered});
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method admin_check_methods[] = {
+    ADMIN_METHOD(CheckService_Run, VIEWER, admin_check_run),
+    ADMIN_METHOD(CheckService_ListProblems, VIEWER, admin_check_problems),
+};
+
+const struct services_module admin_check_module = {SERVICES_METHODS(admin_check_methods)};

@@ -3,7 +3,6 @@
  * modules (check_report.h). */
 #pragma once
 
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
-void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_check_problems(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_check_module;

@@ -11,7 +11,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/core/services_wait.h"
 #include "cluster/services/directory/directory_account.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
 #include "replication/raft/command.h"
 #include "replication/replica.h"
@@ -135,12 +135,12 @@ bool admin_cluster_may_begin(struct rpc_call *call, struct span domain)
     return hold == CLUSTER_HOLD_GRANTED;
 }
 
-void admin_cluster_initialize(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_cluster_initialize(struct rpc_call *call,
+                                     const Admin__ClusterInitRequest *request)
 {
-    const Admin__ClusterInitRequest *ask = (const void *)request;
     struct cluster_init *init = arena_zeroed(&call->arena, sizeof(*init));
     struct span domain;
-    if (address_domain(span_text(ask->domain), &init->domain, &domain) < 0) {
+    if (address_domain(span_text(request->domain), &init->domain, &domain) < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "give a domain such as example.com",
                       "invalid domain");
         return;
@@ -154,3 +154,9 @@ void admin_cluster_initialize(struct rpc_call *call, const ProtobufCMessage *req
     replica_found(services_context_of(call)->replica);
     services_wait_start(call, cluster_propose, "the store does not accept changes");
 }
+
+static const struct rpc_method admin_cluster_methods[] = {
+    ADMIN_METHOD(ClusterService_Initialize, ADMIN, admin_cluster_initialize),
+};
+
+const struct services_module admin_cluster_module = {SERVICES_METHODS(admin_cluster_methods)};

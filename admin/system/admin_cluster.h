@@ -3,12 +3,13 @@
 #pragma once
 
 #include "base/util/span.h"
+#include "cluster/services/core/services_module.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
 enum { ADMIN_CLUSTER_ID_SIZE = 16 };
 
-void admin_cluster_initialize(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_cluster_module;
 
 /* Whether this node may bootstrap a cluster for the domain. If not, fails the call. */
 bool admin_cluster_may_begin(struct rpc_call *call, struct span domain);

@@ -14,7 +14,7 @@
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/edge/edge_policy.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/object/object_rules.h"
 #include "replication/read/read.h"
@@ -189,14 +189,14 @@ struct admin_dns_uds admin_dns_uds_hosts(const struct services_context *services
 {
     const struct statedb_view *view = replica_view(services->replica);
     Admin__TelephonyCluster **clusters = NULL;
-    void **profiles = NULL;
+    Admin__ServiceProfile **profiles = NULL;
     struct admin_dns_uds uds = {0};
     struct cluster_settings settings;
     size_t profile_count = 0;
 
     cluster_settings_get(&settings, view);
-    (void)object_store_all(view, &kinds_telephony_profile, arena, &profiles, &profile_count);
-    (void)object_store_all(view, &kinds_telephony_cluster, arena, &clusters, &uds.count);
+    (void)OBJECT_ALL(view, kinds_telephony_profile, arena, &profiles, &profile_count);
+    (void)OBJECT_ALL(view, kinds_telephony_cluster, arena, &clusters, &uds.count);
     uds.is_remote = uds.count > 0;
     uds.names = arena_zeroed(arena, (uds.count + PLACEMENT_NODES_MAX) * sizeof(char *));
     uds.hosts = arena_zeroed(arena, (uds.count + PLACEMENT_NODES_MAX) * sizeof(char *));
@@ -259,7 +259,7 @@ static void dns_add_edge(struct dns_list *list, const struct directory_domain_li
     }
 }
 
-void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_dns_list(struct rpc_call *call, const Admin__ListDnsRequest *request)
 {
     struct dns_list list = {.call = call, .domain = directory_account_domain(call)};
     struct redirect s;
@@ -300,3 +300,9 @@ void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
     answer.n_records = list.count;
     rpc_call_finish(call, &answer.base);
 }
+
+static const struct rpc_method admin_dns_methods[] = {
+    ADMIN_METHOD(NodeService_ListDns, VIEWER, admin_dns_list),
+};
+
+const struct services_module admin_dns_module = {SERVICES_METHODS(admin_dns_methods)};

@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
 struct services_context;
 struct redirect;
@@ -20,7 +20,7 @@ enum {
 /* The SRV priority of a node. */
 unsigned admin_dns_priority(const struct redirect *s, uint64_t id);
 
-void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_dns_module;
 
 /* The servers that _cisco-uds._tcp should name: the telephony clusters of a central cluster,
  * else this cluster's full nodes. None while the cluster has no telephony cluster, no service

@@ -12,7 +12,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/core/services_wait.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "replication/apply/apply_group.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
@@ -146,20 +146,20 @@ static void order_collect(struct rpc_call *call, struct admin_status_nodes *ret_
 
 static void order_place(struct rpc_call *call)
 {
-    const Admin__OrderNodeRequest *ask = (const void *)call->request;
+    const Admin__OrderNodeRequest *request = RPC_CALL_REQUEST(call, Admin__OrderNodeRequest);
     struct admin_status_nodes all;
     char caller[64];
     order_collect(call, &all);
-    const struct cluster_node *node = order_find(&all, ask->name);
+    const struct cluster_node *node = order_find(&all, request->name);
     if (!node) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl node list",
-                      "the cluster has no node %.64s", ask->name);
+                      "the cluster has no node %.64s", request->name);
         return;
     }
     struct order_group group = {.node_id = node->id};
     (void)read_group_table(replica_view(services_context_of(call)->replica), order_take_group,
                            &group);
-    const struct order_fault fault = order_check(&all, node, &group, ask->order);
+    const struct order_fault fault = order_check(&all, node, &group, request->order);
     if (fault.text) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, fault.hint, "%s: %s", node->name,
                       fault.text);
@@ -169,10 +169,10 @@ static void order_place(struct rpc_call *call)
     (void)snprintf(caller, sizeof(caller), "%.63s", call->caller.name);
     utf8_repair(caller);
     body.node_id = node->id;
-    body.order = (Store__OrderKind)ask->order; /* the enums have equal values */
+    body.order = (Store__OrderKind)request->order; /* the enums have equal values */
     body.by = caller;
     log_info("admin: node operation requested", LOG_STR("peer", node->name),
-             LOG_STR("by", caller), LOG_INT("order", ask->order));
+             LOG_STR("by", caller), LOG_INT("order", request->order));
     services_propose(call, STORE_COMMAND(NODE_ORDER, node_order, &body), order_taken);
 }
 
@@ -195,7 +195,7 @@ static bool order_place_when_ready(struct rpc_call *call)
     return true;
 }
 
-void admin_failover_node(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_failover_node(struct rpc_call *call, const Admin__OrderNodeRequest *request)
 {
     (void)request;
     services_wait_start(call, order_place_when_ready,
@@ -250,13 +250,13 @@ static void event_list_observed(struct event_listing *list)
     }
 }
 
-void admin_failover_list_events(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_failover_list_events(struct rpc_call *call,
+                                       const Admin__ListNodeEventsRequest *request)
 {
-    const Admin__ListNodeEventsRequest *ask = (const void *)request;
     Admin__ListNodeEventsResponse answer = ADMIN__LIST_NODE_EVENTS_RESPONSE__INIT;
     struct event_listing list = {
         .call = call,
-        .name = ask->name,
+        .name = request->name,
         .events = arena_zeroed(&call->arena, APPLY_GROUP_EVENTS_MAX * sizeof(void *))};
     event_list_observed(&list);
     const int rc = read_group_events(replica_view(services_context_of(call)->replica),
@@ -270,3 +270,12 @@ void admin_failover_list_events(struct rpc_call *call, const ProtobufCMessage *r
     answer.n_events = list.count;
     rpc_call_finish(call, &answer.base);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method admin_failover_methods[] = {
+    ADMIN_METHOD(NodeService_Order, OPERATOR, admin_failover_node),
+    ADMIN_METHOD(NodeService_ListEvents, VIEWER, admin_failover_list_events),
+};
+
+const struct services_module admin_failover_module = {SERVICES_METHODS(admin_failover_methods)};

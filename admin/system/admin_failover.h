@@ -3,7 +3,6 @@
  * the list of recent node events. */
 #pragma once
 
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
-void admin_failover_node(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_failover_list_events(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_failover_module;

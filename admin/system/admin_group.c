@@ -10,7 +10,7 @@
 #include "cluster/ha/observed_state.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/rpc_call.h"
 #include "replication/apply/apply_group.h"
 #include "replication/raft/command.h"
@@ -87,7 +87,7 @@ static bool group_list_add(const Store__GroupRow *row, void *arg)
     return list->count < GROUPS_MAX;
 }
 
-void admin_group_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_group_list(struct rpc_call *call, const Admin__ListGroupsRequest *request)
 {
     (void)request;
     struct group_listing list = {.call = call};
@@ -130,17 +130,17 @@ static void group_stored(struct rpc_call *call, const Store__Result *result)
 
 /* Puts the IDs of the named nodes into the command. If a name is unknown or the list is
  * invalid, fails the call and returns false. */
-static bool group_find_nodes(struct rpc_call *call, const Admin__GroupRequest *ask,
+static bool group_find_nodes(struct rpc_call *call, const Admin__GroupRequest *request,
                              Store__GroupPut *put)
 {
-    if (ask->n_nodes > APPLY_GROUP_NODES_MAX) {
+    if (request->n_nodes > APPLY_GROUP_NODES_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "create one group for each pair",
                       "a group has one or two nodes");
         return false;
     }
-    put->node_ids = arena_zeroed(&call->arena, ask->n_nodes * sizeof(uint64_t));
-    for (put->n_node_ids = 0; put->n_node_ids < ask->n_nodes; put->n_node_ids++) {
-        const char *name = ask->nodes[put->n_node_ids];
+    put->node_ids = arena_zeroed(&call->arena, request->n_nodes * sizeof(uint64_t));
+    for (put->n_node_ids = 0; put->n_node_ids < request->n_nodes; put->n_node_ids++) {
+        const char *name = request->nodes[put->n_node_ids];
         CLEANUP(group_node_free) Store__NodeRow *node = NULL;
         if (read_node_named(services_context_view(call), name, &node) != 1) {
             rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl node list",
@@ -149,7 +149,7 @@ static bool group_find_nodes(struct rpc_call *call, const Admin__GroupRequest *a
         }
         put->node_ids[put->n_node_ids] = node->node_id;
     }
-    if (ask->n_nodes == 2 && put->node_ids[0] == put->node_ids[1]) {
+    if (request->n_nodes == 2 && put->node_ids[0] == put->node_ids[1]) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "name two nodes, or one",
                       "the two nodes of a group must differ");
         return false;
@@ -157,67 +157,67 @@ static bool group_find_nodes(struct rpc_call *call, const Admin__GroupRequest *a
     return true;
 }
 
-static void group_fill(const Admin__GroupRequest *ask, Store__GroupPut *put)
+static void group_fill(const Admin__GroupRequest *request, Store__GroupPut *put)
 {
-    if (ask->mode != ADMIN__GROUP_MODE__GROUP_MODE_UNSPECIFIED)
-        put->assignment = (Store__GroupAssignment)(ask->mode - 1);
-    if (ask->ha != ADMIN__GROUP_REQUEST__SWITCH__SWITCH_UNSPECIFIED)
-        put->is_ha = ask->ha == ADMIN__GROUP_REQUEST__SWITCH__ON;
-    if (ask->fallback_seconds != 0)
-        put->fallback_s = ask->fallback_seconds < 0 ? 0 : (uint32_t)ask->fallback_seconds;
+    if (request->mode != ADMIN__GROUP_MODE__GROUP_MODE_UNSPECIFIED)
+        put->assignment = (Store__GroupAssignment)(request->mode - 1);
+    if (request->ha != ADMIN__GROUP_REQUEST__SWITCH__SWITCH_UNSPECIFIED)
+        put->is_ha = request->ha == ADMIN__GROUP_REQUEST__SWITCH__ON;
+    if (request->fallback_seconds != 0)
+        put->fallback_s =
+            request->fallback_seconds < 0 ? 0 : (uint32_t)request->fallback_seconds;
 }
 
 /* put holds the defaults for the fields that the request leaves unset. */
-static void group_propose(struct rpc_call *call, const Admin__GroupRequest *ask,
+static void group_propose(struct rpc_call *call, const Admin__GroupRequest *request,
                           Store__GroupPut *put)
 {
-    if (!ask->name[0] || strlen(ask->name) > APPLY_GROUP_NAME_MAX ||
-        strspn(ask->name, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-") !=
-            strlen(ask->name)) {
+    if (!request->name[0] || strlen(request->name) > APPLY_GROUP_NAME_MAX ||
+        strspn(request->name,
+               "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-") !=
+            strlen(request->name)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "for example pair1",
                       "a group name has up to 128 letters, digits, - and _");
         return;
     }
-    if (ask->fallback_seconds > GROUP_FALLBACK_MAX_S || (unsigned)ask->mode > 3) {
+    if (request->fallback_seconds > GROUP_FALLBACK_MAX_S || (unsigned)request->mode > 3) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "or use --fallback manual",
                       "the mode is invalid, or the fallback delay exceeds one week");
         return;
     }
-    group_fill(ask, put);
-    put->name = ask->name;
-    call->user = ask->name;
+    group_fill(request, put);
+    put->name = request->name;
+    call->user = request->name;
     services_propose(call, STORE_COMMAND(GROUP_PUT, group_put, put), group_stored);
 }
 
-void admin_group_create(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_group_create(struct rpc_call *call, const Admin__GroupRequest *request)
 {
-    const Admin__GroupRequest *ask = (const void *)request;
     Store__GroupPut put = STORE__GROUP_PUT__INIT;
-    if (ask->n_nodes == 0) {
+    if (request->n_nodes == 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl group add pair1 n1 n2",
                       "a group has one or two nodes");
         return;
     }
-    if (!group_find_nodes(call, ask, &put))
+    if (!group_find_nodes(call, request, &put))
         return;
     put.is_ha = true;
     put.fallback_s = GROUP_FALLBACK_S;
-    group_propose(call, ask, &put);
+    group_propose(call, request, &put);
 }
 
-void admin_group_change(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_group_change(struct rpc_call *call, const Admin__GroupRequest *request)
 {
-    const Admin__GroupRequest *ask = (const void *)request;
     CLEANUP(group_row_free) Store__GroupRow *row = NULL;
     Store__GroupPut put = STORE__GROUP_PUT__INIT;
-    if (read_group(services_context_view(call), ask->name, &row) != 1) {
+    if (read_group(services_context_view(call), request->name, &row) != 1) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl group list",
-                      "there is no group %.128s", ask->name);
+                      "there is no group %.128s", request->name);
         return;
     }
-    if (!group_find_nodes(call, ask, &put))
+    if (!group_find_nodes(call, request, &put))
         return;
-    if (ask->n_nodes == 0) {
+    if (request->n_nodes == 0) {
         put.node_ids = row->node_ids;
         put.n_node_ids = row->n_node_ids;
     }
@@ -225,7 +225,7 @@ void admin_group_change(struct rpc_call *call, const ProtobufCMessage *request)
     put.is_ha = row->is_ha;
     put.assignment = row->assignment;
     put.fallback_s = row->fallback_s;
-    group_propose(call, ask, &put);
+    group_propose(call, request, &put);
 }
 
 static void group_removed(struct rpc_call *call, const Store__Result *result)
@@ -240,11 +240,21 @@ static void group_removed(struct rpc_call *call, const Store__Result *result)
     rpc_call_finish(call, &answer.base);
 }
 
-void admin_group_remove(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_group_remove(struct rpc_call *call, const Admin__RemoveGroupRequest *request)
 {
-    const Admin__RemoveGroupRequest *ask = (const void *)request;
     Store__GroupRemove body = STORE__GROUP_REMOVE__INIT;
-    body.name = ask->name;
-    call->user = ask->name;
+    body.name = request->name;
+    call->user = request->name;
     services_propose(call, STORE_COMMAND(GROUP_REMOVE, group_remove, &body), group_removed);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method admin_group_methods[] = {
+    ADMIN_METHOD(GroupService_Create, OPERATOR, admin_group_create),
+    ADMIN_METHOD(GroupService_Change, OPERATOR, admin_group_change),
+    ADMIN_METHOD(GroupService_List, VIEWER, admin_group_list),
+    ADMIN_METHOD(GroupService_Remove, OPERATOR, admin_group_remove),
+};
+
+const struct services_module admin_group_module = {SERVICES_METHODS(admin_group_methods)};

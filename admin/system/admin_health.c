@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/admin_health.h"
 
-#include <grpc/health/v1/health.pb-c.h>
+#include <grpc/health/v1/health.rpc.h>
 #include <stdio.h>
 
 #include "admin/core/admin_hooks.h"
@@ -128,10 +128,11 @@ static bool is_service_known(const struct rpc_call *call, const char *service)
     return size == 0;
 }
 
-void admin_health_check(struct rpc_call *call, const ProtobufCMessage *request)
+/* grpc.health.v1.Health handlers. Known services: "" and those in the method table. */
+static void admin_health_check(struct rpc_call *call,
+                               const Grpc__Health__V1__HealthCheckRequest *request)
 {
-    const Grpc__Health__V1__HealthCheckRequest *ask = (const void *)request;
-    if (!is_service_known(call, ask->service)) {
+    if (!is_service_known(call, request->service)) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "unknown service");
         return;
     }
@@ -174,16 +175,25 @@ static void health_watch_gone(struct rpc_call *call)
     rpc_call_finish(call, NULL);
 }
 
-void admin_health_watch(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_health_watch(struct rpc_call *call,
+                               const Grpc__Health__V1__HealthCheckRequest *request)
 {
-    const Grpc__Health__V1__HealthCheckRequest *ask = (const void *)request;
     struct health_watch *watch = arena_zeroed(&call->arena, sizeof(*watch));
     watch->call = call;
     watch->last_status = -1;
-    watch->is_known = is_service_known(call, ask->service);
+    watch->is_known = is_service_known(call, request->service);
     watch->timer.expired = health_watch_look;
     watch->timer.arg = watch;
     call->user = watch;
     call->gone = health_watch_gone;
     health_watch_look(&watch->timer, watch);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method admin_health_methods[] = {
+    ADMIN_METHOD(Health_Check, ANYONE, admin_health_check),
+    ADMIN_METHOD(Health_Watch, ANYONE, admin_health_watch),
+};
+
+const struct services_module admin_health_module = {SERVICES_METHODS(admin_health_methods)};

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 
 #include "base/util/strbuf.h"
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
 struct services_context;
 
@@ -16,6 +16,4 @@ struct services_context;
 bool admin_health_ready(struct services_context *services, struct span only,
                         struct strbuf *out);
 
-/* grpc.health.v1.Health handlers. Known services: "" and those in the method table. */
-void admin_health_check(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_health_watch(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_health_module;

@@ -24,7 +24,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/core/services_wait.h"
 #include "cluster/services/directory/directory_account.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_group.h"
@@ -130,19 +130,20 @@ static bool token_propose(struct rpc_call *call)
     return true;
 }
 
-void admin_node_create_token(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_node_create_token(struct rpc_call *call,
+                                    const Admin__CreateNodeTokenRequest *request)
 {
-    const Admin__CreateNodeTokenRequest *ask = (const void *)request;
     if (!node_has_links(call) || !node_is_in_cluster(call))
         return;
-    if (ask->valid_seconds > TOKEN_VALID_MAX_S) {
+    if (request->valid_seconds > TOKEN_VALID_MAX_S) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "create the token when the new node is ready",
                       "a token is valid for at most 30 days");
         return;
     }
     struct token_maker *maker = arena_zeroed(&call->arena, sizeof(*maker));
-    maker->valid_us = (ask->valid_seconds ? ask->valid_seconds : TOKEN_VALID_S) * 1000000;
+    maker->valid_us =
+        (request->valid_seconds ? request->valid_seconds : TOKEN_VALID_S) * 1000000;
     call->user = maker;
     services_wait_start(call, token_propose, "the cluster has no CA yet");
 }
@@ -179,12 +180,12 @@ static void node_joined(struct cluster_join *join, void *owner)
 
 /* Copies the cluster's addresses. False if their number is wrong or one is not an IP
  * address. */
-static bool join_add_addresses(const Admin__JoinNodeRequest *ask, struct cluster_join *join)
+static bool join_add_addresses(const Admin__JoinNodeRequest *request, struct cluster_join *join)
 {
-    if (ask->n_addresses == 0 || ask->n_addresses > CLUSTER_ADDRESSES_MAX)
+    if (request->n_addresses == 0 || request->n_addresses > CLUSTER_ADDRESSES_MAX)
         return false;
-    for (; join->address_count < ask->n_addresses; join->address_count++) {
-        const char *address = ask->addresses[join->address_count];
+    for (; join->address_count < request->n_addresses; join->address_count++) {
+        const char *address = request->addresses[join->address_count];
         uint8_t bytes[16];
         if (inet_pton(AF_INET, address, bytes) != 1 && inet_pton(AF_INET6, address, bytes) != 1)
             return false;
@@ -206,24 +207,23 @@ static bool join_is_possible(struct rpc_call *call)
     return !domain && node_has_links(call);
 }
 
-void admin_node_join(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_node_join(struct rpc_call *call, const Admin__JoinNodeRequest *request)
 {
-    const Admin__JoinNodeRequest *ask = (const void *)request;
     const struct services_context *services = services_context_of(call);
     CLEANUP(strbuf_done) struct strbuf why = {0};
     if (!join_is_possible(call))
         return;
     struct node_joining *joining = mem_zeroed(1, sizeof(*joining));
     struct cluster_join *join = &joining->join;
-    if (join_token_parse(span_text(ask->token), &join->token, &why) < 0) {
+    if (join_token_parse(span_text(request->token), &join->token, &why) < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "copy the whole token that `presencectl node token` printed", "%s",
                       why.data);
-    } else if (!join_add_addresses(ask, join) || ask->port > UINT16_MAX) {
+    } else if (!join_add_addresses(request, join) || request->port > UINT16_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "give the address of any node of the cluster", "invalid node address");
     } else {
-        join->port = ask->port ? (uint16_t)ask->port : LINK_PORT;
+        join->port = request->port ? (uint16_t)request->port : LINK_PORT;
         join->home = services->loop;
         join->joined = node_joined;
         joining->call = call;
@@ -294,7 +294,7 @@ static int node_by_name(const void *a, const void *b)
     return strcmp((*one)->name, (*other)->name);
 }
 
-void admin_node_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_node_list(struct rpc_call *call, const Admin__ListNodesRequest *request)
 {
     (void)request;
     if (!node_is_in_cluster(call))
@@ -370,32 +370,42 @@ static void node_removed(struct rpc_call *call, const Store__Result *result)
                         "the node is removed but still in the Raft configuration");
 }
 
-void admin_node_remove(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_node_remove(struct rpc_call *call, const Admin__RemoveNodeRequest *request)
 {
-    const Admin__RemoveNodeRequest *ask = (const void *)request;
     struct admin_status_nodes all;
     if (!node_is_in_cluster(call))
         return;
     admin_status_collect(call, &all);
     if (all.leader_id == 0 && !services_propose_has_quorum(call))
         return;
-    if (all.count > 1 && !cluster_health_can_spare(all.nodes, all.count, ask->name)) {
+    if (all.count > 1 && !cluster_health_can_spare(all.nodes, all.count, request->name)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "start the nodes that are down, or remove them first",
                       "removing %.64s would lose the quorum: too many nodes are down",
-                      ask->name);
+                      request->name);
         return;
     }
     struct node_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
-    removal->name = ask->name;
+    removal->name = request->name;
     for (size_t i = 0; i < all.count; i++)
-        if (!all.nodes[i].is_self && strcmp(all.nodes[i].name, ask->name) == 0) {
+        if (!all.nodes[i].is_self && strcmp(all.nodes[i].name, request->name) == 0) {
             removal->id = all.nodes[i].id;
             removal->spooled_count = all.nodes[i].report.spooled_count;
         }
     call->user = removal;
 
     Store__NodeRemove body = STORE__NODE_REMOVE__INIT;
-    body.node_name = ask->name;
+    body.node_name = request->name;
     services_propose(call, STORE_COMMAND(NODE_REMOVE, node_remove, &body), node_removed);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method admin_node_methods[] = {
+    ADMIN_METHOD(NodeService_CreateToken, ADMIN, admin_node_create_token),
+    ADMIN_METHOD(NodeService_Join, ADMIN, admin_node_join),
+    ADMIN_METHOD(NodeService_List, VIEWER, admin_node_list),
+    ADMIN_METHOD(NodeService_Remove, OPERATOR, admin_node_remove),
+};
+
+const struct services_module admin_node_module = {SERVICES_METHODS(admin_node_methods)};

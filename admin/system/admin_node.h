@@ -2,9 +2,6 @@
 /* NodeService handlers (services_context.h): list, join and remove cluster nodes. */
 #pragma once
 
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
-void admin_node_create_token(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_node_join(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_node_list(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_node_remove(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_node_module;

@@ -6,7 +6,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
-#include "presenced/admin/v1/probe.pb-c.h"
+#include "presenced/admin/v1/probe.rpc.h"
 #include "replication/apply/apply_probe.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_probe.h"
@@ -37,51 +37,50 @@ static void probe_changed(struct rpc_call *call, const Store__Result *result)
     rpc_call_finish(call, &state.base);
 }
 
-static void probe_change(struct rpc_call *call, const ProtobufCMessage *request,
+static void probe_change(struct rpc_call *call, const Admin__ProbeRequest *request,
                          Store__ProbeChange__Kind kind)
 {
-    const Admin__ProbeRequest *ask = (const void *)request;
     const size_t value_max = kind == STORE__PROBE_CHANGE__KIND__APPEND ? APPLY_PROBE_ITEM_MAX
                                                                        : APPLY_PROBE_VALUE_MAX;
     Store__ProbeChange body = STORE__PROBE_CHANGE__INIT;
     if (!probe_is_on(call))
         return;
-    if (!ask->key[0] || strlen(ask->key) > APPLY_PROBE_KEY_MAX || ask->value.len > value_max ||
-        ask->expected.len > APPLY_PROBE_VALUE_MAX) {
+    if (!request->key[0] || strlen(request->key) > APPLY_PROBE_KEY_MAX ||
+        request->value.len > value_max || request->expected.len > APPLY_PROBE_VALUE_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "a key has 1 to %d bytes, and this value at most %zu",
                       APPLY_PROBE_KEY_MAX, value_max);
         return;
     }
     body.kind = kind;
-    body.key = ask->key;
-    body.value = ask->value;
-    body.expected = ask->expected;
-    body.amount = ask->amount;
+    body.key = request->key;
+    body.value = request->value;
+    body.expected = request->expected;
+    body.amount = request->amount;
     services_propose(call, STORE_COMMAND(PROBE_CHANGE, probe_change, &body), probe_changed);
 }
 
-void admin_probe_put(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_probe_put(struct rpc_call *call, const Admin__ProbeRequest *request)
 {
     probe_change(call, request, STORE__PROBE_CHANGE__KIND__PUT);
 }
 
-void admin_probe_swap(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_probe_swap(struct rpc_call *call, const Admin__ProbeRequest *request)
 {
     probe_change(call, request, STORE__PROBE_CHANGE__KIND__SWAP);
 }
 
-void admin_probe_append(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_probe_append(struct rpc_call *call, const Admin__ProbeRequest *request)
 {
     probe_change(call, request, STORE__PROBE_CHANGE__KIND__APPEND);
 }
 
-void admin_probe_add(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_probe_add(struct rpc_call *call, const Admin__ProbeRequest *request)
 {
     probe_change(call, request, STORE__PROBE_CHANGE__KIND__ADD);
 }
 
-void admin_probe_remove(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_probe_remove(struct rpc_call *call, const Admin__ProbeRequest *request)
 {
     probe_change(call, request, STORE__PROBE_CHANGE__KIND__REMOVE);
 }
@@ -98,25 +97,23 @@ static void probe_reply(struct rpc_call *call, int rc, const Admin__ProbeState *
         rpc_call_finish(call, &state->base);
 }
 
-void admin_probe_get(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_probe_get(struct rpc_call *call, const Admin__ProbeRequest *request)
 {
-    const Admin__ProbeRequest *ask = (const void *)request;
     Admin__ProbeState state = ADMIN__PROBE_STATE__INIT;
     CLEANUP(strbuf_done) struct strbuf value = {0};
     if (!probe_is_on(call))
         return;
-    const int rc = read_probe_register(services_context_view(call), ask->key, &value);
+    const int rc = read_probe_register(services_context_view(call), request->key, &value);
     state.value = (ProtobufCBinaryData){.len = value.size, .data = (uint8_t *)value.data};
     probe_reply(call, rc, &state);
 }
 
-void admin_probe_count(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_probe_count(struct rpc_call *call, const Admin__ProbeRequest *request)
 {
-    const Admin__ProbeRequest *ask = (const void *)request;
     Admin__ProbeState state = ADMIN__PROBE_STATE__INIT;
     if (!probe_is_on(call))
         return;
-    const int rc = read_probe_counter(services_context_view(call), ask->key, &state.number);
+    const int rc = read_probe_counter(services_context_view(call), request->key, &state.number);
     probe_reply(call, rc, &state);
 }
 
@@ -135,16 +132,31 @@ static void probe_list_add(struct span value, void *arg)
         (ProtobufCBinaryData){.len = copy.size, .data = UNCONST(copy.ptr)};
 }
 
-void admin_probe_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_probe_list(struct rpc_call *call, const Admin__ProbeRequest *request)
 {
-    const Admin__ProbeRequest *ask = (const void *)request;
     struct probe_listing list = {.arena = &call->arena, .state = ADMIN__PROBE_STATE__INIT};
     if (!probe_is_on(call))
         return;
     list.state.values =
         arena_zeroed(&call->arena, APPLY_PROBE_LIST_MAX * sizeof(*list.state.values));
     const int rc =
-        read_probe_list(services_context_view(call), ask->key, probe_list_add, &list);
+        read_probe_list(services_context_view(call), request->key, probe_list_add, &list);
     list.state.number = list.state.n_values;
     probe_reply(call, rc, &list.state);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+/* These methods need no role, because benchmark tools present no client certificate. */
+static const struct rpc_method admin_probe_methods[] = {
+    ADMIN_METHOD(ProbeService_Put, ANYONE, admin_probe_put),
+    ADMIN_METHOD(ProbeService_Swap, ANYONE, admin_probe_swap),
+    ADMIN_METHOD_WITH(ProbeService_Get, ANYONE, admin_probe_get, .is_consistent = true),
+    ADMIN_METHOD(ProbeService_Append, ANYONE, admin_probe_append),
+    ADMIN_METHOD_WITH(ProbeService_List, ANYONE, admin_probe_list, .is_consistent = true),
+    ADMIN_METHOD(ProbeService_Add, ANYONE, admin_probe_add),
+    ADMIN_METHOD_WITH(ProbeService_Count, ANYONE, admin_probe_count, .is_consistent = true),
+    ADMIN_METHOD(ProbeService_Remove, ANYONE, admin_probe_remove),
+};
+
+const struct services_module admin_probe_module = {SERVICES_METHODS(admin_probe_methods)};

@@ -3,13 +3,6 @@
  * (probe.proto). Refused unless enabled in node.yaml. */
 #pragma once
 
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
-void admin_probe_put(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_probe_swap(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_probe_get(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_probe_append(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_probe_list(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_probe_add(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_probe_count(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_probe_remove(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_probe_module;

@@ -14,7 +14,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_wait.h"
 #include "cluster/services/directory/directory_account.h"
-#include "presenced/admin/v1/backup.pb-c.h"
+#include "presenced/admin/v1/backup.rpc.h"
 #include "replication/log/crc32c.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
@@ -159,41 +159,48 @@ static bool restore_may_begin(struct rpc_call *call, const Admin__Backup *backup
     return admin_cluster_may_begin(call, span_text(backup->domain));
 }
 
-static void restore_begin(struct rpc_call *call, const ProtobufCMessage *request,
-                          bool is_isolated)
+static void restore_begin(struct rpc_call *call, const Admin__Backup *request, bool is_isolated)
 {
-    const Admin__Backup *backup = (const void *)request;
-    if (!restore_may_begin(call, backup))
+    if (!restore_may_begin(call, request))
         return;
-    struct restore_piece *piece = restore_piece_new(call, backup->manifest);
+    struct restore_piece *piece = restore_piece_new(call, request->manifest);
     entropy_fill(piece->cluster_id, sizeof(piece->cluster_id));
     piece->piece.is_manifest = true;
     backup_restore_founding(&piece->piece.founding,
-                            admin_cluster_founding(call, piece->cluster_id, backup->domain),
+                            admin_cluster_founding(call, piece->cluster_id, request->domain),
                             monoclock_wall_us(), is_isolated);
     restore_take(piece);
 }
 
-void admin_restore_begin(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_restore_begin(struct rpc_call *call, const Admin__Backup *request)
 {
     restore_begin(call, request, false);
 }
 
-void admin_restore_begin_isolated(struct rpc_call *call, const ProtobufCMessage *request)
+void admin_restore_begin_isolated(struct rpc_call *call, const Admin__Backup *request)
 {
     restore_begin(call, request, true);
 }
 
-void admin_restore_continue(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_restore_continue(struct rpc_call *call, const Admin__RestorePiece *request)
 {
-    const Admin__RestorePiece *asked = (const void *)request;
-    if (asked->cluster_id.len != ADMIN_CLUSTER_ID_SIZE ||
+    if (request->cluster_id.len != ADMIN_CLUSTER_ID_SIZE ||
         services_context_is_initialised(services_context_of(call))) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "call BeginRestore first");
         return;
     }
-    struct restore_piece *piece = restore_piece_new(call, asked->data);
-    memcpy(piece->cluster_id, asked->cluster_id.data, sizeof(piece->cluster_id));
+    struct restore_piece *piece = restore_piece_new(call, request->data);
+    memcpy(piece->cluster_id, request->cluster_id.data, sizeof(piece->cluster_id));
     piece->piece.crc = crc32c_add(0, strbuf_span(&piece->piece.bytes));
     restore_take(piece);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method admin_restore_methods[] = {
+    ADMIN_METHOD(BackupService_BeginRestore, ADMIN, admin_restore_begin),
+    ADMIN_METHOD_WITH(BackupService_ContinueRestore, ADMIN, admin_restore_continue,
+                      .is_piece = true),
+};
+
+const struct services_module admin_restore_module = {SERVICES_METHODS(admin_restore_methods)};

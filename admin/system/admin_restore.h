@@ -4,8 +4,9 @@
  * (replication/snapshot/backup_restore.h). */
 #pragma once
 
+#include "cluster/services/core/services_module.h"
+#include "presenced/admin/v1/backup.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
-void admin_restore_begin(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_restore_begin_isolated(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_restore_continue(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_restore_module;
+void admin_restore_begin_isolated(struct rpc_call *call, const Admin__Backup *request);

@@ -12,7 +12,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/ils/ils_store.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
 #include "proto/auth/turn_server.h"
 #include "proto/auth/verifier_record.h"
@@ -72,7 +72,7 @@ static Admin__Setting *setting_make(struct rpc_call *call, const struct settings
     return setting;
 }
 
-void admin_setting_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_setting_list(struct rpc_call *call, const Admin__ListSettingsRequest *request)
 {
     (void)request;
     const struct settings_table *table = &cluster_settings_table;
@@ -115,22 +115,21 @@ static void setting_answer(struct rpc_call *call, const struct settings_key *key
 static bool setting_accepts(struct rpc_call *call, const struct settings_key *key,
                             const char *value);
 
-void admin_setting_get(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_setting_get(struct rpc_call *call, const Admin__GetSettingRequest *request)
 {
-    const Admin__GetSettingRequest *ask = (const void *)request;
-    if (admin_component_is(ask->name)) {
-        admin_component_get(call, ask->name);
+    if (admin_component_is(request->name)) {
+        admin_component_get(call, request->name);
         return;
     }
-    const struct settings_key *key = setting_find(call, ask->name);
+    const struct settings_key *key = setting_find(call, request->name);
     struct cluster_settings values;
-    if (key && !ask->candidate[0]) {
+    if (key && !request->candidate[0]) {
         setting_answer(call, key);
-    } else if (key && setting_accepts(call, key, ask->candidate)) {
+    } else if (key && setting_accepts(call, key, request->candidate)) {
         CLEANUP(strbuf_done) struct strbuf why = {0};
         settings_reset(&cluster_settings_table, &values);
         (void)settings_set(&cluster_settings_table, &values, span_text(key->name),
-                           span_text(ask->candidate), &why);
+                           span_text(request->candidate), &why);
         rpc_call_finish(call, &setting_make(call, key, &values)->base);
     }
 }
@@ -303,33 +302,32 @@ static char *setting_spelling(struct rpc_call *call, const struct settings_key *
     return setting_text(call, &text);
 }
 
-void admin_setting_set(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_setting_set(struct rpc_call *call, const Admin__SetSettingRequest *request)
 {
-    const Admin__SetSettingRequest *ask = (const void *)request;
-    if (admin_component_is(ask->name)) {
-        admin_component_set(call, ask);
+    if (admin_component_is(request->name)) {
+        admin_component_set(call, request);
         return;
     }
-    const struct settings_key *key = setting_find(call, ask->name);
-    if (!key || !setting_accepts(call, key, ask->value))
+    const struct settings_key *key = setting_find(call, request->name);
+    if (!key || !setting_accepts(call, key, request->value))
         return;
     call->user = UNCONST(key);
     Store__SettingSet body = STORE__SETTING_SET__INIT;
     body.name = UNCONST(key->name);
-    body.value = setting_spelling(call, key, ask->value);
+    body.value = setting_spelling(call, key, request->value);
     services_propose(call, STORE_COMMAND(SETTING_SET, setting_set, &body), setting_set);
 }
 
-void admin_setting_log_level(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_setting_log_level(struct rpc_call *call,
+                                    const Admin__SetLogLevelRequest *request)
 {
-    const Admin__SetLogLevelRequest *ask = (const void *)request;
     enum log_level level;
-    if (log_level_parse(span_text(ask->level), &level) < 0) {
+    if (log_level_parse(span_text(request->level), &level) < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "use error, warn, info or debug",
-                      "\"%.40s\" is not a valid log level", ask->level);
+                      "\"%.40s\" is not a valid log level", request->level);
         return;
     }
-    const int rc = log_set_level(ask->module[0] ? ask->module : NULL, level);
+    const int rc = log_set_level(request->module[0] ? request->module : NULL, level);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc),
                       "presencectl log set LEVEL sets the level of all other modules",
@@ -340,3 +338,12 @@ void admin_setting_log_level(struct rpc_call *call, const ProtobufCMessage *requ
     answer.node = UNCONST(services_context_of(call)->node->name);
     rpc_call_finish(call, &answer.base);
 }
+
+static const struct rpc_method admin_setting_methods[] = {
+    ADMIN_METHOD(SettingService_List, VIEWER, admin_setting_list),
+    ADMIN_METHOD(SettingService_Get, VIEWER, admin_setting_get),
+    ADMIN_METHOD(SettingService_Set, ADMIN, admin_setting_set),
+    ADMIN_METHOD(LogService_SetLevel, OPERATOR, admin_setting_log_level),
+};
+
+const struct services_module admin_setting_module = {SERVICES_METHODS(admin_setting_methods)};

@@ -16,7 +16,7 @@
 #include "cluster/ha/state_repair.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -341,9 +341,18 @@ Admin__ClusterStatus *admin_status_describe(const struct services_context *servi
     return status;
 }
 
-void admin_status_get(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_status_get(struct rpc_call *call,
+                             const Admin__GetClusterStatusRequest *request)
 {
     (void)request;
     rpc_call_finish(call,
                     &admin_status_describe(services_context_of(call), &call->arena)->base);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method admin_status_methods[] = {
+    ADMIN_METHOD(ClusterService_GetStatus, VIEWER, admin_status_get),
+};
+
+const struct services_module admin_status_module = {SERVICES_METHODS(admin_status_methods)};

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster/services/core/services_module.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
@@ -16,8 +17,7 @@ struct cluster_node;
 struct cluster_report;
 struct replica;
 
-/* A handler (services_context.h). */
-void admin_status_get(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_status_module;
 
 /* Builds the handler's response, in the arena. */
 Admin__ClusterStatus *admin_status_describe(const struct services_context *services,

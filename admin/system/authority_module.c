@@ -9,7 +9,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/peering/peer_info.h"
-#include "presenced/admin/v1/authority.pb-c.h"
+#include "presenced/admin/v1/authority.rpc.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
@@ -174,13 +174,13 @@ static void authority_proposed(struct rpc_call *call, const Store__Result *resul
         rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the CA cannot be read");
 }
 
-static void authority_handle_replace(struct rpc_call *call, const ProtobufCMessage *request)
+static void authority_handle_replace(struct rpc_call *call,
+                                     const Admin__ReplaceAuthorityRequest *request)
 {
-    const Admin__ReplaceAuthorityRequest *ask = (const void *)request;
     const struct authority_kind *kind = NULL;
 
     for (size_t i = 0; i < COUNT_OF(authority_kinds); i++)
-        if (strcmp(authority_kinds[i].name, ask->name) == 0)
+        if (strcmp(authority_kinds[i].name, request->name) == 0)
             kind = &authority_kinds[i];
     if (!kind) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "the CA is cluster or peering");
@@ -202,7 +202,8 @@ static void authority_handle_replace(struct rpc_call *call, const ProtobufCMessa
         kind->replace(call);
 }
 
-static void authority_handle_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void authority_handle_list(struct rpc_call *call,
+                                  const Admin__ListAuthoritiesRequest *request)
 {
     Admin__Authority *all[COUNT_OF(authority_kinds)];
     Admin__AuthorityList list = ADMIN__AUTHORITY_LIST__INIT;
@@ -239,10 +240,8 @@ static void authority_check(struct check_report *report)
 }
 
 static const struct rpc_method authority_methods[] = {
-    SERVICES_METHOD("AuthorityService", "List", list_authorities_request, authority_list,
-                    VIEWER, authority_handle_list),
-    SERVICES_METHOD("AuthorityService", "Replace", replace_authority_request, authority, ADMIN,
-                    authority_handle_replace),
+    ADMIN_METHOD(AuthorityService_List, VIEWER, authority_handle_list),
+    ADMIN_METHOD(AuthorityService_Replace, ADMIN, authority_handle_replace),
 };
 
 static const struct check_report_family authority_checks[] = {

@@ -156,7 +156,7 @@ static void endpoints_of_profiles(struct endpoints *e)
     Admin__ServiceProfile **all = NULL;
     size_t count = 0;
     bool has_default = false;
-    int rc = object_store_all(e->view, &kinds_telephony_profile, e->arena, &all, &count);
+    int rc = OBJECT_ALL(e->view, kinds_telephony_profile, e->arena, &all, &count);
 
     endpoints_begin(
         e, "endpoints.profile",
@@ -220,8 +220,7 @@ static void endpoints_of_saml(struct endpoints *e)
     struct saml_metadata metadata = {0};
 
     if (!name[0] ||
-        object_store_read(e->view, &kinds_sso_provider, span_text(name), e->arena, &provider) !=
-            1 ||
+        OBJECT_READ(e->view, kinds_sso_provider, span_text(name), e->arena, &provider) != 1 ||
         !provider->metadata[0])
         return;
     (void)saml_metadata_parse(span_text(provider->metadata), e->arena, &metadata);

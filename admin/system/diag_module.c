@@ -14,6 +14,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/config/node_keys.h"
 #include "cluster/services/core/services_context.h"
+#include "presenced/admin/v1/diag.rpc.h"
 
 enum {
     DIAG_LINES_DEFAULT = 200,
@@ -90,7 +91,7 @@ static void diag_expiries_discarded(struct message *message)
     (void)message;
 }
 
-static void diag_list_expiries(struct rpc_call *call, const ProtobufCMessage *request)
+static void diag_list_expiries(struct rpc_call *call, const Admin__ListExpiriesRequest *request)
 {
     const struct services_context *services = services_context_of(call);
     struct diag_expiries *d = call->user = arena_zeroed(&call->arena, sizeof(*d));
@@ -118,8 +119,8 @@ struct diag_logs {
 static void diag_add_line(const struct log_ring_line *from, void *arg)
 {
     struct diag_logs *d = arg;
-    const Admin__ListLogsRequest *ask = (const void *)d->call->request;
-    if (from->level < d->level || !strcasestr(from->text, ask->text))
+    const Admin__ListLogsRequest *request = RPC_CALL_REQUEST(d->call, Admin__ListLogsRequest);
+    if (from->level < d->level || !strcasestr(from->text, request->text))
         return;
     Admin__LogLine *line = arena_zeroed(&d->call->arena, sizeof(*line));
     admin__log_line__init(line);
@@ -138,10 +139,10 @@ static int diag_newest_first(const void *a, const void *b)
 
 static void diag_merge_logs(struct rpc_call *call, struct admin_fanout_answers answers)
 {
-    const Admin__ListLogsRequest *ask = (const void *)call->request;
+    const Admin__ListLogsRequest *request = RPC_CALL_REQUEST(call, Admin__ListLogsRequest);
     Admin__LogLineList answer = ADMIN__LOG_LINE_LIST__INIT;
     struct diag_logs *d = call->user;
-    const size_t limit = ask->limit ? ask->limit : DIAG_LINES_DEFAULT;
+    const size_t limit = request->limit ? request->limit : DIAG_LINES_DEFAULT;
 
     if (d->is_here)
         log_ring_walk(diag_add_line, d);
@@ -164,20 +165,19 @@ static void diag_merge_logs(struct rpc_call *call, struct admin_fanout_answers a
     rpc_call_finish(call, &answer.base);
 }
 
-static void diag_list_logs(struct rpc_call *call, const ProtobufCMessage *request)
+static void diag_list_logs(struct rpc_call *call, const Admin__ListLogsRequest *request)
 {
-    const Admin__ListLogsRequest *ask = (const void *)request;
     struct diag_logs *d = call->user = arena_zeroed(&call->arena, sizeof(*d));
 
     d->call = call;
-    if (ask->level[0] && log_level_parse(span_text(ask->level), &d->level) < 0)
+    if (request->level[0] && log_level_parse(span_text(request->level), &d->level) < 0)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "error, warn, info or debug",
-                      "unknown level \"%.40s\"", ask->level);
-    else if (ask->limit > DIAG_LINES_MAX)
+                      "unknown level \"%.40s\"", request->level);
+    else if (request->limit > DIAG_LINES_MAX)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "the limit is at most %d",
                       (int)DIAG_LINES_MAX);
-    else if (admin_fanout_select(call, ask->node, &d->is_here))
-        admin_fanout_ask(call, &(struct admin_fanout){.node = ask->node,
+    else if (admin_fanout_select(call, request->node, &d->is_here))
+        admin_fanout_ask(call, &(struct admin_fanout){.node = request->node,
                                                       .with_witnesses = true,
                                                       .done = diag_merge_logs});
 }
@@ -215,32 +215,24 @@ static void diag_merge_nodes(struct rpc_call *call, struct admin_fanout_answers 
     rpc_call_finish(call, &answer.base);
 }
 
-static void diag_list_nodes(struct rpc_call *call, const ProtobufCMessage *request)
+static void diag_list_nodes(struct rpc_call *call,
+                            const Admin__ListNodeDiagnosticsRequest *request)
 {
-    const Admin__ListNodeDiagnosticsRequest *ask = (const void *)request;
     bool is_here = false;
 
-    if (!admin_fanout_select(call, ask->node, &is_here))
+    if (!admin_fanout_select(call, request->node, &is_here))
         return;
     call->user = is_here ? diag_describe_self(call) : NULL;
-    admin_fanout_ask(call, &(struct admin_fanout){.node = ask->node,
+    admin_fanout_ask(call, &(struct admin_fanout){.node = request->node,
                                                   .with_witnesses = true,
                                                   .done = diag_merge_nodes});
 }
 
 static const struct rpc_method diag_methods[] = {
-    SERVICES_METHOD("DiagService", "ListExpiries", list_expiries_request, expiry_list, VIEWER,
-                    diag_list_expiries),
+    ADMIN_METHOD(DiagService_ListExpiries, VIEWER, diag_list_expiries),
     /* The console polls it, and each audit record would add a line to the log that it shows. */
-    {.path = "/presenced.admin.v1.DiagService/ListLogs",
-     .in = &admin__list_logs_request__descriptor,
-     .out = &admin__log_line_list__descriptor,
-     .kind = RPC_KIND_UNARY,
-     .role = RPC_ROLE_OPERATOR,
-     .is_piece = true,
-     .handle = diag_list_logs},
-    SERVICES_METHOD("DiagService", "ListNodes", list_node_diagnostics_request,
-                    node_diagnostics_list, OPERATOR, diag_list_nodes),
+    ADMIN_METHOD_WITH(DiagService_ListLogs, OPERATOR, diag_list_logs, .is_piece = true),
+    ADMIN_METHOD(DiagService_ListNodes, OPERATOR, diag_list_nodes),
 };
 
 const struct services_module diag_module = {SERVICES_METHODS(diag_methods)};

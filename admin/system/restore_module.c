@@ -14,6 +14,7 @@
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/restore/restore_report.h"
 #include "cluster/services/restore/restore_watch.h"
+#include "presenced/admin/v1/restore.rpc.h"
 #include "proto/rpc/object/kinds_access.h"
 #include "replication/replica.h"
 
@@ -50,10 +51,9 @@ static void restore_reply(struct rpc_call *call, bool with_credentials)
         rpc_call_finish(call, &report->base);
 }
 
-static void restore_handle_get(struct rpc_call *call, const ProtobufCMessage *request)
+static void restore_handle_get(struct rpc_call *call, const Admin__GetRestoreRequest *request)
 {
-    const Admin__GetRestoreRequest *ask = (const void *)request;
-    restore_reply(call, ask->with_credentials);
+    restore_reply(call, request->with_credentials);
 }
 
 static void restore_takeover_stored(struct rpc_call *call, const Store__Result *result)
@@ -65,10 +65,10 @@ static void restore_takeover_stored(struct rpc_call *call, const Store__Result *
                       "the state of the restore has changed in the meantime");
 }
 
-static void restore_handle_takeover(struct rpc_call *call, const ProtobufCMessage *request)
+static void restore_handle_takeover(struct rpc_call *call,
+                                    const Admin__TakeOverRequest *request)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const Admin__TakeOverRequest *ask = (const void *)request;
     Store__RestoreRecord *record = restore_record_of(call);
 
     if (!record)
@@ -82,7 +82,7 @@ static void restore_handle_takeover(struct rpc_call *call, const ProtobufCMessag
         restore_reply(call, false);
         return;
     }
-    const bool is_final = ask->is_forced || record->state == RESTORE_RECORD_PROVISIONAL;
+    const bool is_final = request->is_forced || record->state == RESTORE_RECORD_PROVISIONAL;
     record->is_confirmed = true;
     restore_record_enter(record, is_final ? RESTORE_RECORD_FINAL : RESTORE_RECORD_CHECKING,
                          replica_view(services_context_of(call)->replica), &call->arena);
@@ -165,12 +165,9 @@ static void restore_free(void *state)
 }
 
 static const struct rpc_method restore_methods[] = {
-    SERVICES_METHOD("RestoreService", "BeginIsolated", backup, restore_state, ADMIN,
-                    admin_restore_begin_isolated),
-    SERVICES_METHOD("RestoreService", "GetReport", get_restore_request, restore_report, ADMIN,
-                    restore_handle_get),
-    SERVICES_METHOD("RestoreService", "TakeOver", take_over_request, restore_report, ADMIN,
-                    restore_handle_takeover),
+    ADMIN_METHOD(RestoreService_BeginIsolated, ADMIN, admin_restore_begin_isolated),
+    ADMIN_METHOD(RestoreService_GetReport, ADMIN, restore_handle_get),
+    ADMIN_METHOD(RestoreService_TakeOver, ADMIN, restore_handle_takeover),
 };
 
 static const struct check_report_family restore_checks[] = {{"restore", restore_check, true}};

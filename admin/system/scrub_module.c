@@ -13,7 +13,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/transfer/file_scrub.h"
-#include "presenced/admin/v1/diag.pb-c.h"
+#include "presenced/admin/v1/diag.rpc.h"
 #include "replication/replica.h"
 #include "replication/replica_repair.h"
 #include "replication/state/scrub.h"
@@ -85,28 +85,29 @@ static void scrub_merge(struct rpc_call *call, struct admin_fanout_answers answe
     rpc_call_finish(call, &answer.base);
 }
 
-static void scrub_answer(struct rpc_call *call, const Admin__ScrubRequest *ask, bool starts)
+static void scrub_answer(struct rpc_call *call, const Admin__ScrubRequest *request, bool starts)
 {
     struct scrub_service *s = services_module_state(services_context_of(call), &scrub_module);
     bool is_here = false;
-    if (!admin_fanout_select(call, ask->node, &is_here))
+    if (!admin_fanout_select(call, request->node, &is_here))
         return;
     s->is_asked |= is_here && starts;
     if (s->is_asked && !s->is_closed)
         loop_timer_after(s->services->loop, &s->timer, 0);
     call->user = is_here ? scrub_describe(call, s) : NULL;
-    admin_fanout_ask(call, &(struct admin_fanout){
-                               .node = ask->node, .with_witnesses = true, .done = scrub_merge});
+    admin_fanout_ask(call, &(struct admin_fanout){.node = request->node,
+                                                  .with_witnesses = true,
+                                                  .done = scrub_merge});
 }
 
-static void scrub_api_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void scrub_api_list(struct rpc_call *call, const Admin__ScrubRequest *request)
 {
-    scrub_answer(call, (const void *)request, false);
+    scrub_answer(call, request, false);
 }
 
-static void scrub_api_start(struct rpc_call *call, const ProtobufCMessage *request)
+static void scrub_api_start(struct rpc_call *call, const Admin__ScrubRequest *request)
 {
-    scrub_answer(call, (const void *)request, true);
+    scrub_answer(call, request, true);
 }
 
 /* ---- The module -------------------------------------------------------------------------- */
@@ -219,10 +220,8 @@ static void scrub_service_free(void *state)
 }
 
 static const struct rpc_method scrub_methods[] = {
-    SERVICES_METHOD("DiagService", "ListScrubs", scrub_request, scrub_list, VIEWER,
-                    scrub_api_list),
-    SERVICES_METHOD("DiagService", "StartScrub", scrub_request, scrub_list, OPERATOR,
-                    scrub_api_start),
+    ADMIN_METHOD(DiagService_ListScrubs, VIEWER, scrub_api_list),
+    ADMIN_METHOD(DiagService_StartScrub, OPERATOR, scrub_api_start),
 };
 
 const struct services_module scrub_module = {

@@ -12,7 +12,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/core/services_wait.h"
-#include "presenced/admin/v1/time.pb-c.h"
+#include "presenced/admin/v1/time.rpc.h"
 #include "replication/apply/apply_time.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_node.h"
@@ -167,7 +167,7 @@ static void time_answer(struct rpc_call *call)
     rpc_call_finish(call, &answer.base);
 }
 
-static void time_handle_get(struct rpc_call *call, const ProtobufCMessage *request)
+static void time_handle_get(struct rpc_call *call, const Admin__GetTimeRequest *request)
 {
     (void)request;
     time_answer(call);
@@ -227,7 +227,7 @@ static bool time_is_taken(struct rpc_call *call)
     return true;
 }
 
-static void time_handle_confirm(struct rpc_call *call, const ProtobufCMessage *request)
+static void time_handle_confirm(struct rpc_call *call, const Admin__ConfirmTimeRequest *request)
 {
     const struct services_context *services = services_context_of(call);
     const struct time_state s = time_state_read(services);
@@ -279,10 +279,8 @@ static void *time_open(struct services_context *services)
 }
 
 static const struct rpc_method time_methods[] = {
-    SERVICES_METHOD("TimeService", "Get", get_time_request, cluster_time, VIEWER,
-                    time_handle_get),
-    SERVICES_METHOD("TimeService", "Confirm", confirm_time_request, cluster_time, ADMIN,
-                    time_handle_confirm),
+    ADMIN_METHOD(TimeService_Get, VIEWER, time_handle_get),
+    ADMIN_METHOD(TimeService_Confirm, ADMIN, time_handle_confirm),
 };
 
 static const struct check_report_family time_checks[] = {{"clock", time_check, true}};

@@ -3,7 +3,7 @@
 
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_account.h"
 #include "replication/replica.h"
@@ -21,26 +21,27 @@ static void announcement_sent(struct rpc_call *call, const Store__Result *result
     rpc_call_finish(call, &answer.base);
 }
 
-void admin_announcement_send(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_announcement_send(struct rpc_call *call,
+                                    const Admin__AnnounceRequest *request)
 {
-    const Admin__AnnounceRequest *ask = (const void *)request;
-    const bool is_now = ask->kind == ADMIN__ANNOUNCE_REQUEST__KIND__NOW;
-    if ((is_now && !ask->text[0]) || ask->kind > 2 ||
-        strlen(ask->subject) + strlen(ask->text) > ANNOUNCEMENT_TEXT_MAX) {
+    const bool is_now = request->kind == ADMIN__ANNOUNCE_REQUEST__KIND__NOW;
+    if ((is_now && !request->text[0]) || request->kind > 2 ||
+        strlen(request->subject) + strlen(request->text) > ANNOUNCEMENT_TEXT_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "an announcement needs a text of at most %d bytes",
                       (int)ANNOUNCEMENT_TEXT_MAX);
         return;
     }
     Store__Announce body = STORE__ANNOUNCE__INIT;
-    body.kind = (Store__Announce__Kind)ask->kind; /* the enums have equal values */
-    body.subject = ask->subject;
-    body.text = ask->text;
-    body.is_quiet = ask->is_quiet;
+    body.kind = (Store__Announce__Kind)request->kind; /* the enums have equal values */
+    body.subject = request->subject;
+    body.text = request->text;
+    body.is_quiet = request->is_quiet;
     services_propose(call, STORE_COMMAND(ANNOUNCE, announce, &body), announcement_sent);
 }
 
-void admin_announcement_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_announcement_list(struct rpc_call *call,
+                                    const Admin__ListAnnouncementsRequest *request)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     Admin__Announcement *rows[2];
@@ -63,3 +64,11 @@ void admin_announcement_list(struct rpc_call *call, const ProtobufCMessage *requ
     }
     rpc_call_finish(call, &answer.base);
 }
+
+static const struct rpc_method admin_announcement_methods[] = {
+    ADMIN_METHOD(AnnouncementService_Send, OPERATOR, admin_announcement_send),
+    ADMIN_METHOD(AnnouncementService_List, VIEWER, admin_announcement_list),
+};
+
+const struct services_module admin_announcement_module = {
+    SERVICES_METHODS(admin_announcement_methods)};

@@ -2,7 +2,6 @@
 /* AnnouncementService handlers (services_context.h): announcements to all users. */
 #pragma once
 
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
-void admin_announcement_send(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_announcement_list(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_announcement_module;

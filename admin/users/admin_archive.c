@@ -8,7 +8,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_account.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_room.h"
@@ -127,15 +127,16 @@ static void archive_keep_applied(struct rpc_call *call, const Store__Result *res
 static bool archive_keep_resolve(struct rpc_call *call, struct archive_keep *keep,
                                  Store__ArchivePolicySet *body)
 {
-    const Admin__KeepArchiveRequest *ask = (const void *)call->request;
-    char **users = arena_zeroed(&call->arena, (ask->n_users + 1) * sizeof(char *));
-    keep->rooms = arena_zeroed(&call->arena, (ask->n_users + 1) * sizeof(char *));
-    for (size_t i = 0; i < ask->n_users; i++) {
-        if (!admin_room_is_address(call, ask->users[i])) {
-            users[body->n_users++] = ask->users[i];
+    const Admin__KeepArchiveRequest *request =
+        RPC_CALL_REQUEST(call, Admin__KeepArchiveRequest);
+    char **users = arena_zeroed(&call->arena, (request->n_users + 1) * sizeof(char *));
+    keep->rooms = arena_zeroed(&call->arena, (request->n_users + 1) * sizeof(char *));
+    for (size_t i = 0; i < request->n_users; i++) {
+        if (!admin_room_is_address(call, request->users[i])) {
+            users[body->n_users++] = request->users[i];
             continue;
         }
-        char *address = admin_room_existing(call, ask->users[i]);
+        char *address = admin_room_existing(call, request->users[i]);
         if (!address)
             return false;
         keep->rooms[keep->room_count++] = address;
@@ -150,14 +151,14 @@ static bool archive_keep_resolve(struct rpc_call *call, struct archive_keep *kee
     return body->users != NULL;
 }
 
-void admin_archive_keep(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_archive_keep(struct rpc_call *call, const Admin__KeepArchiveRequest *request)
 {
-    const Admin__KeepArchiveRequest *ask = (const void *)request;
     struct archive_keep *keep = arena_zeroed(&call->arena, sizeof(*keep));
     Store__ArchivePolicySet body = STORE__ARCHIVE_POLICY_SET__INIT;
     store__archive_policy__init(&keep->policy);
-    if (!archive_policy_parse(ask->policy, &keep->policy) || ask->n_users + ask->n_teams == 0 ||
-        ask->n_users > ARCHIVE_USERS_MAX || ask->n_teams > ARCHIVE_USERS_MAX) {
+    if (!archive_policy_parse(request->policy, &keep->policy) ||
+        request->n_users + request->n_teams == 0 || request->n_users > ARCHIVE_USERS_MAX ||
+        request->n_teams > ARCHIVE_USERS_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "use standard, off, forever, hold or a number of days",
                       "a policy and 1 to %d users or teams are needed", (int)ARCHIVE_USERS_MAX);
@@ -165,13 +166,14 @@ void admin_archive_keep(struct rpc_call *call, const ProtobufCMessage *request)
     }
     if (!archive_keep_resolve(call, keep, &body))
         return;
-    keep->held = arena_zeroed(&call->arena, (ask->n_users + ask->n_teams) * sizeof(char *));
+    keep->held =
+        arena_zeroed(&call->arena, (request->n_users + request->n_teams) * sizeof(char *));
     archive_note_holds(call, keep, body.users, body.n_users, "");
     archive_note_holds(call, keep, keep->rooms, keep->room_count, "");
-    archive_note_holds(call, keep, ask->teams, ask->n_teams, "@");
+    archive_note_holds(call, keep, request->teams, request->n_teams, "@");
     call->user = keep;
-    body.teams = ask->teams;
-    body.n_teams = ask->n_teams;
+    body.teams = request->teams;
+    body.n_teams = request->n_teams;
     body.policy = &keep->policy;
     services_propose(call, STORE_COMMAND(ARCHIVE_POLICY_SET, archive_policy_set, &body),
                      archive_keep_applied);
@@ -215,17 +217,26 @@ static void archive_purge_next(struct rpc_call *call)
     services_propose(call, STORE_COMMAND(ARCHIVE_TRIM, archive_trim, &body), archive_purged);
 }
 
-void admin_archive_purge(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_archive_purge(struct rpc_call *call,
+                                const Admin__PurgeArchiveRequest *request)
 {
-    const Admin__PurgeArchiveRequest *ask = (const void *)request;
-    const char *user = admin_room_is_address(call, ask->user)
-                           ? admin_room_existing(call, ask->user)
-                           : directory_account_existing(call, ask->user);
+    const char *user = admin_room_is_address(call, request->user)
+                           ? admin_room_existing(call, request->user)
+                           : directory_account_existing(call, request->user);
     if (!user)
         return;
     struct archive_purge *purge = arena_zeroed(&call->arena, sizeof(*purge));
     purge->user = user;
-    purge->before_us = ask->before_us ? ask->before_us : monoclock_wall_us();
+    purge->before_us = request->before_us ? request->before_us : monoclock_wall_us();
     call->user = purge;
     archive_purge_next(call);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method admin_archive_methods[] = {
+    ADMIN_METHOD(ArchiveService_Keep, ADMIN, admin_archive_keep),
+    ADMIN_METHOD(ArchiveService_Purge, ADMIN, admin_archive_purge),
+};
+
+const struct services_module admin_archive_module = {SERVICES_METHODS(admin_archive_methods)};

@@ -2,7 +2,6 @@
 /* ArchiveService handlers (services_context.h): message retention and purging. */
 #pragma once
 
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
-void admin_archive_keep(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_archive_purge(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_archive_module;

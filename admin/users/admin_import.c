@@ -12,7 +12,7 @@
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_password.h"
 #include "cluster/services/directory/directory_user_rpc.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/saslprep.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
@@ -170,20 +170,19 @@ static void import_sift(struct rpc_call *call, const struct statedb_view *view)
     hashmap_done(&seen);
 }
 
-void admin_import_users(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_import_users(struct rpc_call *call, const Admin__ImportUsersRequest *request)
 {
-    const Admin__ImportUsersRequest *ask = (const void *)request;
     struct services_context *services = services_context_of(call);
-    if (ask->n_rows > ADMIN_IMPORT_ROWS_MAX) {
+    if (request->n_rows > ADMIN_IMPORT_ROWS_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "send the list in batches",
                       "more than %d rows in one call", (int)ADMIN_IMPORT_ROWS_MAX);
         return;
     }
     if (!services_context_has_directory(call))
         return;
-    const size_t max = ask->n_rows + 1;
+    const size_t max = request->n_rows + 1;
     struct import *import = arena_zeroed(&call->arena, sizeof(*import));
-    import->ask = ask;
+    import->ask = request;
     import->users = arena_zeroed(&call->arena, max * sizeof(*import->users));
     import->lines = arena_zeroed(&call->arena, max * sizeof(*import->lines));
     import->passwords = arena_zeroed(&call->arena, max * sizeof(*import->passwords));
@@ -191,7 +190,7 @@ void admin_import_users(struct rpc_call *call, const ProtobufCMessage *request)
     import->refused = arena_zeroed(&call->arena, max * sizeof(void *));
     call->user = import;
     import_sift(call, replica_view(services->replica));
-    if (ask->is_dry_run || import->count == 0) {
+    if (request->is_dry_run || import->count == 0) {
         import_finish(call);
         return;
     }
@@ -203,3 +202,9 @@ void admin_import_users(struct rpc_call *call, const ProtobufCMessage *request)
         password_hash_derive(services->pool, services->loop, settings.auth_iterations,
                              import->passwords, import->count, import_derived, call);
 }
+
+static const struct rpc_method admin_import_methods[] = {
+    ADMIN_METHOD(UserService_Import, OPERATOR, admin_import_users),
+};
+
+const struct services_module admin_import_module = {SERVICES_METHODS(admin_import_methods)};

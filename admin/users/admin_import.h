@@ -3,8 +3,8 @@
  * command, with a result for each row. */
 #pragma once
 
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
 enum { ADMIN_IMPORT_ROWS_MAX = 1000 };
 
-void admin_import_users(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_import_module;

@@ -10,6 +10,7 @@
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/login/login_event.h"
+#include "presenced/admin/v1/person.rpc.h"
 #include "proto/rpc/rpc_call.h"
 #include "replication/read/read_identity.h"
 #include "replication/replica.h"
@@ -149,8 +150,8 @@ void admin_logins_merge(struct rpc_call *call, api_list *list, const api_list *o
 
 static size_t logins_limit(const struct rpc_call *call)
 {
-    const Admin__ListLoginsRequest *ask = (const void *)call->request;
-    return !ask->limit ? LOGINS_STANDARD : MIN(ask->limit, LOGINS_MAX);
+    const Admin__ListLoginsRequest *request = RPC_CALL_REQUEST(call, Admin__ListLoginsRequest);
+    return !request->limit ? LOGINS_STANDARD : MIN(request->limit, LOGINS_MAX);
 }
 
 static void logins_listed(struct rpc_call *call, struct admin_fanout_answers answers)
@@ -162,29 +163,28 @@ static void logins_listed(struct rpc_call *call, struct admin_fanout_answers ans
     rpc_call_finish(call, &list->base);
 }
 
-static void logins_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void logins_list(struct rpc_call *call, const Admin__ListLoginsRequest *request)
 {
-    const Admin__ListLoginsRequest *ask = (const void *)request;
     Admin__EndUser *user = NULL;
     struct object_error error;
     struct cidr network;
 
     if (!services_context_has_directory(call))
         return;
-    if (ask->address[0] && cidr_parse(span_text(ask->address), &network) < 0) {
+    if (request->address[0] && cidr_parse(span_text(request->address), &network) < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the address must be an IP address, or a network such as 192.0.2.0/24");
         return;
     }
-    if (ask->user[0] &&
+    if (request->user[0] &&
         directory_user_resolve(replica_view(services_context_of(call)->replica),
-                               span_text(ask->user), &call->arena, &user, &error) == 1)
+                               span_text(request->user), &call->arena, &user, &error) == 1)
         rpc_call_note_user(call, user->address);
     call->user = logins_find(
         call, user,
-        (struct login_record_query){.text = ask->user[0] && !user ? ask->user : NULL,
-                                    .network = ask->address[0] ? &network : NULL,
-                                    .is_failed_only = ask->failed_only,
+        (struct login_record_query){.text = request->user[0] && !user ? request->user : NULL,
+                                    .network = request->address[0] ? &network : NULL,
+                                    .is_failed_only = request->failed_only,
                                     .max = logins_limit(call)});
     admin_fanout_ask(call, &(struct admin_fanout){.done = logins_listed});
 }
@@ -207,10 +207,9 @@ static void logins_unblocked(struct rpc_call *call, struct admin_fanout_answers 
     rpc_call_finish(call, &answer.base);
 }
 
-static void logins_unblock(struct rpc_call *call, const ProtobufCMessage *request)
+static void logins_unblock(struct rpc_call *call, const Admin__UnblockLoginRequest *request)
 {
-    const Admin__UnblockLoginRequest *ask = (const void *)request;
-    const char *user = directory_account_existing(call, ask->user);
+    const char *user = directory_account_existing(call, request->user);
     if (!user)
         return;
     /* The caller could otherwise guess that user's password without delay. */
@@ -225,10 +224,8 @@ static void logins_unblock(struct rpc_call *call, const ProtobufCMessage *reques
 }
 
 static const struct rpc_method logins_methods[] = {
-    SERVICES_METHOD("LoginService", "List", list_logins_request, login_list, HELPDESK,
-                    logins_list),
-    SERVICES_METHOD("LoginService", "Unblock", unblock_login_request, unblock_login_response,
-                    HELPDESK, logins_unblock),
+    ADMIN_METHOD(LoginService_List, HELPDESK, logins_list),
+    ADMIN_METHOD(LoginService_Unblock, HELPDESK, logins_unblock),
 };
 
 const struct services_module admin_logins_module = {SERVICES_METHODS(logins_methods)};

@@ -14,7 +14,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/object/object_rpc.h"
-#include "presenced/admin/v1/message.pb-c.h"
+#include "presenced/admin/v1/message.rpc.h"
 #include "proto/rpc/object/object_rules.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_team.h"
@@ -169,40 +169,41 @@ static bool message_find_team(struct message_send *s, const char *team)
 }
 
 static bool message_find_recipients(struct message_send *s,
-                                    const Admin__SendMessageRequest *ask)
+                                    const Admin__SendMessageRequest *request)
 {
-    s->is_team = ask->team[0] != '\0';
+    s->is_team = request->team[0] != '\0';
     s->recipients = arena_zeroed(
         &s->call->arena, (s->is_team ? MESSAGE_RECIPIENTS_MAX + 1 : 1) * sizeof(char *));
     if (s->is_team)
-        return message_find_team(s, ask->team);
-    const char *address = ask->room[0] ? admin_room_existing(s->call, ask->room)
-                                       : directory_account_existing(s->call, ask->user);
+        return message_find_team(s, request->team);
+    const char *address = request->room[0] ? admin_room_existing(s->call, request->room)
+                                           : directory_account_existing(s->call, request->user);
     if (!address)
         return false;
     (void)message_add_recipient(span_text(address), s);
-    if (ask->room[0])
+    if (request->room[0])
         s->put.room = s->recipients[0];
     return true;
 }
 
-static bool message_validate(const Admin__SendMessageRequest *ask,
+static bool message_validate(const Admin__SendMessageRequest *request,
                              const struct cluster_settings *settings, struct arena *arena,
                              struct object_error *ret_error)
 {
     static const struct object_field id = {.name = "id", .max = MESSAGE_ID_MAX};
 
-    if ((ask->user[0] != '\0') + (ask->team[0] != '\0') + (ask->room[0] != '\0') != 1)
+    if ((request->user[0] != '\0') + (request->team[0] != '\0') + (request->room[0] != '\0') !=
+        1)
         return object_value_fail(ret_error, RPC_STATUS_INVALID_ARGUMENT, NULL,
                                  "give one of user, team and room");
-    if (!ask->text[0] || strlen(ask->text) > MESSAGE_TEXT_MAX)
+    if (!request->text[0] || strlen(request->text) > MESSAGE_TEXT_MAX)
         return object_value_fail(ret_error, RPC_STATUS_INVALID_ARGUMENT, NULL,
                                  "the text must have 1 to 10,000 bytes");
-    if (!settings->has_messages || (ask->room[0] && !settings->has_rooms))
+    if (!settings->has_messages || (request->room[0] && !settings->has_rooms))
         return object_value_fail(ret_error, RPC_STATUS_FAILED_PRECONDITION, NULL,
                                  "the setting %s.enabled is false",
                                  settings->has_messages ? "rooms" : "messages");
-    return !ask->id[0] || object_rules_check_text(&id, ask->id, arena, ret_error);
+    return !request->id[0] || object_rules_check_text(&id, request->id, arena, ret_error);
 }
 
 /* Clients merge messages with the same id attribute, so it is not the caller's ID. */
@@ -243,9 +244,8 @@ static bool message_is_within_rate(struct rpc_call *call, uint32_t per_minute)
     return false;
 }
 
-static void message_send(struct rpc_call *call, const ProtobufCMessage *request)
+static void message_send(struct rpc_call *call, const Admin__SendMessageRequest *request)
 {
-    const Admin__SendMessageRequest *ask = (const void *)request;
     struct message_send *s = arena_zeroed(&call->arena, sizeof(*s));
     struct cluster_settings settings;
     struct object_error error;
@@ -253,7 +253,7 @@ static void message_send(struct rpc_call *call, const ProtobufCMessage *request)
     if (!services_context_has_directory(call))
         return;
     cluster_settings_get(&settings, replica_view(services_context_of(call)->replica));
-    if (!message_validate(ask, &settings, &call->arena, &error)) {
+    if (!message_validate(request, &settings, &call->arena, &error)) {
         object_rpc_fail(call, &error);
         return;
     }
@@ -262,15 +262,15 @@ static void message_send(struct rpc_call *call, const ProtobufCMessage *request)
     s->call = call;
     store__message_put__init(&s->put);
     admin__send_message_response__init(&s->answer);
-    if (!message_find_recipients(s, ask))
+    if (!message_find_recipients(s, request))
         return;
     s->answer.refused = arena_zeroed(&call->arena, s->count * sizeof(void *));
     s->put.is_from_server = true;
     s->put.class_ = STORE__MESSAGE_CLASS__KEEP;
-    s->put.kind = ask->room[0] ? ROOM_OPTIONS_KIND_GROUPCHAT : ROOM_OPTIONS_KIND_CHAT;
-    s->put.body = room_options_element("body", ask->text, &call->arena);
+    s->put.kind = request->room[0] ? ROOM_OPTIONS_KIND_GROUPCHAT : ROOM_OPTIONS_KIND_CHAT;
+    s->put.body = room_options_element("body", request->text, &call->arena);
     s->put.id = message_stanza_id(&call->arena);
-    s->put.origin_id = ask->id;
+    s->put.origin_id = request->id;
     /* A looping alert leaves half of an inbox for the messages of colleagues. */
     s->put.inbox_max = call->caller.role == RPC_ROLE_SENDER && settings.sender_rate
                            ? (settings.inbox_max + 1) / 2
@@ -281,8 +281,7 @@ static void message_send(struct rpc_call *call, const ProtobufCMessage *request)
 }
 
 static const struct rpc_method message_methods[] = {
-    SERVICES_METHOD("MessageService", "Send", send_message_request, send_message_response,
-                    SENDER, message_send),
+    ADMIN_METHOD(MessageService_Send, SENDER, message_send),
 };
 
 static void *message_module_open(struct services_context *services)

@@ -10,6 +10,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
+#include "presenced/admin/v1/migration.rpc.h"
 #include "proto/xml/xml_document.h"
 #include "replication/read/read_history.h"
 #include "replication/read/read_node.h"
@@ -173,20 +174,19 @@ static void migration_probe(struct migration_call *m, const struct statedb_view 
             (uint32_t)MAX(read_history_places(view, probes[2 * i], probes[2 * i + 1], 0), 0);
 }
 
-static void migration_import(struct rpc_call *call, const ProtobufCMessage *request)
+static void migration_import(struct rpc_call *call, const Admin__MigrationBatch *request)
 {
-    const Admin__MigrationBatch *batch = (const void *)request;
     struct services_context *services = services_context_of(call);
     struct migration_module *module = services_module_state(services, &admin_migration_module);
     const size_t count =
-        batch->n_rooms + batch->n_member_lists + batch->n_members + batch->n_messages;
+        request->n_rooms + request->n_member_lists + request->n_members + request->n_messages;
     struct cluster_settings settings;
 
     if (!services_context_has_users(call))
         return;
     const struct statedb_view *view = replica_view(services->replica);
     const char *domain = directory_account_domain(call);
-    if (count > MIGRATION_ITEMS_MAX || batch->n_probes / 2 > MIGRATION_ITEMS_MAX) {
+    if (count > MIGRATION_ITEMS_MAX || request->n_probes / 2 > MIGRATION_ITEMS_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "a batch has at most 5,000 items");
         return;
@@ -202,14 +202,14 @@ static void migration_import(struct rpc_call *call, const ProtobufCMessage *requ
     *m = (struct migration_call){
         .call = call,
         .module = module,
-        .batch = batch,
+        .batch = request,
         .state = {.arena = &call->arena,
                   .domain = domain,
                   .now_us = monoclock_wall_us(),
-                  .as_of_us = batch->as_of_us ? batch->as_of_us : monoclock_wall_us(),
+                  .as_of_us = request->as_of_us ? request->as_of_us : monoclock_wall_us(),
                   .has_archive = settings.has_archive,
                   .archive_days = settings.archive_days,
-                  .is_dry_run = batch->is_dry_run,
+                  .is_dry_run = request->is_dry_run,
                   .places_history = read_node_has_level(view, READ_HISTORY_LEVEL),
                   .starts = &module->starts,
                   .parser = xml_document_parser_new()},
@@ -222,10 +222,8 @@ static void migration_import(struct rpc_call *call, const ProtobufCMessage *requ
 }
 
 static const struct rpc_method migration_methods[] = {
-    SERVICES_METHOD("MigrationService", "Import", migration_batch, migration_results, ADMIN,
-                    migration_import),
-    SERVICES_METHOD("MigrationService", "ListAbsent", list_absent_request, absent_item_list,
-                    ADMIN, migration_absent_list),
+    ADMIN_METHOD(MigrationService_Import, ADMIN, migration_import),
+    ADMIN_METHOD(MigrationService_ListAbsent, ADMIN, migration_absent_list),
 };
 
 static void *migration_module_open(struct services_context *services)

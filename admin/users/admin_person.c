@@ -17,6 +17,7 @@
 #include "cluster/services/object/object_rpc.h"
 #include "cluster/services/telephony/phone/phone_line.h"
 #include "cluster/services/telephony/telephony_person.h"
+#include "presenced/admin/v1/person.rpc.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_sso.h"
 #include "replication/read/read.h"
@@ -60,8 +61,8 @@ static void person_add_ldap(struct rpc_call *call, person_details *p)
     p->ldap->n_read_only_fields = directory_guard_read_only_fields(
         view, p->entry, call->caller.role, &call->arena, &p->ldap->read_only_fields);
     p->ldap->checks_password = ldap_auth_is_enabled(view, p->ldap->directory);
-    if (object_store_read(view, &kinds_ldap_directory, span_text(p->ldap->directory),
-                          &call->arena, &directory) == 1)
+    if (OBJECT_READ(view, kinds_ldap_directory, span_text(p->ldap->directory), &call->arena,
+                    &directory) == 1)
         p->ldap->synced_us = ldap_sync_state(view, directory, &call->arena)->last_success_us;
 }
 
@@ -96,8 +97,8 @@ static void person_release(struct rpc_call *call)
         admin_logins_merge(call, p->history, &q->telephony.logins, PERSON_EVENTS_MAX);
     const struct login_verdict_facts facts = {
         .directory = q->directory,
-        .has_sso = object_store_read(services_context_view(call), &kinds_sso_settings,
-                                     SPAN(OBJECT_SINGLETON_NAME), &call->arena, &sso) == 1 &&
+        .has_sso = OBJECT_READ(services_context_view(call), kinds_sso_settings,
+                               SPAN(OBJECT_SINGLETON_NAME), &call->arena, &sso) == 1 &&
                    sso->provider[0],
         .has_learned_clusters = q->telephony.has_learned,
         .is_telephony = services_context_of(call)->node->kind == NODE_CONFIG_TELEPHONY};
@@ -147,10 +148,9 @@ static void person_nodes_answered(struct rpc_call *call, struct admin_fanout_ans
     person_release(call);
 }
 
-static void person_get(struct rpc_call *call, const ProtobufCMessage *request)
+static void person_get(struct rpc_call *call, const Admin__GetPersonRequest *request)
 {
-    const Admin__GetPersonRequest *ask = (const void *)request;
-    const char *address = directory_account_jid(call, ask->user);
+    const char *address = directory_account_jid(call, request->user);
     Admin__User *account = address ? directory_user_rpc_read(call, address) : NULL;
 
     if (!account)
@@ -188,8 +188,7 @@ static void person_get(struct rpc_call *call, const ProtobufCMessage *request)
 }
 
 static const struct rpc_method person_methods[] = {
-    SERVICES_METHOD("PersonService", "Get", get_person_request, person_details, VIEWER,
-                    person_get),
+    ADMIN_METHOD(PersonService_Get, VIEWER, person_get),
 };
 
 const struct services_module admin_person_module = {SERVICES_METHODS(person_methods)};

@@ -14,7 +14,7 @@
 #include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/object/object_rpc.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/rpc_call.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/raft/command.h"
@@ -164,10 +164,9 @@ static void room_answer(struct rpc_call *call, const char *name)
     rpc_call_finish(call, &users.room->base);
 }
 
-void admin_room_get(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_room_get(struct rpc_call *call, const Admin__GetRoomRequest *request)
 {
-    const Admin__GetRoomRequest *ask = (const void *)request;
-    const char *name = admin_room_address(call, ask->room);
+    const char *name = admin_room_address(call, request->room);
 
     if (name)
         room_answer(call, name);
@@ -272,19 +271,18 @@ static bool room_page_add(struct span name, const Store__RoomRow *row, void *arg
     return true;
 }
 
-void admin_room_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_room_list(struct rpc_call *call, const Admin__ListRoomsRequest *request)
 {
-    const Admin__ListRoomsRequest *ask = (const void *)request;
-    const size_t requested = ask->page_size ? ask->page_size : ROOM_PAGE_STANDARD;
+    const size_t requested = request->page_size ? request->page_size : ROOM_PAGE_STANDARD;
     struct room_page page = {.call = call,
-                             .ask = ask,
+                             .ask = request,
                              .answer = ADMIN__LIST_ROOMS_RESPONSE__INIT,
                              .max = MIN(requested, ROOM_PAGE_MAX)};
 
     if (!services_context_has_users(call))
         return;
-    if (ask->user[0]) {
-        page.user = directory_account_existing(call, ask->user);
+    if (request->user[0]) {
+        page.user = directory_account_existing(call, request->user);
         if (!page.user)
             return;
         (void)read_sessions_of(services_context_view(call), span_text(page.user),
@@ -381,19 +379,18 @@ static bool room_take_options(struct rpc_call *call, Store__RoomChange *change,
     return true;
 }
 
-void admin_room_create(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_room_create(struct rpc_call *call, const Admin__CreateRoomRequest *request)
 {
-    const Admin__CreateRoomRequest *ask = (const void *)request;
     uint8_t secret[APPLY_ROOM_SECRET_SIZE];
     Store__RoomConfig config;
     Store__RoomStep owner = STORE__ROOM_STEP__INIT;
     Store__RoomStep *steps[] = {&owner};
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
 
-    change.room = admin_room_address(call, ask->room);
+    change.room = admin_room_address(call, request->room);
     if (!change.room)
         return;
-    owner.address = UNCONST(directory_account_existing(call, ask->owner));
+    owner.address = UNCONST(directory_account_existing(call, request->owner));
     if (!owner.address)
         return;
     const int rc = read_room_defaults(services_context_view(call), &call->arena, &config);
@@ -403,95 +400,95 @@ void admin_room_create(struct rpc_call *call, const ProtobufCMessage *request)
     }
     config.is_persistent = true;
     change.config = &config;
-    if (!room_take_options(call, &change, ask->options, ask->fields, ask->n_fields, true))
+    if (!room_take_options(call, &change, request->options, request->fields, request->n_fields,
+                           true))
         return;
-    if (!ask->options || !ask->options->subject[0])
+    if (!request->options || !request->options->subject[0])
         change.subject = NULL;
     entropy_fill(secret, sizeof(secret));
     owner.affiliation = STORE__ROOM_AFFILIATION__AFFILIATION_OWNER;
     change.steps = steps;
     change.n_steps = 1;
-    change.added_teams = ask->teams;
-    change.n_added_teams = ask->n_teams;
+    change.added_teams = request->teams;
+    change.n_added_teams = request->n_teams;
     change.is_created = true;
     change.secret = (ProtobufCBinaryData){sizeof(secret), secret};
     room_propose(call, &change, room_changed);
 }
 
 /* The first team to remove that the room does not have, or NULL. */
-static const char *room_absent_team(const Admin__UpdateRoomRequest *ask,
+static const char *room_absent_team(const Admin__UpdateRoomRequest *request,
                                     const Store__RoomRow *row)
 {
-    for (size_t i = 0; i < ask->n_remove_teams; i++) {
+    for (size_t i = 0; i < request->n_remove_teams; i++) {
         size_t k = 0;
-        while (k < row->n_teams && strcmp(row->teams[k], ask->remove_teams[i]) != 0)
+        while (k < row->n_teams && strcmp(row->teams[k], request->remove_teams[i]) != 0)
             k++;
         if (k == row->n_teams)
-            return ask->remove_teams[i];
+            return request->remove_teams[i];
     }
     return NULL;
 }
 
-void admin_room_update(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_room_update(struct rpc_call *call, const Admin__UpdateRoomRequest *request)
 {
-    const Admin__UpdateRoomRequest *ask = (const void *)request;
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
 
-    change.room = admin_room_address(call, ask->room);
+    change.room = admin_room_address(call, request->room);
     CLEANUP(room_row_free)
     Store__RoomRow *row = change.room ? room_read(call, change.room) : NULL;
     if (!row)
         return;
-    if (ask->n_fields + ask->n_add_teams + ask->n_remove_teams == 0) {
+    if (request->n_fields + request->n_add_teams + request->n_remove_teams == 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "no option or team to change was named");
         return;
     }
-    const char *absent = room_absent_team(ask, row);
+    const char *absent = room_absent_team(request, row);
     if (absent) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl room show",
                       "the team %.200s is not a member of %s", absent, change.room);
         return;
     }
     Store__RoomConfig config = *row->config;
-    if (ask->n_fields > 0) {
+    if (request->n_fields > 0) {
         change.config = &config;
-        if (!room_take_options(call, &change, ask->options, ask->fields, ask->n_fields,
+        if (!room_take_options(call, &change, request->options, request->fields,
+                               request->n_fields,
                                row->occupant_count == 0 && !read_room_is_held(row)))
             return;
         if (read_node_has_level(services_context_view(call), 2))
             change.config_index = row->config_index;
     }
     if (change.subject && strcmp(room_options_of(row, &call->arena)->subject,
-                                 ask->options ? ask->options->subject : "") == 0)
+                                 request->options ? request->options->subject : "") == 0)
         change.subject = NULL; /* a form sends it back unchanged */
-    change.added_teams = ask->add_teams;
-    change.n_added_teams = ask->n_add_teams;
-    change.removed_teams = ask->remove_teams;
-    change.n_removed_teams = ask->n_remove_teams;
+    change.added_teams = request->add_teams;
+    change.n_added_teams = request->n_add_teams;
+    change.removed_teams = request->remove_teams;
+    change.n_removed_teams = request->n_remove_teams;
     room_propose(call, &change, room_changed);
 }
 
-void admin_room_affiliate(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_room_affiliate(struct rpc_call *call, const Admin__AffiliateRequest *request)
 {
-    const Admin__AffiliateRequest *ask = (const void *)request;
     Store__RoomStep step = STORE__ROOM_STEP__INIT;
     Store__RoomStep *steps[] = {&step};
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
     size_t affiliation = 0;
 
     while (affiliation < ROOM_AFFILIATIONS &&
-           strcmp(ask->affiliation, room_affiliations[affiliation]) != 0)
+           strcmp(request->affiliation, room_affiliations[affiliation]) != 0)
         affiliation++;
     if (affiliation == ROOM_AFFILIATIONS) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "owner, admin, member, none, outcast",
-                      "\"%.32s\" is not a valid affiliation", ask->affiliation);
+                      "\"%.32s\" is not a valid affiliation", request->affiliation);
         return;
     }
-    change.room = admin_room_address(call, ask->room);
+    change.room = admin_room_address(call, request->room);
     if (!change.room)
         return;
-    step.address = UNCONST(directory_account_existing(call, ask->user));
+    step.address = UNCONST(directory_account_existing(call, request->user));
     if (!step.address)
         return;
     step.affiliation = (Store__RoomAffiliation)affiliation;
@@ -510,15 +507,28 @@ static void room_destroyed(struct rpc_call *call, const Store__Result *result)
     rpc_call_finish(call, &answer.base);
 }
 
-void admin_room_destroy(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_room_destroy(struct rpc_call *call, const Admin__DestroyRoomRequest *request)
 {
-    const Admin__DestroyRoomRequest *ask = (const void *)request;
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
 
-    change.room = admin_room_address(call, ask->room);
+    change.room = admin_room_address(call, request->room);
     if (!change.room)
         return;
     change.is_destroyed = true;
-    change.reason = ask->reason;
+    change.reason = request->reason;
     room_propose(call, &change, room_destroyed);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method admin_room_methods[] = {
+    ADMIN_METHOD(RoomService_Create, OPERATOR, admin_room_create),
+    ADMIN_METHOD(RoomService_List, VIEWER, admin_room_list),
+    ADMIN_METHOD(RoomService_Get, VIEWER, admin_room_get),
+    /* It writes back the options that it does not change. */
+    ADMIN_METHOD_WITH(RoomService_Update, OPERATOR, admin_room_update, .is_consistent = true),
+    ADMIN_METHOD(RoomService_Affiliate, OPERATOR, admin_room_affiliate),
+    ADMIN_METHOD(RoomService_Destroy, OPERATOR, admin_room_destroy),
+};
+
+const struct services_module admin_room_module = {SERVICES_METHODS(admin_room_methods)};

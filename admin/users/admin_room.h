@@ -2,15 +2,11 @@
 /* RoomService handlers (services_context.h): inspect and manage rooms. */
 #pragma once
 
+#include "cluster/services/core/services_module.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
-void admin_room_create(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_room_list(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_room_get(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_room_update(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_room_affiliate(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_room_destroy(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_room_module;
 
 /* Converts NAME or NAME@conference.DOMAIN to a prepared bare JID. On error, fails the call and
  * returns NULL. */

@@ -5,7 +5,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer.h"
@@ -69,17 +69,16 @@ static void roster_link_next(struct rpc_call *call)
     services_propose(call, STORE_COMMAND(SUBSCRIBE, subscribe, &body), roster_linked);
 }
 
-void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_roster_link(struct rpc_call *call, const Admin__LinkRosterRequest *request)
 {
-    const Admin__LinkRosterRequest *ask = (const void *)request;
-    const char *user = directory_account_existing(call, ask->user);
+    const char *user = directory_account_existing(call, request->user);
     if (!user)
         return;
-    const char *contact = directory_account_jid(call, ask->contact);
+    const char *contact = directory_account_jid(call, request->contact);
     const bool is_remote =
         contact &&
         read_peer_home(replica_view(services_context_of(call)->replica), span_text(contact));
-    if (!contact || (!is_remote && !directory_account_existing(call, ask->contact)))
+    if (!contact || (!is_remote && !directory_account_existing(call, request->contact)))
         return;
     if (span_is(span_text(user), contact)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "name two users",
@@ -134,16 +133,15 @@ static bool roster_page_add(struct span contact, const Store__RosterRow *row, vo
     return true;
 }
 
-void admin_roster_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_roster_list(struct rpc_call *call, const Admin__ListRosterRequest *request)
 {
-    const Admin__ListRosterRequest *ask = (const void *)request;
-    const char *user = directory_account_existing(call, ask->user);
+    const char *user = directory_account_existing(call, request->user);
     if (!user)
         return;
-    const bool is_small = ask->page_size > 0 && ask->page_size < ROSTER_PAGE_MAX;
+    const bool is_small = request->page_size > 0 && request->page_size < ROSTER_PAGE_MAX;
     struct roster_page page = {.arena = &call->arena,
-                               .after = span_text(ask->page_token),
-                               .max = is_small ? ask->page_size : ROSTER_PAGE_MAX};
+                               .after = span_text(request->page_token),
+                               .max = is_small ? request->page_size : ROSTER_PAGE_MAX};
     page.contacts = arena_zeroed(&call->arena, page.max * sizeof(void *));
     const int rc = read_roster(replica_view(services_context_of(call)->replica),
                                span_text(user), roster_page_add, &page);
@@ -158,3 +156,12 @@ void admin_roster_list(struct rpc_call *call, const ProtobufCMessage *request)
         answer.next_page_token = page.contacts[page.count - 1]->contact;
     rpc_call_finish(call, &answer.base);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method admin_roster_methods[] = {
+    ADMIN_METHOD(RosterService_Link, OPERATOR, admin_roster_link),
+    ADMIN_METHOD(RosterService_List, HELPDESK, admin_roster_list),
+};
+
+const struct services_module admin_roster_module = {SERVICES_METHODS(admin_roster_methods)};

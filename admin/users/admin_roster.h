@@ -2,7 +2,6 @@
 /* RosterService handlers (services_context.h): inspect and manage contact lists. */
 #pragma once
 
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
-void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_roster_list(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_roster_module;

@@ -15,7 +15,7 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/push/push_device.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -239,22 +239,23 @@ static void sessions_listed(struct admin_hooks_ask *ask, void *owner)
     free(own);
 }
 
-void admin_sessions_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_sessions_list(struct rpc_call *call,
+                                const Admin__ListSessionsRequest *request)
 {
-    const Admin__ListSessionsRequest *ask = (const void *)request;
     const char *user = NULL;
     if (!services_context_has_users(call))
         return;
-    if (ask->user[0]) {
-        user = directory_account_jid(call, ask->user);
+    if (request->user[0]) {
+        user = directory_account_jid(call, request->user);
         if (!user)
             return;
     }
     struct session_ask *self = sessions_ask_new(call);
-    const bool is_small = ask->page_size > 0 && ask->page_size < ADMIN_HOOKS_SESSIONS_MAX;
+    const bool is_small =
+        request->page_size > 0 && request->page_size < ADMIN_HOOKS_SESSIONS_MAX;
     self->ask.user = user;
-    self->ask.after = session_text(&call->arena, ask->page_token);
-    self->ask.rows_max = is_small ? ask->page_size : ADMIN_HOOKS_SESSIONS_MAX;
+    self->ask.after = session_text(&call->arena, request->page_token);
+    self->ask.rows_max = is_small ? request->page_size : ADMIN_HOOKS_SESSIONS_MAX;
     sessions_ask_node(self, ADMIN_HOOKS_LIST, sessions_listed);
 }
 
@@ -403,19 +404,18 @@ static void session_stage_revocations(struct rpc_call *call, const struct stated
             push_device_stage_removal(batch, list.devices[i]);
 }
 
-void admin_sessions_end(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_sessions_end(struct rpc_call *call, const Admin__EndSessionsRequest *request)
 {
-    const Admin__EndSessionsRequest *ask = (const void *)request;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     Admin__EndUser *entry = NULL;
-    const char *user = directory_account_jid(call, ask->user);
+    const char *user = directory_account_jid(call, request->user);
     if (!user)
         return;
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     struct session_ending *ending = arena_zeroed(&call->arena, sizeof(*ending));
     ending->user = user;
-    ending->resource = ask->resource[0] ? ask->resource : NULL;
-    ending->is_revoking = ask->revoke;
+    ending->resource = request->resource[0] ? request->resource : NULL;
+    ending->is_revoking = request->revoke;
     call->user = ending;
     const int rc = directory_user_by_address(view, span_text(user), &call->arena, &entry);
     if (rc < 0) {
@@ -431,3 +431,12 @@ void admin_sessions_end(struct rpc_call *call, const ProtobufCMessage *request)
         services_propose_for(services_context_of(call), object_batch_command(&batch),
                              session_revocations_answered, call);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method admin_sessions_methods[] = {
+    ADMIN_METHOD(SessionService_List, VIEWER, admin_sessions_list),
+    ADMIN_METHOD(SessionService_End, HELPDESK, admin_sessions_end),
+};
+
+const struct services_module admin_sessions_module = {SERVICES_METHODS(admin_sessions_methods)};

@@ -7,12 +7,12 @@
  * nothing can be resumed. */
 #pragma once
 
+#include "cluster/services/core/services_module.h"
 #include "proto/rpc/rpc_call.h"
 
 struct admin_hooks_ask;
 
-void admin_sessions_list(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_sessions_end(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_sessions_module;
 
 /* Counts online users. counted() gets the borrowed answer and must complete the call. If the
  * workers cannot be queried, the call fails instead. */

@@ -10,7 +10,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_account.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
 #include "replication/read/read_archive.h"
@@ -195,19 +195,18 @@ static void trace_one(struct trace_call *t, const char *subject)
     trace_ask_nodes(t, user);
 }
 
-void admin_trace_find(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_trace_find(struct rpc_call *call, const Admin__TraceRequest *request)
 {
-    const Admin__TraceRequest *ask = (const void *)request;
     const struct read_archive_query newest = {
         .with = SPAN_NONE, .max = TRACE_MESSAGES, .is_backwards = true};
-    const bool is_id =
-        ask->subject[0] && strspn(ask->subject, "0123456789") == strlen(ask->subject);
+    const bool is_id = request->subject[0] &&
+                       strspn(request->subject, "0123456789") == strlen(request->subject);
     const char *user = NULL;
     bool is_complete = false;
     if (!services_context_has_users(call))
         return;
     if (!is_id) {
-        user = directory_account_existing(call, ask->subject);
+        user = directory_account_existing(call, request->subject);
         if (!user)
             return;
     }
@@ -215,9 +214,17 @@ void admin_trace_find(struct rpc_call *call, const ProtobufCMessage *request)
     t->call = call;
     t->view = replica_view(services_context_of(call)->replica);
     if (is_id) {
-        trace_one(t, ask->subject);
+        trace_one(t, request->subject);
         return;
     }
     (void)read_archive(t->view, span_text(user), &newest, trace_archived, t, &is_complete);
     trace_ask_nodes(t, user);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method admin_trace_methods[] = {
+    ADMIN_METHOD(UserService_Trace, HELPDESK, admin_trace_find),
+};
+
+const struct services_module admin_trace_module = {SERVICES_METHODS(admin_trace_methods)};

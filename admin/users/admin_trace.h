@@ -3,6 +3,6 @@
  * from the nodes' recent routing decisions. */
 #pragma once
 
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
-void admin_trace_find(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_trace_module;

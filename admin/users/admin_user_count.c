@@ -7,7 +7,7 @@
 #include "base/util/container_of.h"
 #include "base/util/strbuf.h"
 #include "cluster/services/core/services_context.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -73,7 +73,8 @@ static void census_dropped(struct message *message)
     (void)message;
 }
 
-void admin_user_count_count(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_user_count_count(struct rpc_call *call,
+                                   const Admin__CountUsersRequest *request)
 {
     (void)request;
     if (!services_context_has_users(call))
@@ -86,3 +87,10 @@ void admin_user_count_count(struct rpc_call *call, const ProtobufCMessage *reque
     call->user = census;
     loop_later(services_context_of(call)->loop, &census->step);
 }
+
+static const struct rpc_method admin_user_count_methods[] = {
+    ADMIN_METHOD(UserService_Count, VIEWER, admin_user_count_count),
+};
+
+const struct services_module admin_user_count_module = {
+    SERVICES_METHODS(admin_user_count_methods)};

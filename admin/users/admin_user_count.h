@@ -2,6 +2,6 @@
 /* UserService.Count handler: the numbers of registered and online users. */
 #pragma once
 
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
-void admin_user_count_count(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_user_count_module;

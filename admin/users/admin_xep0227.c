@@ -11,7 +11,7 @@
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/object/object_rpc.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
 #include "replication/read/read_history.h"
@@ -34,18 +34,17 @@ static const char *portable_user_to_export(struct rpc_call *call, const char *na
     return user->address;
 }
 
-void admin_xep0227_export(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_xep0227_export(struct rpc_call *call, const Admin__ExportUserRequest *request)
 {
-    const Admin__ExportUserRequest *ask = (const void *)request;
     const struct admin_hooks *hooks = services_context_of(call)->hooks;
-    const char *user = ask->is_archive_only && admin_room_is_address(call, ask->user)
-                           ? admin_room_existing(call, ask->user)
-                           : portable_user_to_export(call, ask->user);
+    const char *user = request->is_archive_only && admin_room_is_address(call, request->user)
+                           ? admin_room_existing(call, request->user)
+                           : portable_user_to_export(call, request->user);
     if (!user)
         return;
     struct admin_hooks_piece piece = {.user = span_text(user),
-                                      .cursor = span_text(ask->cursor),
-                                      .is_archive_only = ask->is_archive_only};
+                                      .cursor = span_text(request->cursor),
+                                      .is_archive_only = request->is_archive_only};
     const int rc =
         hooks->write_piece
             ? hooks->write_piece(&piece, replica_view(services_context_of(call)->replica))
@@ -189,14 +188,14 @@ static void portable_continue(struct portable_restore *restore)
 }
 
 /* Sets the piece's user and mode. Returns false after failing the call. */
-static bool portable_find_user(struct rpc_call *call, const Admin__RestoreUserRequest *ask,
+static bool portable_find_user(struct rpc_call *call, const Admin__RestoreUserRequest *request,
                                struct admin_hooks_restore *piece)
 {
     struct address address;
     Store__UserRow *row = NULL;
     if (!services_context_has_directory(call))
         return false;
-    if (address_parse_in(span_text(ask->user), &call->arena, &address) == 0 &&
+    if (address_parse_in(span_text(request->user), &call->arena, &address) == 0 &&
         !span_is_none(address.local) &&
         !directory_domain_is_served(piece->view, address.domain)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl domain add DOMAIN",
@@ -205,10 +204,10 @@ static bool portable_find_user(struct rpc_call *call, const Admin__RestoreUserRe
     }
     struct object_error error;
     const char *user = NULL;
-    if (!ask->is_new)
-        user = ask->is_dry_run ? directory_account_jid(call, ask->user)
-                               : directory_account_existing(call, ask->user);
-    else if ((user = directory_account_new(piece->view, &call->arena, ask->user, &error)))
+    if (!request->is_new)
+        user = request->is_dry_run ? directory_account_jid(call, request->user)
+                                   : directory_account_existing(call, request->user);
+    else if ((user = directory_account_new(piece->view, &call->arena, request->user, &error)))
         rpc_call_note_user(call, user);
     else
         object_rpc_fail(call, &error);
@@ -218,29 +217,29 @@ static bool portable_find_user(struct rpc_call *call, const Admin__RestoreUserRe
     const bool is_stored = read_user(piece->view, span_text(piece->user), &row) == 1;
     if (is_stored)
         store__user_row__free_unpacked(row, NULL);
-    if (is_stored && ask->is_new && !ask->is_merge) {
+    if (is_stored && request->is_new && !request->is_merge) {
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL, "user %s already exists",
                       piece->user);
         return false;
     }
-    piece->is_new = ask->is_new && !is_stored;
-    piece->is_merge = ask->is_merge && is_stored;
+    piece->is_new = request->is_new && !is_stored;
+    piece->is_merge = request->is_merge && is_stored;
     piece->places_history =
         read_node_has_level(services_context_view(call), READ_HISTORY_LEVEL);
-    piece->is_dry_run = ask->is_dry_run;
+    piece->is_dry_run = request->is_dry_run;
     return true;
 }
 
-void admin_xep0227_restore(struct rpc_call *call, const ProtobufCMessage *request)
+static void admin_xep0227_restore(struct rpc_call *call,
+                                  const Admin__RestoreUserRequest *request)
 {
-    const Admin__RestoreUserRequest *ask = (const void *)request;
     const struct services_context *services = services_context_of(call);
     struct portable_restore *restore = arena_zeroed(&call->arena, sizeof(*restore));
     struct admin_hooks_restore *piece = &restore->piece;
     piece->arena = &call->arena;
     piece->view = replica_view(services->replica);
-    piece->xml = span_of(ask->xml.data, ask->xml.len);
-    if (!portable_find_user(call, ask, piece))
+    piece->xml = span_of(request->xml.data, request->xml.len);
+    if (!portable_find_user(call, request, piece))
         return;
     const int read_rc =
         services->hooks->read_piece ? services->hooks->read_piece(piece) : ERR_PROTOCOL;
@@ -251,14 +250,23 @@ void admin_xep0227_restore(struct rpc_call *call, const ProtobufCMessage *reques
         return;
     }
     restore->call = call;
-    restore->has_account = !piece->is_new || ask->is_dry_run;
+    restore->has_account = !piece->is_new || request->is_dry_run;
     restore->refused = arena_zeroed(
         &call->arena, (piece->refused_count + piece->command_count + 1) * sizeof(char *));
     for (size_t i = 0; i < piece->refused_count; i++)
         restore->refused[restore->refused_count++] = piece->refused[i];
-    if (ask->is_dry_run) {
+    if (request->is_dry_run) {
         restore->next = piece->command_count;
         restore->taken = (uint32_t)piece->command_count;
     }
     portable_continue(restore);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method admin_xep0227_methods[] = {
+    ADMIN_METHOD(UserService_Export, ADMIN, admin_xep0227_export),
+    ADMIN_METHOD(UserService_Restore, ADMIN, admin_xep0227_restore),
+};
+
+const struct services_module admin_xep0227_module = {SERVICES_METHODS(admin_xep0227_methods)};

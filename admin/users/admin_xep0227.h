@@ -3,7 +3,6 @@
  * other servers (XEP-0227). The node reads and writes the XML (admin_hooks.h). */
 #pragma once
 
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
-void admin_xep0227_export(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_xep0227_restore(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module admin_xep0227_module;

@@ -171,15 +171,15 @@ static bool absent_check_list(const void *object, void *arg)
     return absent_continues(arg, span_text(user->address), SPAN(""));
 }
 
-static int absent_fill(struct absent_page *p, const Admin__ListAbsentRequest *ask)
+static int absent_fill(struct absent_page *p, const Admin__ListAbsentRequest *request)
 {
-    const struct span token = span_text(ask->page_token);
+    const struct span token = span_text(request->page_token);
     const struct span after = span_first(token, span_index(token, '/'));
 
-    if (ask->kind == ADMIN__LIST_ABSENT_REQUEST__KIND__ROOMS)
+    if (request->kind == ADMIN__LIST_ABSENT_REQUEST__KIND__ROOMS)
         return read_room_page(p->view, after.size ? after : SPAN_NONE, ABSENT_ROWS,
                               absent_check_room, p);
-    if (ask->kind == ADMIN__LIST_ABSENT_REQUEST__KIND__USERS)
+    if (request->kind == ADMIN__LIST_ABSENT_REQUEST__KIND__USERS)
         return directory_user_list(p->view, after, absent_check_user, p);
     if (after.size < token.size) {
         p->after_contact = span_from(token, after.size + 1);
@@ -188,15 +188,15 @@ static int absent_fill(struct absent_page *p, const Admin__ListAbsentRequest *as
     return absent_has_ended(p) ? 0 : directory_user_list(p->view, after, absent_check_list, p);
 }
 
-void migration_absent_list(struct rpc_call *call, const ProtobufCMessage *request)
+void migration_absent_list(struct rpc_call *call, const Admin__ListAbsentRequest *request)
 {
-    const Admin__ListAbsentRequest *ask = (const void *)request;
-    struct absent_page p = {.arena = &call->arena, .as_of_us = ask->as_of_us};
+    struct absent_page p = {.arena = &call->arena, .as_of_us = request->as_of_us};
 
     p.view = job_api_view(call);
     if (!p.view)
         return;
-    if (ask->as_of_us == 0 || (unsigned)ask->kind > ADMIN__LIST_ABSENT_REQUEST__KIND__ROOMS) {
+    if (request->as_of_us == 0 ||
+        (unsigned)request->kind > ADMIN__LIST_ABSENT_REQUEST__KIND__ROOMS) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "as_of_us is missing, or the kind is unknown");
         return;
@@ -204,7 +204,7 @@ void migration_absent_list(struct rpc_call *call, const ProtobufCMessage *reques
     p.answer = object_value_new(&admin__absent_item_list__descriptor, p.arena);
     p.answer->items =
         arena_zeroed(p.arena, (ABSENT_ITEMS + READ_SOURCE_GROUPS_MAX) * sizeof(void *));
-    const int rc = absent_fill(&p, ask);
+    const int rc = absent_fill(&p, request);
     arena_done(&p.scratch);
     if (rc < 0 || p.rc < 0)
         rpc_call_fail(call, rpc_status_of_err(MIN(rc, p.rc)), NULL, "the store cannot be read");

@@ -38,18 +38,23 @@ foreach(file ${proto_files})
     list(APPEND proto_sources ${proto_out}/${stem}.c)
 endforeach()
 
-# The admin API's HTTP routes, OpenAPI document and descriptors (proto/rpc/rpc_api.h).
+# The admin API's HTTP routes, OpenAPI document and descriptors (proto/rpc/rpc_api.h), and the C
+# types of its methods (proto/rpc/rpc_typed.h).
 find_program(PROTOC protoc REQUIRED)
 set(api_files ${proto_files})
 list(FILTER api_files INCLUDE REGEX "^(presenced/admin|grpc/health)/")
 list(TRANSFORM api_files PREPEND ${proto_root}/ OUTPUT_VARIABLE api_paths)
 set(api_script ${PROJECT_SOURCE_DIR}/deploy/cmake/api_tables.py)
+set(methods_script ${PROJECT_SOURCE_DIR}/deploy/cmake/api_methods.py)
+list(TRANSFORM api_files REPLACE "(.+)\\.proto$" "${proto_out}/\\1.rpc.h" OUTPUT_VARIABLE api_headers)
+list(APPEND proto_sources ${proto_out}/api_methods.c)
 add_custom_command(
-    OUTPUT ${proto_out}/api_tables.c
+    OUTPUT ${proto_out}/api_tables.c ${proto_out}/api_methods.c ${api_headers}
     COMMAND ${PROTOC} --descriptor_set_out=${proto_out}/api.pb --include_imports
             --include_source_info -I${proto_root} -I/usr/include ${api_files}
     COMMAND /usr/bin/python3 -B ${api_script} ${proto_out}/api.pb ${proto_out}/api_tables.c
-    DEPENDS ${api_paths} ${api_script} WORKING_DIRECTORY ${proto_root} VERBATIM)
+    COMMAND /usr/bin/python3 -B ${methods_script} ${proto_out}/api.pb ${proto_out}
+    DEPENDS ${api_paths} ${api_script} ${methods_script} WORKING_DIRECTORY ${proto_root} VERBATIM)
 
 add_library(protos STATIC ${proto_sources} ${proto_out}/api_tables.c)
 target_include_directories(protos PRIVATE ${PROJECT_SOURCE_DIR})

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
@@ -216,6 +217,13 @@ static void call_hand_over(struct rpc_call *call, const ProtobufCMessage *reques
         host->began(call, host->arg);
     if (!request || !host->holds || !host->holds(call, host->arg))
         call->method->handle(call, request);
+}
+
+const void *rpc_call_request(const struct rpc_call *call, const char *type_name)
+{
+    assert(strcmp(call->request->descriptor->c_name, type_name) == 0);
+    (void)type_name;
+    return call->request;
 }
 
 void rpc_call_continue(struct rpc_call *call)

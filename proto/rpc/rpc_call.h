@@ -110,3 +110,7 @@ uint64_t rpc_call_timeout_parse(struct span text);
 
 /* Copies a string into the call's arena, for a field of the response. */
 char *rpc_call_text(struct rpc_call *call, const char *text);
+
+/* The request of a call, for a step after its handler. Asserts that it has this type. */
+#define RPC_CALL_REQUEST(call, Type) ((const Type *)rpc_call_request(call, #Type))
+const void *rpc_call_request(const struct rpc_call *call, const char *type_name);

@@ -43,8 +43,9 @@ struct rpc_method {
     /* RPC_KIND_CLIENT_STREAM: one packed message, borrowed for this callback; SPAN_NONE ends
      * the stream. If the client leaves without that, rpc_call.gone is called. */
     void (*received)(struct rpc_call *call, struct span message);
-    size_t message_max; /* bytes of such a message; 0: RPC_MESSAGE_SIZE_MAX */
-    const void *data;   /* for a handler that serves several methods */
+    size_t message_max;         /* bytes of such a message; 0: RPC_MESSAGE_SIZE_MAX */
+    const void *data;           /* for a handler that serves several methods */
+    void (*typed_handle)(void); /* called by the generated `handle` (rpc_typed.h) */
 };
 
 struct rpc_table {

@@ -14,11 +14,7 @@
 #include "admin/cli/diagnosis/cli_login_test.h"
 #include "admin/cli/users/cli_login.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/access.pb-c.h"
-
-#define TOKENS       "/presenced.admin.v1.ApiTokenService/"
-#define CERTIFICATES "/presenced.admin.v1.AdminCertificateService/"
-#define CREDENTIAL   &admin__admin_credential__descriptor
+#include "presenced/admin/v1/access.rpc.h"
 
 enum { CLI_ACCESS_PEM_MAX = 64 * 1024 };
 
@@ -32,7 +28,7 @@ static int cli_access_add_token(struct cli_command *command)
         return CLI_EXIT_USAGE;
     CLEANUP(cli_command_release)
     Admin__AdminCredential *made =
-        cli_command_call(command, TOKENS "Create", &request.base, CREDENTIAL, &exit_code);
+        CLI_CALL(command, ApiTokenService_Create, &request, &exit_code);
     if (made && !cli_command_print(command, made))
         (void)puts(made->token);
     return exit_code;
@@ -56,7 +52,7 @@ static int cli_access_add_certificate(struct cli_command *command)
     request.role = cli_command_text(command, "role");
     CLEANUP(cli_command_release)
     Admin__AdminCredential *made =
-        cli_command_call(command, CERTIFICATES "Create", &request.base, CREDENTIAL, &exit_code);
+        CLI_CALL(command, AdminCertificateService_Create, &request, &exit_code);
     if (made && (dprintf(fd, "%s%s", made->certificate, made->key) < 0 || fsync(fd) < 0)) {
         cli_output_error(NULL, "cannot write %s: %s", path, strerror(errno));
         exit_code = CLI_EXIT_REFUSED;
@@ -95,23 +91,21 @@ static int cli_access_list(struct cli_command *command)
 {
     static const char *const headers[] = {"HOLDER", "ROLE", "EXPIRES", "CREATED BY", "ID"};
     Admin__ListObjectsRequest request = ADMIN__LIST_OBJECTS_REQUEST__INIT;
-    return cli_pages_print(
-        command, &(struct cli_pages){.path = command->verb->data,
-                                     .request = &request.base,
-                                     .answer = &admin__admin_credential_list__descriptor,
-                                     .name = "credentials",
-                                     .headers = headers,
-                                     .header_count = 5,
-                                     .add_rows = cli_access_add_rows});
+    return cli_pages_print(command, &(struct cli_pages){.method = command->verb->data,
+                                                        .request = &request.base,
+                                                        .name = "credentials",
+                                                        .headers = headers,
+                                                        .header_count = 5,
+                                                        .add_rows = cli_access_add_rows});
 }
 
-static int cli_access_finish(struct cli_command *command, const char *path,
+static int cli_access_finish(struct cli_command *command, const struct rpc_signature *method,
                              const ProtobufCMessage *request, bool is_removal)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__AdminCredential *c =
-        cli_command_call(command, path, request, CREDENTIAL, &exit_code);
+        CLI_CALL_AS(Admin__AdminCredential, command, method, request, &exit_code);
     if (c && !cli_command_print(command, c))
         (void)printf("%s of %s %s\n", c->name, c->holder,
                      is_removal && !c->role[0] ? "is no longer revoked" : "revoked");
@@ -140,7 +134,8 @@ static int cli_access_revoke(struct cli_command *command)
     }
     end[strlen("-----END CERTIFICATE-----")] = '\0'; /* a key may follow */
     request.certificate = begin;
-    return cli_access_finish(command, CERTIFICATES "Revoke", &request.base, false);
+    return cli_access_finish(command, CLI_REQUEST(AdminCertificateService_Revoke, &request),
+                             false);
 }
 
 static const struct cli_flag cli_access_token_flags[] = {
@@ -160,16 +155,17 @@ static const struct cli_verb cli_access_verb_rows[] = {
     {"apitoken", "add", "HOLDER --role ROLE", "Print a new token for the admin API.", 0, 1, 1,
      cli_access_add_token, .flags = cli_access_token_flags},
     {"apitoken", "list", "", "List the API tokens.", .run = cli_access_list,
-     .data = TOKENS "List"},
+     .data = RPC_SIGNATURE(ApiTokenService_List)},
     {"apitoken", "remove", "ID", "Revoke an API token.", CLI_OPTION_YES, 1, 1,
-     cli_access_remove, .data = TOKENS "Delete"},
+     cli_access_remove, .data = RPC_SIGNATURE(ApiTokenService_Delete)},
     {"admincert", "add", "HOLDER FILE --role ROLE",
      "Write a new administrator certificate and its key.", 0, 2, 2, cli_access_add_certificate,
      .flags = cli_access_certificate_flags},
     {"admincert", "list", "", "List the issued and the revoked administrator certificates.",
-     .run = cli_access_list, .data = CERTIFICATES "List"},
+     .run = cli_access_list, .data = RPC_SIGNATURE(AdminCertificateService_List)},
     {"admincert", "remove", "ID", "Revoke an issued certificate, or lift a revocation.",
-     CLI_OPTION_YES, 1, 1, cli_access_remove, .data = CERTIFICATES "Delete"},
+     CLI_OPTION_YES, 1, 1, cli_access_remove,
+     .data = RPC_SIGNATURE(AdminCertificateService_Delete)},
     {"admincert", "revoke", "FILE", "Revoke an administrator certificate of any CA.",
      CLI_OPTION_YES, 1, 1, .run = cli_access_revoke},
     {"audit", "", "[TEXT]", "Search the audit trail, newest first.", 0, 0, 1, cli_audit_run,

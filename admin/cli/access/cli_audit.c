@@ -8,7 +8,7 @@
 #include "base/util/csv.h"
 #include "base/util/decimal.h"
 #include "base/util/utc_time.h"
-#include "presenced/admin/v1/access.pb-c.h"
+#include "presenced/admin/v1/access.rpc.h"
 #include "proto/rpc/rpc_json.h"
 
 enum { AUDIT_ROWS = 50, AUDIT_CSV_COLUMNS = 11 };
@@ -83,8 +83,7 @@ static int audit_fetch(struct cli_command *command, Admin__ListAuditRecordsReque
         request->page_size = left;
         CLEANUP(cli_command_release)
         Admin__AuditRecordList *page =
-            cli_command_call(command, "/presenced.admin.v1.AuditRecordService/List",
-                             &request->base, &admin__audit_record_list__descriptor, &exit_code);
+            CLI_CALL(command, AuditRecordService_List, request, &exit_code);
         if (page && out->is_csv && !request->page_token[0])
             audit_print_csv((const char *[]){"time", "caller", "address", "node", "summary",
                                              "method", "code", "message", "users", "request",

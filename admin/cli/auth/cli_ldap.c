@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl ldap preview, sync, status and cancel. */
+#include "admin/cli/auth/cli_ldap.h"
+
 #include <stdio.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/core/cli_job.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/ldap.pb-c.h"
-
-#define LDAP_SERVICE "/presenced.admin.v1.LdapService/"
+#include "presenced/admin/v1/ldap.rpc.h"
 
 static int ldapcli_sync(struct cli_command *command)
 {
@@ -21,12 +19,12 @@ static int ldapcli_sync(struct cli_command *command)
     for (size_t i = 0; i < command->given_count; i++)
         if (strcmp(command->given[i].flag->name, "take-over") == 0)
             users[request.n_take_over++] = UNCONST(command->given[i].value);
-    return cli_job_submit(command, LDAP_SERVICE "Sync", &request.base);
+    return cli_job_submit(command, CLI_REQUEST(LdapService_Sync, &request));
 }
 
 static int ldapcli_cancel(struct cli_command *command)
 {
-    return cli_job_cancel_by(command, LDAP_SERVICE "CancelSync");
+    return cli_job_cancel_by(command, RPC_SIGNATURE(LdapService_CancelSync));
 }
 
 static int ldapcli_status(struct cli_command *command)
@@ -36,8 +34,7 @@ static int ldapcli_status(struct cli_command *command)
     request.name = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
     Admin__LdapSyncStatus *status =
-        cli_command_call(command, LDAP_SERVICE "GetSyncStatus", &request.base,
-                         &admin__ldap_sync_status__descriptor, &exit_code);
+        CLI_CALL(command, LdapService_GetSyncStatus, &request, &exit_code);
     if (!status || cli_command_print(command, status))
         return exit_code;
     char buffer[CLI_OUTPUT_CELL];

@@ -1,21 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/auth/cli_oauth.h"
+
 #include <stdio.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/oauth.pb-c.h"
-
-#define SERVICE "/presenced.admin.v1.OauthService/"
+#include "presenced/admin/v1/oauth.rpc.h"
 
 /* Calls a method that answers with the keys, and prints them. */
-static int oauth_print_keys(struct cli_command *command, const char *path,
+static int oauth_print_keys(struct cli_command *command, const struct rpc_signature *method,
                             const ProtobufCMessage *request)
 {
     static const char *const headers[] = {"USE", "SOURCE", "CREATED", "EXPIRES", "KEY ID"};
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__OauthKeyList *list = cli_command_call(
-        command, path, request, &admin__oauth_key_list__descriptor, &exit_code);
+    Admin__OauthKeyList *list =
+        CLI_CALL_AS(Admin__OauthKeyList, command, method, request, &exit_code);
     if (!list || cli_command_print(command, list))
         return exit_code;
     struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
@@ -35,7 +34,7 @@ static int oauth_print_keys(struct cli_command *command, const char *path,
 static int oauth_run_keys(struct cli_command *command)
 {
     const Admin__ListOauthKeysRequest request = ADMIN__LIST_OAUTH_KEYS_REQUEST__INIT;
-    return oauth_print_keys(command, SERVICE "ListKeys", &request.base);
+    return oauth_print_keys(command, CLI_REQUEST(OauthService_ListKeys, &request));
 }
 
 static int oauth_run_rotate(struct cli_command *command)
@@ -44,7 +43,8 @@ static int oauth_run_rotate(struct cli_command *command)
     request.revoke = cli_command_flag(command, "revoke") != NULL;
     const int refused =
         request.revoke ? cli_command_confirm(command, "revoke all", "tokens") : 0;
-    return refused ? refused : oauth_print_keys(command, SERVICE "RotateKeys", &request.base);
+    return refused ? refused
+                   : oauth_print_keys(command, CLI_REQUEST(OauthService_RotateKeys, &request));
 }
 
 static int oauth_run_revoke(struct cli_command *command)
@@ -57,8 +57,7 @@ static int oauth_run_revoke(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__RevokeOauthTokensResponse *answer =
-        cli_command_call(command, SERVICE "RevokeTokens", &request.base,
-                         &admin__revoke_oauth_tokens_response__descriptor, &exit_code);
+        CLI_CALL(command, OauthService_RevokeTokens, &request, &exit_code);
     if (answer && !cli_command_print(command, answer))
         (void)printf("tokens of %s revoked\n", answer->user);
     return exit_code;

@@ -5,9 +5,7 @@
 #include <stdio.h>
 
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/sso.pb-c.h"
-
-#define SERVICE "/presenced.admin.v1.SsoService/"
+#include "presenced/admin/v1/sso.rpc.h"
 
 enum { SSO_POLL_MS = 250 };
 
@@ -21,8 +19,7 @@ static int sso_run_export(struct cli_command *command)
         return exit_code;
     CLEANUP(cli_command_release)
     Admin__SsoMetadata *answer =
-        cli_command_call(command, SERVICE "ExportMetadata", &request.base,
-                         &admin__sso_metadata__descriptor, &exit_code);
+        CLI_CALL(command, SsoService_ExportMetadata, &request, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     if (is_saml)
@@ -50,13 +47,11 @@ static int sso_print_test(struct cli_command *command, const Admin__SsoTest *tes
 
 static int sso_run_test(struct cli_command *command)
 {
-    const ProtobufCMessageDescriptor *type = &admin__sso_test__descriptor;
     Admin__SsoTestRequest request = ADMIN__SSO_TEST_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     request.provider = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
-    Admin__SsoTest *started =
-        cli_command_call(command, SERVICE "StartTest", &request.base, type, &exit_code);
+    Admin__SsoTest *started = CLI_CALL(command, SsoService_StartTest, &request, &exit_code);
     if (!started)
         return exit_code;
     if (cli_command_flag(command, "no-wait")) {
@@ -67,8 +62,7 @@ static int sso_run_test(struct cli_command *command)
     (void)fprintf(stderr, "Open this in a browser and log in:\n%s\n", started->url);
     for (;; (void)poll(NULL, 0, SSO_POLL_MS)) {
         CLEANUP(cli_command_release)
-        Admin__SsoTest *test =
-            cli_command_call(command, SERVICE "GetTest", &request.base, type, &exit_code);
+        Admin__SsoTest *test = CLI_CALL(command, SsoService_GetTest, &request, &exit_code);
         if (!test)
             return exit_code;
         if (strcmp(test->state, "waiting") != 0)

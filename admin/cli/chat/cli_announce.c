@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/chat/cli_announce.h"
+
 #include <stdio.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 
-#define SERVICE "/presenced.admin.v1.AnnouncementService/"
-
-int cli_announce_send(struct cli_command *command)
+static int cli_announce_send(struct cli_command *command)
 {
     Admin__AnnounceRequest request = ADMIN__ANNOUNCE_REQUEST__INIT;
     request.text = UNCONST(command->args[0]);
@@ -20,14 +19,13 @@ int cli_announce_send(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__AnnounceResponse *answer =
-        cli_command_call(command, SERVICE "Send", &request.base,
-                         &admin__announce_response__descriptor, &exit_code);
+        CLI_CALL(command, AnnouncementService_Send, &request, &exit_code);
     if (answer && !cli_command_print(command, answer))
         (void)printf(request.text[0] ? "announced\n" : "announcement removed\n");
     return exit_code;
 }
 
-int cli_announce_list(struct cli_command *command)
+static int cli_announce_list(struct cli_command *command)
 {
     static const char *const headers[] = {"KIND", "SINCE", "SUBJECT", "TEXT"};
     static const char *const kinds[] = {"now", "daily", "welcome"};
@@ -35,8 +33,7 @@ int cli_announce_list(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__ListAnnouncementsResponse *list =
-        cli_command_call(command, SERVICE "List", &request.base,
-                         &admin__list_announcements_response__descriptor, &exit_code);
+        CLI_CALL(command, AnnouncementService_List, &request, &exit_code);
     if (!list || cli_command_print(command, list))
         return exit_code;
     struct cli_table *table = cli_output_table(headers, 4);
@@ -50,3 +47,13 @@ int cli_announce_list(struct cli_command *command)
     cli_output_print(table);
     return CLI_EXIT_OK;
 }
+
+static const struct cli_verb announce_verbs[] = {
+    {"announce", "send", "TEXT [--subject TEXT] [--daily [--quiet] | --welcome]",
+     "Announce to online users; with --daily, at later logins too.", CLI_OPTION_ANNOUNCE, 1, 1,
+     .run = cli_announce_send},
+    {"announce", "list", "", "Show the announcements sent at login.", 0, 0, 0,
+     .run = cli_announce_list},
+};
+
+const struct cli_verb_table cli_announce_verbs = CLI_VERBS(announce_verbs);

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/chat/cli_archive.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/cli/cli_verbs.h"
+#include "admin/cli/users/cli_xep0227.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 
-#define SERVICE "/presenced.admin.v1.ArchiveService/"
-#define DAY_US  (UINT64_C(86400) * 1000000)
+#define DAY_US (UINT64_C(86400) * 1000000)
 
-int cli_archive_keep(struct cli_command *command)
+static int cli_archive_keep(struct cli_command *command)
 {
     Admin__KeepArchiveRequest request = ADMIN__KEEP_ARCHIVE_REQUEST__INIT;
     char *users[CLI_ARGS_MAX], *teams[CLI_ARGS_MAX];
@@ -29,8 +30,7 @@ int cli_archive_keep(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__KeepArchiveResponse *answer =
-        cli_command_call(command, SERVICE "Keep", &request.base,
-                         &admin__keep_archive_response__descriptor, &exit_code);
+        CLI_CALL(command, ArchiveService_Keep, &request, &exit_code);
     if (answer && answer->warning[0])
         cli_output_error(NULL, "warning: %s", answer->warning);
     if (answer && !cli_command_print(command, answer))
@@ -39,7 +39,7 @@ int cli_archive_keep(struct cli_command *command)
     return exit_code;
 }
 
-int cli_archive_purge(struct cli_command *command)
+static int cli_archive_purge(struct cli_command *command)
 {
     Admin__PurgeArchiveRequest request = ADMIN__PURGE_ARCHIVE_REQUEST__INIT;
     request.user = UNCONST(command->args[0]);
@@ -58,9 +58,21 @@ int cli_archive_purge(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__PurgeArchiveResponse *answer =
-        cli_command_call(command, SERVICE "Purge", &request.base,
-                         &admin__purge_archive_response__descriptor, &exit_code);
+        CLI_CALL(command, ArchiveService_Purge, &request, &exit_code);
     if (answer && !cli_command_print(command, answer))
         (void)printf("archive of %s purged\n", command->args[0]);
     return exit_code;
 }
+
+static const struct cli_verb archive_verbs[] = {
+    {"archive", "keep", "standard|off|DAYS|forever|hold USER|@TEAM|ROOM-ADDRESS...",
+     "Set the archive retention of users, teams and rooms.", 0, 2, CLI_ARGS_MAX,
+     .run = cli_archive_keep},
+    {"archive", "export", "FILE USER|ROOM-ADDRESS...", "Export archives (XEP-0227).", 0, 2,
+     CLI_ARGS_MAX, .run = cli_xep0227_archive},
+    {"archive", "purge", "USER|ROOM-ADDRESS [--before DAYS] [--yes]",
+     "Remove messages from an archive.", CLI_OPTION_BEFORE | CLI_OPTION_YES, 1, 1,
+     .run = cli_archive_purge},
+};
+
+const struct cli_verb_table cli_archive_verbs = CLI_VERBS(archive_verbs);

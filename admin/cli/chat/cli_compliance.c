@@ -14,10 +14,9 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/utf8.h"
+#include "presenced/admin/v1/compliance.rpc.h"
 #include "proto/archive/transcript.h"
 #include "proto/rpc/rpc_json.h"
-
-#define COMPLIANCE_SERVICE "/presenced.admin.v1.ComplianceService/"
 
 enum { COMPLIANCE_ROWS = 100, COMPLIANCE_POLL_MS = 20 };
 
@@ -123,8 +122,7 @@ static int compliance_continue_in_job(struct cli_command *command, search_reques
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__Job *job = cli_command_call(command, COMPLIANCE_SERVICE "StartSearch",
-                                       &request->base, &admin__job__descriptor, &exit_code);
+    Admin__Job *job = CLI_CALL(command, ComplianceService_StartSearch, request, &exit_code);
 
     if (!job)
         return exit_code;
@@ -147,8 +145,7 @@ static int compliance_fetch(struct cli_command *command, search_request *request
         request->page_size = left;
         CLEANUP(cli_command_release)
         Admin__SearchMessagesResponse *page =
-            cli_command_call(command, COMPLIANCE_SERVICE "Search", &request->base,
-                             &admin__search_messages_response__descriptor, &exit_code);
+            CLI_CALL(command, ComplianceService_Search, request, &exit_code);
         if (!page)
             break;
         if (!all && !request->page_token[0] && !page->next_page_token[0] && !page->n_messages)
@@ -185,7 +182,7 @@ static int compliance_search(struct cli_command *command)
         return CLI_EXIT_USAGE;
     }
     if (cli_command_flag(command, "no-wait"))
-        return cli_job_submit(command, COMPLIANCE_SERVICE "StartSearch", &request.base);
+        return cli_job_submit(command, CLI_REQUEST(ComplianceService_StartSearch, &request));
     json_t *all = command->format > CLI_WIDE ? json_array() : NULL;
     const int exit_code = compliance_fetch(command, &request, left, all, &arena);
     const bool may_have_more = exit_code == CLI_EXIT_OK && request.page_token[0];
@@ -201,7 +198,7 @@ static int compliance_search(struct cli_command *command)
 
 static int compliance_cancel(struct cli_command *command)
 {
-    return cli_job_cancel_by(command, COMPLIANCE_SERVICE "CancelSearch");
+    return cli_job_cancel_by(command, RPC_SIGNATURE(ComplianceService_CancelSearch));
 }
 
 /* ---- Export ------------------------------------------------------------------------------ */
@@ -227,8 +224,7 @@ static int compliance_download(struct cli_command *command, char *id, struct cli
     for (request.id = id;;) {
         CLEANUP(cli_command_release)
         export_piece *piece =
-            cli_command_call(command, COMPLIANCE_SERVICE "ReadExport", &request.base,
-                             &admin__export_piece__descriptor, &exit_code);
+            CLI_CALL(command, ComplianceService_ReadExport, &request, &exit_code);
         if (!piece || request.cancel)
             return exit_code;
         if (shows_progress)
@@ -268,8 +264,7 @@ static int compliance_export(struct cli_command *command)
     request.utc_offset_minutes = (int32_t)(local.tm_gmtoff / 60);
     CLEANUP(cli_command_release)
     export_piece *opened =
-        cli_command_call(command, COMPLIANCE_SERVICE "OpenExport", &request.base,
-                         &admin__export_piece__descriptor, &exit_code);
+        CLI_CALL(command, ComplianceService_OpenExport, &request, &exit_code);
     return opened ? compliance_download(command, opened->id, &file) : exit_code;
 }
 

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/chat/cli_message.h"
+
 #include <stdio.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/config/cli_change.h"
 #include "admin/cli/core/cli_command.h"
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
-#include "presenced/admin/v1/message.pb-c.h"
+#include "presenced/admin/v1/message.rpc.h"
 
 enum { MESSAGE_INPUT_MAX = 10001 }; /* the server's limit and a newline */
 
@@ -45,8 +46,7 @@ static int message_run_send(struct cli_command *command)
     request.text = text.data;
     CLEANUP(cli_command_release)
     Admin__SendMessageResponse *answer =
-        cli_command_call(command, "/presenced.admin.v1.MessageService/Send", &request.base,
-                         &admin__send_message_response__descriptor, &exit_code);
+        CLI_CALL(command, MessageService_Send, &request, &exit_code);
     if (!answer)
         return exit_code;
     if (!cli_command_print(command, answer))

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "admin/cli/cli_verbs.h"
-#include "base/util/cleanup.h"
-#include "presenced/admin/v1/push.pb-c.h"
+#include "admin/cli/chat/cli_push.h"
 
-#define SERVICE "/presenced.admin.v1.PushDeviceService/"
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/push.rpc.h"
 
 static int push_run_devices(struct cli_command *command)
 {
@@ -14,9 +13,8 @@ static int push_run_devices(struct cli_command *command)
 
     request.user = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
-    Admin__PushDeviceList *list =
-        cli_command_call(command, command->verb->data, &request.base,
-                         &admin__push_device_list__descriptor, &exit_code);
+    Admin__PushDeviceList *list = CLI_CALL_AS(Admin__PushDeviceList, command,
+                                              command->verb->data, &request.base, &exit_code);
     if (!list || cli_command_print(command, list))
         return exit_code;
     if (strcmp(command->verb->word, "forget") == 0) {
@@ -40,9 +38,10 @@ static int push_run_devices(struct cli_command *command)
 
 static const struct cli_verb push_verbs[] = {
     {"push", "devices", "USER", "List a user's devices that get push notifications.",
-     .args_min = 1, .args_max = 1, .run = push_run_devices, .data = SERVICE "ListOfUser"},
+     .args_min = 1, .args_max = 1, .run = push_run_devices,
+     .data = RPC_SIGNATURE(PushDeviceService_ListOfUser)},
     {"push", "forget", "USER", "Remove a user's push registrations.", .args_min = 1,
-     .args_max = 1, .run = push_run_devices, .data = SERVICE "Remove"},
+     .args_max = 1, .run = push_run_devices, .data = RPC_SIGNATURE(PushDeviceService_Remove)},
 };
 
 const struct cli_verb_table cli_push_verbs = CLI_VERBS(push_verbs);

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/chat/cli_room.h"
+
 #include <stdio.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/core/cli_command.h"
 #include "admin/cli/core/cli_pages.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/object/object_value.h"
-
-#define SERVICE "/presenced.admin.v1.RoomService/"
 
 enum { ROOM_PAGE_SIZE = 500 };
 
@@ -81,14 +80,11 @@ static int cli_room_list(struct cli_command *command)
     request.search = cli_command_text(command, "search");
     request.user = cli_command_text(command, "user");
     request.team = cli_command_text(command, "team");
-    return cli_pages_print(
-        command, &(struct cli_pages){.path = SERVICE "List",
-                                     .request = &request.base,
-                                     .answer = &admin__list_rooms_response__descriptor,
-                                     .name = "rooms",
-                                     .headers = headers,
-                                     .header_count = request.user[0] ? 7 : 6,
-                                     .add_rows = room_rows});
+    return cli_pages_print(command,
+                           &(struct cli_pages){CLI_PAGES_METHOD(RoomService_List, &request),
+                                               .name = "rooms", .headers = headers,
+                                               .header_count = request.user[0] ? 7 : 6,
+                                               .add_rows = room_rows});
 }
 
 /* ---- room show, add, update, affiliate -------------------------------------------------- */
@@ -173,13 +169,12 @@ static void room_print(const Admin__Room *room)
 }
 
 /* Calls a method that answers with the room, and shows it. */
-static int room_call(struct cli_command *command, const char *path,
+static int room_call(struct cli_command *command, const struct rpc_signature *method,
                      const ProtobufCMessage *request)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__Room *room =
-        cli_command_call(command, path, request, &admin__room__descriptor, &exit_code);
+    Admin__Room *room = CLI_CALL_AS(Admin__Room, command, method, request, &exit_code);
 
     if (room && !cli_command_print(command, room))
         room_print(room);
@@ -196,7 +191,7 @@ static int cli_room_show(struct cli_command *command)
     Admin__GetRoomRequest request = ADMIN__GET_ROOM_REQUEST__INIT;
 
     request.room = UNCONST(command->args[0]);
-    return room_call(command, SERVICE "Get", &request.base);
+    return room_call(command, CLI_REQUEST(RoomService_Get, &request));
 }
 
 /* The options of `room add` and `room update`. */
@@ -260,7 +255,7 @@ static int cli_room_add(struct cli_command *command)
     request.n_fields = input.field_count;
     request.teams = input.teams;
     request.n_teams = input.team_count;
-    return room_call(command, SERVICE "Create", &request.base);
+    return room_call(command, CLI_REQUEST(RoomService_Create, &request));
 }
 
 static int cli_room_update(struct cli_command *command)
@@ -279,7 +274,7 @@ static int cli_room_update(struct cli_command *command)
     request.n_add_teams = input.team_count;
     request.remove_teams = input.removed_teams;
     request.n_remove_teams = input.removed_count;
-    return room_call(command, SERVICE "Update", &request.base);
+    return room_call(command, CLI_REQUEST(RoomService_Update, &request));
 }
 
 static int cli_room_affiliate(struct cli_command *command)
@@ -289,7 +284,7 @@ static int cli_room_affiliate(struct cli_command *command)
     request.room = UNCONST(command->args[0]);
     request.user = UNCONST(command->args[1]);
     request.affiliation = UNCONST(command->args[2]);
-    return room_call(command, SERVICE "Affiliate", &request.base);
+    return room_call(command, CLI_REQUEST(RoomService_Affiliate, &request));
 }
 
 /* ---- room remove ------------------------------------------------------------------------ */
@@ -305,8 +300,7 @@ static int cli_room_destroy(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__DestroyRoomResponse *answer =
-        cli_command_call(command, SERVICE "Destroy", &request.base,
-                         &admin__destroy_room_response__descriptor, &exit_code);
+        CLI_CALL(command, RoomService_Destroy, &request, &exit_code);
     if (answer && !cli_command_print(command, answer))
         (void)printf("room %s %s\n", name,
                      strcmp(command->verb->word, "destroy") == 0 ? "destroyed" : "removed");

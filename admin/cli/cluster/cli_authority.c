@@ -7,17 +7,14 @@
 #include "admin/cli/core/cli_time.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/authority.pb-c.h"
-
-#define CA_SERVICE "/presenced.admin.v1.AuthorityService/"
+#include "presenced/admin/v1/authority.rpc.h"
 
 enum { CA_POLL_MS = 200, CA_WAIT_S = 60 };
 
 static Admin__AuthorityList *ca_fetch(struct cli_command *command, int *ret_exit)
 {
     const Admin__ListAuthoritiesRequest request = ADMIN__LIST_AUTHORITIES_REQUEST__INIT;
-    return cli_command_call(command, CA_SERVICE "List", &request.base,
-                            &admin__authority_list__descriptor, ret_exit);
+    return CLI_CALL(command, AuthorityService_List, &request, ret_exit);
 }
 
 static const Admin__Authority *ca_find(const Admin__AuthorityList *list, const char *name)
@@ -62,8 +59,7 @@ static int ca_replace_one(struct cli_command *command, const char *name, uint64_
 
     request.name = UNCONST(name);
     CLEANUP(cli_command_release)
-    Admin__Authority *begun = cli_command_call(command, CA_SERVICE "Replace", &request.base,
-                                               &admin__authority__descriptor, &exit_code);
+    Admin__Authority *begun = CLI_CALL(command, AuthorityService_Replace, &request, &exit_code);
     while (exit_code == CLI_EXIT_OK) {
         CLEANUP(strbuf_done) struct strbuf names = {0};
         CLEANUP(cli_command_release) Admin__AuthorityList *list = ca_fetch(command, &exit_code);

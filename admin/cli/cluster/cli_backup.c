@@ -4,16 +4,14 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/cluster/cli_tables.h"
 #include "admin/cli/cluster/cli_target.h"
 #include "admin/cli/core/cli_backup_file.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
+#include "presenced/admin/v1/backup.rpc.h"
 #include "proto/rpc/rpc_status.h"
-
-#define SERVICE "/presenced.admin.v1.BackupService/"
 
 /* In place of an exit code: the node has found damage, and another may serve the backup. */
 enum { BACKUP_START_AGAIN = -1, BACKUP_TRIES_MAX = 4 };
@@ -62,9 +60,7 @@ static int backup_count_users(struct cli_command *command, uint64_t *ret_count)
     int exit_code = CLI_EXIT_OK;
     Admin__CountUsersRequest request = ADMIN__COUNT_USERS_REQUEST__INIT;
     CLEANUP(cli_command_release)
-    Admin__UserCounts *counts =
-        cli_command_call(command, "/presenced.admin.v1.UserService/Count", &request.base,
-                         &admin__user_counts__descriptor, &exit_code);
+    Admin__UserCounts *counts = CLI_CALL(command, UserService_Count, &request, &exit_code);
     *ret_count = counts ? counts->registered : 0;
     return exit_code;
 }
@@ -91,15 +87,14 @@ static int backup_add_file(struct cli_command *command, struct cli_backup_file *
         request.offset = offset;
         request.node = backup->node;
         CLEANUP(cli_client_reply_done) struct cli_reply reply;
-        cli_client_call(command->client, SERVICE "Read", &request.base,
-                        &admin__backup_piece__descriptor, &reply);
+        const Admin__BackupPiece *piece =
+            CLI_TRY(command->client, BackupService_Read, &request, &reply);
         if (reply.status == RPC_STATUS_DATA_LOSS) {
             cli_output_error(NULL, "warning: %s", strbuf_span(&reply.message).ptr);
             return BACKUP_START_AGAIN;
         }
         if (reply.status != RPC_STATUS_OK)
             return cli_command_fail(command, &reply);
-        const Admin__BackupPiece *piece = (const void *)reply.answer;
         exit_code =
             cli_backup_file_add(file, span_of(piece->data.data, piece->data.len), false);
         offset += piece->data.len;
@@ -126,8 +121,7 @@ static void backup_record(struct cli_command *command, const Admin__Backup *back
     Admin__RecordBackupRequest request = ADMIN__RECORD_BACKUP_REQUEST__INIT;
     CLEANUP(cli_client_reply_done) struct cli_reply reply;
     request.taken_us = backup->taken_us;
-    cli_client_call(command->client, SERVICE "Record", &request.base,
-                    &admin__record_backup_response__descriptor, &reply);
+    (void)CLI_TRY(command->client, BackupService_Record, &request, &reply);
     if (reply.status != RPC_STATUS_OK && reply.status != RPC_STATUS_UNIMPLEMENTED)
         cli_output_error(NULL, "warning: `check` will not count this backup: %s",
                          strbuf_span(&reply.message).ptr);
@@ -153,8 +147,7 @@ static int backup_try(struct cli_command *command)
     Admin__OpenBackupRequest request = ADMIN__OPEN_BACKUP_REQUEST__INIT;
     request.accepts_other_node = true;
     CLEANUP(cli_command_release)
-    Admin__Backup *backup = cli_command_call(command, SERVICE "Open", &request.base,
-                                             &admin__backup__descriptor, &exit_code);
+    Admin__Backup *backup = CLI_CALL(command, BackupService_Open, &request, &exit_code);
     if (!backup)
         return exit_code;
     backup->users = users;
@@ -166,7 +159,7 @@ static int backup_try(struct cli_command *command)
     return exit_code;
 }
 
-int cli_backup_make(struct cli_command *command)
+static int cli_backup_make(struct cli_command *command)
 {
     int exit_code = BACKUP_START_AGAIN;
     for (int tries = 0; exit_code == BACKUP_START_AGAIN && tries < BACKUP_TRIES_MAX; tries++)
@@ -274,10 +267,10 @@ static int backup_verify_target(struct cli_command *command)
     return CLI_EXIT_OK;
 }
 
-const struct cli_flag cli_backup_verify_flags[] = {
+static const struct cli_flag cli_backup_verify_flags[] = {
     CLI_TARGET_BACKUP_FLAG, CLI_TARGET_FLAGS, {0}};
 
-int cli_backup_verify(struct cli_command *command)
+static int cli_backup_verify(struct cli_command *command)
 {
     if (cli_target_is_target(command))
         return backup_verify_target(command);
@@ -289,3 +282,16 @@ int cli_backup_verify(struct cli_command *command)
         cli_backup_print_summary(command, "verified", cli_backup_file_about(file));
     return exit_code;
 }
+
+/* ---- The verbs --------------------------------------------------------------------------- */
+
+static const struct cli_verb backup_verbs[] = {
+    {"cluster", "backup", "FILE --passphrase-file FILE",
+     "Write an encrypted backup of the cluster.", CLI_OPTION_PASSPHRASE, 1, 1,
+     .run = cli_backup_make},
+    {"cluster", "verify", "FILE|TARGET --passphrase-file FILE [--backup NAME]",
+     "Verify a backup and print a summary.", CLI_OPTION_PASSPHRASE | CLI_OPTION_OFFLINE, 1, 1,
+     .run = cli_backup_verify, .flags = cli_backup_verify_flags},
+};
+
+const struct cli_verb_table cli_backup_verbs = CLI_VERBS(backup_verbs);

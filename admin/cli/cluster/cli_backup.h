@@ -10,7 +10,7 @@
 #include "admin/cli/core/cli_backup_file.h"
 #include "admin/cli/core/cli_command.h"
 
-extern const struct cli_flag cli_backup_verify_flags[];
+extern const struct cli_verb_table cli_backup_verbs;
 
 struct cli_backup_progress {
     const char *what;

@@ -5,15 +5,12 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/utc_time.h"
-#include "presenced/admin/v1/time.pb-c.h"
-
-#define CLOCK_SERVICE "/presenced.admin.v1.TimeService/"
+#include "presenced/admin/v1/time.rpc.h"
 
 static Admin__ClusterTime *clock_get(struct cli_command *command, int *ret_exit)
 {
     const Admin__GetTimeRequest request = ADMIN__GET_TIME_REQUEST__INIT;
-    return cli_command_call(command, CLOCK_SERVICE "Get", &request.base,
-                            &admin__cluster_time__descriptor, ret_exit);
+    return CLI_CALL(command, TimeService_Get, &request, ret_exit);
 }
 
 static int clock_print(const struct cli_command *command, const Admin__ClusterTime *t)
@@ -58,9 +55,7 @@ static int clock_confirm(struct cli_command *command)
     exit_code = cli_command_confirm(command, what.data, before->node_name);
     for (bool is_first = true; exit_code == CLI_EXIT_OK; is_first = false) {
         CLEANUP(cli_command_release)
-        Admin__ClusterTime *t =
-            cli_command_call(command, CLOCK_SERVICE "Confirm", &request.base,
-                             &admin__cluster_time__descriptor, &exit_code);
+        Admin__ClusterTime *t = CLI_CALL(command, TimeService_Confirm, &request, &exit_code);
         if (t && !t->has_wrong_dates)
             return clock_print(command, t);
         if (t && is_first)

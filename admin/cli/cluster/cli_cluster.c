@@ -4,10 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "base/util/cleanup.h"
-
-#define SERVICE "/presenced.admin.v1.ClusterService/"
+#include "presenced/admin/v1/admin.rpc.h"
 
 int cli_cluster_init(struct cli_command *command)
 {
@@ -21,8 +19,7 @@ int cli_cluster_init(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__ClusterInitResponse *answer =
-        cli_command_call(command, SERVICE "Initialize", &request.base,
-                         &admin__cluster_init_response__descriptor, &exit_code);
+        CLI_CALL(command, ClusterService_Initialize, &request, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("cluster %s initialised on %s\n", answer->domain, answer->node_name);
@@ -119,8 +116,7 @@ void cli_cluster_print_notes(const Admin__ClusterStatus *status)
 Admin__ClusterStatus *cli_cluster_ask(struct cli_command *command, int *ret_exit)
 {
     const Admin__GetClusterStatusRequest request = ADMIN__GET_CLUSTER_STATUS_REQUEST__INIT;
-    return cli_command_call(command, SERVICE "GetStatus", &request.base,
-                            &admin__cluster_status__descriptor, ret_exit);
+    return CLI_CALL(command, ClusterService_GetStatus, &request, ret_exit);
 }
 
 static void status_print_table(const Admin__ClusterStatus *status, bool is_wide)
@@ -138,7 +134,7 @@ static void status_print_table(const Admin__ClusterStatus *status, bool is_wide)
     cli_output_print(table);
 }
 
-int cli_cluster_status(struct cli_command *command)
+static int cli_cluster_status(struct cli_command *command)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
@@ -156,3 +152,14 @@ int cli_cluster_status(struct cli_command *command)
         cli_output_error(status->hint, "degraded: %s", status->reason);
     return CLI_EXIT_DEGRADED;
 }
+
+/* ---- The verbs --------------------------------------------------------------------------- */
+
+static const struct cli_verb cluster_verbs[] = {
+    {"cluster", "init", "--domain DOMAIN", "Create a cluster on this node.", CLI_OPTION_DOMAIN,
+     0, 0, .run = cli_cluster_init},
+    {"cluster", "status", "", "Show the health of every node; exit 4 when degraded.", 0, 0, 0,
+     .run = cli_cluster_status},
+};
+
+const struct cli_verb_table cli_cluster_verbs = CLI_VERBS(cluster_verbs);

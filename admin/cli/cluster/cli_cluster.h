@@ -5,12 +5,11 @@
 #include "admin/cli/core/cli_command.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 
+extern const struct cli_verb_table cli_cluster_verbs;
+
 /* Fetches the status; free it with cli_command_release(). On failure prints the error and
  * returns NULL. */
 Admin__ClusterStatus *cli_cluster_ask(struct cli_command *command, int *ret_exit);
-
-/* The verb `cluster wait`, which connects by itself. */
-int cli_cluster_wait(struct cli_command *command);
 
 /* Prints the limitations of the cluster's current topology. */
 void cli_cluster_print_notes(const Admin__ClusterStatus *status);
@@ -19,3 +18,5 @@ void cli_cluster_print_notes(const Admin__ClusterStatus *status);
  * to print on success, or NULL to print nothing. */
 int cli_node_order(struct cli_command *command, Admin__OrderNodeRequest__Order order,
                    const char *says);
+
+int cli_cluster_init(struct cli_command *command);

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl node drain, which waits until the node's last client has left. */
+#include "admin/cli/cluster/cli_drain.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/cluster/cli_cluster.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"

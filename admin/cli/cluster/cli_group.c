@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/cluster/cli_group.h"
+
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/cluster/cli_cluster.h"
+#include "admin/cli/cluster/cli_drain.h"
+#include "admin/cli/cluster/cli_wait.h"
 #include "base/sys/settings.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/admin.pb-c.h"
-
-#define SERVICE "/presenced.admin.v1.GroupService/"
-#define NODES   "/presenced.admin.v1.NodeService/"
+#include "presenced/admin/v1/admin.rpc.h"
 
 static const char *const group_modes[] = {"?", "balanced", "active-standby", "manual"};
 
@@ -98,7 +98,7 @@ static void group_print(const Admin__Group *const *groups, size_t count)
     cli_output_print(table);
 }
 
-static int group_send(struct cli_command *command, const char *path)
+static int group_send(struct cli_command *command, const struct rpc_signature *method)
 {
     Admin__GroupRequest request = ADMIN__GROUP_REQUEST__INIT;
     request.name = UNCONST(command->args[0]);
@@ -113,7 +113,7 @@ static int group_send(struct cli_command *command, const char *path)
         return exit_code;
     CLEANUP(cli_command_release)
     Admin__Group *answer =
-        cli_command_call(command, path, &request.base, &admin__group__descriptor, &exit_code);
+        CLI_CALL_AS(Admin__Group, command, method, &request.base, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf(
@@ -125,32 +125,31 @@ static int group_send(struct cli_command *command, const char *path)
     return CLI_EXIT_OK;
 }
 
-int cli_group_add(struct cli_command *command)
+static int cli_group_add(struct cli_command *command)
 {
-    return group_send(command, SERVICE "Create");
+    return group_send(command, RPC_SIGNATURE(GroupService_Create));
 }
 
-int cli_group_set(struct cli_command *command)
+static int cli_group_set(struct cli_command *command)
 {
-    return group_send(command, SERVICE "Change");
+    return group_send(command, RPC_SIGNATURE(GroupService_Change));
 }
 
 /* ---- group list, group remove ----------------------------------------------------------- */
 
-int cli_group_list(struct cli_command *command)
+static int cli_group_list(struct cli_command *command)
 {
     const Admin__ListGroupsRequest request = ADMIN__LIST_GROUPS_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__ListGroupsResponse *answer =
-        cli_command_call(command, SERVICE "List", &request.base,
-                         &admin__list_groups_response__descriptor, &exit_code);
+        CLI_CALL(command, GroupService_List, &request, &exit_code);
     if (answer && !cli_command_print(command, answer))
         group_print((const Admin__Group *const *)answer->groups, answer->n_groups);
     return exit_code;
 }
 
-int cli_group_remove(struct cli_command *command)
+static int cli_group_remove(struct cli_command *command)
 {
     const char *name = command->args[0];
     const int refused = cli_command_confirm(command, "remove group", name);
@@ -161,8 +160,7 @@ int cli_group_remove(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__RemoveGroupResponse *answer =
-        cli_command_call(command, SERVICE "Remove", &request.base,
-                         &admin__remove_group_response__descriptor, &exit_code);
+        CLI_CALL(command, GroupService_Remove, &request, &exit_code);
     if (answer && !cli_command_print(command, answer))
         (void)printf("group %s removed; its nodes remain in the cluster\n", name);
     return exit_code;
@@ -179,26 +177,25 @@ int cli_node_order(struct cli_command *command, Admin__OrderNodeRequest__Order o
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__OrderNodeResponse *answer =
-        cli_command_call(command, NODES "Order", &request.base,
-                         &admin__order_node_response__descriptor, &exit_code);
+        CLI_CALL(command, NodeService_Order, &request, &exit_code);
     if (answer && says && !cli_command_print(command, answer))
         (void)printf("%s: %s\n", command->args[0], says);
     return exit_code;
 }
 
-int cli_node_failover(struct cli_command *command)
+static int cli_node_failover(struct cli_command *command)
 {
     return cli_node_order(command, ADMIN__ORDER_NODE_REQUEST__ORDER__FAILOVER,
                           "its users move to the other node of its group until node fallback");
 }
 
-int cli_node_recover(struct cli_command *command)
+static int cli_node_recover(struct cli_command *command)
 {
     return cli_node_order(command, ADMIN__ORDER_NODE_REQUEST__ORDER__RECOVER,
                           "its group retries the failed transition");
 }
 
-int cli_node_events(struct cli_command *command)
+static int cli_node_events(struct cli_command *command)
 {
     static const char *const headers[] = {"TIME", "NODE", "FROM", "TO", "REASON", "BY"};
     Admin__ListNodeEventsRequest request = ADMIN__LIST_NODE_EVENTS_REQUEST__INIT;
@@ -207,8 +204,7 @@ int cli_node_events(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__ListNodeEventsResponse *answer =
-        cli_command_call(command, NODES "ListEvents", &request.base,
-                         &admin__list_node_events_response__descriptor, &exit_code);
+        CLI_CALL(command, NodeService_ListEvents, &request, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     struct cli_table *table = cli_output_table(headers, 6);
@@ -226,3 +222,30 @@ int cli_node_events(struct cli_command *command)
     cli_output_print(table);
     return CLI_EXIT_OK;
 }
+
+/* ---- The verbs --------------------------------------------------------------------------- */
+
+static const struct cli_verb group_verbs[] = {
+    {"node", "failover", "NAME",
+     "Fail a node's users over to the other node of its redundancy group.", 0, 1, 1,
+     .run = cli_node_failover},
+    {"node", "fallback", "NAME",
+     "Return users to a failed-over or drained node, and wait until it serves.", 0, 1, 1,
+     .run = cli_node_fallback},
+    {"node", "recover", "NAME", "Retry a redundancy group's failed failover or fallback now.",
+     0, 1, 1, .run = cli_node_recover},
+    {"node", "drain", "NAME", "Move a node's clients to other nodes, for maintenance.", 0, 1, 1,
+     .run = cli_node_drain},
+    {"node", "events", "[NAME]", "Show recent node state changes.", 0, 0, 1,
+     .run = cli_node_events},
+    {"group", "add", "NAME NODE [NODE] [--mode balanced] [--ha on] [--fallback 5m]",
+     "Create a redundancy group.", CLI_OPTION_GROUP, 2, 3, .run = cli_group_add},
+    {"group", "set", "NAME [NODE [NODE]] [--mode MODE] [--ha on|off] [--fallback TIME|manual]",
+     "Change a redundancy group.", CLI_OPTION_GROUP, 1, 3, .run = cli_group_set},
+    {"group", "list", "", "List redundancy groups and their node states.", 0, 0, 0,
+     .run = cli_group_list},
+    {"group", "remove", "NAME [--yes]", "Remove a redundancy group; its nodes remain.",
+     CLI_OPTION_YES, 1, 1, .run = cli_group_remove},
+};
+
+const struct cli_verb_table cli_group_verbs = CLI_VERBS(group_verbs);

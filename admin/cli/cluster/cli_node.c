@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/cluster/cli_node.h"
+
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <netdb.h>
@@ -7,14 +9,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/cluster/cli_cluster.h"
 #include "admin/cli/core/cli_transport.h"
 #include "base/sys/monoclock.h"
 #include "base/sys/settings.h"
 #include "base/util/cleanup.h"
-
-#define SERVICE "/presenced.admin.v1.NodeService/"
+#include "presenced/admin/v1/admin.rpc.h"
 
 enum {
     ADDRESSES_MAX = 8,
@@ -34,7 +34,7 @@ static const struct settings_key token_keys[] = {
 };
 static const struct settings_table token_table = {.keys = token_keys, .key_count = 1};
 
-int cli_node_token(struct cli_command *command)
+static int cli_node_token(struct cli_command *command)
 {
     struct token_options options;
     CLEANUP(strbuf_done) struct strbuf why = {0};
@@ -48,8 +48,7 @@ int cli_node_token(struct cli_command *command)
     request.valid_seconds = options.valid_ms / 1000;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__NodeToken *answer = cli_command_call(command, SERVICE "CreateToken", &request.base,
-                                                &admin__node_token__descriptor, &exit_code);
+    Admin__NodeToken *answer = CLI_CALL(command, NodeService_CreateToken, &request, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     /* Only the token on standard output, for scripts. */
@@ -235,9 +234,7 @@ int cli_node_join(struct cli_command *command)
     request.port = place.port;
     request.token = UNCONST(token);
     CLEANUP(cli_command_release)
-    Admin__JoinNodeResponse *answer =
-        cli_command_call(command, SERVICE "Join", &request.base,
-                         &admin__join_node_response__descriptor, &exit_code);
+    Admin__JoinNodeResponse *answer = CLI_CALL(command, NodeService_Join, &request, &exit_code);
     explicit_bzero(buffer, sizeof(buffer));
     if (!answer)
         return exit_code;
@@ -249,14 +246,13 @@ int cli_node_join(struct cli_command *command)
 
 /* ---- node list, node remove ------------------------------------------------------------- */
 
-int cli_node_list(struct cli_command *command)
+static int cli_node_list(struct cli_command *command)
 {
     const Admin__ListNodesRequest request = ADMIN__LIST_NODES_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__ListNodesResponse *answer =
-        cli_command_call(command, SERVICE "List", &request.base,
-                         &admin__list_nodes_response__descriptor, &exit_code);
+        CLI_CALL(command, NodeService_List, &request, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     bool has_sites = false;
@@ -290,7 +286,7 @@ int cli_node_list(struct cli_command *command)
     return CLI_EXIT_OK;
 }
 
-int cli_node_remove(struct cli_command *command)
+static int cli_node_remove(struct cli_command *command)
 {
     const char *name = command->args[0];
     const int refused = cli_command_confirm(command, "remove node", name);
@@ -301,8 +297,7 @@ int cli_node_remove(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__RemoveNodeResponse *answer =
-        cli_command_call(command, SERVICE "Remove", &request.base,
-                         &admin__remove_node_response__descriptor, &exit_code);
+        CLI_CALL(command, NodeService_Remove, &request, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("node %s removed; its data_dir cannot be reused\n", name);
@@ -313,3 +308,17 @@ int cli_node_remove(struct cli_command *command)
                      answer->spooled_messages);
     return CLI_EXIT_OK;
 }
+
+/* ---- The verbs --------------------------------------------------------------------------- */
+
+static const struct cli_verb node_verbs[] = {
+    {"node", "token", "[--valid 1h]", "Create a join token for one new node.", CLI_OPTION_VALID,
+     0, 0, .run = cli_node_token},
+    {"node", "join", "ADDRESS[:PORT] --token TOKEN|-", "Join this new node to a cluster.",
+     CLI_OPTION_TOKEN, 1, 1, .run = cli_node_join},
+    {"node", "list", "", "List the nodes of the cluster.", 0, 0, 0, .run = cli_node_list},
+    {"node", "remove", "NAME [--yes]", "Remove a node permanently.", CLI_OPTION_YES, 1, 1,
+     .run = cli_node_remove},
+};
+
+const struct cli_verb_table cli_node_verbs = CLI_VERBS(node_verbs);

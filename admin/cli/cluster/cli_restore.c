@@ -1,22 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl cluster restore: decrypts a backup and sends its checkpoint to a new node. */
-#include "admin/cli/cli_verbs.h"
+#include "admin/cli/cluster/cli_restore.h"
+
 #include "admin/cli/cluster/cli_backup.h"
 #include "admin/cli/cluster/cli_restored.h"
 #include "admin/cli/cluster/cli_target.h"
 #include "base/util/cleanup.h"
-
-#define SERVICE "/presenced.admin.v1.BackupService/"
+#include "presenced/admin/v1/backup.rpc.h"
 
 enum { RESTORE_PIECE = 512 << 10 }; /* bytes; a request is limited to 1 MiB */
-
-/* Makes one restore call. On failure prints the error and returns NULL. */
-static Admin__RestoreState *restore_call(struct cli_command *command, const char *path,
-                                         const ProtobufCMessage *request, int *ret_exit)
-{
-    return cli_command_call(command, path, request, &admin__restore_state__descriptor,
-                            ret_exit);
-}
 
 /* Uploads the part of `bytes` that the node lacks. `from` is their offset in the whole
  * backup. */
@@ -36,7 +27,7 @@ static int restore_send(struct cli_command *command, struct span bytes, uint64_t
         piece.cluster_id = (*state)->cluster_id;
         piece.data = (ProtobufCBinaryData){.len = next.size, .data = UNCONST(next.ptr)};
         Admin__RestoreState *former = *state;
-        *state = restore_call(command, SERVICE "ContinueRestore", &piece.base, &exit_code);
+        *state = CLI_CALL(command, BackupService_ContinueRestore, &piece, &exit_code);
         cli_command_release(&former);
     }
     return exit_code;
@@ -50,7 +41,8 @@ static int restore_files(struct cli_command *command, struct cli_backup_file *fi
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__RestoreState *state =
-        restore_call(command, cli_restored_begin_method(command), &backup->base, &exit_code);
+        CLI_CALL_AS(Admin__RestoreState, command, cli_restored_begin_method(command),
+                    &backup->base, &exit_code);
     while (exit_code == CLI_EXIT_OK && !state->is_over) {
         const uint64_t from = progress.done;
         exit_code = cli_backup_file_next(file, &bytes);
@@ -90,7 +82,8 @@ static int restore_target(struct cli_command *command)
     const Admin__Backup *backup = cli_target_about(target);
     CLEANUP(cli_command_release)
     Admin__RestoreState *state =
-        restore_call(command, cli_restored_begin_method(command), &backup->base, &exit_code);
+        CLI_CALL_AS(Admin__RestoreState, command, cli_restored_begin_method(command),
+                    &backup->base, &exit_code);
     struct restore_stream stream = {.command = command,
                                     .state = &state,
                                     .progress = {.what = "restore", .size = backup->size}};
@@ -105,7 +98,7 @@ static int restore_target(struct cli_command *command)
 }
 
 /* Reads a file twice, verifying it first, so that no part of a damaged backup is uploaded. */
-int cli_restore_run(struct cli_command *command)
+static int cli_restore_run(struct cli_command *command)
 {
     if (cli_target_is_target(command))
         return restore_target(command);
@@ -122,3 +115,11 @@ int cli_restore_run(struct cli_command *command)
         exit_code = cli_restored_report(command, cli_backup_file_about(file));
     return exit_code;
 }
+
+static const struct cli_verb restore_verbs[] = {
+    {"cluster", "restore", "FILE|TARGET --passphrase-file FILE [--backup NAME] [--isolated]",
+     "Create a cluster on this new node from a backup.", CLI_OPTION_PASSPHRASE, 1, 1,
+     .run = cli_restore_run, .flags = cli_restored_flags},
+};
+
+const struct cli_verb_table cli_restore_verbs = CLI_VERBS(restore_verbs);

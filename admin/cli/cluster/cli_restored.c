@@ -8,9 +8,9 @@
 #include "admin/cli/cluster/cli_target.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "presenced/admin/v1/backup.rpc.h"
+#include "presenced/admin/v1/restore.rpc.h"
 #include "proto/rpc/rpc_json.h"
-
-#define SERVICE "/presenced.admin.v1.RestoreService/"
 
 enum { RESTORED_WAIT_MS = 60000, RESTORED_POLL_MS = 100 };
 
@@ -23,11 +23,10 @@ const struct cli_flag cli_restored_flags[] = {
     {0},
 };
 
-const char *cli_restored_begin_method(const struct cli_command *command)
+const struct rpc_signature *cli_restored_begin_method(const struct cli_command *command)
 {
-    return cli_command_flag(command, "isolated")
-               ? SERVICE "BeginIsolated"
-               : "/presenced.admin.v1.BackupService/BeginRestore";
+    return cli_command_flag(command, "isolated") ? RPC_SIGNATURE(RestoreService_BeginIsolated)
+                                                 : RPC_SIGNATURE(BackupService_BeginRestore);
 }
 
 static Admin__RestoreReport *restored_get(struct cli_command *command, bool with_credentials,
@@ -36,8 +35,7 @@ static Admin__RestoreReport *restored_get(struct cli_command *command, bool with
     Admin__GetRestoreRequest request = ADMIN__GET_RESTORE_REQUEST__INIT;
 
     request.with_credentials = with_credentials;
-    return cli_command_call(command, SERVICE "GetReport", &request.base,
-                            &admin__restore_report__descriptor, ret_exit);
+    return CLI_CALL(command, RestoreService_GetReport, &request, ret_exit);
 }
 
 /* The report once the state is no longer "checking", or after RESTORED_WAIT_MS. */
@@ -137,8 +135,7 @@ static int restored_take_over(struct cli_command *command)
     request.is_forced = cli_command_flag(command, "force") != NULL;
     CLEANUP(cli_command_release)
     Admin__RestoreReport *begun =
-        cli_command_call(command, SERVICE "TakeOver", &request.base,
-                         &admin__restore_report__descriptor, &exit_code);
+        CLI_CALL(command, RestoreService_TakeOver, &request, &exit_code);
     CLEANUP(cli_command_release)
     Admin__RestoreReport *report = begun ? restored_await(command, false, &exit_code) : NULL;
     if (!report)

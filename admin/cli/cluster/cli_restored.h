@@ -9,8 +9,8 @@
 extern const struct cli_verb_table cli_restored_verbs;
 extern const struct cli_flag cli_restored_flags[]; /* of cluster restore */
 
-/* The path of the method that begins the command's restore, by its option --isolated. */
-const char *cli_restored_begin_method(const struct cli_command *command);
+/* The method that begins the command's restore, by its option --isolated. */
+const struct rpc_signature *cli_restored_begin_method(const struct cli_command *command);
 
 /* After a restore: waits until the cluster knows whether the original runs, and prints the
  * backup's summary and the report. Returns an exit code. */

@@ -7,8 +7,7 @@
 
 #include "admin/cli/cluster/cli_target.h"
 #include "base/util/cleanup.h"
-
-#define SERVICE "/presenced.admin.v1.ScheduledBackupService/"
+#include "presenced/admin/v1/backup_schedule.rpc.h"
 
 enum { SCHEDULE_POLL_NS = 100000000 };
 
@@ -56,8 +55,7 @@ static int schedule_list(struct cli_command *command)
     }
     CLEANUP(cli_command_release)
     Admin__BackupSummaryList *list =
-        cli_command_call(command, SERVICE "ListBackups", &request.base,
-                         &admin__backup_summary_list__descriptor, &exit_code);
+        CLI_CALL(command, ScheduledBackupService_ListBackups, &request, &exit_code);
     if (list)
         schedule_print_list(command, list);
     return exit_code;
@@ -68,8 +66,7 @@ static int schedule_list(struct cli_command *command)
 static Admin__BackupStatus *schedule_get_status(struct cli_command *command, int *ret_exit)
 {
     Admin__BackupStatusRequest request = ADMIN__BACKUP_STATUS_REQUEST__INIT;
-    return cli_command_call(command, SERVICE "GetStatus", &request.base,
-                            &admin__backup_status__descriptor, ret_exit);
+    return CLI_CALL(command, ScheduledBackupService_GetStatus, &request, ret_exit);
 }
 
 static void schedule_describe(const Admin__BackupRun *run, struct strbuf *text)
@@ -211,8 +208,8 @@ static int schedule_run(struct cli_command *command)
     if (backup)
         request.backup = UNCONST(backup);
     CLEANUP(cli_command_release)
-    Admin__BackupRun *run = cli_command_call(command, command->verb->data, &request.base,
-                                             &admin__backup_run__descriptor, &exit_code);
+    Admin__BackupRun *run =
+        CLI_CALL_AS(Admin__BackupRun, command, command->verb->data, &request.base, &exit_code);
     if (!run)
         return exit_code;
     if (cli_command_flag(command, "no-wait")) {
@@ -243,12 +240,14 @@ static const struct cli_verb schedule_verbs[] = {
     {"backup", "status", "", "Show each backup schedule's progress and last result.",
      .run = schedule_status},
     {"backup", "run", "[SCHEDULE] [--no-wait]", "Take a schedule's backup now.", .args_max = 1,
-     .run = schedule_run, .flags = schedule_run_flags, .data = SERVICE "Start"},
+     .run = schedule_run, .flags = schedule_run_flags,
+     .data = RPC_SIGNATURE(ScheduledBackupService_Start)},
     {"backup", "verify", "[SCHEDULE] [--backup NAME] [--no-wait]",
      "Have the cluster read and verify a whole backup.", .args_max = 1, .run = schedule_run,
-     .flags = schedule_verify_flags, .data = SERVICE "Verify"},
+     .flags = schedule_verify_flags, .data = RPC_SIGNATURE(ScheduledBackupService_Verify)},
     {"backup", "cancel", "[SCHEDULE] [--no-wait]", "Stop a running backup or verification.",
-     .args_max = 1, .run = schedule_run, .flags = schedule_run_flags, .data = SERVICE "Cancel"},
+     .args_max = 1, .run = schedule_run, .flags = schedule_run_flags,
+     .data = RPC_SIGNATURE(ScheduledBackupService_Cancel)},
 };
 
 const struct cli_verb_table cli_schedule_verbs = CLI_VERBS(schedule_verbs);

@@ -7,10 +7,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/cluster/cli_cluster.h"
 #include "admin/cli/cluster/cli_install.h"
+#include "admin/cli/cluster/cli_node.h"
 #include "base/util/cleanup.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
 #include "proto/auth/saslprep.h"
 #include "proto/rpc/rpc_status.h"
@@ -151,12 +152,12 @@ static int setup_connect(struct cli_command *command)
 }
 
 /* Returns an exit code. */
-static int setup_call(const struct setup *s, const char *path, const void *request,
-                      const ProtobufCMessageDescriptor *type)
+static int setup_call(const struct setup *s, const struct rpc_signature *method,
+                      const ProtobufCMessage *request)
 {
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
 
-    cli_client_call(s->command->client, path, request, type, &reply);
+    (void)cli_client_call(s->command->client, method, request, &reply);
     if (reply.status == RPC_STATUS_OK)
         return CLI_EXIT_OK;
     cli_output_error(reply.hint.size ? reply.hint.data : "correct it and repeat this command",
@@ -187,8 +188,7 @@ static int setup_add_user(struct setup *s)
 
     known.user = user.user = UNCONST(s->admin);
     user.password = s->secret;
-    cli_client_call(s->command->client, "/presenced.admin.v1.UserService/Get", &known.base,
-                    &admin__user__descriptor, &reply);
+    (void)CLI_TRY(s->command->client, UserService_Get, &known, &reply);
     if (reply.status == RPC_STATUS_OK) {
         (void)printf("%s exists already, and keeps its password\n", s->admin);
         return CLI_EXIT_OK;
@@ -199,8 +199,7 @@ static int setup_add_user(struct setup *s)
                          " characters");
         return CLI_EXIT_REFUSED;
     }
-    return setup_call(s, "/presenced.admin.v1.UserService/Create", &user,
-                      &admin__user__descriptor);
+    return setup_call(s, CLI_REQUEST(UserService_Create, &user));
 }
 
 static int setup_add_admin(struct setup *s)
@@ -211,8 +210,7 @@ static int setup_add_admin(struct setup *s)
     role.user = UNCONST(s->admin);
     role.role = UNCONST("admin");
     return exit_code != CLI_EXIT_OK ? exit_code
-                                    : setup_call(s, "/presenced.admin.v1.UserService/SetRole",
-                                                 &role, &admin__user__descriptor);
+                                    : setup_call(s, CLI_REQUEST(UserService_SetRole, &role));
 }
 
 static void setup_add_url(const struct setup *s, const char *rest, struct strbuf *out)
@@ -228,9 +226,7 @@ static bool setup_is_set(const struct setup *s, const char *name)
 
     request.name = UNCONST(name);
     CLEANUP(cli_command_release)
-    Admin__Setting *setting =
-        cli_command_call(s->command, "/presenced.admin.v1.SettingService/Get", &request.base,
-                         &admin__setting__descriptor, &exit_code);
+    Admin__Setting *setting = CLI_CALL(s->command, SettingService_Get, &request, &exit_code);
     return setting && setting->is_set && setting->value[0];
 }
 
@@ -240,8 +236,7 @@ static int setup_set(const struct setup *s, const char *name, const char *value)
 
     request.name = UNCONST(name);
     request.value = UNCONST(value);
-    return setup_call(s, "/presenced.admin.v1.SettingService/Set", &request,
-                      &admin__setting__descriptor);
+    return setup_call(s, CLI_REQUEST(SettingService_Set, &request));
 }
 
 /* A repeated setup keeps what an administrator has set since the first. */
@@ -281,17 +276,13 @@ static int setup_find_users(const struct setup *s, bool *ret_has_users)
     Admin__GetUserRequest own = ADMIN__GET_USER_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__UserCounts *counts =
-        cli_command_call(s->command, "/presenced.admin.v1.UserService/Count", &all.base,
-                         &admin__user_counts__descriptor, &exit_code);
+    Admin__UserCounts *counts = CLI_CALL(s->command, UserService_Count, &all, &exit_code);
 
     *ret_has_users = counts && counts->registered > 0;
     if (!counts || counts->registered != 1)
         return exit_code;
     own.user = UNCONST(s->admin);
-    cli_client_call(s->command->client, "/presenced.admin.v1.UserService/Get", &own.base,
-                    &admin__user__descriptor, &reply);
-    const Admin__User *user = (const void *)reply.answer;
+    const Admin__User *user = CLI_TRY(s->command->client, UserService_Get, &own, &reply);
     *ret_has_users = reply.status != RPC_STATUS_OK || user->role[0];
     return CLI_EXIT_OK;
 }

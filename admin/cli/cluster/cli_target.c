@@ -14,10 +14,9 @@
 #include "cluster/services/repository/repository_catalog.h"
 #include "cluster/services/repository/repository_key.h"
 #include "cluster/services/repository/repository_verify.h"
+#include "presenced/admin/v1/backup_schedule.rpc.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
-
-#define RESTORE_UPLOAD "/presenced.admin.v1.ScheduledBackupService/RestoreUpload"
 
 enum { TARGET_FILE_MAX = 65536, TARGET_FORMAT = 1 + COMMAND_LEVEL, TARGET_FILES_MAX = 1 << 21 };
 
@@ -439,8 +438,7 @@ static int target_send_chunk(struct span bytes, uint64_t offset, void *arg)
     chunk.data = (ProtobufCBinaryData){.len = bytes.size, .data = UNCONST(bytes.ptr)};
     CLEANUP(cli_command_release)
     Admin__UploadState *state =
-        cli_command_call(u->target->command, RESTORE_UPLOAD, &chunk.base,
-                         &admin__upload_state__descriptor, &exit_code);
+        CLI_CALL(u->target->command, ScheduledBackupService_RestoreUpload, &chunk, &exit_code);
     u->is_stored = state && state->is_stored;
     return exit_code;
 }

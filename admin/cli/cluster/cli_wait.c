@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl cluster wait and node fallback, the two commands of a rolling restart that wait
- * for the cluster. Both give up after --timeout. */
+#include "admin/cli/cluster/cli_wait.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/cluster/cli_cluster.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/rpc_status.h"
 
 enum {
@@ -21,9 +21,9 @@ typedef Admin__ClusterStatus cluster_status;
 typedef Admin__NodeStatus node_status;
 
 struct wait {
-    const char *name;              /* of the node that falls back */
-    const ProtobufCMessage *order; /* until the cluster has accepted it */
-    bool is_order_in_doubt;        /* it was sent, and no answer came */
+    const char *name;                     /* of the node that falls back */
+    const Admin__OrderNodeRequest *order; /* until the cluster has accepted it */
+    bool is_order_in_doubt;               /* it was sent, and no answer came */
     /* The answering node's log index and time when all else was right for the first time. */
     uint64_t index, since_us;
     char why[WAIT_TEXT_SIZE], hint[WAIT_TEXT_SIZE]; /* of the last look that was not the end */
@@ -110,11 +110,9 @@ static int wait_ask(struct cli_command *command, struct wait *w, struct cli_repl
     if (command->client) {
         cli_client_reply_done(ret_reply);
         if (w->order)
-            cli_client_call(command->client, "/presenced.admin.v1.NodeService/Order", w->order,
-                            &admin__order_node_response__descriptor, ret_reply);
+            (void)CLI_TRY(command->client, NodeService_Order, w->order, ret_reply);
         else
-            cli_client_call(command->client, "/presenced.admin.v1.ClusterService/GetStatus",
-                            &request.base, &admin__cluster_status__descriptor, ret_reply);
+            (void)CLI_TRY(command->client, ClusterService_GetStatus, &request, ret_reply);
         /* A repeated order is refused if the first one has had its effect. */
         if (ret_reply->status == RPC_STATUS_OK ||
             (w->order && w->is_order_in_doubt &&
@@ -171,7 +169,8 @@ static int wait_until(struct cli_command *command, struct wait *w,
     }
 }
 
-int cli_cluster_wait(struct cli_command *command)
+/* The verb `cluster wait`, which connects by itself. */
+static int cli_cluster_wait(struct cli_command *command)
 {
     struct wait w = {.name = NULL};
     int exit_code = cli_command_find_node(command);
@@ -185,9 +184,17 @@ int cli_cluster_wait(struct cli_command *command)
 int cli_node_fallback(struct cli_command *command)
 {
     Admin__OrderNodeRequest order = ADMIN__ORDER_NODE_REQUEST__INIT;
-    struct wait w = {.name = command->args[0], .order = &order.base};
+    struct wait w = {.name = command->args[0], .order = &order};
 
     order.name = UNCONST(command->args[0]);
     order.order = ADMIN__ORDER_NODE_REQUEST__ORDER__FALLBACK;
     return wait_until(command, &w, wait_is_serving, " serves its users again");
 }
+
+static const struct cli_verb wait_verbs[] = {
+    {"cluster", "wait", "[--timeout SECONDS]",
+     "Wait until the next node may be restarted; exit 4 if it may not.", CLI_OPTION_OFFLINE, 0,
+     0, .run = cli_cluster_wait},
+};
+
+const struct cli_verb_table cli_wait_verbs = CLI_VERBS(wait_verbs);

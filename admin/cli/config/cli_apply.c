@@ -10,7 +10,8 @@
 #include "admin/cli/core/cli_job.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
-#include "presenced/admin/v1/ldap.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
+#include "presenced/admin/v1/ldap.rpc.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/object_rules.h"
 
@@ -114,8 +115,7 @@ static bool cli_apply_was_synced(struct cli_change *c, char *directory)
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     request.name = directory;
     const Admin__LdapSyncStatus *status =
-        cli_config_call(c->command, "LdapService", "GetSyncStatus", &request,
-                        &admin__ldap_sync_status__descriptor, c->arena, &c->reply);
+        CLI_CONFIG_CALL(c->command, LdapService_GetSyncStatus, &request, c->arena, &c->reply);
     return status && status->last_success_us;
 }
 
@@ -140,8 +140,7 @@ static void cli_apply_sync(struct cli_apply *a, struct cli_apply_step *step)
     const int exit_code =
         a->change.is_dry
             ? CLI_EXIT_OK
-            : cli_job_submit(a->change.command, "/presenced.admin.v1.LdapService/Sync",
-                             &request.base);
+            : cli_job_submit(a->change.command, CLI_REQUEST(LdapService_Sync, &request));
     a->sync_exit = exit_code ? exit_code : a->sync_exit;
 }
 
@@ -175,8 +174,7 @@ static int cli_apply_steps(struct cli_apply *a)
 static const Admin__ClusterStatus *cli_apply_status(struct cli_change *c)
 {
     const Admin__GetClusterStatusRequest request = ADMIN__GET_CLUSTER_STATUS_REQUEST__INIT;
-    return cli_config_call(c->command, "ClusterService", "GetStatus", &request,
-                           &admin__cluster_status__descriptor, c->arena, &c->reply);
+    return CLI_CONFIG_CALL(c->command, ClusterService_GetStatus, &request, c->arena, &c->reply);
 }
 
 static int cli_apply_initialise(struct cli_change *c, const char *domain)
@@ -198,8 +196,7 @@ static int cli_apply_initialise(struct cli_change *c, const char *domain)
         return CLI_EXIT_OK;
     request.domain = arena_text(c->arena, span_text(domain));
     if (!c->is_dry &&
-        !cli_config_call(c->command, "ClusterService", "Initialize", &request,
-                         &admin__cluster_init_response__descriptor, c->arena, &c->reply))
+        !CLI_CONFIG_CALL(c->command, ClusterService_Initialize, &request, c->arena, &c->reply))
         return cli_config_fail("cluster", &c->reply);
     cli_change_report(c, "+ cluster %s", domain);
     for (int i = 0; !c->is_dry && i < CLI_APPLY_START_POLLS && (status = cli_apply_status(c)) &&

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/object_rules.h"
 
@@ -42,11 +43,10 @@ static bool cli_change_refuse(struct cli_change *c, const char *text, const char
     return false;
 }
 
-static bool cli_change_call(struct cli_change *c, const char *service, const char *method,
-                            const void *request, const ProtobufCMessageDescriptor *type)
+static bool cli_change_call(struct cli_change *c, const struct rpc_signature *method,
+                            const ProtobufCMessage *request)
 {
-    return c->is_dry ||
-           cli_config_call(c->command, service, method, request, type, c->arena, &c->reply);
+    return c->is_dry || cli_config_call(c->command, method, request, c->arena, &c->reply);
 }
 
 /* ---- References ------------------------------------------------------------------------- */
@@ -113,12 +113,11 @@ static bool cli_change_resolve(struct cli_change *c, const struct config_file_re
 
 static bool cli_change_setting(struct cli_change *c, const struct config_file_item *item)
 {
-    const ProtobufCMessageDescriptor *type = &admin__setting__descriptor;
     Admin__GetSettingRequest get = ADMIN__GET_SETTING_REQUEST__INIT;
     Admin__SetSettingRequest set = ADMIN__SET_SETTING_REQUEST__INIT;
     get.name = set.name = item->name;
     const Admin__Setting *now =
-        cli_config_call(c->command, "SettingService", "Get", &get, type, c->arena, &c->reply);
+        CLI_CONFIG_CALL(c->command, SettingService_Get, &get, c->arena, &c->reply);
     if (!now && (c->reply.status != RPC_STATUS_NOT_FOUND || item->value)) /* a new component */
         return false;
     if (!item->value && now && cli_config_is_masked(now) && !c->sets_secrets)
@@ -129,9 +128,8 @@ static bool cli_change_setting(struct cli_change *c, const struct config_file_it
     if (!set.value)
         return true;
     get.candidate = set.value;
-    const Admin__Setting *then = now ? cli_config_call(c->command, "SettingService", "Get",
-                                                       &get, type, c->arena, &c->reply)
-                                     : NULL;
+    const Admin__Setting *then =
+        now ? CLI_CONFIG_CALL(c->command, SettingService_Get, &get, c->arena, &c->reply) : NULL;
     if (now && !then)
         return false;
     const bool is_secret = !then || cli_config_is_masked(then);
@@ -142,7 +140,7 @@ static bool cli_change_setting(struct cli_change *c, const struct config_file_it
         return cli_change_refuse(c, "it is a secret: use {file: PATH} or {env: NAME}", "");
     if (!set.value[0] ? now && !now->is_set : !is_secret && strcmp(now->value, value) == 0)
         return true;
-    if (!cli_change_call(c, "SettingService", "Set", &set, type))
+    if (!cli_change_call(c, CLI_REQUEST(SettingService_Set, &set)))
         return false;
     cli_change_report(c, "~ setting %s: %s -> %s", item->name, now ? now->value : "",
                       set.value[0] || !now ? value : now->standard);
@@ -168,8 +166,9 @@ static bool cli_change_group(struct cli_change *c, const struct config_file_item
         now = now->next;
     if (now && cli_change_is_same_group(item->group, now->group))
         return true;
-    if (!cli_change_call(c, "GroupService", now ? "Change" : "Create", item->group,
-                         &admin__group__descriptor))
+    if (!cli_change_call(
+            c, now ? RPC_SIGNATURE(GroupService_Change) : RPC_SIGNATURE(GroupService_Create),
+            &item->group->base))
         return false;
     cli_change_report(c, "%c group %s", now ? '~' : '+', item->name);
     return true;
@@ -285,8 +284,7 @@ static bool cli_change_may_keep_secrets(struct cli_change *c)
     Admin__GetSettingRequest get = ADMIN__GET_SETTING_REQUEST__INIT;
     get.name = arena_text(c->arena, SPAN("admin.new_destination_needs_secret"));
     const Admin__Setting *setting =
-        cli_config_call(c->command, "SettingService", "Get", &get, &admin__setting__descriptor,
-                        c->arena, &reply);
+        CLI_CONFIG_CALL(c->command, SettingService_Get, &get, c->arena, &reply);
     return setting && strcmp(setting->value, "false") == 0;
 }
 
@@ -352,7 +350,8 @@ static bool cli_change_send(struct cli_change *c, const struct config_file_item 
     memcpy(object_value_at(request, "object"), &o->wanted, sizeof(o->wanted));
     *(char ***)object_value_at(request, "fields") = o->fields;
     *object_value_count_at(request, "fields") = o->count;
-    if (!cli_change_call(c, kind->service, o->now ? "Update" : "Create", request, kind->type))
+    if (!cli_change_call(c, cli_client_method(kind->service, o->now ? "Update" : "Create"),
+                         request))
         return false;
     cli_change_report(c, "%c %s%s%s%s", o->now ? '~' : '+', kind->noun, kind->list ? " " : "",
                       kind->list ? item->name : "", strbuf_span(&o->details).ptr);
@@ -368,8 +367,8 @@ bool cli_change_item(struct cli_change *c, struct config_file_item *item)
         return item->group ? cli_change_group(c, item) : cli_change_setting(c, item);
     get.name = item->name;
     if (!c->is_empty)
-        o.now = cli_config_call(c->command, kind->service, "Get", &get, kind->type, c->arena,
-                                &c->reply);
+        o.now = cli_config_call(c->command, cli_client_method(kind->service, "Get"), &get.base,
+                                c->arena, &c->reply);
     if (!c->is_empty && !o.now && c->reply.status != RPC_STATUS_NOT_FOUND)
         return false;
     const bool is_done = cli_change_send(c, item, &o);
@@ -379,19 +378,19 @@ bool cli_change_item(struct cli_change *c, struct config_file_item *item)
 
 bool cli_change_remove(struct cli_change *c, const struct config_file_item *item)
 {
-    /* The first field of each of these requests is the name. A setting without a value is
-     * reset. */
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
+    Admin__RemoveGroupRequest group = ADMIN__REMOVE_GROUP_REQUEST__INIT;
+    Admin__SetSettingRequest reset = ADMIN__SET_SETTING_REQUEST__INIT; /* without a value */
     bool is_done = false;
-    request.name = item->name;
+
+    request.name = group.name = reset.name = item->name;
     if (item->kind)
-        is_done = cli_change_call(c, item->kind->service, "Delete", &request, item->kind->type);
-    else if (item->group)
-        is_done = cli_change_call(c, "GroupService", "Remove", &request,
-                                  &admin__remove_group_response__descriptor);
-    else
         is_done =
-            cli_change_call(c, "SettingService", "Set", &request, &admin__setting__descriptor);
+            cli_change_call(c, cli_client_method(item->kind->service, "Delete"), &request.base);
+    else if (item->group)
+        is_done = cli_change_call(c, CLI_REQUEST(GroupService_Remove, &group));
+    else
+        is_done = cli_change_call(c, CLI_REQUEST(SettingService_Set, &reset));
     if (is_done)
         cli_change_report(c, "- %s %s", cli_change_noun(item), item->name);
     return is_done;

@@ -6,24 +6,23 @@
 
 #include "admin/cli/config/cli_apply.h"
 #include "base/util/cleanup.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/config/config_writer.h"
 #include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_message.h"
 
-void *cli_config_call(struct cli_command *command, const char *service, const char *method,
-                      const void *request, const ProtobufCMessageDescriptor *type,
-                      struct arena *arena, struct cli_reply *ret_reply)
+void *cli_config_call(struct cli_command *command, const struct rpc_signature *method,
+                      const ProtobufCMessage *request, struct arena *arena,
+                      struct cli_reply *ret_reply)
 {
-    CLEANUP(strbuf_done) struct strbuf path = {0}, bytes = {0};
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
     ProtobufCMessage *copy = NULL;
     cli_client_reply_done(ret_reply);
-    strbuf_printf(&path, "/presenced.admin.v1.%s/%s", service, method);
-    cli_client_call(command->client, path.data, request, type, ret_reply);
-    if (ret_reply->status != RPC_STATUS_OK)
+    if (!cli_client_call(command->client, method, request, ret_reply))
         return NULL;
     rpc_message_pack(ret_reply->answer, &bytes);
-    if (rpc_message_unpack(type, strbuf_span(&bytes), arena, &copy) == 0)
+    if (rpc_message_unpack(method->out, strbuf_span(&bytes), arena, &copy) == 0)
         return copy;
     ret_reply->status = RPC_STATUS_INTERNAL;
     strbuf_add_text(&ret_reply->message, "the node's answer is malformed or too large");
@@ -95,10 +94,9 @@ int cli_config_read_settings(struct cli_command *command, struct arena *arena,
                              struct config_file_section *ret_section)
 {
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    const Admin__ListSettingsRequest request = ADMIN__LIST_SETTINGS_REQUEST__INIT;
     const Admin__ListSettingsResponse *all =
-        cli_config_call(command, "SettingService", "List",
-                        object_value_new(&admin__list_settings_request__descriptor, arena),
-                        &admin__list_settings_response__descriptor, arena, &reply);
+        CLI_CONFIG_CALL(command, SettingService_List, &request, arena, &reply);
     struct config_file_item **last = &ret_section->items;
     *ret_section = (struct config_file_section){.name = "settings"};
     for (size_t i = 0; all && i < all->n_settings; i++) {
@@ -120,10 +118,9 @@ int cli_config_read_groups(struct cli_command *command, struct arena *arena,
                            struct config_file_section *ret_section)
 {
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    const Admin__ListGroupsRequest request = ADMIN__LIST_GROUPS_REQUEST__INIT;
     const Admin__ListGroupsResponse *all =
-        cli_config_call(command, "GroupService", "List",
-                        object_value_new(&admin__list_groups_request__descriptor, arena),
-                        &admin__list_groups_response__descriptor, arena, &reply);
+        CLI_CONFIG_CALL(command, GroupService_List, &request, arena, &reply);
     struct config_file_item **last = &ret_section->items;
     *ret_section = (struct config_file_section){.name = "groups"};
     for (size_t i = 0; all && i < all->n_groups; i++) {
@@ -173,15 +170,14 @@ int cli_config_read_kind(struct cli_command *command, const struct object_kind *
                          struct arena *arena, struct config_file_section *ret_section)
 {
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
-    Admin__ListObjectsRequest request =
-        ADMIN__LIST_OBJECTS_REQUEST__INIT; /* when empty, also an ObjectRequest
-                                            */
+    Admin__ListObjectsRequest request = ADMIN__LIST_OBJECTS_REQUEST__INIT;
+    const Admin__ObjectRequest get = ADMIN__OBJECT_REQUEST__INIT;
     struct config_file_item **last = &ret_section->items;
     *ret_section = (struct config_file_section){.name = kind->noun, .kind = kind};
     do {
-        void *page =
-            cli_config_call(command, kind->service, kind->list ? "List" : "Get", &request,
-                            kind->list ? kind->list : kind->type, arena, &reply);
+        void *page = cli_config_call(
+            command, cli_client_method(kind->service, kind->list ? "List" : "Get"),
+            kind->list ? &request.base : &get.base, arena, &reply);
         if (!page)
             return cli_config_fail(kind->noun, &reply);
         void **objects = kind->list ? *(void ***)object_value_at(page, "objects") : &page;
@@ -204,10 +200,9 @@ static int cli_config_export(struct cli_command *command)
     CLEANUP(strbuf_done) struct strbuf text = {0};
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
     struct config_file_section settings, groups, **last = &groups.next;
-    const Admin__ClusterStatus *status = cli_config_call(
-        command, "ClusterService", "GetStatus",
-        object_value_new(&admin__get_cluster_status_request__descriptor, &arena),
-        &admin__cluster_status__descriptor, &arena, &reply);
+    const Admin__GetClusterStatusRequest request = ADMIN__GET_CLUSTER_STATUS_REQUEST__INIT;
+    const Admin__ClusterStatus *status =
+        CLI_CONFIG_CALL(command, ClusterService_GetStatus, &request, &arena, &reply);
     if (!status)
         return cli_config_fail("cluster", &reply);
     int exit_code = cli_config_read_settings(command, &arena, &settings);

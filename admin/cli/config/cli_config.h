@@ -9,9 +9,12 @@ extern const struct cli_verb_table cli_config_verbs;
 
 /* Calls a method of presenced.admin.v1 and returns its response in the arena. On failure it
  * returns NULL and the reply holds the error. The caller always releases the reply. */
-void *cli_config_call(struct cli_command *command, const char *service, const char *method,
-                      const void *request, const ProtobufCMessageDescriptor *type,
-                      struct arena *arena, struct cli_reply *ret_reply);
+void *cli_config_call(struct cli_command *command, const struct rpc_signature *method,
+                      const ProtobufCMessage *request, struct arena *arena,
+                      struct cli_reply *ret_reply);
+#define CLI_CONFIG_CALL(command, method, request, arena, ret_reply)                            \
+    ((method##__RESPONSE *)cli_config_call(command, CLI_REQUEST(method, request), arena,       \
+                                           ret_reply))
 
 /* Prints a failed reply, after `context`, and returns the exit code. */
 int cli_config_fail(const char *context, const struct cli_reply *reply);

@@ -1,24 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/config/cli_setting.h"
+
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/config/cli_config.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 
-#define SERVICE "/presenced.admin.v1.SettingService/"
-
-int cli_setting_list(struct cli_command *command)
+static int cli_setting_list(struct cli_command *command)
 {
     static const char *const headers[] = {"NAME", "VALUE", "DEFAULT", "RANGE", "WHAT IT IS"};
     Admin__ListSettingsRequest request = ADMIN__LIST_SETTINGS_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__ListSettingsResponse *answer =
-        cli_command_call(command, SERVICE "List", &request.base,
-                         &admin__list_settings_response__descriptor, &exit_code);
+        CLI_CALL(command, SettingService_List, &request, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     struct cli_table *table = cli_output_table(headers, command->format == CLI_WIDE ? 5 : 3);
@@ -32,13 +30,12 @@ int cli_setting_list(struct cli_command *command)
     return CLI_EXIT_OK;
 }
 
-static int setting_show(struct cli_command *command, const char *path,
+static int setting_show(struct cli_command *command, const struct rpc_signature *method,
                         const ProtobufCMessage *request, bool is_set)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__Setting *setting =
-        cli_command_call(command, path, request, &admin__setting__descriptor, &exit_code);
+    Admin__Setting *setting = CLI_CALL_AS(Admin__Setting, command, method, request, &exit_code);
     if (!setting || cli_command_print(command, setting))
         return exit_code;
     if (is_set)
@@ -48,11 +45,11 @@ static int setting_show(struct cli_command *command, const char *path,
     return CLI_EXIT_OK;
 }
 
-int cli_setting_get(struct cli_command *command)
+static int cli_setting_get(struct cli_command *command)
 {
     Admin__GetSettingRequest request = ADMIN__GET_SETTING_REQUEST__INIT;
     request.name = UNCONST(command->args[0]);
-    return setting_show(command, SERVICE "Get", &request.base, false);
+    return setting_show(command, CLI_REQUEST(SettingService_Get, &request), false);
 }
 
 /* A secret is never accepted on the command line, which any local user can read. */
@@ -71,12 +68,12 @@ static int setting_set_secret(struct cli_command *command)
     request.name = UNCONST(command->args[0]);
     request.value = secret;
     if (exit_code == CLI_EXIT_OK)
-        exit_code = setting_show(command, SERVICE "Set", &request.base, true);
+        exit_code = setting_show(command, CLI_REQUEST(SettingService_Set, &request), true);
     explicit_bzero(secret, sizeof(secret));
     return exit_code;
 }
 
-int cli_setting_set(struct cli_command *command)
+static int cli_setting_set(struct cli_command *command)
 {
     if (strncmp(command->args[0], "component.", strlen("component.")) == 0 ||
         (command->arg_count == 1 && command->is_password_stdin))
@@ -94,10 +91,10 @@ int cli_setting_set(struct cli_command *command)
     request.name = UNCONST(command->args[0]);
     if (command->arg_count == 2)
         request.value = UNCONST(command->args[1]);
-    return setting_show(command, SERVICE "Set", &request.base, true);
+    return setting_show(command, CLI_REQUEST(SettingService_Set, &request), true);
 }
 
-int cli_setting_log(struct cli_command *command)
+static int cli_setting_log(struct cli_command *command)
 {
     char module[64] = "";
     const char *level = command->args[0];
@@ -116,10 +113,22 @@ int cli_setting_log(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__SetLogLevelResponse *answer =
-        cli_command_call(command, "/presenced.admin.v1.LogService/SetLevel", &request.base,
-                         &admin__set_log_level_response__descriptor, &exit_code);
+        CLI_CALL(command, LogService_SetLevel, &request, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("%s logs %s%s%s\n", answer->node, module, module[0] ? " at " : "at ", level);
     return CLI_EXIT_OK;
 }
+
+static const struct cli_verb setting_verbs[] = {
+    {"setting", "list", "", "List cluster settings; -o wide adds their ranges.", 0, 0, 0,
+     .run = cli_setting_list},
+    {"setting", "get", "NAME", "Show a setting.", 0, 1, 1, .run = cli_setting_get},
+    {"setting", "set", "NAME VALUE | NAME --default | component.DOMAIN",
+     "Change a setting at run time. Give secrets by --password-stdin.",
+     CLI_OPTION_STANDARD | CLI_OPTION_PASSWORD_STDIN, 1, 2, .run = cli_setting_set},
+    {"log", "set", "LEVEL | MODULE=LEVEL", "Set this node's log level until it restarts.", 0, 1,
+     1, .run = cli_setting_log},
+};
+
+const struct cli_verb_table cli_setting_verbs = CLI_VERBS(setting_verbs);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/core/cli_client.h"
 
+#include <assert.h>
 #include <stdio.h>
 
 #include "admin/cli/core/cli_transport.h"
@@ -136,8 +137,10 @@ static bool client_ensure_connection(struct cli_client *c, struct cli_reply *rep
     return true;
 }
 
-void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMessage *request,
-                     const ProtobufCMessageDescriptor *answer, struct cli_reply *ret_reply)
+const ProtobufCMessage *cli_client_call(struct cli_client *c,
+                                        const struct rpc_signature *method,
+                                        const ProtobufCMessage *request,
+                                        struct cli_reply *ret_reply)
 {
     static const struct rpc_client_events events = {.received = client_received,
                                                     .ended = client_ended};
@@ -145,7 +148,7 @@ void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMess
     CLEANUP(strbuf_wipe) struct strbuf authorization = {0};
     if (c->token && c->token[0])
         strbuf_printf(&authorization, "Bearer %.*s", (int)strcspn(c->token, " \r\n"), c->token);
-    const struct rpc_client_config config = {.path = path,
+    const struct rpc_client_config config = {.path = method->path,
                                              .authorization = authorization.data,
                                              .authority = cli_transport_authority(c->transport),
                                              .agent = "presencectl",
@@ -154,11 +157,12 @@ void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMess
                                              .field = c->is_consistent ? &consistent : NULL,
                                              .events = &events,
                                              .arg = c};
+    assert(request->descriptor == method->in);
     *ret_reply = (struct cli_reply){0};
     if (!client_ensure_connection(c, ret_reply))
-        return;
+        return NULL;
     c->reply = ret_reply;
-    c->type = answer;
+    c->type = method->out;
     c->is_over = false;
     struct rpc_client *call = rpc_client_begin(c->http, &config);
     if (call) {
@@ -168,7 +172,7 @@ void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMess
     const int rc = call ? client_run(c) : RPC_STATUS_UNAVAILABLE;
     c->usable_until_ms = rc == 0 ? monoclock_ms() + IDLE_MAX_MS : 0;
     if (c->is_over)
-        return;
+        return ret_reply->status == RPC_STATUS_OK ? ret_reply->answer : NULL;
     if (call)
         rpc_client_cancel(call);
     cli_client_reply_done(ret_reply);
@@ -177,6 +181,7 @@ void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMess
                                              ? "the node did not answer in time"
                                              : "the connection to the node was lost");
     strbuf_add_text(&ret_reply->hint, "check whether the change was applied before you retry");
+    return NULL;
 }
 
 void cli_client_reply_done(struct cli_reply *reply)
@@ -186,4 +191,16 @@ void cli_client_reply_done(struct cli_reply *reply)
     strbuf_done(&reply->message);
     strbuf_done(&reply->hint);
     *reply = (struct cli_reply){0};
+}
+
+const struct rpc_signature *cli_client_method(const char *service, const char *name)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0};
+    const struct rpc_signature *const *method = rpc_typed_signatures;
+
+    strbuf_printf(&path, "/presenced.admin.v1.%s/%s", service, name);
+    while (*method && strcmp((*method)->path, path.data) != 0)
+        method++;
+    assert(*method);
+    return *method;
 }

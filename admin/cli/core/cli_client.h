@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/util/strbuf.h"
+#include "proto/rpc/rpc_typed.h"
 
 /* Exit codes of presencectl; a stable interface. */
 enum cli_exit {
@@ -46,7 +47,20 @@ struct cli_reply {
 };
 
 /* Makes one unary call. Always fills in the reply; transport errors become UNAVAILABLE or
- * DEADLINE_EXCEEDED. A warning in the answer (rpc_notice.h) is printed on standard error. */
-void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMessage *request,
-                     const ProtobufCMessageDescriptor *answer, struct cli_reply *ret_reply);
+ * DEADLINE_EXCEEDED. A warning in the answer (rpc_notice.h) is printed on standard error.
+ * Returns the reply's answer, or NULL on failure. Asserts the type of the request. */
+const ProtobufCMessage *cli_client_call(struct cli_client *c,
+                                        const struct rpc_signature *method,
+                                        const ProtobufCMessage *request,
+                                        struct cli_reply *ret_reply);
 void cli_client_reply_done(struct cli_reply *reply);
+
+/* The two arguments `method` and `request` of a call; the compiler checks that they match. */
+#define CLI_REQUEST(method, request) RPC_SIGNATURE(method), RPC_REQUEST(method, request)
+
+/* cli_client_call() with the method's types. */
+#define CLI_TRY(c, method, request, ret_reply)                                                 \
+    ((const method##__RESPONSE *)cli_client_call(c, CLI_REQUEST(method, request), ret_reply))
+
+/* The method of this name in the service of an object kind. It must exist. */
+const struct rpc_signature *cli_client_method(const char *service, const char *name);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/core/cli_command.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <glob.h>
 #include <signal.h>
@@ -387,18 +388,26 @@ int cli_command_fail(const struct cli_command *command, const struct cli_reply *
                : CLI_EXIT_REFUSED;
 }
 
-void *cli_command_call(struct cli_command *command, const char *path,
-                       const ProtobufCMessage *request,
-                       const ProtobufCMessageDescriptor *answer, int *ret_exit)
+void *cli_command_call(struct cli_command *command, const struct rpc_signature *method,
+                       const ProtobufCMessage *request, int *ret_exit)
 {
     struct cli_reply reply;
-    cli_client_call(command->client, path, request, answer, &reply);
+    (void)cli_client_call(command->client, method, request, &reply);
     if (reply.status == RPC_STATUS_OK)
         return STEAL(reply.answer);
 
     *ret_exit = cli_command_fail(command, &reply);
     cli_client_reply_done(&reply);
     return NULL;
+}
+
+void *cli_command_call_as(const char *type_name, struct cli_command *command,
+                          const struct rpc_signature *method, const ProtobufCMessage *request,
+                          int *ret_exit)
+{
+    assert(strcmp(method->out->c_name, type_name) == 0);
+    (void)type_name;
+    return cli_command_call(command, method, request, ret_exit);
 }
 
 void cli_command_release(void *answer)

@@ -107,9 +107,20 @@ int cli_command_find_node(struct cli_command *command);
 /* Calls a method and returns the response, which the caller frees with
  * protobuf_c_message_free_unpacked(). On failure prints the error, sets *ret_exit and returns
  * NULL. */
-void *cli_command_call(struct cli_command *command, const char *path,
-                       const ProtobufCMessage *request,
-                       const ProtobufCMessageDescriptor *answer, int *ret_exit);
+void *cli_command_call(struct cli_command *command, const struct rpc_signature *method,
+                       const ProtobufCMessage *request, int *ret_exit);
+
+/* The same with the method's types: CLI_CALL(command, TeamService_Link, &request, &exit_code).
+ */
+#define CLI_CALL(command, method, request, ret_exit)                                           \
+    ((method##__RESPONSE *)cli_command_call(command, CLI_REQUEST(method, request), ret_exit))
+
+/* For code that serves several methods with one type of response. Asserts that type. */
+#define CLI_CALL_AS(Type, command, method, request, ret_exit)                                  \
+    ((Type *)cli_command_call_as(#Type, command, method, request, ret_exit))
+void *cli_command_call_as(const char *type_name, struct cli_command *command,
+                          const struct rpc_signature *method, const ProtobufCMessage *request,
+                          int *ret_exit);
 
 /* Prints a failed reply, also as JSON or YAML if that is selected. */
 void cli_command_report(const struct cli_command *command, const struct cli_reply *reply);

@@ -7,9 +7,8 @@
 
 #include "admin/cli/core/cli_pages.h"
 #include "base/util/cleanup.h"
+#include "presenced/admin/v1/job.rpc.h"
 #include "proto/rpc/rpc_json.h"
-
-#define JOB_SERVICE "/presenced.admin.v1.JobService/"
 
 enum { CLI_JOB_POLL_MS = 100 };
 
@@ -33,12 +32,12 @@ static bool jobcli_is_table(const struct cli_command *command)
     return command->format == CLI_TABLE || command->format == CLI_WIDE;
 }
 
-static Admin__Job *jobcli_call(struct cli_command *command, const char *path, const char *name,
-                               int *ret_exit)
+static Admin__Job *jobcli_call(struct cli_command *command, const struct rpc_signature *method,
+                               const char *name, int *ret_exit)
 {
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     request.name = UNCONST(name);
-    return cli_command_call(command, path, &request.base, &admin__job__descriptor, ret_exit);
+    return CLI_CALL_AS(Admin__Job, command, method, &request.base, ret_exit);
 }
 
 Admin__Job *cli_job_await(struct cli_command *command, const char *id, int *ret_exit)
@@ -46,7 +45,7 @@ Admin__Job *cli_job_await(struct cli_command *command, const char *id, int *ret_
     const bool shows_progress = isatty(STDERR_FILENO);
     for (;;) {
         CLEANUP(cli_command_release)
-        Admin__Job *job = jobcli_call(command, JOB_SERVICE "Get", id, ret_exit);
+        Admin__Job *job = jobcli_call(command, RPC_SIGNATURE(JobService_Get), id, ret_exit);
         if (shows_progress)
             (void)fputs("\r\033[K", stderr);
         if (!job && *ret_exit == CLI_EXIT_UNREACHABLE)
@@ -85,9 +84,7 @@ int cli_job_read_report(struct cli_command *command, const Admin__Job *job,
     request.name = job->name;
     do {
         CLEANUP(cli_command_release)
-        Admin__JobReport *page =
-            cli_command_call(command, JOB_SERVICE "GetReport", &request.base,
-                             &admin__job_report__descriptor, &exit_code);
+        Admin__JobReport *page = CLI_CALL(command, JobService_GetReport, &request, &exit_code);
         if (!page)
             break;
         for (size_t i = 0; i < page->n_lines; i++)
@@ -145,13 +142,12 @@ int cli_job_follow(struct cli_command *command, const Admin__Job *job)
     return CLI_EXIT_OK;
 }
 
-int cli_job_submit(struct cli_command *command, const char *path,
+int cli_job_submit(struct cli_command *command, const struct rpc_signature *method,
                    const ProtobufCMessage *request)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__Job *job =
-        cli_command_call(command, path, request, &admin__job__descriptor, &exit_code);
+    Admin__Job *job = CLI_CALL_AS(Admin__Job, command, method, request, &exit_code);
     return job ? cli_job_follow(command, job) : exit_code;
 }
 
@@ -160,11 +156,11 @@ int cli_job_wait(struct cli_command *command)
     return jobcli_wait_and_print(command, command->args[0]);
 }
 
-int cli_job_cancel_by(struct cli_command *command, const char *path)
+int cli_job_cancel_by(struct cli_command *command, const struct rpc_signature *method)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__Job *asked = jobcli_call(command, path, command->args[0], &exit_code);
+    Admin__Job *asked = jobcli_call(command, method, command->args[0], &exit_code);
     CLEANUP(cli_command_release)
     Admin__Job *job = asked ? cli_job_await(command, asked->name, &exit_code) : NULL;
     return job ? jobcli_print(command, job) : exit_code;
@@ -172,14 +168,15 @@ int cli_job_cancel_by(struct cli_command *command, const char *path)
 
 int cli_job_cancel(struct cli_command *command)
 {
-    return cli_job_cancel_by(command, JOB_SERVICE "Cancel");
+    return cli_job_cancel_by(command, RPC_SIGNATURE(JobService_Cancel));
 }
 
 int cli_job_show(struct cli_command *command)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__Job *job = jobcli_call(command, JOB_SERVICE "Get", command->args[0], &exit_code);
+    Admin__Job *job =
+        jobcli_call(command, RPC_SIGNATURE(JobService_Get), command->args[0], &exit_code);
     if (!job)
         return exit_code;
     if (jobcli_is_table(command)) {
@@ -216,12 +213,8 @@ int cli_job_list(struct cli_command *command)
     static const char *const headers[] = {"JOB",   "TYPE",      "SUBJECT",
                                           "STATE", ">PROGRESS", "RESULT"};
     Admin__ListObjectsRequest request = ADMIN__LIST_OBJECTS_REQUEST__INIT;
-    const struct cli_pages pages = {.path = JOB_SERVICE "List",
-                                    .request = &request.base,
-                                    .answer = &admin__job_list__descriptor,
-                                    .name = "objects",
-                                    .headers = headers,
-                                    .header_count = COUNT_OF(headers),
-                                    .add_rows = jobcli_add_rows};
+    const struct cli_pages pages = {
+        CLI_PAGES_METHOD(JobService_List, &request), .name = "objects", .headers = headers,
+        .header_count = COUNT_OF(headers), .add_rows = jobcli_add_rows};
     return cli_pages_print(command, &pages);
 }

@@ -31,11 +31,11 @@ int cli_job_read_report(struct cli_command *command, const Admin__Job *job,
 int cli_job_follow(struct cli_command *command, const Admin__Job *job);
 
 /* Calls a method that returns a job, then waits for the job as above. */
-int cli_job_submit(struct cli_command *command, const char *path,
+int cli_job_submit(struct cli_command *command, const struct rpc_signature *method,
                    const ProtobufCMessage *request);
 
 /* The same for a method that cancels the job named by the command's first argument. */
-int cli_job_cancel_by(struct cli_command *command, const char *path);
+int cli_job_cancel_by(struct cli_command *command, const struct rpc_signature *method);
 
 /* Appends the counts that are not zero: "2 created, 1 failed". */
 void cli_job_counts(const Admin__Job *job, struct strbuf *out);

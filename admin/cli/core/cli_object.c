@@ -13,7 +13,7 @@
 #include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_notice.h"
 
-enum { OBJECT_COLUMNS_MAX = 64, OBJECT_PATH_SIZE = 128 };
+enum { OBJECT_COLUMNS_MAX = 64, OBJECT_PROMPT_SIZE = 128 };
 
 /* ---- Output ----------------------------------------------------------------------------- */
 
@@ -68,24 +68,15 @@ void cli_object_print(const struct cli_command *command, const struct object_kin
 
 /* ---- Calls ------------------------------------------------------------------------------ */
 
-static const char *verb_path(char buffer[OBJECT_PATH_SIZE], const struct object_kind *kind,
-                             const char *method)
-{
-    (void)snprintf(buffer, OBJECT_PATH_SIZE, "/presenced.admin.v1.%s/%s", kind->service,
-                   method);
-    return buffer;
-}
-
 /* Calls the method and prints `done` ("added"), or the whole object if done is NULL. */
 static int verb_call(struct cli_command *command, const char *method, const void *request,
                      const char *done)
 {
     const struct object_kind *kind = command->verb->data;
-    char path[OBJECT_PATH_SIZE];
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    ProtobufCMessage *object = cli_command_call(command, verb_path(path, kind, method), request,
-                                                kind->type, &exit_code);
+    ProtobufCMessage *object = cli_command_call(
+        command, cli_client_method(kind->service, method), request, &exit_code);
 
     if (object && !done)
         cli_object_print(command, kind, object);
@@ -140,15 +131,14 @@ static int verb_test(struct cli_command *command)
     CLEANUP(arena_wipe) struct arena arena = {0};
     const struct object_kind *kind = command->verb->data;
     struct cli_object_input input;
-    char path[OBJECT_PATH_SIZE];
 
     int exit_code = cli_object_options_read(command, kind, false, &arena, &input);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
     CLEANUP(cli_command_release)
-    Admin__ConnectionTest *test = cli_command_call(
-        command, verb_path(path, kind, "Test"), verb_request(command, &input, &arena),
-        &admin__connection_test__descriptor, &exit_code);
+    Admin__ConnectionTest *test =
+        CLI_CALL_AS(Admin__ConnectionTest, command, cli_client_method(kind->service, "Test"),
+                    verb_request(command, &input, &arena), &exit_code);
     if (!test)
         return exit_code;
     if (!cli_command_print(command, test)) {
@@ -191,7 +181,7 @@ int cli_object_show(struct cli_command *command)
 static int verb_remove(struct cli_command *command)
 {
     const struct object_kind *kind = command->verb->data;
-    char what[OBJECT_PATH_SIZE];
+    char what[OBJECT_PROMPT_SIZE];
 
     (void)snprintf(what, sizeof(what), "remove %s", kind->title);
     const int refused = cli_command_confirm(command, what, command->args[0]);
@@ -227,7 +217,6 @@ int cli_object_list(struct cli_command *command)
     Admin__ListObjectsRequest request = ADMIN__LIST_OBJECTS_REQUEST__INIT;
     const char *headers[OBJECT_COLUMNS_MAX + 1] = {"NAME"};
     struct verb_columns columns = {0};
-    char path[OBJECT_PATH_SIZE];
 
     for (size_t i = 0; i < kind->field_count && columns.count < OBJECT_COLUMNS_MAX; i++) {
         const struct object_field *field = &kind->fields[i];
@@ -243,14 +232,14 @@ int cli_object_list(struct cli_command *command)
     request.page_size = 1000;
     if (command->arg_count > 0)
         request.search = UNCONST(command->args[0]);
-    return cli_pages_print(command, &(struct cli_pages){.path = verb_path(path, kind, "List"),
-                                                        .request = &request.base,
-                                                        .answer = kind->list,
-                                                        .name = "objects",
-                                                        .headers = headers,
-                                                        .header_count = columns.count + 1,
-                                                        .add_rows_with = verb_add_rows,
-                                                        .arg = &columns});
+    return cli_pages_print(
+        command, &(struct cli_pages){.method = cli_client_method(kind->service, "List"),
+                                     .request = &request.base,
+                                     .name = "objects",
+                                     .headers = headers,
+                                     .header_count = columns.count + 1,
+                                     .add_rows_with = verb_add_rows,
+                                     .arg = &columns});
 }
 
 /* Builds a help text: "Add an LDAP directory.", "List the LDAP directories." */

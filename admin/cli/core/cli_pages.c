@@ -26,7 +26,7 @@ int cli_pages_print(struct cli_command *command, const struct cli_pages *pages)
         *pages_field(pages->request, "page_token") = token.data;
         CLEANUP(cli_command_release)
         ProtobufCMessage *page =
-            cli_command_call(command, pages->path, pages->request, pages->answer, &exit_code);
+            cli_command_call(command, pages->method, pages->request, &exit_code);
         if (!page)
             break;
         if (table && pages->add_rows_with) {

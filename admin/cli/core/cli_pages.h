@@ -6,12 +6,11 @@
 #include "admin/cli/core/cli_command.h"
 
 struct cli_pages {
-    const char *path;
+    const struct rpc_signature *method;
     ProtobufCMessage *request; /* its page_token is filled in */
-    const ProtobufCMessageDescriptor *answer;
-    const char *name;      /* of the list field in the response */
-    const char *more_key;  /* if set, a key that the document has with the value false */
-    const char *total_key; /* if set, a key that the document takes from the last page */
+    const char *name;          /* of the list field in the response */
+    const char *more_key;      /* if set, a key that the document has with the value false */
+    const char *total_key;     /* if set, a key that the document takes from the last page */
     const char *const *headers;
     size_t header_count;
     void (*add_rows)(struct cli_table *table, const void *page);
@@ -19,6 +18,10 @@ struct cli_pages {
     void (*add_rows_with)(struct cli_table *table, const void *page, const void *arg);
     const void *arg;
 };
+
+/* Initializes method and request; the compiler checks that they match. */
+#define CLI_PAGES_METHOD(method_, request_)                                                    \
+    .method = RPC_SIGNATURE(method_), .request = RPC_REQUEST(method_, request_)
 
 /* Returns an exit code. */
 int cli_pages_print(struct cli_command *command, const struct cli_pages *pages);

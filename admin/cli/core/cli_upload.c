@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/utf8.h"
+#include "presenced/admin/v1/job.rpc.h"
 #include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_message.h"
 
@@ -99,34 +100,33 @@ static const struct upload_column upload_vcard_columns[] = {
 };
 
 struct cli_upload_table {
-    const char *path; /* of the method */
+    const struct rpc_signature *method;
     const struct upload_column *columns;
     size_t column_count;
     bool is_positional; /* the header is optional */
 };
 
-#define UPLOAD_METHOD(name) "/presenced.admin.v1.BulkService/" name
 #define UPLOAD_TABLE(method, columns, is_positional)                                           \
     {                                                                                          \
-        UPLOAD_METHOD(method), (columns), COUNT_OF(columns), (is_positional)                   \
+        RPC_SIGNATURE(method), (columns), COUNT_OF(columns), (is_positional)                   \
     }
 
 const struct cli_upload_table cli_upload_users =
-    UPLOAD_TABLE("InsertUsers", upload_user_columns, false);
+    UPLOAD_TABLE(BulkService_InsertUsers, upload_user_columns, false);
 const struct cli_upload_table cli_upload_updates =
-    UPLOAD_TABLE("UpdateListedUsers", upload_user_columns, false);
-const struct cli_upload_table cli_upload_removals = {UPLOAD_METHOD("DeleteUsers"),
+    UPLOAD_TABLE(BulkService_UpdateListedUsers, upload_user_columns, false);
+const struct cli_upload_table cli_upload_removals = {RPC_SIGNATURE(BulkService_DeleteUsers),
                                                      upload_user_columns, 1, true};
 const struct cli_upload_table cli_upload_renames =
-    UPLOAD_TABLE("RenameUsers", upload_rename_columns, true);
+    UPLOAD_TABLE(BulkService_RenameUsers, upload_rename_columns, true);
 const struct cli_upload_table cli_upload_sip_credentials =
-    UPLOAD_TABLE("SetSipCredentials", upload_credential_columns, false);
+    UPLOAD_TABLE(BulkService_SetSipCredentials, upload_credential_columns, false);
 const struct cli_upload_table cli_upload_lines =
-    UPLOAD_TABLE("ImportLines", upload_line_columns, false);
+    UPLOAD_TABLE(BulkService_ImportLines, upload_line_columns, false);
 const struct cli_upload_table cli_upload_contacts =
-    UPLOAD_TABLE("ImportContacts", upload_contact_columns, true);
+    UPLOAD_TABLE(BulkService_ImportContacts, upload_contact_columns, true);
 static const struct cli_upload_table upload_vcards =
-    UPLOAD_TABLE("ImportContacts", upload_vcard_columns, true);
+    UPLOAD_TABLE(BulkService_ImportContacts, upload_vcard_columns, true);
 
 static bool upload_is_sent(const struct cli_upload *u, size_t column)
 {
@@ -271,8 +271,7 @@ static void upload_cancel(struct cli_upload *u)
     struct cli_reply reply = {0};
     request.name = u->request.job;
     if (request.name[0])
-        cli_client_call(u->command->client, "/presenced.admin.v1.JobService/Cancel",
-                        &request.base, &admin__job__descriptor, &reply);
+        (void)CLI_TRY(u->command->client, JobService_Cancel, &request, &reply);
     cli_client_reply_done(&reply);
 }
 
@@ -285,8 +284,8 @@ Admin__Job *cli_upload_submit(struct cli_upload *u, size_t rows_max, int *ret_ex
         request->more =
             (!u->is_at_end && rows_max > 0) || (request->dry_run && !request->job[0]);
         CLEANUP(cli_command_release)
-        Admin__Job *job = cli_command_call(u->command, u->table->path, &request->base,
-                                           &admin__job__descriptor, ret_exit);
+        Admin__Job *job =
+            CLI_CALL_AS(Admin__Job, u->command, u->table->method, &request->base, ret_exit);
         arena_wipe(&u->rows_arena);
         request->n_rows = request->n_ignored_columns = u->size = 0;
         if (!job || !request->more)

@@ -10,7 +10,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/utc_time.h"
-#include "presenced/admin/v1/diag.pb-c.h"
+#include "presenced/admin/v1/diag.rpc.h"
 
 #define BUNDLE_FOLDER "presenced-diag/"
 
@@ -110,14 +110,13 @@ static void bundle_add_nodes(struct bundle *b)
         ADMIN__LIST_NODE_DIAGNOSTICS_REQUEST__INIT;
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
 
-    cli_client_call(b->command->client, "/presenced.admin.v1.DiagService/ListNodes",
-                    &request.base, &admin__node_diagnostics_list__descriptor, &reply);
+    const Admin__NodeDiagnosticsList *list =
+        CLI_TRY(b->command->client, DiagService_ListNodes, &request, &reply);
     if (reply.status != 0) {
         strbuf_printf(&b->missing, "node files, metrics and logs: %s\n",
                       strbuf_span(&reply.message).ptr);
         return;
     }
-    const Admin__NodeDiagnosticsList *list = (const void *)reply.answer;
     for (size_t i = 0; i < list->n_nodes; i++) {
         const Admin__NodeDiagnostics *node = list->nodes[i];
         bundle_add(b, node->node, "node.yaml", span_text(node->node_file));

@@ -4,23 +4,23 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/check_family.h"
 
 #define PASS ADMIN__FINDING__STATE__PASS
 #define WARN ADMIN__FINDING__STATE__WARN
 #define FAIL ADMIN__FINDING__STATE__FAIL
 
-const struct cli_flag cli_check_flags[] = {
+static const struct cli_flag cli_check_flags[] = {
     {"local", NULL, "Check only the node that answers.", NULL},
     {"only", "NODE", "Check only this node.", NULL},
     {"strict", NULL, "Also fail on notes, which are about weak values.", NULL},
     {0},
 };
 
-void cli_check_explain(void)
+/* Prints the families. */
+static void cli_check_explain(void)
 {
     (void)printf("Families:\n");
     for (size_t n = 0; check_family_at(n); n++)
@@ -64,7 +64,7 @@ static void check_print(const struct cli_command *command,
     }
 }
 
-int cli_check_run(struct cli_command *command)
+static int cli_check_run(struct cli_command *command)
 {
     Admin__RunChecksRequest request = ADMIN__RUN_CHECKS_REQUEST__INIT;
     request.families = UNCONST(command->args);
@@ -75,8 +75,7 @@ int cli_check_run(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__RunChecksResponse *answer =
-        cli_command_call(command, "/presenced.admin.v1.CheckService/Run", &request.base,
-                         &admin__run_checks_response__descriptor, &exit_code);
+        CLI_CALL(command, CheckService_Run, &request, &exit_code);
     if (!answer)
         return exit_code;
     const bool is_strict = cli_command_flag(command, "strict") != NULL;
@@ -100,3 +99,11 @@ int cli_check_run(struct cli_command *command)
                ? CLI_EXIT_OK
                : CLI_EXIT_DEGRADED;
 }
+
+static const struct cli_verb check_verbs[] = {
+    {"check", "", "[FAMILY...]", "Check every node; exit 4 if there is a problem.", 0, 0,
+     CLI_ARGS_MAX, .run = cli_check_run, .flags = cli_check_flags,
+     .explain = cli_check_explain},
+};
+
+const struct cli_verb_table cli_check_verbs = CLI_VERBS(check_verbs);

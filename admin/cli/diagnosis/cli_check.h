@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The options and the help of presencectl check. */
+/* presencectl check: runs the checks of every node, and prints their findings. */
 #pragma once
 
 #include "admin/cli/core/cli_command.h"
 
-extern const struct cli_flag cli_check_flags[];
-
-/* Prints the families. */
-void cli_check_explain(void);
+extern const struct cli_verb_table cli_check_verbs;

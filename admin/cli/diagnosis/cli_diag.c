@@ -7,9 +7,7 @@
 #include "admin/cli/diagnosis/cli_bundle.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
-#include "presenced/admin/v1/diag.pb-c.h"
-
-#define SERVICE "/presenced.admin.v1.DiagService/"
+#include "presenced/admin/v1/diag.rpc.h"
 
 static int diag_report_silent(Admin__SilentNode *const *nodes, size_t count)
 {
@@ -46,8 +44,7 @@ static int diag_expiry(struct cli_command *command)
     const Admin__ListExpiriesRequest request = ADMIN__LIST_EXPIRIES_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__ExpiryList *list = cli_command_call(command, SERVICE "ListExpiries", &request.base,
-                                               &admin__expiry_list__descriptor, &exit_code);
+    Admin__ExpiryList *list = CLI_CALL(command, DiagService_ListExpiries, &request, &exit_code);
     if (!list)
         return exit_code;
     if (!cli_command_print(command, list))
@@ -72,8 +69,7 @@ static int diag_log(struct cli_command *command)
     if (command->arg_count > 0)
         request.text = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
-    Admin__LogLineList *list = cli_command_call(command, SERVICE "ListLogs", &request.base,
-                                                &admin__log_line_list__descriptor, &exit_code);
+    Admin__LogLineList *list = CLI_CALL(command, DiagService_ListLogs, &request, &exit_code);
     if (!list)
         return exit_code;
     for (size_t i = cli_command_print(command, list) ? 0 : list->n_lines; i-- > 0;) {
@@ -116,8 +112,8 @@ static int diag_scrub(struct cli_command *command)
     if (command->arg_count > 0)
         request.node = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
-    Admin__ScrubList *list = cli_command_call(command, command->verb->data, &request.base,
-                                              &admin__scrub_list__descriptor, &exit_code);
+    Admin__ScrubList *list =
+        CLI_CALL_AS(Admin__ScrubList, command, command->verb->data, &request.base, &exit_code);
     if (!list)
         return exit_code;
     if (!cli_command_print(command, list))
@@ -139,9 +135,9 @@ static const struct cli_verb diag_verb_rows[] = {
     {"diag", "expiry", "", "List the certificates and credentials that expire.", 0, 0, 0,
      .run = diag_expiry},
     {"diag", "scrub", "[NODE]", "Start verifying the stored data of all nodes, or of one.", 0,
-     0, 1, .run = diag_scrub, .data = SERVICE "StartScrub"},
+     0, 1, .run = diag_scrub, .data = RPC_SIGNATURE(DiagService_StartScrub)},
     {"diag", "scrubs", "[NODE]", "Show the progress of that, and any damaged file.", 0, 0, 1,
-     .run = diag_scrub, .data = SERVICE "ListScrubs"},
+     .run = diag_scrub, .data = RPC_SIGNATURE(DiagService_ListScrubs)},
     {"log", "list", "[TEXT]", "List the recent log lines of all nodes.", 0, 0, 1,
      .run = diag_log, .flags = diag_log_flags},
 };

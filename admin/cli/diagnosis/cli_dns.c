@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl dns: prints the records that the zone needs, or checks the published ones. */
+#include "admin/cli/diagnosis/cli_dns.h"
+
 #include <stdio.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "base/net/dns_lookup.h"
 #include "base/net/uds_srv_check.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 
-const struct cli_flag cli_dns_flags[] = {
+static const struct cli_flag cli_dns_flags[] = {
     {"server", "ADDRESS[:PORT]", "The DNS server to ask; default: this machine's.", NULL},
     {"expect", "HOST", "The UDS server that a record must lead to. May be repeated.", NULL},
     {"edge", NULL, "Check as a client outside: _collab-edge, and that _cisco-uds is absent.",
@@ -23,8 +23,7 @@ static int dns_print_zone(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__ListDnsResponse *answer =
-        cli_command_call(command, "/presenced.admin.v1.NodeService/ListDns", &request.base,
-                         &admin__list_dns_response__descriptor, &exit_code);
+        CLI_CALL(command, NodeService_ListDns, &request, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     for (size_t i = 0; i < answer->n_records; i++)
@@ -96,7 +95,7 @@ static int dns_check_here(struct cli_command *command)
     return faults > 0 ? CLI_EXIT_DEGRADED : CLI_EXIT_OK;
 }
 
-int cli_dns_run(struct cli_command *command)
+static int cli_dns_run(struct cli_command *command)
 {
     if (command->arg_count == 0 && command->given_count == 0)
         return dns_print_zone(command);
@@ -105,3 +104,11 @@ int cli_dns_run(struct cli_command *command)
     cli_output_error(NULL, "usage: presencectl dns %s", command->verb->usage);
     return CLI_EXIT_USAGE;
 }
+
+static const struct cli_verb dns_verbs[] = {
+    {"dns", "", "[check DOMAIN]",
+     "Print the DNS records for clients, or check them from this host.",
+     CLI_OPTION_OFFLINE_WITH_ARGS, 0, 2, cli_dns_run, .flags = cli_dns_flags},
+};
+
+const struct cli_verb_table cli_dns_verbs = CLI_VERBS(dns_verbs);

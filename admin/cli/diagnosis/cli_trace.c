@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/diagnosis/cli_trace.h"
+
 #include <stdio.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 
-int cli_trace_print(struct cli_command *command)
+static int cli_trace_print(struct cli_command *command)
 {
     static const char *const headers[] = {"TIME", "MESSAGE", "FROM", "TO",
                                           "NODE", "CLIENT",  "WHAT"};
@@ -13,9 +14,7 @@ int cli_trace_print(struct cli_command *command)
     request.subject = UNCONST(command->args[0]);
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__TraceResponse *answer =
-        cli_command_call(command, "/presenced.admin.v1.UserService/Trace", &request.base,
-                         &admin__trace_response__descriptor, &exit_code);
+    Admin__TraceResponse *answer = CLI_CALL(command, UserService_Trace, &request, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     struct cli_table *table = cli_output_table(headers, 7);
@@ -31,3 +30,11 @@ int cli_trace_print(struct cli_command *command)
         (void)fprintf(stderr, "%u nodes did not answer\n", answer->silent);
     return CLI_EXIT_OK;
 }
+
+static const struct cli_verb trace_verbs[] = {
+    {"trace", "", "USER | STANZA-ID",
+     "Trace the delivery of a message or of a user's messages.", 0, 1, 1,
+     .run = cli_trace_print},
+};
+
+const struct cli_verb_table cli_trace_verbs = CLI_VERBS(trace_verbs);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl user import: finds the files and their format, and imports tables of users. */
+#include "admin/cli/import/cli_import.h"
+
 #include <dirent.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/core/cli_table_file.h"
 #include "admin/cli/import/cli_import_xml.h"
 #include "base/util/arena.h"

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/util/cleanup.h"
+#include "presenced/admin/v1/admin.rpc.h"
 
 enum { REPORT_WARNINGS_MAX = 1000 }; /* distinct texts; further ones are printed at once */
 
@@ -21,8 +22,7 @@ Admin__ImportUsersResponse *cli_import_report_create(struct cli_import_report *r
     request.n_rows = count;
     request.more = has_more;
     request.is_dry_run = r->is_dry_run || count == 0;
-    return cli_command_call(r->command, "/presenced.admin.v1.UserService/Import", &request.base,
-                            &admin__import_users_response__descriptor, &r->exit_code);
+    return CLI_CALL(r->command, UserService_Import, &request, &r->exit_code);
 }
 
 bool cli_import_report_begin(struct cli_import_report *r, struct cli_command *command)

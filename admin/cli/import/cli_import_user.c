@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/util/cleanup.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/rpc_status.h"
 #include "proto/xml/xml_writer.h"
 
@@ -105,10 +106,10 @@ static void import_user_restore(struct cli_import_user *u, struct span xml)
     request.is_new = u->is_new;
     request.is_merge = u->is_new ? r->is_merge : u->is_merge;
     request.is_dry_run = r->is_dry_run;
-    cli_client_call(r->command->client, "/presenced.admin.v1.UserService/Restore",
-                    &request.base, &admin__restore_user_response__descriptor, &reply);
+    const Admin__RestoreUserResponse *answer =
+        CLI_TRY(r->command->client, UserService_Restore, &request, &reply);
     if (reply.status == RPC_STATUS_OK) {
-        import_user_count(u, (const void *)reply.answer);
+        import_user_count(u, answer);
         return;
     }
     cli_import_report_refuse(r, u->line, u->address.data, rpc_status_name(reply.status),

@@ -2,6 +2,7 @@
 #include "admin/cli/migrate/absent_items.h"
 
 #include "base/util/cleanup.h"
+#include "presenced/admin/v1/migration.rpc.h"
 #include "proto/rpc/rpc_status.h"
 
 /* By ListAbsentRequest.Kind. */
@@ -37,9 +38,8 @@ void absent_items_report(struct migration *m, Admin__ListAbsentRequest__Kind kin
     bool has_more = !m->is_dry_run && migration_has_read(m, absent_kinds[kind].name);
     while (has_more && m->exit_code == CLI_EXIT_OK) {
         struct cli_reply reply;
-        cli_client_call(m->command->client, "/presenced.admin.v1.MigrationService/ListAbsent",
-                        &request.base, &admin__absent_item_list__descriptor, &reply);
-        const Admin__AbsentItemList *page = (const void *)reply.answer;
+        const Admin__AbsentItemList *page =
+            CLI_TRY(m->command->client, MigrationService_ListAbsent, &request, &reply);
         has_more = reply.status == RPC_STATUS_OK && page->next_page_token[0];
         if (has_more)
             request.page_token = arena_text(&arena, span_text(page->next_page_token));

@@ -21,7 +21,7 @@ static const struct migration_part migrate_parts[] = {
 };
 enum { MIGRATE_PARTS = COUNT_OF(migrate_parts) };
 
-const struct cli_flag cli_migrate_flags[] = {
+static const struct cli_flag cli_migrate_flags[] = {
     {"as-of", "TIME", "When the files were dumped, as in 2027-03-01T18:00:00Z; default: now.",
      NULL},
     {"not-moved", NULL,
@@ -100,7 +100,7 @@ static void migrate_add(struct migration *m, struct migrate_files *files, const 
                        "begins with its table's, as in tc_rooms.csv");
 }
 
-int cli_migrate_cisco(struct cli_command *command)
+static int cli_migrate_cisco(struct cli_command *command)
 {
     struct migration m;
     struct migrate_files files = {0};
@@ -115,3 +115,11 @@ int cli_migrate_cisco(struct cli_command *command)
     arena_done(&files.arena);
     return migration_end(&m);
 }
+
+static const struct cli_verb migrate_verbs[] = {
+    {"migrate", "cisco", "FILE|FOLDER... [--as-of TIME] [--dry-run] [--report FILE]",
+     "Import users, contacts, rooms and history from Cisco IM and Presence.", 0, 1,
+     CLI_ARGS_MAX, .run = cli_migrate_cisco, .flags = cli_migrate_flags},
+};
+
+const struct cli_verb_table cli_migrate_verbs = CLI_VERBS(migrate_verbs);

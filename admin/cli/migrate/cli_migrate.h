@@ -4,6 +4,4 @@
 
 #include "admin/cli/core/cli_command.h"
 
-extern const struct cli_flag cli_migrate_flags[];
-
-int cli_migrate_cisco(struct cli_command *command);
+extern const struct cli_verb_table cli_migrate_verbs;

@@ -62,8 +62,9 @@ static int objects_find(struct objects_item *item, const struct object_kind *kin
     if (export_objects_is_planned(item->o, kind, name))
         return 1;
     get.name = UNCONST(name);
-    const void *object = cli_config_call(item->o->m->command, kind->service, "Get", &get,
-                                         kind->type, &item->arena, &item->reply);
+    const void *object =
+        cli_config_call(item->o->m->command, cli_client_method(kind->service, "Get"), &get.base,
+                        &item->arena, &item->reply);
     if (object)
         return *object_value_version(object) != 0;
     if (item->reply.status == RPC_STATUS_NOT_FOUND)
@@ -151,9 +152,10 @@ static bool objects_store(struct objects_item *item)
     *(void **)object_value_at(request, "object") = item->row.object;
     *(char ***)object_value_at(request, "fields") = item->row.fields;
     *object_value_count_at(request, "fields") = item->row.field_count;
-    if (cli_config_call(item->o->m->command, kind->service,
-                        object_kind_is_singleton(kind) ? "Update" : "Create", request,
-                        kind->type, &item->arena, &item->reply))
+    if (cli_config_call(item->o->m->command,
+                        cli_client_method(kind->service,
+                                          object_kind_is_singleton(kind) ? "Update" : "Create"),
+                        request, &item->arena, &item->reply))
         return true;
     objects_fail(item);
     return false;

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
+#include "presenced/admin/v1/migration.rpc.h"
 #include "proto/auth/address.h"
 #include "proto/rpc/rpc_message.h"
 
@@ -108,9 +109,7 @@ static void batch_report(struct migration_batch *b, size_t i,
 static Admin__MigrationResults *batch_import(struct migration *m,
                                              const Admin__MigrationBatch *request)
 {
-    return cli_command_call(m->command, "/presenced.admin.v1.MigrationService/Import",
-                            &request->base, &admin__migration_results__descriptor,
-                            &m->exit_code);
+    return CLI_CALL(m->command, MigrationService_Import, request, &m->exit_code);
 }
 
 Admin__MigrationResults *migration_batch_probe(struct migration_batch *b, uint64_t *pairs,

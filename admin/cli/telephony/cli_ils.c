@@ -2,10 +2,8 @@
 #include "admin/cli/telephony/cli_ils.h"
 
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/ils_admin.pb-c.h"
+#include "presenced/admin/v1/ils_admin.rpc.h"
 #include "presenced/admin/v1/object.pb-c.h"
-
-#define SERVICE "/presenced.admin.v1.IlsClusterService/"
 
 static void cli_ils_print(const Admin__IlsClusterList *list)
 {
@@ -36,9 +34,8 @@ static int cli_ils_status(struct cli_command *command)
     const Admin__ListIlsClustersRequest request = ADMIN__LIST_ILS_CLUSTERS_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__IlsClusterList *list =
-        cli_command_call(command, command->verb->data, &request.base,
-                         &admin__ils_cluster_list__descriptor, &exit_code);
+    Admin__IlsClusterList *list = CLI_CALL_AS(Admin__IlsClusterList, command,
+                                              command->verb->data, &request.base, &exit_code);
 
     if (!list)
         return exit_code;
@@ -60,8 +57,7 @@ static int cli_ils_remove(struct cli_command *command)
     request.name = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
     Admin__IlsClusterStatus *removed =
-        cli_command_call(command, SERVICE "Remove", &request.base,
-                         &admin__ils_cluster_status__descriptor, &exit_code);
+        CLI_CALL(command, IlsClusterService_Remove, &request, &exit_code);
     if (removed && !cli_command_print(command, removed))
         cli_output_line("ILS cluster %s removed", removed->cluster_id);
     return exit_code;
@@ -69,9 +65,9 @@ static int cli_ils_remove(struct cli_command *command)
 
 static const struct cli_verb ils_verbs[] = {
     {"ils", "status", "", "Show the ILS network; exit code 4 if a cluster is unreachable.",
-     .run = cli_ils_status, .data = SERVICE "List"},
+     .run = cli_ils_status, .data = RPC_SIGNATURE(IlsClusterService_List)},
     {"ils", "sync", "", "Reconnect to the neighbouring ILS clusters and compare all data.",
-     .run = cli_ils_status, .data = SERVICE "Sync"},
+     .run = cli_ils_status, .data = RPC_SIGNATURE(IlsClusterService_Sync)},
     {"ils", "remove", "CLUSTER [--yes]",
      "On a hub: forget an unreachable cluster and its users.", CLI_OPTION_YES, 1, 1,
      .run = cli_ils_remove},

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "admin/cli/cli_verbs.h"
-#include "admin/cli/core/cli_pages.h"
-#include "presenced/admin/v1/sip.pb-c.h"
+#include "admin/cli/telephony/cli_sip.h"
 
-#define SERVICE "/presenced.admin.v1.SipService/"
+#include "admin/cli/core/cli_pages.h"
+#include "presenced/admin/v1/sip.rpc.h"
 
 enum sip_column {
     SIP_COLUMN_END,
@@ -39,7 +38,7 @@ static void sip_add_rows(struct cli_table *table, const void *page, const void *
 }
 
 /* The last wide_count columns appear only with -o wide. */
-static int sip_print_list(struct cli_command *command, const char *method,
+static int sip_print_list(struct cli_command *command, const struct rpc_signature *method,
                           const enum sip_column *columns, size_t wide_count)
 {
     static const char *const titles[SIP_COLUMNS] = {
@@ -53,9 +52,8 @@ static int sip_print_list(struct cli_command *command, const char *method,
     for (; columns[count] != SIP_COLUMN_END; count++)
         headers[count] = titles[columns[count]];
     const struct cli_pages pages = {
-        .path = method,
+        .method = method,
         .request = &request.base,
-        .answer = &admin__sip_record_list__descriptor,
         .name = "records",
         .total_key = "total",
         .headers = headers,
@@ -70,7 +68,7 @@ static int sip_run_registrations(struct cli_command *command)
     static const enum sip_column columns[] = {
         SIP_COLUMN_USER, SIP_COLUMN_CONTACT, SIP_COLUMN_TRANSPORT, SIP_COLUMN_EXPIRES,
         SIP_COLUMN_NODE, SIP_COLUMN_SOURCE,  SIP_COLUMN_AGENT,     SIP_COLUMN_END};
-    return sip_print_list(command, SERVICE "ListRegistrations", columns, 2);
+    return sip_print_list(command, RPC_SIGNATURE(SipService_ListRegistrations), columns, 2);
 }
 
 static int sip_run_subscriptions(struct cli_command *command)
@@ -79,7 +77,7 @@ static int sip_run_subscriptions(struct cli_command *command)
         SIP_COLUMN_USER,    SIP_COLUMN_WATCHER, SIP_COLUMN_EVENT,     SIP_COLUMN_STATE,
         SIP_COLUMN_EXPIRES, SIP_COLUMN_NODE,    SIP_COLUMN_TRANSPORT, SIP_COLUMN_SOURCE,
         SIP_COLUMN_CONTACT, SIP_COLUMN_END};
-    return sip_print_list(command, SERVICE "ListSubscriptions", columns, 3);
+    return sip_print_list(command, RPC_SIGNATURE(SipService_ListSubscriptions), columns, 3);
 }
 
 static int sip_run_publications(struct cli_command *command)
@@ -87,7 +85,7 @@ static int sip_run_publications(struct cli_command *command)
     static const enum sip_column columns[] = {SIP_COLUMN_USER,  SIP_COLUMN_SOURCE,
                                               SIP_COLUMN_STATE, SIP_COLUMN_EXPIRES,
                                               SIP_COLUMN_NODE,  SIP_COLUMN_END};
-    return sip_print_list(command, SERVICE "ListPublications", columns, 0);
+    return sip_print_list(command, RPC_SIGNATURE(SipService_ListPublications), columns, 0);
 }
 
 static const struct cli_verb sip_verbs[] = {

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/telephony/cli_telephony.h"
+
 #include <stdio.h>
 #include <unistd.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/object.pb-c.h"
+#include "presenced/admin/v1/phone.rpc.h"
+#include "presenced/admin/v1/telephony.rpc.h"
 #include "proto/rpc/object/kinds_phone.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/rpc_status.h"
@@ -16,8 +19,7 @@ static int cli_sync_telephony(struct cli_command *command)
     request.name = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
     Admin__TelephonyCluster *cluster =
-        cli_command_call(command, "/presenced.admin.v1.TelephonyClusterService/Sync",
-                         &request.base, kinds_telephony_cluster.type, &exit_code);
+        CLI_CALL(command, TelephonyClusterService_Sync, &request, &exit_code);
     if (!cluster)
         return exit_code;
     if (!cli_command_print(command, cluster))
@@ -30,15 +32,13 @@ static int cli_sync_telephony(struct cli_command *command)
 static int cli_request_readdress(struct cli_command *command, char *password,
                                  struct cli_reply *ret_reply)
 {
-    static const char path[] = "/presenced.admin.v1.PhonePresenceService/Readdress";
-    const ProtobufCMessageDescriptor *type = &admin__readdress_response__descriptor;
     Admin__ReaddressRequest request = ADMIN__READDRESS_REQUEST__INIT;
 
     request.axl_password = password;
     request.name = UNCONST(command->args[0]);
     request.address = UNCONST(command->args[1]);
     if (!command->is_password_stdin) {
-        cli_client_call(command->client, path, &request.base, type, ret_reply);
+        (void)CLI_TRY(command->client, PhonePresenceService_Readdress, &request, ret_reply);
         if (ret_reply->status != RPC_STATUS_FAILED_PRECONDITION || !isatty(STDIN_FILENO) ||
             !span_is(strbuf_span(&ret_reply->hint), "--password-stdin"))
             return CLI_EXIT_OK;
@@ -46,7 +46,7 @@ static int cli_request_readdress(struct cli_command *command, char *password,
     }
     const int exit_code = cli_command_password(command, "the AXL user", password);
     if (exit_code == CLI_EXIT_OK)
-        cli_client_call(command->client, path, &request.base, type, ret_reply);
+        (void)CLI_TRY(command->client, PhonePresenceService_Readdress, &request, ret_reply);
     return exit_code;
 }
 
@@ -78,8 +78,7 @@ static int cli_set_line_state(struct cli_command *command)
     *(strcmp(command->verb->word, "dnd") == 0 ? &request.dnd : &request.state) =
         UNCONST(command->args[1]);
     CLEANUP(cli_command_release)
-    Admin__Line *line = cli_command_call(command, "/presenced.admin.v1.LineService/SetState",
-                                         &request.base, kinds_phone_line.type, &exit_code);
+    Admin__Line *line = CLI_CALL(command, LineService_SetState, &request, &exit_code);
     if (line && !cli_command_print(command, line))
         (void)printf("line %s is %s%s\n", line->name, line->state,
                      line->dnd ? ", with DND" : "");

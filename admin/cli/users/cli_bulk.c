@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl bulk ..., group rebalance, and the table of the job verbs. */
+#include "admin/cli/users/cli_bulk.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/core/cli_job.h"
 #include "admin/cli/core/cli_object_options.h"
 #include "admin/cli/core/cli_table_file.h"
 #include "admin/cli/core/cli_upload.h"
 #include "base/util/cleanup.h"
+#include "presenced/admin/v1/job.rpc.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/object_value.h"
 
@@ -96,8 +97,7 @@ static int bulkcli_update(struct cli_command *command)
     request.fields = input.fields;
     request.n_fields = input.field_count;
     request.dry_run = cli_command_flag(command, "dry-run") != NULL;
-    return cli_job_submit(command, "/presenced.admin.v1.BulkService/UpdateUsers",
-                          &request.base);
+    return cli_job_submit(command, CLI_REQUEST(BulkService_UpdateUsers, &request));
 }
 
 static int bulkcli_delete(struct cli_command *command)
@@ -110,29 +110,16 @@ static int bulkcli_delete(struct cli_command *command)
 }
 
 /* The messages of both exports have the same fields. */
-struct bulkcli_method {
-    const char *path;
-    const ProtobufCMessageDescriptor *request, *response;
-};
-
-static const struct bulkcli_method bulkcli_contacts = {
-    "/presenced.admin.v1.BulkService/ExportContacts",
-    &admin__export_contacts_request__descriptor, &admin__export_contacts_response__descriptor};
-static const struct bulkcli_method bulkcli_users = {
-    "/presenced.admin.v1.BulkService/ExportUsers", &admin__export_users_request__descriptor,
-    &admin__export_users_response__descriptor};
-
 static int bulkcli_write_pages(struct cli_command *command, void *request, FILE *file,
                                size_t *ret_rows)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const struct bulkcli_method *method = command->verb->data;
+    const struct rpc_signature *method = command->verb->data;
     char **token = object_value_at(request, "page_token");
     int exit_code = CLI_EXIT_OK;
     do {
         CLEANUP(cli_command_release)
-        void *page =
-            cli_command_call(command, method->path, request, method->response, &exit_code);
+        void *page = cli_command_call(command, method, request, &exit_code);
         if (!page)
             return exit_code;
         (void)fputs(object_value_text(page, "csv", 0, NULL), file);
@@ -149,8 +136,8 @@ static int bulkcli_write_pages(struct cli_command *command, void *request, FILE 
 static int bulkcli_export(struct cli_command *command)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const struct bulkcli_method *method = command->verb->data;
-    void *request = object_value_new(method->request, &arena);
+    const struct rpc_signature *method = command->verb->data;
+    void *request = object_value_new(method->in, &arena);
     const char *path = command->args[0];
     size_t rows = 0;
     if (!bulkcli_read_query(command, &arena, object_value_at(request, "where"),
@@ -207,8 +194,7 @@ static int bulkcli_rebalance(struct cli_command *command)
         request.group = UNCONST(command->args[0]);
     request.dry_run = cli_command_flag(command, "dry-run") != NULL;
     request.include_unassigned = cli_command_flag(command, "include-unassigned") != NULL;
-    return cli_job_submit(command, "/presenced.admin.v1.BulkService/RebalanceUsers",
-                          &request.base);
+    return cli_job_submit(command, CLI_REQUEST(BulkService_RebalanceUsers, &request));
 }
 
 static const struct cli_flag bulkcli_dry_file_flags[] = {
@@ -245,8 +231,7 @@ static int bulkcli_convert(struct cli_command *command)
     request.from_domain = bulkcli_text(command, "from-domain", &arena);
     request.to_domain = bulkcli_text(command, "to-domain", &arena);
     request.dry_run = cli_command_flag(command, "dry-run") != NULL;
-    return cli_job_submit(command, "/presenced.admin.v1.BulkService/ConvertAddresses",
-                          &request.base);
+    return cli_job_submit(command, CLI_REQUEST(BulkService_ConvertAddresses, &request));
 }
 
 static const struct cli_verb bulkcli_verbs[] = {
@@ -262,7 +247,7 @@ static const struct cli_verb bulkcli_verbs[] = {
      CLI_OPTION_YES, 1, 1, .run = bulkcli_delete, .flags = bulkcli_dry_file_flags,
      .data = &cli_upload_removals},
     {"bulk", "export", "FILE", "Write users to a new CSV file.", 0, 1, 1, .run = bulkcli_export,
-     .flags = bulkcli_export_flags, .data = &bulkcli_users},
+     .flags = bulkcli_export_flags, .data = RPC_SIGNATURE(BulkService_ExportUsers)},
     {"bulk", "rename", "FILE [--dry-run]", "Change the IM addresses that a CSV file lists.", 0,
      1, 1, .run = cli_upload_run, .flags = bulkcli_dry_file_flags, .data = &cli_upload_renames},
     {"bulk", "convert", "--scheme SCHEME | --to-domain DOMAIN [--dry-run]",
@@ -276,7 +261,8 @@ static const struct cli_verb bulkcli_verbs[] = {
     {"bulk", "import-contacts", "FILE", "Add contacts from a CSV file.", 0, 1, 1,
      .run = cli_upload_run, .flags = bulkcli_dry_file_flags, .data = &cli_upload_contacts},
     {"bulk", "export-contacts", "FILE", "Write contact lists to a new CSV file.", 0, 1, 1,
-     .run = bulkcli_export, .flags = bulkcli_export_flags, .data = &bulkcli_contacts},
+     .run = bulkcli_export, .flags = bulkcli_export_flags,
+     .data = RPC_SIGNATURE(BulkService_ExportContacts)},
     {"job", "list", "", "List LDAP syncs and bulk jobs.", 0, 0, 0, .run = cli_job_list},
     {"job", "show", "JOB", "Show the progress and the report of a job.", 0, 1, 1,
      .run = cli_job_show},

@@ -1,19 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/users/cli_contact_group.h"
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/core/cli_pages.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/contact_group.pb-c.h"
+#include "presenced/admin/v1/contact_group.rpc.h"
 
-#define SERVICE "/presenced.admin.v1.ContactGroupService/"
-
-const struct cli_flag cli_contact_group_list_flags[] = {
+static const struct cli_flag cli_contact_group_list_flags[] = {
     {"search", "TEXT", "Only those whose name begins with it.", NULL},
     {"user", "USER", "Only those in this user's contact list.", NULL},
     {0},
 };
 
-const struct cli_flag cli_contact_group_flags[] = {
+static const struct cli_flag cli_contact_group_flags[] = {
     {"directory", "NAME", "The LDAP directory, if several have a group of that name.", NULL},
     {0},
 };
@@ -41,7 +39,7 @@ static void group_rows(struct cli_table *table, const void *answer)
     }
 }
 
-int cli_contact_group_list(struct cli_command *command)
+static int cli_contact_group_list(struct cli_command *command)
 {
     static const char *const headers[] = {"GROUP",   "DIRECTORY", ">MEMBERS", "SHARED",
                                           "OPEN TO", ">ADDED BY", "PRESENCE"};
@@ -49,13 +47,10 @@ int cli_contact_group_list(struct cli_command *command)
     request.search = group_flag(command, "search");
     request.user = group_flag(command, "user");
     return cli_pages_print(
-        command, &(struct cli_pages){.path = SERVICE "List",
-                                     .request = &request.base,
-                                     .answer = &admin__list_contact_groups_response__descriptor,
-                                     .name = "groups",
-                                     .headers = headers,
-                                     .header_count = COUNT_OF(headers),
-                                     .add_rows = group_rows});
+        command,
+        &(struct cli_pages){CLI_PAGES_METHOD(ContactGroupService_List, &request),
+                            .name = "groups", .headers = headers,
+                            .header_count = COUNT_OF(headers), .add_rows = group_rows});
 }
 
 static int group_assign(struct cli_command *command, bool is_removed)
@@ -68,25 +63,24 @@ static int group_assign(struct cli_command *command, bool is_removed)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__ContactGroup *group =
-        cli_command_call(command, SERVICE "Assign", &request.base,
-                         &admin__contact_group__descriptor, &exit_code);
+        CLI_CALL(command, ContactGroupService_Assign, &request, &exit_code);
     if (group && !cli_command_print(command, group))
         cli_output_line("%s is %s the contact list of %s", group->name,
                         is_removed ? "no longer in" : "in", request.user);
     return exit_code;
 }
 
-int cli_contact_group_assign(struct cli_command *command)
+static int cli_contact_group_assign(struct cli_command *command)
 {
     return group_assign(command, false);
 }
 
-int cli_contact_group_unassign(struct cli_command *command)
+static int cli_contact_group_unassign(struct cli_command *command)
 {
     return group_assign(command, true);
 }
 
-int cli_contact_group_remove(struct cli_command *command)
+static int cli_contact_group_remove(struct cli_command *command)
 {
     Admin__RemoveContactGroupRequest request = ADMIN__REMOVE_CONTACT_GROUP_REQUEST__INIT;
     request.name = UNCONST(command->args[0]);
@@ -97,9 +91,25 @@ int cli_contact_group_remove(struct cli_command *command)
         return exit_code;
     CLEANUP(cli_command_release)
     Admin__ContactGroup *group =
-        cli_command_call(command, SERVICE "Remove", &request.base,
-                         &admin__contact_group__descriptor, &exit_code);
+        CLI_CALL(command, ContactGroupService_Remove, &request, &exit_code);
     if (group && !cli_command_print(command, group))
         cli_output_line("contact group %s removed", group->name);
     return exit_code;
 }
+
+static const struct cli_verb contact_group_verbs[] = {
+    {"contact-group", "list", "[--search TEXT] [--user USER]",
+     "List the LDAP groups that can be in contact lists.", 0, 0, 0,
+     .run = cli_contact_group_list, .flags = cli_contact_group_list_flags},
+    {"contact-group", "assign", "GROUP USER [--directory NAME]",
+     "Add a group to a user's contact list.", 0, 2, 2, .run = cli_contact_group_assign,
+     .flags = cli_contact_group_flags},
+    {"contact-group", "unassign", "GROUP USER [--directory NAME]",
+     "Take an added group out of a user's contact list.", 0, 2, 2,
+     .run = cli_contact_group_unassign, .flags = cli_contact_group_flags},
+    {"contact-group", "remove", "GROUP [--directory NAME] [--yes]",
+     "Remove a group from all contact lists.", CLI_OPTION_YES, 1, 1,
+     .run = cli_contact_group_remove, .flags = cli_contact_group_flags},
+};
+
+const struct cli_verb_table cli_contact_group_verbs = CLI_VERBS(contact_group_verbs);

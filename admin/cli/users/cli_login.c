@@ -3,8 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
-
-#define SERVICE "/presenced.admin.v1.LoginService/"
+#include "presenced/admin/v1/person.rpc.h"
 
 const struct cli_flag cli_login_flags[] = {
     {"user", "USER", "Only this user's. If there is none: names that contain it.", NULL},
@@ -65,8 +64,7 @@ int cli_login_list(struct cli_command *command)
     request.address = address ? UNCONST(address) : request.address;
     request.failed_only = cli_command_flag(command, "failed") != NULL;
     CLEANUP(cli_command_release)
-    Admin__LoginList *list = cli_command_call(command, SERVICE "List", &request.base,
-                                              &admin__login_list__descriptor, &exit_code);
+    Admin__LoginList *list = CLI_CALL(command, LoginService_List, &request, &exit_code);
     if (!list || cli_command_print(command, list))
         return exit_code;
     cli_login_print(command, list, SIZE_MAX);
@@ -83,8 +81,7 @@ int cli_login_unblock(struct cli_command *command)
     request.user = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
     Admin__UnblockLoginResponse *answer =
-        cli_command_call(command, SERVICE "Unblock", &request.base,
-                         &admin__unblock_login_response__descriptor, &exit_code);
+        CLI_CALL(command, LoginService_Unblock, &request, &exit_code);
     if (!answer)
         return exit_code;
     if (!cli_command_print(command, answer)) {

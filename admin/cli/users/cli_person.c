@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `presencectl user show`: PersonService/Get, and the lists that have a filter by user. */
+#include "admin/cli/users/cli_person.h"
+
 #include <stdio.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/core/cli_object.h"
 #include "admin/cli/users/cli_login.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/calendar.pb-c.h"
-#include "presenced/admin/v1/push.pb-c.h"
-#include "presenced/admin/v1/sip.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
+#include "presenced/admin/v1/calendar.rpc.h"
+#include "presenced/admin/v1/person.rpc.h"
+#include "presenced/admin/v1/push.rpc.h"
+#include "presenced/admin/v1/sip.rpc.h"
 #include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_json.h"
 #include "proto/rpc/rpc_status.h"
-
-#define API "/presenced.admin.v1."
 
 enum { PERSON_LOGIN_ROWS = 15 };
 
@@ -90,35 +90,20 @@ static void person_print_rooms(const void *answer)
         person_line("room", "and more: presencectl room list --user USER");
 }
 
-/* NOLINTBEGIN(bugprone-macro-parentheses): parts of names */
-#define PERSON_CALL(path_, in, out)                                                            \
-    API path_, &admin__##in##__descriptor, &admin__##out##__descriptor
-/* NOLINTEND(bugprone-macro-parentheses) */
-
 static const struct person_part {
     const char *key;  /* in the JSON output */
     const char *list; /* the response's key that becomes its value; NULL: the whole response */
-    const char *path;
-    const ProtobufCMessageDescriptor *request, *response;
+    const struct rpc_signature *method;
     void (*print)(const void *answer);
 } person_parts[] = {
-    {"xmppSessions", "sessions",
-     PERSON_CALL("SessionService/List", list_sessions_request, list_sessions_response),
-     person_print_sessions},
-    {"sipRegistrations", "records",
-     PERSON_CALL("SipService/ListRegistrations", list_sip_request, sip_record_list),
+    {"xmppSessions", "sessions", RPC_SIGNATURE(SessionService_List), person_print_sessions},
+    {"sipRegistrations", "records", RPC_SIGNATURE(SipService_ListRegistrations),
      person_print_registrations},
-    {"pushDevices", "devices",
-     PERSON_CALL("PushDeviceService/ListOfUser", push_devices_request, push_device_list),
-     person_print_push},
-    {"phonePresence", "records",
-     PERSON_CALL("SipService/ListPublications", list_sip_request, sip_record_list),
+    {"pushDevices", "devices", RPC_SIGNATURE(PushDeviceService_ListOfUser), person_print_push},
+    {"phonePresence", "records", RPC_SIGNATURE(SipService_ListPublications),
      person_print_publications},
-    {"calendar", NULL,
-     PERSON_CALL("CalendarService/GetUser", calendar_user_request, calendar_user),
-     person_print_calendar},
-    {"rooms", "rooms", PERSON_CALL("RoomService/List", list_rooms_request, list_rooms_response),
-     person_print_rooms},
+    {"calendar", NULL, RPC_SIGNATURE(CalendarService_GetUser), person_print_calendar},
+    {"rooms", "rooms", RPC_SIGNATURE(RoomService_List), person_print_rooms},
 };
 
 /* Prints a part, or adds it to the document. One that this cluster or this caller cannot have
@@ -128,13 +113,13 @@ static void person_add_part(struct cli_command *command, const struct person_par
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
-    ProtobufCMessage *request = object_value_new(part->request, &arena);
+    ProtobufCMessage *request = object_value_new(part->method->in, &arena);
     const bool is_calendar = part->print == person_print_calendar;
 
     if (is_calendar && !(p->entry->calendar_presence && p->has_history))
         return;
     *(char **)object_value_at(request, "user") = p->account->user;
-    cli_client_call(command->client, part->path, request, part->response, &reply);
+    (void)cli_client_call(command->client, part->method, request, &reply);
     if (reply.status == RPC_STATUS_OK && document) {
         json_t *answer = rpc_json_of(reply.answer);
         (void)json_object_set(document, part->key,
@@ -240,8 +225,7 @@ static int person_show_account(struct cli_command *command)
 
     request.user = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
-    Admin__User *user = cli_command_call(command, API "UserService/Get", &request.base,
-                                         &admin__user__descriptor, &exit_code);
+    Admin__User *user = CLI_CALL(command, UserService_Get, &request, &exit_code);
     if (user && !cli_command_print(command, user))
         person_print(user, NULL);
     return exit_code;
@@ -256,9 +240,7 @@ int cli_person_show(struct cli_command *command)
     if (cli_command_flag(command, "entry"))
         return cli_object_show(command);
     request.user = UNCONST(command->args[0]);
-    cli_client_call(command->client, API "PersonService/Get", &request.base,
-                    &admin__person_details__descriptor, &reply);
-    const person_details *p = (const person_details *)reply.answer;
+    const person_details *p = CLI_TRY(command->client, PersonService_Get, &request, &reply);
     if (reply.status != RPC_STATUS_OK || !p->account || !p->entry || !p->login)
         return person_show_account(command);
     if (command->format > CLI_WIDE) { /* the account's keys are at the top level */

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/users/cli_session.h"
+
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/core/cli_pages.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/admin.pb-c.h"
-
-#define SERVICE "/presenced.admin.v1.SessionService/"
+#include "presenced/admin/v1/admin.rpc.h"
 
 static void session_add_rows(struct cli_table *table, const void *page)
 {
@@ -33,7 +32,7 @@ static void session_add_rows(struct cli_table *table, const void *page)
     }
 }
 
-int cli_session_list(struct cli_command *command)
+static int cli_session_list(struct cli_command *command)
 {
     static const char *const headers[] = {"USER",     "RESOURCE", "STATE",   "SHOW",
                                           ">PRIO",    "SINCE",    "NODE",    "ADDRESS",
@@ -42,9 +41,7 @@ int cli_session_list(struct cli_command *command)
     if (command->arg_count > 0)
         request.user = UNCONST(command->args[0]);
     const struct cli_pages pages = {
-        .path = SERVICE "List",
-        .request = &request.base,
-        .answer = &admin__list_sessions_response__descriptor,
+        CLI_PAGES_METHOD(SessionService_List, &request),
         .name = "sessions",
         .more_key = "hasMore",
         .headers = headers,
@@ -54,7 +51,7 @@ int cli_session_list(struct cli_command *command)
     return cli_pages_print(command, &pages);
 }
 
-int cli_session_end(struct cli_command *command)
+static int cli_session_end(struct cli_command *command)
 {
     const int refused = cli_command_confirm(command, "end sessions of", command->args[0]);
     if (refused != 0)
@@ -72,10 +69,17 @@ int cli_session_end(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__EndSessionsResponse *answer =
-        cli_command_call(command, SERVICE "End", &request.base,
-                         &admin__end_sessions_response__descriptor, &exit_code);
+        CLI_CALL(command, SessionService_End, &request, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("%llu sessions ended\n", (unsigned long long)answer->ended);
     return CLI_EXIT_OK;
 }
+
+static const struct cli_verb session_verbs[] = {
+    {"session", "list", "[USER]", "List sessions.", 0, 0, 1, .run = cli_session_list},
+    {"session", "end", "USER[/RESOURCE] [--revoke] [--yes]", "End a user's sessions.",
+     CLI_OPTION_YES | CLI_OPTION_REVOKE, 1, 1, .run = cli_session_end},
+};
+
+const struct cli_verb_table cli_session_verbs = CLI_VERBS(session_verbs);

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/users/cli_team.h"
+
 #include <stdio.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/core/cli_pages.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/team.pb-c.h"
-
-#define SERVICE "/presenced.admin.v1.TeamService/"
+#include "presenced/admin/v1/team.rpc.h"
 
 /* ---- Changes ---------------------------------------------------------------------------- */
 
@@ -19,14 +18,13 @@ static const char *team_groups(const Admin__Team *team, struct strbuf *text)
     return text->size ? text->data : "-";
 }
 
-static int team_call(struct cli_command *command, const char *path,
+static int team_call(struct cli_command *command, const struct rpc_signature *method,
                      const ProtobufCMessage *request)
 {
     CLEANUP(strbuf_done) struct strbuf groups = {0};
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__Team *team =
-        cli_command_call(command, path, request, &admin__team__descriptor, &exit_code);
+    Admin__Team *team = CLI_CALL_AS(Admin__Team, command, method, request, &exit_code);
     if (team && team->warning[0])
         cli_output_error(NULL, "warning: %s", team->warning);
     if (!team || cli_command_print(command, team))
@@ -46,47 +44,47 @@ static int team_change(struct cli_command *command, bool is_leaving)
     request.team = UNCONST(command->args[0]);
     request.joining = request.leaving = users;
     *(is_leaving ? &request.n_leaving : &request.n_joining) = command->arg_count - 1;
-    return team_call(command, SERVICE "Change", &request.base);
+    return team_call(command, CLI_REQUEST(TeamService_Change, &request));
 }
 
-int cli_team_join(struct cli_command *command)
+static int cli_team_join(struct cli_command *command)
 {
     return team_change(command, false);
 }
 
-int cli_team_leave(struct cli_command *command)
+static int cli_team_leave(struct cli_command *command)
 {
     return team_change(command, true);
 }
 
-int cli_team_link(struct cli_command *command)
+static int cli_team_link(struct cli_command *command)
 {
     Admin__LinkTeamRequest request = ADMIN__LINK_TEAM_REQUEST__INIT;
     request.team = UNCONST(command->args[0]);
     request.other = UNCONST(command->args[1]);
-    return team_call(command, SERVICE "Link", &request.base);
+    return team_call(command, CLI_REQUEST(TeamService_Link, &request));
 }
 
-int cli_team_unlink(struct cli_command *command)
+static int cli_team_unlink(struct cli_command *command)
 {
     Admin__UnlinkTeamRequest request = ADMIN__UNLINK_TEAM_REQUEST__INIT;
     request.team = UNCONST(command->args[0]);
     if (command->arg_count > 1)
         request.directory = UNCONST(command->args[1]);
-    return team_call(command, SERVICE "Unlink", &request.base);
+    return team_call(command, CLI_REQUEST(TeamService_Unlink, &request));
 }
 
-int cli_team_role(struct cli_command *command)
+static int cli_team_role(struct cli_command *command)
 {
     Admin__SetTeamRoleRequest request = ADMIN__SET_TEAM_ROLE_REQUEST__INIT;
     request.team = UNCONST(command->args[0]);
     request.role = UNCONST(command->args[1]);
-    return team_call(command, SERVICE "SetRole", &request.base);
+    return team_call(command, CLI_REQUEST(TeamService_SetRole, &request));
 }
 
 /* ---- team list, team show --------------------------------------------------------------- */
 
-const struct cli_flag cli_team_flags[] = {
+static const struct cli_flag cli_team_flags[] = {
     {"search", "TEXT", "Only those whose name contains it.", NULL},
     {0},
 };
@@ -114,20 +112,16 @@ static void team_rows(struct cli_table *table, const void *answer)
     }
 }
 
-int cli_team_list(struct cli_command *command)
+static int cli_team_list(struct cli_command *command)
 {
     static const char *const headers[] = {"TEAM",   ">USERS", "ARCHIVE",
                                           ">ROOMS", "ROLE",   "LDAP GROUPS"};
     Admin__ListTeamsRequest request = ADMIN__LIST_TEAMS_REQUEST__INIT;
     request.search = team_search(command);
     return cli_pages_print(
-        command, &(struct cli_pages){.path = SERVICE "List",
-                                     .request = &request.base,
-                                     .answer = &admin__list_teams_response__descriptor,
-                                     .name = "teams",
-                                     .headers = headers,
-                                     .header_count = COUNT_OF(headers),
-                                     .add_rows = team_rows});
+        command, &(struct cli_pages){CLI_PAGES_METHOD(TeamService_List, &request),
+                                     .name = "teams", .headers = headers,
+                                     .header_count = COUNT_OF(headers), .add_rows = team_rows});
 }
 
 static void team_user_rows(struct cli_table *table, const void *answer)
@@ -137,25 +131,21 @@ static void team_user_rows(struct cli_table *table, const void *answer)
         cli_output_row(table, (const char *[]){page->users[i]->user});
 }
 
-int cli_team_show(struct cli_command *command)
+static int cli_team_show(struct cli_command *command)
 {
     static const char *const headers[] = {"USER"};
     Admin__ListTeamUsersRequest request = ADMIN__LIST_TEAM_USERS_REQUEST__INIT;
     request.search = team_search(command);
     request.team = UNCONST(command->args[0]);
     return cli_pages_print(
-        command, &(struct cli_pages){.path = SERVICE "ListUsers",
-                                     .request = &request.base,
-                                     .answer = &admin__list_team_users_response__descriptor,
-                                     .name = "users",
-                                     .headers = headers,
-                                     .header_count = 1,
-                                     .add_rows = team_user_rows});
+        command,
+        &(struct cli_pages){CLI_PAGES_METHOD(TeamService_ListUsers, &request), .name = "users",
+                            .headers = headers, .header_count = 1, .add_rows = team_user_rows});
 }
 
 /* ---- team remove ------------------------------------------------------------------------ */
 
-int cli_team_remove(struct cli_command *command)
+static int cli_team_remove(struct cli_command *command)
 {
     const char *name = command->args[0];
     const int refused =
@@ -167,8 +157,7 @@ int cli_team_remove(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__RemoveTeamResponse *answer =
-        cli_command_call(command, SERVICE "Remove", &request.base,
-                         &admin__remove_team_response__descriptor, &exit_code);
+        CLI_CALL(command, TeamService_Remove, &request, &exit_code);
     if (answer && answer->warning[0])
         cli_output_error(NULL, "warning: %s", answer->warning);
     if (!answer || cli_command_print(command, answer))
@@ -179,3 +168,27 @@ int cli_team_remove(struct cli_command *command)
                         answer->rooms[i]);
     return exit_code;
 }
+
+/* ---- The verbs --------------------------------------------------------------------------- */
+
+static const struct cli_verb team_verbs[] = {
+    {"team", "join", "TEAM [USER...]", "Add users to a team; create the team if needed.", 0, 1,
+     CLI_ARGS_MAX, .run = cli_team_join},
+    {"team", "leave", "TEAM USER...", "Remove users from a team.", 0, 2, CLI_ARGS_MAX,
+     .run = cli_team_leave},
+    {"team", "list", "[--search TEXT]", "List teams and their archive policies.", 0, 0, 0,
+     .run = cli_team_list, .flags = cli_team_flags},
+    {"team", "show", "TEAM [--search TEXT]", "List the members of a team.", 0, 1, 1,
+     .run = cli_team_show, .flags = cli_team_flags},
+    {"team", "remove", "TEAM [--yes]", "Remove a team; its users and rooms remain.",
+     CLI_OPTION_YES, 1, 1, .run = cli_team_remove},
+    {"team", "link", "TEAM OTHER",
+     "Merge the team OTHER into TEAM, which gets its LDAP groups, users and rooms.", 0, 2, 2,
+     .run = cli_team_link},
+    {"team", "unlink", "TEAM [DIRECTORY]", "Separate a team from its LDAP groups.", 0, 1, 2,
+     .run = cli_team_unlink},
+    {"team", "role", "TEAM ROLE|none", "Give a team's users a role while they are in it.", 0, 2,
+     2, .run = cli_team_role},
+};
+
+const struct cli_verb_table cli_team_verbs = CLI_VERBS(team_verbs);

@@ -1,24 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/users/cli_user.h"
+
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "admin/cli/core/cli_command.h"
 #include "admin/cli/core/cli_object.h"
 #include "admin/cli/core/cli_object_options.h"
 #include "admin/cli/core/cli_pages.h"
+#include "admin/cli/import/cli_import.h"
+#include "admin/cli/users/cli_person.h"
+#include "admin/cli/users/cli_xep0227.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
+#include "presenced/admin/v1/directory.rpc.h"
 #include "proto/rpc/object/kinds_directory.h"
-
-#define SERVICE "/presenced.admin.v1.UserService/"
 
 enum { PAGE_SIZE = 1000 };
 
 /* ---- add, update, passwd -------------------------------------------------------------------
  */
 
-static int user_change(struct cli_command *command, const char *path, bool is_new)
+static int user_change(struct cli_command *command, const struct rpc_signature *method,
+                       bool is_new)
 {
     char password[CLI_PASSWORD_SIZE] = "";
     int exit_code = cli_command_password(command, command->args[0], password);
@@ -31,8 +35,8 @@ static int user_change(struct cli_command *command, const char *path, bool is_ne
     create.user = set.user = UNCONST(command->args[0]);
     create.password = set.password = password;
     CLEANUP(cli_command_release)
-    Admin__User *user = cli_command_call(command, path, is_new ? &create.base : &set.base,
-                                         &admin__user__descriptor, &exit_code);
+    Admin__User *user = CLI_CALL_AS(Admin__User, command, method,
+                                    is_new ? &create.base : &set.base, &exit_code);
     explicit_bzero(password, sizeof(password));
     if (!user || cli_command_print(command, user))
         return exit_code;
@@ -40,7 +44,7 @@ static int user_change(struct cli_command *command, const char *path, bool is_ne
     return CLI_EXIT_OK;
 }
 
-const struct cli_flag *cli_user_add_flags(struct arena *arena)
+static const struct cli_flag *cli_user_add_flags(struct arena *arena)
 {
     const struct cli_flag *fields = cli_object_options(&kinds_directory_user, true, arena);
     size_t count = 0;
@@ -54,21 +58,21 @@ const struct cli_flag *cli_user_add_flags(struct arena *arena)
     return flags;
 }
 
-const struct cli_flag *cli_user_update_flags(struct arena *arena)
+static const struct cli_flag *cli_user_update_flags(struct arena *arena)
 {
     return cli_object_options(&kinds_directory_user, false, arena);
 }
 
 /* With a password alone it creates an account; any other option also makes a directory entry.
  */
-int cli_user_add(struct cli_command *command)
+static int cli_user_add(struct cli_command *command)
 {
     const bool has_password = cli_command_flag(command, "password-stdin") != NULL;
     const struct cli_flag *address = command->verb->flags;
 
     if (command->given_count == (has_password ? 1 : 0)) {
         command->is_password_stdin |= has_password;
-        return user_change(command, SERVICE "Create", true);
+        return user_change(command, RPC_SIGNATURE(UserService_Create), true);
     }
     while (strcmp(address->name, "address") != 0)
         address++;
@@ -78,19 +82,19 @@ int cli_user_add(struct cli_command *command)
     return cli_object_add(command);
 }
 
-int cli_user_passwd(struct cli_command *command)
+static int cli_user_passwd(struct cli_command *command)
 {
-    return user_change(command, SERVICE "SetPassword", false);
+    return user_change(command, RPC_SIGNATURE(UserService_SetPassword), false);
 }
 
 /* ---- list, remove --------------------------------------------------------------------- */
 
-const struct cli_flag cli_user_view_flags[] = {
+static const struct cli_flag cli_user_view_flags[] = {
     {"entry", .help = "The directory entry instead of the account's state."},
     {0},
 };
 
-const struct cli_flag cli_user_list_flags[] = {
+static const struct cli_flag cli_user_list_flags[] = {
     {"entry", .help = "The directory entries instead of the accounts' state."},
     {"state", "STATE",
      "active, blocked, disabled, ldap-missing, ldap-expired, not-home-cluster, im-disabled or "
@@ -136,16 +140,14 @@ static int user_check_filters(struct cli_command *command)
 
     request.page_size = 1;
     CLEANUP(cli_command_release)
-    Admin__ListUsersResponse *page =
-        cli_command_call(command, SERVICE "List", &request.base,
-                         &admin__list_users_response__descriptor, &exit_code);
+    Admin__ListUsersResponse *page = CLI_CALL(command, UserService_List, &request, &exit_code);
     if (!page || page->total >= page->n_users)
         return exit_code;
     cli_output_error("upgrade the node", "this node cannot search, filter or sort users");
     return CLI_EXIT_REFUSED;
 }
 
-int cli_user_list(struct cli_command *command)
+static int cli_user_list(struct cli_command *command)
 {
     static const char *const headers[] = {"USER",       "STATE", ">CONTACTS", ">WAITING",
                                           "CREATED",    "NAME",  "MAIL",      "NUMBER",
@@ -170,21 +172,18 @@ int cli_user_list(struct cli_command *command)
     request.sort = cli_command_text(command, "sort");
     request.descending = cli_command_flag(command, "descending") != NULL;
     return cli_pages_print(
-        command, &(struct cli_pages){.path = SERVICE "List",
-                                     .request = &request.base,
-                                     .answer = &admin__list_users_response__descriptor,
-                                     .name = "users",
-                                     .headers = headers,
+        command, &(struct cli_pages){CLI_PAGES_METHOD(UserService_List, &request),
+                                     .name = "users", .headers = headers,
                                      .header_count = command->format == CLI_WIDE ? 12 : 6,
                                      .add_rows = user_rows});
 }
 
-const struct cli_flag cli_user_rename_flags[] = {
+static const struct cli_flag cli_user_rename_flags[] = {
     {"user-id", "ID", "The new user ID. Default: it changes if it was the address.", NULL},
     {0},
 };
 
-int cli_user_rename(struct cli_command *command)
+static int cli_user_rename(struct cli_command *command)
 {
     Admin__EndUser user = ADMIN__END_USER__INIT;
     Admin__EndUserRequest request = ADMIN__END_USER_REQUEST__INIT;
@@ -199,9 +198,7 @@ int cli_user_rename(struct cli_command *command)
     request.fields = fields;
     request.n_fields = id ? 2 : 1;
     CLEANUP(cli_command_release)
-    Admin__EndUser *answer =
-        cli_command_call(command, "/presenced.admin.v1.EndUserService/Update", &request.base,
-                         &admin__end_user__descriptor, &exit_code);
+    Admin__EndUser *answer = CLI_CALL(command, EndUserService_Update, &request, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     if (answer->notice[0])
@@ -211,12 +208,12 @@ int cli_user_rename(struct cli_command *command)
     return CLI_EXIT_OK;
 }
 
-const struct cli_flag cli_user_remove_flags[] = {
+static const struct cli_flag cli_user_remove_flags[] = {
     {"erase", .help = "Also erase the user's conversations from the archives of colleagues."},
     {0},
 };
 
-int cli_user_remove(struct cli_command *command)
+static int cli_user_remove(struct cli_command *command)
 {
     const int refused = cli_command_confirm(command, "remove user", command->args[0]);
     if (refused != 0)
@@ -227,8 +224,7 @@ int cli_user_remove(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__RemoveUserResponse *answer =
-        cli_command_call(command, SERVICE "Remove", &request.base,
-                         &admin__remove_user_response__descriptor, &exit_code);
+        CLI_CALL(command, UserService_Remove, &request, &exit_code);
     if (answer && answer->warning[0])
         cli_output_error(NULL, "warning: %s", answer->warning);
     if (!answer || cli_command_print(command, answer))
@@ -242,7 +238,7 @@ int cli_user_remove(struct cli_command *command)
     return CLI_EXIT_OK;
 }
 
-int cli_user_link(struct cli_command *command)
+static int cli_user_link(struct cli_command *command)
 {
     Admin__LinkRosterRequest request = ADMIN__LINK_ROSTER_REQUEST__INIT;
     request.user = (char *)command->args[0];
@@ -250,8 +246,7 @@ int cli_user_link(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__LinkRosterResponse *answer =
-        cli_command_call(command, "/presenced.admin.v1.RosterService/Link", &request.base,
-                         &admin__link_roster_response__descriptor, &exit_code);
+        CLI_CALL(command, RosterService_Link, &request, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("%s and %s are contacts of each other\n",
@@ -263,13 +258,12 @@ int cli_user_link(struct cli_command *command)
 /* ---- disable, enable, role ------------------------------------------------------------ */
 
 /* Calls a method that returns the user, and prints the sentence on success. */
-static int user_alter(struct cli_command *command, const char *path,
+static int user_alter(struct cli_command *command, const struct rpc_signature *method,
                       const ProtobufCMessage *request, const char *sentence)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__User *user =
-        cli_command_call(command, path, request, &admin__user__descriptor, &exit_code);
+    Admin__User *user = CLI_CALL_AS(Admin__User, command, method, request, &exit_code);
     if (user && !cli_command_print(command, user))
         (void)printf("%s: %s\n", user->user, sentence);
     if (user && user->warning[0])
@@ -282,26 +276,26 @@ static int user_switch(struct cli_command *command, bool is_disabled)
     Admin__SetUserDisabledRequest request = ADMIN__SET_USER_DISABLED_REQUEST__INIT;
     request.user = UNCONST(command->args[0]);
     request.is_disabled = is_disabled;
-    return user_alter(command, SERVICE "SetDisabled", &request.base,
+    return user_alter(command, CLI_REQUEST(UserService_SetDisabled, &request),
                       is_disabled ? "disabled" : "enabled");
 }
 
-int cli_user_disable(struct cli_command *command)
+static int cli_user_disable(struct cli_command *command)
 {
     return user_switch(command, true);
 }
 
-int cli_user_enable(struct cli_command *command)
+static int cli_user_enable(struct cli_command *command)
 {
     return user_switch(command, false);
 }
 
-int cli_user_role(struct cli_command *command)
+static int cli_user_role(struct cli_command *command)
 {
     Admin__SetUserRoleRequest request = ADMIN__SET_USER_ROLE_REQUEST__INIT;
     request.user = UNCONST(command->args[0]);
     request.role = UNCONST(command->args[1]);
-    return user_alter(command, SERVICE "SetRole", &request.base, command->args[1]);
+    return user_alter(command, CLI_REQUEST(UserService_SetRole, &request), command->args[1]);
 }
 
 /* ---- roster, count -------------------------------------------------------------------- */
@@ -316,28 +310,23 @@ static void user_roster_rows(struct cli_table *table, const void *answer)
     }
 }
 
-int cli_user_roster(struct cli_command *command)
+static int cli_user_roster(struct cli_command *command)
 {
     static const char *const headers[] = {"CONTACT", "NAME", "SUBSCRIPTION"};
     Admin__ListRosterRequest request = ADMIN__LIST_ROSTER_REQUEST__INIT;
     request.user = UNCONST(command->args[0]);
     return cli_pages_print(
-        command, &(struct cli_pages){.path = "/presenced.admin.v1.RosterService/List",
-                                     .request = &request.base,
-                                     .answer = &admin__list_roster_response__descriptor,
-                                     .name = "contacts",
-                                     .headers = headers,
-                                     .header_count = 3,
+        command, &(struct cli_pages){CLI_PAGES_METHOD(RosterService_List, &request),
+                                     .name = "contacts", .headers = headers, .header_count = 3,
                                      .add_rows = user_roster_rows});
 }
 
-int cli_user_count(struct cli_command *command)
+static int cli_user_count(struct cli_command *command)
 {
     Admin__CountUsersRequest request = ADMIN__COUNT_USERS_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__UserCounts *counts = cli_command_call(command, SERVICE "Count", &request.base,
-                                                 &admin__user_counts__descriptor, &exit_code);
+    Admin__UserCounts *counts = CLI_CALL(command, UserService_Count, &request, &exit_code);
     if (!counts || cli_command_print(command, counts))
         return exit_code;
     (void)printf("registered  %llu\ndisabled    %llu\nonline      %llu\nactive      %llu\n",
@@ -345,3 +334,46 @@ int cli_user_count(struct cli_command *command)
                  (unsigned long long)counts->online, (unsigned long long)counts->active);
     return CLI_EXIT_OK;
 }
+
+/* ---- The verbs --------------------------------------------------------------------------- */
+
+static const struct cli_verb user_verbs[] = {
+    {"user", "add", "USER [--password-stdin] [OPTION...]", "Add a user.",
+     CLI_OPTION_PASSWORD_STDIN, 1, 1, .run = cli_user_add, .data = &kinds_directory_user,
+     .make_flags = cli_user_add_flags},
+    {"user", "update", "USER OPTION...", "Change a user's directory entry.", 0, 1, 1,
+     .run = cli_object_update, .data = &kinds_directory_user,
+     .make_flags = cli_user_update_flags},
+    {"user", "import", "FILE|FOLDER... [--format csv|xep0227] [--dry-run] [--merge]",
+     "Import users from tables or XEP-0227 files.", CLI_OPTION_FORMAT, 1, CLI_ARGS_MAX,
+     .run = cli_user_import, .flags = cli_import_flags},
+    {"user", "export", "FILE [USER...] [--format xep0227]",
+     "Export users and their data (XEP-0227).", CLI_OPTION_FORMAT, 1, CLI_ARGS_MAX,
+     .run = cli_xep0227_export},
+    {"user", "passwd", "USER [--password-stdin]", "Change a password.",
+     CLI_OPTION_PASSWORD_STDIN, 1, 1, .run = cli_user_passwd},
+    {"user", "list", "[TEXT] [OPTION...]",
+     "List users, or those with a name, mail address or number.", 0, 0, 1, .run = cli_user_list,
+     .flags = cli_user_list_flags, .data = &kinds_directory_user},
+    {"user", "search", "TEXT", "List the users with a name, mail address or number.", 0, 1, 1,
+     .run = cli_user_list},
+    {"user", "show", "USER [--entry]", "Show a user, recent logins, and why a login fails.", 0,
+     1, 1, .run = cli_person_show, .flags = cli_user_view_flags, .data = &kinds_directory_user},
+    {"user", "rename", "USER NEW-ADDRESS [--user-id ID]",
+     "Change a user's IM address; contacts, archives and rooms follow.", 0, 2, 2,
+     .run = cli_user_rename, .flags = cli_user_rename_flags},
+    {"user", "remove", "USER [--erase] [--yes]",
+     "Remove a user and the user's data; colleagues keep their history.", CLI_OPTION_YES, 1, 1,
+     .run = cli_user_remove, .flags = cli_user_remove_flags},
+    {"user", "link", "USER CONTACT", "Subscribe two users to each other's presence.", 0, 2, 2,
+     .run = cli_user_link},
+    {"user", "disable", "USER", "Block a user's logins; the data is kept.", 0, 1, 1,
+     .run = cli_user_disable},
+    {"user", "enable", "USER", "Enable a disabled user.", 0, 1, 1, .run = cli_user_enable},
+    {"user", "role", "USER viewer|auditor|helpdesk|operator|admin|none",
+     "Set a user's role for the console and ad-hoc commands.", 0, 2, 2, .run = cli_user_role},
+    {"user", "roster", "USER", "List a user's contacts.", 0, 1, 1, .run = cli_user_roster},
+    {"user", "count", "", "Count registered and online users.", 0, 0, 0, .run = cli_user_count},
+};
+
+const struct cli_verb_table cli_user_verbs = CLI_VERBS(user_verbs);

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Exports users in the XEP-0227 format. The node writes the content of each `<user/>`. */
+#include "admin/cli/users/cli_xep0227.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/cli_verbs.h"
 #include "base/util/cleanup.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/xml/xml_writer.h"
 
-#define SERVICE     "/presenced.admin.v1.UserService/"
 #define PORTABLE_NS "urn:xmpp:pie:0"
 
 enum { PORTABLE_PAGE = 500 };
@@ -57,8 +56,7 @@ static void portable_export_user(struct portable_export *e, const char *user)
         request.is_archive_only = e->is_archive_only;
         CLEANUP(cli_command_release)
         Admin__ExportUserResponse *piece =
-            cli_command_call(e->command, SERVICE "Export", &request.base,
-                             &admin__export_user_response__descriptor, &e->exit_code);
+            CLI_CALL(e->command, UserService_Export, &request, &e->exit_code);
         if (!piece)
             return;
         (void)fwrite(piece->xml.data, 1, piece->xml.len, e->file);
@@ -74,9 +72,7 @@ static void portable_export_room(struct portable_export *e, const char *name)
     Admin__GetRoomRequest request = ADMIN__GET_ROOM_REQUEST__INIT;
     request.room = UNCONST(name);
     CLEANUP(cli_command_release)
-    Admin__Room *room =
-        cli_command_call(e->command, "/presenced.admin.v1.RoomService/Get", &request.base,
-                         &admin__room__descriptor, &e->exit_code);
+    Admin__Room *room = CLI_CALL(e->command, RoomService_Get, &request, &e->exit_code);
     if (room)
         portable_export_user(e, room->room);
 }
@@ -93,8 +89,7 @@ static void portable_export_named(struct portable_export *e, const char *name,
     Admin__GetUserRequest request = ADMIN__GET_USER_REQUEST__INIT;
     request.user = UNCONST(name);
     CLEANUP(cli_command_release)
-    Admin__User *user = cli_command_call(e->command, SERVICE "Get", &request.base,
-                                         &admin__user__descriptor, &e->exit_code);
+    Admin__User *user = CLI_CALL(e->command, UserService_Get, &request, &e->exit_code);
     if (user)
         portable_export_user(e, user->user);
 }
@@ -113,8 +108,7 @@ static void portable_export_domain(struct portable_export *e, struct span domain
         request.page_token = token.data;
         CLEANUP(cli_command_release)
         Admin__ListUsersResponse *page =
-            cli_command_call(e->command, SERVICE "List", &request.base,
-                             &admin__list_users_response__descriptor, &e->exit_code);
+            CLI_CALL(e->command, UserService_List, &request, &e->exit_code);
         for (size_t i = 0; page && i < page->n_users && e->exit_code == CLI_EXIT_OK; i++) {
             const struct span other = portable_domain_of(page->users[i]->user);
             if (span_equal(other, domain)) {
@@ -148,8 +142,7 @@ static void portable_domain(struct portable_export *e, struct strbuf *out)
     Admin__GetClusterStatusRequest request = ADMIN__GET_CLUSTER_STATUS_REQUEST__INIT;
     CLEANUP(cli_command_release)
     Admin__ClusterStatus *status =
-        cli_command_call(e->command, "/presenced.admin.v1.ClusterService/GetStatus",
-                         &request.base, &admin__cluster_status__descriptor, &e->exit_code);
+        CLI_CALL(e->command, ClusterService_GetStatus, &request, &e->exit_code);
     strbuf_add_text(out, status ? status->domain : "");
 }
 

@@ -19,7 +19,7 @@ enum { API_TRIES_MAX = 5 }; /* a node may write the state at the same time */
 
 /* ---- Reading ----------------------------------------------------------------------------- */
 
-void backup_api_status(struct rpc_call *call, const ProtobufCMessage *request)
+void backup_api_status(struct rpc_call *call, const Admin__BackupStatusRequest *request)
 {
     Admin__BackupStatus answer = ADMIN__BACKUP_STATUS__INIT;
     Admin__BackupSchedule **schedules = NULL;
@@ -93,7 +93,7 @@ static void api_listed(struct message *message, void *owner)
     services_context_release(services);
 }
 
-void backup_api_list(struct rpc_call *call, const ProtobufCMessage *request)
+void backup_api_list(struct rpc_call *call, const Admin__BackupStatusRequest *request)
 {
     struct services_context *services = services_context_of(call);
     (void)request;
@@ -127,15 +127,14 @@ static void api_recorded(struct rpc_call *call, const Store__Result *result)
         rpc_call_fail(call, RPC_STATUS_ABORTED, "try again", "the backup was not recorded");
 }
 
-void backup_api_record(struct rpc_call *call, const ProtobufCMessage *request)
+void backup_api_record(struct rpc_call *call, const Admin__RecordBackupRequest *request)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const Admin__RecordBackupRequest *asked = (const void *)request;
     Admin__BackupRecord record = ADMIN__BACKUP_RECORD__INIT;
 
     if (!services_context_has_directory(call) || !services_propose_has_quorum(call))
         return;
-    if (asked->taken_us == 0) {
+    if (request->taken_us == 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "taken_us is required");
         return;
     }
@@ -146,7 +145,7 @@ void backup_api_record(struct rpc_call *call, const ProtobufCMessage *request)
     }
     record.name = arena_text(&call->arena, SPAN(BACKUP_STATE_RECORD_NAME));
     record.taken_us =
-        MIN(MAX(asked->taken_us, backup_state_manual_us(services_context_view(call))),
+        MIN(MAX(request->taken_us, backup_state_manual_us(services_context_view(call))),
             wallclock_us());
     (void)object_batch_put(&batch, &kinds_backup_record, &record, OBJECT_BATCH_PUT);
     services_propose(call, object_batch_command(&batch), api_recorded);
@@ -222,7 +221,7 @@ static void api_try(struct api_change *change)
                          change);
 }
 
-static void api_change(struct rpc_call *call, const ProtobufCMessage *request,
+static void api_change(struct rpc_call *call, const Admin__BackupRunRequest *request,
                        struct api_change what)
 {
     if (!services_context_has_directory(call))
@@ -230,7 +229,7 @@ static void api_change(struct rpc_call *call, const ProtobufCMessage *request,
     struct api_change *change = arena_zeroed(&call->arena, sizeof(*change));
     *change = what;
     change->call = call;
-    change->request = (const void *)request;
+    change->request = request;
     change->again = api_try;
     api_try(change);
 }
@@ -303,17 +302,17 @@ static Admin__BackupRun *api_apply_cancel(const struct api_change *change,
     return run;
 }
 
-void backup_api_start(struct rpc_call *call, const ProtobufCMessage *request)
+void backup_api_start(struct rpc_call *call, const Admin__BackupRunRequest *request)
 {
     api_change(call, request, (struct api_change){.apply = api_apply_start});
 }
 
-void backup_api_verify(struct rpc_call *call, const ProtobufCMessage *request)
+void backup_api_verify(struct rpc_call *call, const Admin__BackupRunRequest *request)
 {
     api_change(call, request, (struct api_change){.apply = api_apply_verify});
 }
 
-void backup_api_cancel(struct rpc_call *call, const ProtobufCMessage *request)
+void backup_api_cancel(struct rpc_call *call, const Admin__BackupRunRequest *request)
 {
     api_change(call, request, (struct api_change){.apply = api_apply_cancel});
 }

@@ -19,7 +19,8 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/object/object_probe.h"
-#include "presenced/admin/v1/backup.pb-c.h"
+#include "presenced/admin/v1/backup.rpc.h"
+#include "presenced/admin/v1/backup_schedule.rpc.h"
 #include "replication/replica.h"
 
 enum { BACKUP_POLL_MS = 200 };
@@ -189,7 +190,7 @@ static void backup_try_target(struct object_probe *probe)
                                 s.risk ? ", but the directory " : "", s.risk ? s.risk : "");
 }
 
-static void backup_test(struct rpc_call *call, const ProtobufCMessage *request)
+static void backup_test(struct rpc_call *call, const Admin__BackupScheduleRequest *request)
 {
     struct object_probe *probe = object_probe_begin(call, &kinds_backup_schedule);
 
@@ -277,20 +278,13 @@ static void backup_free(void *state)
 }
 
 static const struct rpc_method backup_methods[] = {
-    SERVICES_METHOD("BackupScheduleService", "Test", backup_schedule_request, connection_test,
-                    ADMIN, backup_test),
-    SERVICES_METHOD("BackupService", "Record", record_backup_request, record_backup_response,
-                    ADMIN, backup_api_record),
-    SERVICES_METHOD("ScheduledBackupService", "GetStatus", backup_status_request, backup_status,
-                    VIEWER, backup_api_status),
-    SERVICES_METHOD("ScheduledBackupService", "ListBackups", backup_status_request,
-                    backup_summary_list, VIEWER, backup_api_list),
-    SERVICES_METHOD("ScheduledBackupService", "Start", backup_run_request, backup_run, OPERATOR,
-                    backup_api_start),
-    SERVICES_METHOD("ScheduledBackupService", "Verify", backup_run_request, backup_run,
-                    OPERATOR, backup_api_verify),
-    SERVICES_METHOD("ScheduledBackupService", "Cancel", backup_run_request, backup_run,
-                    OPERATOR, backup_api_cancel),
+    ADMIN_METHOD(BackupScheduleService_Test, ADMIN, backup_test),
+    ADMIN_METHOD(BackupService_Record, ADMIN, backup_api_record),
+    ADMIN_METHOD(ScheduledBackupService_GetStatus, VIEWER, backup_api_status),
+    ADMIN_METHOD(ScheduledBackupService_ListBackups, VIEWER, backup_api_list),
+    ADMIN_METHOD(ScheduledBackupService_Start, OPERATOR, backup_api_start),
+    ADMIN_METHOD(ScheduledBackupService_Verify, OPERATOR, backup_api_verify),
+    ADMIN_METHOD(ScheduledBackupService_Cancel, OPERATOR, backup_api_cancel),
 };
 
 static const struct object_hooks backup_hooks[] = {

@@ -84,7 +84,7 @@ static bool rules_remove(struct object_edit *edit)
     if (!object_edit_put(edit))
         return false;
     object_batch_delete(edit->batch, &kinds_backup_catalog, name)->is_required = false;
-    if (object_store_read(edit->view, &kinds_backup_state, name, edit->arena, &state) != 1)
+    if (OBJECT_READ(edit->view, kinds_backup_state, name, edit->arena, &state) != 1)
         return true;
     if (state->run && state->run->node_id) {
         state->key.len = 0;

@@ -56,8 +56,8 @@ static struct runner_view runner_look(const struct runner_slot *slot, struct are
     replica_status(replica, &status);
     struct runner_view v = {
         .arena = arena, .is_ready = status.is_ready, .self = status.node_id};
-    if (object_store_read(view, &kinds_backup_schedule, span_text(slot->name), arena,
-                          &v.schedule) == 1)
+    if (OBJECT_READ(view, kinds_backup_schedule, span_text(slot->name), arena, &v.schedule) ==
+        1)
         v.state = backup_state_read(view, v.schedule, arena, &v.is_stored);
     return v;
 }

@@ -16,7 +16,7 @@ size_t backup_state_schedules(const struct statedb_view *view, struct arena *are
 {
     size_t count = 0;
     if (object_store_version(view, &kinds_backup_schedule) == 0 ||
-        object_store_all(view, &kinds_backup_schedule, arena, ret_schedules, &count) < 0)
+        OBJECT_ALL(view, kinds_backup_schedule, arena, ret_schedules, &count) < 0)
         return 0;
     return count;
 }
@@ -45,7 +45,7 @@ Admin__BackupState *backup_state_read(const struct statedb_view *view,
     Admin__BackupState *stored = NULL;
     char *location = state_location(view, schedule, arena);
     const int rc =
-        object_store_read(view, &kinds_backup_state, span_text(schedule->name), arena, &stored);
+        OBJECT_READ(view, kinds_backup_state, span_text(schedule->name), arena, &stored);
     if (!location || rc < 0)
         return NULL;
     const bool is_stored = rc == 1 && strcmp(stored->location, location) == 0;
@@ -120,8 +120,7 @@ size_t backup_state_backups(const struct statedb_view *view, const Admin__Backup
                             struct arena *arena, Admin__BackupSummary ***ret_backups)
 {
     Admin__BackupCatalog *catalog = NULL;
-    if (object_store_read(view, &kinds_backup_catalog, span_text(state->name), arena,
-                          &catalog) != 1 ||
+    if (OBJECT_READ(view, kinds_backup_catalog, span_text(state->name), arena, &catalog) != 1 ||
         strcmp(catalog->location, state->location) != 0)
         return 0;
     for (size_t i = 0; i < catalog->n_backups; i++) {
@@ -136,8 +135,8 @@ uint64_t backup_state_manual_us(const struct statedb_view *view)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     Admin__BackupRecord *record = NULL;
-    return object_store_read(view, &kinds_backup_record, SPAN(BACKUP_STATE_RECORD_NAME), &arena,
-                             &record) == 1
+    return OBJECT_READ(view, kinds_backup_record, SPAN(BACKUP_STATE_RECORD_NAME), &arena,
+                       &record) == 1
                ? record->taken_us
                : 0;
 }

@@ -10,7 +10,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/transfer/file_label.h"
-#include "presenced/admin/v1/backup_schedule.pb-c.h"
+#include "presenced/admin/v1/backup_schedule.rpc.h"
 
 /* While call is set, the pool's thread owns the rest. */
 struct upload_restore {
@@ -104,25 +104,24 @@ static void upload_restore_kept(struct message *self)
     (void)self; /* the module's state */
 }
 
-static void upload_restore_chunk(struct rpc_call *call, const ProtobufCMessage *request)
+static void upload_restore_chunk(struct rpc_call *call, const Admin__UploadChunk *request)
 {
     struct services_context *services = services_context_of(call);
     struct upload_restore *u = services_module_state(services, &upload_restore_module);
-    const Admin__UploadChunk *chunk = (const void *)request;
     if (!services_context_has_users(call))
         return;
     if (services_context_is_initialised(services)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "restore into a node with an empty data_dir",
                       "this node is in a cluster already");
-    } else if (!file_store_is_id(span_text(chunk->id))) {
+    } else if (!file_store_is_id(span_text(request->id))) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "a file's id has 32 hexadecimal digits");
     } else if (u->call) {
         rpc_call_fail(call, RPC_STATUS_ABORTED, NULL, "another restore is in progress");
     } else {
         u->call = call;
-        u->chunk = chunk;
+        u->chunk = request;
         u->job = (struct pool_job){
             .done = {.deliver = upload_restore_answer, .discard = upload_restore_kept},
             .work = upload_restore_work,
@@ -149,13 +148,8 @@ static void upload_restore_free(void *state)
 }
 
 static const struct rpc_method upload_restore_methods[] = {
-    {.path = "/presenced.admin.v1.ScheduledBackupService/RestoreUpload",
-     .in = &admin__upload_chunk__descriptor,
-     .out = &admin__upload_state__descriptor,
-     .kind = RPC_KIND_UNARY,
-     .role = RPC_ROLE_ADMIN,
-     .handle = upload_restore_chunk,
-     .is_piece = true},
+    ADMIN_METHOD_WITH(ScheduledBackupService_RestoreUpload, ADMIN, upload_restore_chunk,
+                      .is_piece = true),
 };
 
 const struct services_module upload_restore_module = {SERVICES_METHODS(upload_restore_methods),

@@ -9,7 +9,7 @@
 #include <stddef.h>
 
 #include "cluster/services/core/check_report.h"
-#include "proto/rpc/rpc_table.h"
+#include "proto/rpc/rpc_typed.h"
 
 struct services_context;
 struct job_type;
@@ -35,13 +35,7 @@ struct services_module {
     void (*free)(void *state);
 };
 
-/* Initializers. SERVICES_METHOD("JobService", "Get", job_request, job, VIEWER, job_api_get). */
-#define SERVICES_METHOD(service, method, in_, out_, role_, handle_)                            \
-    {                                                                                          \
-        .path = "/presenced.admin.v1." service "/" method, .in = &admin__##in_##__descriptor,  \
-        .out = &admin__##out_##__descriptor, .kind = RPC_KIND_UNARY, .role = RPC_ROLE_##role_, \
-        .handle = (handle_)                                                                    \
-    }
+/* Initializers. A row of the methods is an ADMIN_METHOD(). */
 #define SERVICES_METHODS(array)   .methods = (array), .method_count = COUNT_OF(array)
 #define SERVICES_HOOKS(array)     .hooks = (array), .hook_count = COUNT_OF(array)
 #define SERVICES_CHECKS(array)    .checks = (array), .check_count = COUNT_OF(array)

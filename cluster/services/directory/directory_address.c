@@ -107,8 +107,8 @@ static bool rename_is_allowed(struct object_edit *edit)
                                  former->address, APPLY_ADDRESS_RENAMES_MAX);
     if (user->ldap_directory[0] && !user->ldap_missing &&
         !directory_address_is_derived(user, user->address, edit->arena) &&
-        object_store_read(edit->view, &kinds_ldap_directory, span_text(user->ldap_directory),
-                          edit->arena, &directory) == 1 &&
+        OBJECT_READ(edit->view, kinds_ldap_directory, span_text(user->ldap_directory),
+                    edit->arena, &directory) == 1 &&
         directory->follow_renames)
         return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
                                  "rename the user in the directory, then sync",

@@ -23,8 +23,8 @@ static bool change_apply_template(struct object_edit *edit, Admin__EndUser *user
 
     if (!user->feature_group_template[0])
         return true;
-    if (object_store_read(edit->view, &kinds_directory_template,
-                          span_text(user->feature_group_template), edit->arena, &group) != 1)
+    if (OBJECT_READ(edit->view, kinds_directory_template,
+                    span_text(user->feature_group_template), edit->arena, &group) != 1)
         return object_value_fail(
             &edit->error, RPC_STATUS_FAILED_PRECONDITION, "presencectl template add",
             "there is no feature group template %s", user->feature_group_template);

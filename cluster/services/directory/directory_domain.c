@@ -29,7 +29,7 @@ bool directory_domain_uses_ldap(const struct statedb_view *view, struct span dom
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const Admin__Domain *object = NULL;
-    return object_store_read(view, &kinds_directory_domain, domain, &arena, &object) == 1 &&
+    return OBJECT_READ(view, kinds_directory_domain, domain, &arena, &object) == 1 &&
            strcmp(object->authentication, "ldap") == 0;
 }
 
@@ -43,7 +43,7 @@ struct directory_domain_list directory_domain_all(const struct statedb_view *vie
 
     if (!own)
         return list;
-    (void)object_store_all(view, &kinds_directory_domain, arena, &objects, &count);
+    (void)OBJECT_ALL(view, kinds_directory_domain, arena, &objects, &count);
     list.names = arena_zeroed(arena, (count + 1) * sizeof(char *));
     list.names[list.count++] = own;
     for (size_t i = 0; i < count; i++)

@@ -9,7 +9,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
-#include "presenced/admin/v1/contact_group.pb-c.h"
+#include "presenced/admin/v1/contact_group.rpc.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_contact_group.h"
 
@@ -64,15 +64,15 @@ static bool group_page_add(uint64_t id, const Store__ContactGroupRow *row, void 
     return true;
 }
 
-void directory_group_rpc_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_group_rpc_list(struct rpc_call *call,
+                                     const Admin__ListContactGroupsRequest *request)
 {
-    const Admin__ListContactGroupsRequest *ask = (const void *)request;
-    const bool is_small = ask->page_size > 0 && ask->page_size < GROUP_PAGE_MAX;
+    const bool is_small = request->page_size > 0 && request->page_size < GROUP_PAGE_MAX;
     struct group_page page = {.arena = &call->arena,
-                              .ask = ask,
+                              .ask = request,
                               .answer = ADMIN__LIST_CONTACT_GROUPS_RESPONSE__INIT,
-                              .max = is_small ? ask->page_size : GROUP_PAGE_MAX};
-    const char *user = ask->user[0] ? directory_account_existing(call, ask->user) : "";
+                              .max = is_small ? request->page_size : GROUP_PAGE_MAX};
+    const char *user = request->user[0] ? directory_account_existing(call, request->user) : "";
     if (!user)
         return;
     page.answer.groups = arena_zeroed(&call->arena, page.max * sizeof(void *));
@@ -80,7 +80,7 @@ void directory_group_rpc_list(struct rpc_call *call, const ProtobufCMessage *req
                                              &page.of_user)
                      : 0;
     if (rc >= 0)
-        rc = read_contact_group_search(services_context_view(call), span_text(ask->search),
+        rc = read_contact_group_search(services_context_view(call), span_text(request->search),
                                        group_page_add, &page);
     store__user_contact_groups_row__free_unpacked(page.of_user, NULL);
     if (rc < 0)
@@ -137,7 +137,8 @@ static const struct group_target *group_find(struct rpc_call *call, const char *
 
 static void group_assigned(struct rpc_call *call, const Store__Result *result)
 {
-    const Admin__AssignContactGroupRequest *ask = (const void *)call->request;
+    const Admin__AssignContactGroupRequest *request =
+        RPC_CALL_REQUEST(call, Admin__AssignContactGroupRequest);
     struct group_target *target = call->user;
     Store__ContactGroupRow *row = NULL;
     if (strcmp(result->reason, "over-quota") == 0) {
@@ -147,7 +148,7 @@ static void group_assigned(struct rpc_call *call, const Store__Result *result)
     } else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
                       "a shared group is in the contact list of all its members");
-    } else if (result->outcome != STORE__RESULT__OUTCOME__DONE && ask->is_removed) {
+    } else if (result->outcome != STORE__RESULT__OUTCOME__DONE && request->is_removed) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, GROUP_LIST_COMMAND " --user USER",
                       "the user has not added this group");
     } else if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
@@ -162,12 +163,12 @@ static void group_assigned(struct rpc_call *call, const Store__Result *result)
     }
 }
 
-void directory_group_rpc_assign(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_group_rpc_assign(struct rpc_call *call,
+                                       const Admin__AssignContactGroupRequest *request)
 {
-    const Admin__AssignContactGroupRequest *ask = (const void *)request;
-    const char *user = directory_account_existing(call, ask->user);
+    const char *user = directory_account_existing(call, request->user);
     const struct group_target *target =
-        user ? group_find(call, ask->name, ask->directory) : NULL;
+        user ? group_find(call, request->name, request->directory) : NULL;
     Store__RosterSet set = STORE__ROSTER_SET__INIT;
     Store__RosterRemove remove = STORE__ROSTER_REMOVE__INIT;
     Store__Command command = STORE__COMMAND__INIT;
@@ -178,7 +179,7 @@ void directory_group_rpc_assign(struct rpc_call *call, const ProtobufCMessage *r
     set.user = remove.user = UNCONST(user);
     set.contact_group = remove.contact_group = target->id;
     set.items_max = settings.roster_max;
-    if (ask->is_removed) {
+    if (request->is_removed) {
         command = *STORE_COMMAND(ROSTER_REMOVE, roster_remove, &remove);
     } else {
         command = *STORE_COMMAND(ROSTER_SET, roster_set, &set);
@@ -201,9 +202,20 @@ static void group_remove_next(struct rpc_call *call, const Store__Result *result
                      group_remove_next);
 }
 
-void directory_group_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_group_rpc_remove(struct rpc_call *call,
+                                       const Admin__RemoveContactGroupRequest *request)
 {
-    const Admin__RemoveContactGroupRequest *ask = (const void *)request;
-    if (group_find(call, ask->name, ask->directory))
+    if (group_find(call, request->name, request->directory))
         group_remove_next(call, NULL);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method directory_group_rpc_methods[] = {
+    ADMIN_METHOD(ContactGroupService_List, VIEWER, directory_group_rpc_list),
+    ADMIN_METHOD(ContactGroupService_Assign, OPERATOR, directory_group_rpc_assign),
+    ADMIN_METHOD(ContactGroupService_Remove, ADMIN, directory_group_rpc_remove),
+};
+
+const struct services_module directory_group_rpc_module = {
+    SERVICES_METHODS(directory_group_rpc_methods)};

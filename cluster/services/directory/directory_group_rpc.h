@@ -2,8 +2,6 @@
 /* ContactGroupService handlers (services_context.h): directory groups in contact lists. */
 #pragma once
 
-#include "proto/rpc/rpc_call.h"
+#include "cluster/services/core/services_module.h"
 
-void directory_group_rpc_list(struct rpc_call *call, const ProtobufCMessage *request);
-void directory_group_rpc_assign(struct rpc_call *call, const ProtobufCMessage *request);
-void directory_group_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module directory_group_rpc_module;

@@ -76,8 +76,8 @@ size_t directory_guard_read_only_fields(const struct statedb_view *view,
         return 0;
     cluster_settings_get(&settings, view);
     if ((role >= RPC_ROLE_OPERATOR && (!settings.locks_synced_fields || user->ldap_missing)) ||
-        object_store_read(view, &kinds_ldap_directory, span_text(user->ldap_directory),
-                          &scratch, &directory) != 1)
+        OBJECT_READ(view, kinds_ldap_directory, span_text(user->ldap_directory), &scratch,
+                    &directory) != 1)
         return 0;
     for (size_t i = 0; i < COUNT_OF(guard_mapped_fields); i++)
         if (guard_is_synced(directory, user, guard_mapped_fields[i]))

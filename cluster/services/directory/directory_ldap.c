@@ -12,11 +12,11 @@ bool directory_ldap_allows_password(const struct statedb_view *view, const Admin
     const Admin__LdapDirectory *directory = NULL;
 
     if (!user->ldap_directory[0] ||
-        object_store_read(view, &kinds_ldap_authentication, SPAN(OBJECT_SINGLETON_NAME), &arena,
-                          &authentication) != 1 ||
+        OBJECT_READ(view, kinds_ldap_authentication, SPAN(OBJECT_SINGLETON_NAME), &arena,
+                    &authentication) != 1 ||
         !authentication->enabled ||
-        object_store_read(view, &kinds_ldap_directory, span_text(user->ldap_directory), &arena,
-                          &directory) != 1)
+        OBJECT_READ(view, kinds_ldap_directory, span_text(user->ldap_directory), &arena,
+                    &directory) != 1)
         return true;
     return object_value_fail(
         ret_error, RPC_STATUS_FAILED_PRECONDITION,

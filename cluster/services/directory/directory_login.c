@@ -32,10 +32,10 @@ struct directory_login_policy directory_login_policy(const struct statedb_view *
     const Admin__SingleSignOn *sso = NULL;
     struct directory_login_policy policy = {
         .has_ldap_bind =
-            object_store_read(view, &kinds_ldap_authentication, name, &arena, &ldap) == 1 &&
+            OBJECT_READ(view, kinds_ldap_authentication, name, &arena, &ldap) == 1 &&
             ldap->enabled,
-        .has_tokens = object_store_read(view, &kinds_sso_settings, name, &arena, &sso) == 1 &&
-                      sso->provider[0]};
+        .has_tokens =
+            OBJECT_READ(view, kinds_sso_settings, name, &arena, &sso) == 1 && sso->provider[0]};
 
     (void)object_store_list(view, &kinds_telephony_cluster, SPAN(""), SPAN(""), login_note_any,
                             &policy.has_tokens);

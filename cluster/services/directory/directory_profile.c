@@ -179,7 +179,7 @@ static struct span profile_name(const struct statedb_view *view, struct span add
         return directory_profile_full_name(arena, profile_attribute(entry, "display_name"),
                                            profile_attribute(entry, "first_name"),
                                            profile_attribute(entry, "last_name"));
-    if (object_store_read(view, &kinds_directory_user, address, arena, &user) != 1)
+    if (OBJECT_READ(view, kinds_directory_user, address, arena, &user) != 1)
         return SPAN("");
     return directory_profile_full_name(arena, user->display_name, user->first_name,
                                        user->last_name);

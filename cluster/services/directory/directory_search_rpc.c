@@ -92,32 +92,33 @@ static bool search_take_role(struct directory_index_query *query, const char *te
 
 /* Sets the filters, the order and the page. Returns what is wrong with the request, or NULL. */
 static const char *search_take(struct directory_index_query *query,
-                               const Admin__ListUsersRequest *ask)
+                               const Admin__ListUsersRequest *request)
 {
-    if (strlen(ask->search) > DIRECTORY_TERMS_TEXT_MAX)
+    if (strlen(request->search) > DIRECTORY_TERMS_TEXT_MAX)
         return "the search text is longer than 256 bytes";
-    if (!search_take_state(query, ask->state))
+    if (!search_take_state(query, request->state))
         return "the state must be active, blocked, disabled, ldap-missing, ldap-expired, "
                "not-home-cluster, im-disabled or no-password";
-    if (!search_take_role(query, ask->role))
+    if (!search_take_role(query, request->role))
         return "the role must be viewer, auditor, helpdesk, operator, admin, any or none";
-    if (strcmp(ask->sort, "name") == 0)
+    if (strcmp(request->sort, "name") == 0)
         query->order = DIRECTORY_INDEX_BY_NAME;
-    else if (strcmp(ask->sort, "last-seen") == 0)
+    else if (strcmp(request->sort, "last-seen") == 0)
         query->order = DIRECTORY_INDEX_BY_LAST_SEEN;
-    else if (ask->sort[0] && strcmp(ask->sort, "address") != 0)
+    else if (request->sort[0] && strcmp(request->sort, "address") != 0)
         return "the order must be address, name or last-seen";
-    query->is_descending = ask->descending;
-    query->without = DIRECTORY_INDEX_REMOTE | (ask->is_disabled ? DIRECTORY_INDEX_ENABLED : 0U);
-    query->max = !ask->page_size ? SEARCH_PAGE : MIN(ask->page_size, SEARCH_PAGE_MAX);
-    query->after = span_text(search_is_by_address(query) ? ask->page_token : "");
-    if (!search_is_by_address(query) && ask->page_token[0] &&
-        decimal_u64(span_text(ask->page_token), &query->start) < 0)
+    query->is_descending = request->descending;
+    query->without =
+        DIRECTORY_INDEX_REMOTE | (request->is_disabled ? DIRECTORY_INDEX_ENABLED : 0U);
+    query->max = !request->page_size ? SEARCH_PAGE : MIN(request->page_size, SEARCH_PAGE_MAX);
+    query->after = span_text(search_is_by_address(query) ? request->page_token : "");
+    if (!search_is_by_address(query) && request->page_token[0] &&
+        decimal_u64(span_text(request->page_token), &query->start) < 0)
         return "the page token is not from a list in this order";
     return NULL;
 }
 
-void directory_search_rpc_find(struct rpc_call *call, const Admin__ListUsersRequest *ask,
+void directory_search_rpc_find(struct rpc_call *call, const Admin__ListUsersRequest *request,
                                directory_search_rpc_fn found)
 {
     const struct services_context *services = services_context_of(call);
@@ -132,19 +133,19 @@ void directory_search_rpc_find(struct rpc_call *call, const Admin__ListUsersRequ
         .view = view,
         .query = {.policy = directory_login_policy(view)},
         .found = found};
-    const char *wrong = search_take(&s->query, ask);
+    const char *wrong = search_take(&s->query, request);
     if (wrong) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s", wrong);
         return;
     }
-    if (ask->search[0])
-        directory_terms_want_text(s->query.clauses, span_text(ask->search), &call->arena);
+    if (request->search[0])
+        directory_terms_want_text(s->query.clauses, span_text(request->search), &call->arena);
     else
         directory_terms_want_all(s->query.clauses, &call->arena);
-    for (size_t i = 0; ask->prefix[0] && i < DIRECTORY_TERMS_TEXT_CLAUSES; i++)
+    for (size_t i = 0; request->prefix[0] && i < DIRECTORY_TERMS_TEXT_CLAUSES; i++)
         if (s->query.clauses[i].first)
             directory_terms_want_value(&s->query.clauses[i], DIRECTORY_TERMS_ADDRESS,
-                                       span_text(ask->prefix), false, &call->arena);
+                                       span_text(request->prefix), false, &call->arena);
     if (directory_index_submit(s->view, &s->job, span_text(call->caller.name)) < 0)
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
                       "too many searches are waiting");
@@ -169,12 +170,13 @@ static void search_entries_found(struct rpc_call *call,
 
 void directory_search_rpc_entries(struct rpc_call *call)
 {
-    const Admin__ListObjectsRequest *ask = (const void *)call->request;
+    const Admin__ListObjectsRequest *request =
+        RPC_CALL_REQUEST(call, Admin__ListObjectsRequest);
     Admin__ListUsersRequest users = ADMIN__LIST_USERS_REQUEST__INIT;
 
-    users.page_size = MIN(ask->page_size, SEARCH_ENTRIES_MAX);
-    users.page_token = ask->page_token;
-    users.prefix = ask->prefix;
-    users.search = ask->search;
+    users.page_size = MIN(request->page_size, SEARCH_ENTRIES_MAX);
+    users.page_token = request->page_token;
+    users.prefix = request->prefix;
+    users.search = request->search;
     directory_search_rpc_find(call, &users, search_entries_found);
 }

@@ -17,7 +17,7 @@ struct directory_search_rpc_page {
 };
 typedef void (*directory_search_rpc_fn)(struct rpc_call *call,
                                         const struct directory_search_rpc_page *page);
-void directory_search_rpc_find(struct rpc_call *call, const Admin__ListUsersRequest *ask,
+void directory_search_rpc_find(struct rpc_call *call, const Admin__ListUsersRequest *request,
                                directory_search_rpc_fn found);
 
 /* Serves EndUserService/List with a search text. */

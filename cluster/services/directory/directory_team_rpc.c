@@ -11,7 +11,7 @@
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
-#include "presenced/admin/v1/team.pb-c.h"
+#include "presenced/admin/v1/team.rpc.h"
 #include "replication/apply/chat/apply_room_team.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/raft/command.h"
@@ -163,18 +163,19 @@ static void team_changed(struct rpc_call *call, const Store__Result *result)
     }
 }
 
-void directory_team_rpc_change(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_team_rpc_change(struct rpc_call *call,
+                                      const Admin__ChangeTeamRequest *request)
 {
-    const Admin__ChangeTeamRequest *ask = (const void *)request;
     Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
-    change.team = ask->team;
-    change.n_joining = ask->n_joining;
-    change.n_leaving = ask->n_leaving;
-    change.joining = directory_account_jids(call, ask->joining, ask->n_joining);
+    change.team = request->team;
+    change.n_joining = request->n_joining;
+    change.n_leaving = request->n_leaving;
+    change.joining = directory_account_jids(call, request->joining, request->n_joining);
     if (!change.joining)
         return;
-    change.leaving = directory_account_jids(call, ask->leaving, ask->n_leaving);
-    if (!change.leaving || (ask->n_leaving > 0 && !team_may_lose_users(call, ask->team)))
+    change.leaving = directory_account_jids(call, request->leaving, request->n_leaving);
+    if (!change.leaving ||
+        (request->n_leaving > 0 && !team_may_lose_users(call, request->team)))
         return;
     team_propose(call, team_begin_edit(call, change), team_changed);
 }
@@ -223,18 +224,19 @@ static bool team_note_room(struct span room, void *arg)
     return removal->answer.n_rooms < APPLY_ROOM_TEAM_ROOMS_MAX;
 }
 
-void directory_team_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_team_rpc_remove(struct rpc_call *call,
+                                      const Admin__RemoveTeamRequest *request)
 {
-    const Admin__RemoveTeamRequest *ask = (const void *)request;
-    if (!team_may_lose_users(call, ask->team))
+    if (!team_may_lose_users(call, request->team))
         return;
     struct team_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
-    *removal = (struct team_removal){
-        .arena = &call->arena, .team = ask->team, .answer = ADMIN__REMOVE_TEAM_RESPONSE__INIT};
-    removal->former = team_read(call, ask->team);
+    *removal = (struct team_removal){.arena = &call->arena,
+                                     .team = request->team,
+                                     .answer = ADMIN__REMOVE_TEAM_RESPONSE__INIT};
+    removal->former = team_read(call, request->team);
     removal->answer.rooms =
         arena_zeroed(&call->arena, APPLY_ROOM_TEAM_ROOMS_MAX * sizeof(char *));
-    (void)read_team_rooms(services_context_view(call), ask->team, team_note_room, removal);
+    (void)read_team_rooms(services_context_view(call), request->team, team_note_room, removal);
     call->user = removal;
     team_remove_next(call);
 }
@@ -280,15 +282,15 @@ static void team_begin_steps(struct rpc_call *call, Store__TeamChange change)
     team_propose(call, team_begin_edit(call, change), team_step_applied);
 }
 
-void directory_team_rpc_link(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_team_rpc_link(struct rpc_call *call,
+                                    const Admin__LinkTeamRequest *request)
 {
-    const Admin__LinkTeamRequest *ask = (const void *)request;
-    const Admin__Team *other = team_for_links(call, ask->other);
+    const Admin__Team *other = team_for_links(call, request->other);
     if (!other) /* the call has ended */
         return;
-    const Admin__Team *team = team_read(call, ask->team);
+    const Admin__Team *team = team_read(call, request->team);
     Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
-    if (!ask->team[0] || strcmp(ask->team, ask->other) == 0) {
+    if (!request->team[0] || strcmp(request->team, request->other) == 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "two different names are needed");
     } else if (team && strcmp(other->archive, "standard") != 0 &&
@@ -304,8 +306,8 @@ void directory_team_rpc_link(struct rpc_call *call, const ProtobufCMessage *requ
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
                       "a team is a member of at most %d rooms", (int)APPLY_ROOM_TEAM_ROOMS_MAX);
     } else {
-        change.team = ask->other;
-        change.merged_into = ask->team;
+        change.team = request->other;
+        change.merged_into = request->team;
         change.is_new = !team;
         team_begin_steps(call, change);
     }
@@ -372,51 +374,51 @@ static void team_begin_separation(struct rpc_call *call, struct team_edit edit)
     team_separate(call, NULL);
 }
 
-void directory_team_rpc_unlink(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_team_rpc_unlink(struct rpc_call *call,
+                                      const Admin__UnlinkTeamRequest *request)
 {
-    const Admin__UnlinkTeamRequest *ask = (const void *)request;
-    const Admin__Team *team = team_for_links(call, ask->team);
+    const Admin__Team *team = team_for_links(call, request->team);
     Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
     size_t count = 0;
     if (!team)
         return;
     for (size_t i = 0; i < team->n_ldap_groups; i++)
-        count += !ask->directory[0] ||
-                 strcasecmp(team->ldap_groups[i]->directory, ask->directory) == 0;
+        count += !request->directory[0] ||
+                 strcasecmp(team->ldap_groups[i]->directory, request->directory) == 0;
     if (count == 0) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl team list",
                       "the team %s has no LDAP group%s%.128s", team->team,
-                      ask->directory[0] ? " in " : "", ask->directory);
+                      request->directory[0] ? " in " : "", request->directory);
         return;
     }
     const bool stays_linked = count < team->n_ldap_groups;
-    if (stays_linked && !team_may_lose_users(call, ask->team))
+    if (stays_linked && !team_may_lose_users(call, request->team))
         return;
     if (team->role[0] && !stays_linked)
         team_warn(call, "the team's users keep its role, also when they leave the unlinked "
                         "groups; presencectl team role TEAM none ends it");
-    change.team = ask->team;
+    change.team = request->team;
     change.unlink = arena_zeroed(&call->arena, sizeof(*change.unlink));
     store__team_link__init(change.unlink);
-    change.unlink->directory = ask->directory;
+    change.unlink->directory = request->directory;
     if (stays_linked)
         team_begin_separation(call, (struct team_edit){change, team});
     else
         team_begin_steps(call, change);
 }
 
-void directory_team_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_team_rpc_set_role(struct rpc_call *call,
+                                        const Admin__SetTeamRoleRequest *request)
 {
-    const Admin__SetTeamRoleRequest *ask = (const void *)request;
-    const bool is_none = strcmp(ask->role, "none") == 0;
+    const bool is_none = strcmp(request->role, "none") == 0;
     Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
-    if (!is_none && rpc_table_role_parse(span_text(ask->role)) < RPC_ROLE_VIEWER) {
+    if (!is_none && rpc_table_role_parse(span_text(request->role)) < RPC_ROLE_VIEWER) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "use viewer, auditor, helpdesk, operator, admin or none",
-                      "\"%.40s\" is not a valid role", ask->role);
+                      "\"%.40s\" is not a valid role", request->role);
         return;
     }
-    const Admin__Team *team = team_for_links(call, ask->team);
+    const Admin__Team *team = team_for_links(call, request->team);
     if (!team)
         return;
     /* A team that has grown beyond the limit must be able to lose its role. */
@@ -426,11 +428,11 @@ void directory_team_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *
                       (int)TEAM_ROLE_USERS_MAX, team->team, team->users);
         return;
     }
-    change.team = ask->team;
+    change.team = request->team;
     change.role = arena_zeroed(&call->arena, sizeof(*change.role));
     store__user_role__init(change.role);
     if (!is_none)
-        change.role->role = ask->role;
+        change.role->role = request->role;
     team_begin_steps(call, change);
 }
 
@@ -490,10 +492,11 @@ static bool team_page_add(struct span name, const Store__TeamRow *row, void *arg
     return true;
 }
 
-void directory_team_rpc_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_team_rpc_list(struct rpc_call *call,
+                                    const Admin__ListTeamsRequest *request)
 {
-    const Admin__ListTeamsRequest *ask = (const void *)request;
-    struct team_page page = team_page_new(call, ask->page_size, ask->page_token, ask->search);
+    struct team_page page =
+        team_page_new(call, request->page_size, request->page_token, request->search);
     const int rc = read_team_list(services_context_view(call), SPAN_NONE, team_page_add, &page);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
@@ -520,19 +523,20 @@ static bool team_page_add_user(struct span name, void *arg)
     return true;
 }
 
-void directory_team_rpc_list_users(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_team_rpc_list_users(struct rpc_call *call,
+                                          const Admin__ListTeamUsersRequest *request)
 {
-    const Admin__ListTeamUsersRequest *ask = (const void *)request;
-    struct team_page page = team_page_new(call, ask->page_size, ask->page_token, ask->search);
+    struct team_page page =
+        team_page_new(call, request->page_size, request->page_token, request->search);
     Store__TeamRow *row = NULL;
-    int rc = read_team(services_context_view(call), ask->team, &row);
+    int rc = read_team(services_context_view(call), request->team, &row);
     store__team_row__free_unpacked(row, NULL);
     if (rc == 0) {
-        team_fail_unknown(call, ask->team);
+        team_fail_unknown(call, request->team);
         return;
     }
     if (rc == 1)
-        rc = read_team_users(services_context_view(call), ask->team, SPAN_NONE,
+        rc = read_team_users(services_context_view(call), request->team, SPAN_NONE,
                              team_page_add_user, &page);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
@@ -570,3 +574,18 @@ void directory_team_rpc_fill(struct rpc_call *call, Admin__User *user)
     memcpy(user->teams, names, page.count * sizeof(char *));
     user->n_teams = page.count;
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method directory_team_rpc_methods[] = {
+    ADMIN_METHOD(TeamService_Change, ADMIN, directory_team_rpc_change),
+    ADMIN_METHOD(TeamService_List, VIEWER, directory_team_rpc_list),
+    ADMIN_METHOD(TeamService_ListUsers, VIEWER, directory_team_rpc_list_users),
+    ADMIN_METHOD(TeamService_Remove, ADMIN, directory_team_rpc_remove),
+    ADMIN_METHOD(TeamService_Link, ADMIN, directory_team_rpc_link),
+    ADMIN_METHOD(TeamService_Unlink, ADMIN, directory_team_rpc_unlink),
+    ADMIN_METHOD(TeamService_SetRole, ADMIN, directory_team_rpc_set_role),
+};
+
+const struct services_module directory_team_rpc_module = {
+    SERVICES_METHODS(directory_team_rpc_methods)};

@@ -3,16 +3,11 @@
  * policy. */
 #pragma once
 
+#include "cluster/services/core/services_module.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
-void directory_team_rpc_change(struct rpc_call *call, const ProtobufCMessage *request);
-void directory_team_rpc_link(struct rpc_call *call, const ProtobufCMessage *request);
-void directory_team_rpc_unlink(struct rpc_call *call, const ProtobufCMessage *request);
-void directory_team_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *request);
-void directory_team_rpc_list(struct rpc_call *call, const ProtobufCMessage *request);
-void directory_team_rpc_list_users(struct rpc_call *call, const ProtobufCMessage *request);
-void directory_team_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module directory_team_rpc_module;
 
 /* Fills in the user's teams and the resulting archive policy. */
 void directory_team_rpc_fill(struct rpc_call *call, Admin__User *user);

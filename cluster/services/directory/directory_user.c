@@ -45,7 +45,7 @@ static Admin__EndUser *entry_defaults(const struct statedb_view *view, struct sp
                                       const Store__UserRow *account, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf owner = {0};
-    Admin__EndUser *user = object_rules_new(&kinds_directory_user, arena);
+    Admin__EndUser *user = OBJECT_NEW(kinds_directory_user, arena);
     const struct span local = span_first(address, span_index(address, '@'));
     const bool is_short =
         span_is(address_domain_of(address), directory_domain_default(view, arena)) &&
@@ -69,7 +69,7 @@ int directory_user_of_account(const struct statedb_view *view, struct span addre
     if (rc < 0)
         return rc;
     Admin__EndUser *user = rc == 0 ? entry_defaults(view, address, account, arena)
-                                   : object_store_decode(&kinds_directory_user, row, arena);
+                                   : OBJECT_DECODE(kinds_directory_user, row, arena);
     if (row)
         store__object_row__free_unpacked(row, NULL);
     if (!user)

@@ -24,7 +24,7 @@
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/object/object_rpc.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_move.h"
@@ -109,10 +109,9 @@ Admin__User *directory_user_rpc_read(struct rpc_call *call, const char *name)
     return user;
 }
 
-void directory_user_rpc_get(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_user_rpc_get(struct rpc_call *call, const Admin__GetUserRequest *request)
 {
-    const Admin__GetUserRequest *ask = (const void *)request;
-    const char *name = directory_account_jid(call, ask->user);
+    const char *name = directory_account_jid(call, request->user);
     const Admin__User *user = name ? directory_user_rpc_read(call, name) : NULL;
     if (user)
         rpc_call_finish(call, &user->base);
@@ -138,10 +137,11 @@ static void user_page_found(struct rpc_call *call, const struct directory_search
     rpc_call_finish(call, &answer.base);
 }
 
-void directory_user_rpc_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_user_rpc_list(struct rpc_call *call,
+                                    const Admin__ListUsersRequest *request)
 {
     if (services_context_has_users(call))
-        directory_search_rpc_find(call, (const void *)request, user_page_found);
+        directory_search_rpc_find(call, request, user_page_found);
 }
 
 /* ---- Create and SetPassword ----------------------------------------------------------- */
@@ -359,16 +359,16 @@ static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
                                &change->password, 1, user_derived, call);
 }
 
-void directory_user_rpc_create(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_user_rpc_create(struct rpc_call *call,
+                                      const Admin__CreateUserRequest *request)
 {
-    const Admin__CreateUserRequest *ask = (const void *)request;
-    user_change_begin(call, STORE__USER_PUT__MODE__CREATE, ask->user, ask->password);
+    user_change_begin(call, STORE__USER_PUT__MODE__CREATE, request->user, request->password);
 }
 
-void directory_user_rpc_set_password(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_user_rpc_set_password(struct rpc_call *call,
+                                            const Admin__SetPasswordRequest *request)
 {
-    const Admin__SetPasswordRequest *ask = (const void *)request;
-    user_change_begin(call, STORE__USER_PUT__MODE__REPLACE, ask->user, ask->password);
+    user_change_begin(call, STORE__USER_PUT__MODE__REPLACE, request->user, request->password);
 }
 
 /* ---- SetDisabled and SetRole ------------------------------------------------------------ */
@@ -411,26 +411,27 @@ static bool user_keep_disabled(struct rpc_call *call, const char *name)
 
 static void user_set_disabled(struct rpc_call *call, const Store__Result *result)
 {
-    const Admin__SetUserDisabledRequest *ask = (const void *)call->request;
+    const Admin__SetUserDisabledRequest *request =
+        RPC_CALL_REQUEST(call, Admin__SetUserDisabledRequest);
     Store__UserPut body = STORE__USER_PUT__INIT;
     (void)result;
     body.mode = STORE__USER_PUT__MODE__REPLACE;
     body.user = call->user;
-    body.is_disabled = ask->is_disabled;
+    body.is_disabled = request->is_disabled;
     user_propose(call, body.user, STORE_COMMAND(USER_PUT, user_put, &body));
 }
 
-void directory_user_rpc_switch(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_user_rpc_switch(struct rpc_call *call,
+                                      const Admin__SetUserDisabledRequest *request)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const Admin__SetUserDisabledRequest *ask = (const void *)request;
     Admin__EndUser *user = NULL;
-    const char *name = user_to_change(call, ask->user);
-    if (!name || (ask->is_disabled && user_keep_disabled(call, name)))
+    const char *name = user_to_change(call, request->user);
+    if (!name || (request->is_disabled && user_keep_disabled(call, name)))
         return;
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     call->user = rpc_call_text(call, name);
-    if (!ask->is_disabled || !object_store_is_writable(view) ||
+    if (!request->is_disabled || !object_store_is_writable(view) ||
         directory_user_by_address(view, span_text(name), &call->arena, &user) != 1) {
         user_set_disabled(call, NULL);
         return;
@@ -439,22 +440,22 @@ void directory_user_rpc_switch(struct rpc_call *call, const ProtobufCMessage *re
     services_propose(call, object_batch_command(&batch), user_set_disabled);
 }
 
-void directory_user_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_user_rpc_set_role(struct rpc_call *call,
+                                        const Admin__SetUserRoleRequest *request)
 {
-    const Admin__SetUserRoleRequest *ask = (const void *)request;
-    const bool is_none = strcmp(ask->role, "none") == 0;
-    if (!is_none && rpc_table_role_parse(span_text(ask->role)) < RPC_ROLE_VIEWER) {
+    const bool is_none = strcmp(request->role, "none") == 0;
+    if (!is_none && rpc_table_role_parse(span_text(request->role)) < RPC_ROLE_VIEWER) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "use viewer, auditor, helpdesk, operator, admin or none",
-                      "\"%.40s\" is not a valid role", ask->role);
+                      "\"%.40s\" is not a valid role", request->role);
         return;
     }
-    const char *name = directory_account_jid(call, ask->user);
+    const char *name = directory_account_jid(call, request->user);
     if (!name)
         return;
     Store__UserRole user_role = STORE__USER_ROLE__INIT;
     Store__UserUpdate body = STORE__USER_UPDATE__INIT;
-    user_role.role = is_none ? (char *)"" : ask->role;
+    user_role.role = is_none ? (char *)"" : request->role;
     body.user = UNCONST(name);
     body.role = &user_role;
     user_propose(call, name, STORE_COMMAND(USER_UPDATE, user_update, &body));
@@ -548,12 +549,12 @@ static void user_remove(struct rpc_call *call, const char *user, bool erases,
     services_propose(call, STORE_COMMAND(USER_REMOVE, user_remove, &body), user_removed);
 }
 
-void directory_user_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request)
+static void directory_user_rpc_remove(struct rpc_call *call,
+                                      const Admin__RemoveUserRequest *request)
 {
-    const Admin__RemoveUserRequest *ask = (const void *)request;
-    const char *address = directory_account_jid(call, ask->user);
+    const char *address = directory_account_jid(call, request->user);
     if (address)
-        user_remove(call, address, ask->erase, NULL);
+        user_remove(call, address, request->erase, NULL);
 }
 
 void directory_user_rpc_remove_account(struct rpc_call *call, const char *user,
@@ -561,3 +562,18 @@ void directory_user_rpc_remove_account(struct rpc_call *call, const char *user,
 {
     user_remove(call, user, false, reply);
 }
+
+/* ---- The module -------------------------------------------------------------------------- */
+
+static const struct rpc_method directory_user_rpc_methods[] = {
+    ADMIN_METHOD(UserService_Create, HELPDESK, directory_user_rpc_create),
+    ADMIN_METHOD(UserService_SetPassword, HELPDESK, directory_user_rpc_set_password),
+    ADMIN_METHOD(UserService_List, VIEWER, directory_user_rpc_list),
+    ADMIN_METHOD(UserService_Get, VIEWER, directory_user_rpc_get),
+    ADMIN_METHOD(UserService_Remove, OPERATOR, directory_user_rpc_remove),
+    ADMIN_METHOD(UserService_SetDisabled, HELPDESK, directory_user_rpc_switch),
+    ADMIN_METHOD(UserService_SetRole, ADMIN, directory_user_rpc_set_role),
+};
+
+const struct services_module directory_user_rpc_module = {
+    SERVICES_METHODS(directory_user_rpc_methods)};

@@ -3,17 +3,12 @@
 #pragma once
 
 #include "cluster/services/core/password_hash.h"
+#include "cluster/services/core/services_module.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
-void directory_user_rpc_create(struct rpc_call *call, const ProtobufCMessage *request);
-void directory_user_rpc_set_password(struct rpc_call *call, const ProtobufCMessage *request);
-void directory_user_rpc_list(struct rpc_call *call, const ProtobufCMessage *request);
-void directory_user_rpc_get(struct rpc_call *call, const ProtobufCMessage *request);
-void directory_user_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request);
-void directory_user_rpc_switch(struct rpc_call *call, const ProtobufCMessage *request);
-void directory_user_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *request);
+extern const struct services_module directory_user_rpc_module;
 
 /* The user with this address as Get returns it; otherwise fails the call and returns NULL. */
 Admin__User *directory_user_rpc_read(struct rpc_call *call, const char *name);

@@ -18,10 +18,9 @@ typedef Admin__RemoteAccess edge_config;
 const edge_config *edge_policy_read(const struct statedb_view *view, struct arena *arena)
 {
     edge_config *config = NULL;
-    return object_store_read(view, &kinds_sso_edge, SPAN(OBJECT_SINGLETON_NAME), arena,
-                             &config) == 1
+    return OBJECT_READ(view, kinds_sso_edge, SPAN(OBJECT_SINGLETON_NAME), arena, &config) == 1
                ? config
-               : object_rules_new(&kinds_sso_edge, arena);
+               : OBJECT_NEW(kinds_sso_edge, arena);
 }
 
 static bool edge_is_listed(char *const *networks, size_t count,

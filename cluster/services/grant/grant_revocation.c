@@ -157,8 +157,7 @@ static int revocation_find(const struct statedb_view *view, const char *scope,
     CLEANUP(arena_done) struct arena arena = {0};
     const Admin__TokenRevocation *row = NULL;
     const char *name = revocation_name(scope, subject, client, &arena);
-    const int rc =
-        object_store_read(view, &kinds_oauth_revocation, span_text(name), &arena, &row);
+    const int rc = OBJECT_READ(view, kinds_oauth_revocation, span_text(name), &arena, &row);
     if (rc != 1)
         return rc;
     const uint64_t future_ms = monoclock_wall_us() / 1000 + REVOCATION_FUTURE_MS;
@@ -176,8 +175,7 @@ static int revocation_version(const struct statedb_view *view, const char *scope
     CLEANUP(arena_done) struct arena arena = {0};
     const Admin__TokenRevocation *row = NULL;
     const char *name = revocation_name(scope, subject, "", &arena);
-    const int rc =
-        object_store_read(view, &kinds_oauth_revocation, span_text(name), &arena, &row);
+    const int rc = OBJECT_READ(view, kinds_oauth_revocation, span_text(name), &arena, &row);
     *ret_version = rc == 1 ? row->version : 0;
     return rc < 0 ? rc : 0;
 }

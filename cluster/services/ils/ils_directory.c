@@ -106,12 +106,11 @@ static bool ils_directory_search_page(struct span name, const Store__ObjectRow *
 
     if (!memmem(row->data.data, row->data.len, search->key.data, search->key.size))
         return true; /* most pages need not be decoded */
-    const Peering__IlsPage *page = object_store_decode(&kinds_ils_page, row, search->arena);
+    const Peering__IlsPage *page = OBJECT_DECODE(kinds_ils_page, row, search->arena);
     const char *entry = page ? strstr(page->entries, search->key.data) : NULL;
     if (!entry ||
-        object_store_read(search->view, &kinds_ils_cluster,
-                          span_from(name, span_index(name, '/') + 1), search->arena,
-                          &cluster) != 1 ||
+        OBJECT_READ(search->view, kinds_ils_cluster, span_from(name, span_index(name, '/') + 1),
+                    search->arena, &cluster) != 1 ||
         !cluster->via[0])
         return true;
     entry += search->key.size;
@@ -176,7 +175,7 @@ static void ils_directory_note_key(struct ils_duplicates *d, struct span line,
 static bool ils_directory_note_page(struct span name, const Store__ObjectRow *row, void *arg)
 {
     struct ils_duplicates *d = arg;
-    const Peering__IlsPage *page = object_store_decode(&kinds_ils_page, row, &d->arena);
+    const Peering__IlsPage *page = OBJECT_DECODE(kinds_ils_page, row, &d->arena);
     const char *cluster = arena_text(&d->arena, span_from(name, span_index(name, '/') + 1));
 
     for (const char *at = page ? page->entries : ""; (at = strchr(at, '\n')) != NULL;) {

@@ -206,7 +206,8 @@ static void ils_methods_watch(struct rpc_call *call, const ProtobufCMessage *req
 
 static void ils_methods_fetch(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Peering__IlsFetchRequest *ask = (const void *)request;
+    const Peering__IlsFetchRequest *ask = RPC_CALL_REQUEST(call, Peering__IlsFetchRequest);
+    (void)request;
     Peering__IlsPages answer = PEERING__ILS_PAGES__INIT;
     Peering__IlsPage *pages[ILS_STORE_PAGES];
     size_t size = 0;
@@ -224,9 +225,9 @@ static void ils_methods_fetch(struct rpc_call *call, const ProtobufCMessage *req
         const Peering__IlsPage *stored = NULL;
         Peering__IlsPage *page = object_value_new(kinds_ils_page.type, &call->arena);
         page->number = number;
-        if (object_store_read(ils_methods_view(call), &kinds_ils_page,
-                              span_text(ils_store_page_name(number, cluster, &call->arena)),
-                              &call->arena, &stored) == 1)
+        if (OBJECT_READ(ils_methods_view(call), kinds_ils_page,
+                        span_text(ils_store_page_name(number, cluster, &call->arena)),
+                        &call->arena, &stored) == 1)
             page->entries = stored->entries;
         size += strlen(page->entries);
         pages[answer.n_pages++] = page;

@@ -12,10 +12,11 @@
 #include "cluster/services/ils/ils_status.h"
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/object/object_rpc.h"
+#include "presenced/admin/v1/ils_admin.rpc.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "replication/replica.h"
 
-static void ils_module_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void ils_module_list(struct rpc_call *call, const Admin__ListIlsClustersRequest *request)
 {
     const struct services_context *services = services_context_of(call);
     const struct statedb_view *view = replica_view(services->replica);
@@ -57,7 +58,7 @@ static void ils_module_stored(struct rpc_call *call, const Store__Result *result
         ils_module_list(call, NULL);
 }
 
-static void ils_module_sync(struct rpc_call *call, const ProtobufCMessage *request)
+static void ils_module_sync(struct rpc_call *call, const Admin__ListIlsClustersRequest *request)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     struct ils_network network;
@@ -70,10 +71,10 @@ static void ils_module_sync(struct rpc_call *call, const ProtobufCMessage *reque
     services_propose(call, object_batch_command(&batch), ils_module_stored);
 }
 
-static void ils_module_remove(struct rpc_call *call, const ProtobufCMessage *request)
+static void ils_module_remove(struct rpc_call *call, const Admin__ObjectRequest *request)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const char *id = ((const Admin__ObjectRequest *)request)->name;
+    const char *id = request->name;
     struct ils_network network;
 
     if (!ils_module_read(call, &network))
@@ -125,12 +126,9 @@ static bool ils_module_stage_remote(struct object_edit *edit)
 }
 
 static const struct rpc_method ils_module_methods[] = {
-    SERVICES_METHOD("IlsClusterService", "List", list_ils_clusters_request, ils_cluster_list,
-                    VIEWER, ils_module_list),
-    SERVICES_METHOD("IlsClusterService", "Sync", list_ils_clusters_request, ils_cluster_list,
-                    OPERATOR, ils_module_sync),
-    SERVICES_METHOD("IlsClusterService", "Remove", object_request, ils_cluster_status, ADMIN,
-                    ils_module_remove),
+    ADMIN_METHOD(IlsClusterService_List, VIEWER, ils_module_list),
+    ADMIN_METHOD(IlsClusterService_Sync, OPERATOR, ils_module_sync),
+    ADMIN_METHOD(IlsClusterService_Remove, ADMIN, ils_module_remove),
 };
 
 static const struct object_hooks ils_module_hooks[] = {

@@ -112,7 +112,7 @@ static void ils_publisher_list_nodes(const struct statedb_view *view,
         const struct topology_node *node = &topology.nodes[is_down ? i - topology.count : i];
         const Peering__IlsNode *row = NULL;
         if (node->is_down == is_down &&
-            object_store_read(view, &kinds_ils_node, span_text(node->name), arena, &row) == 1 &&
+            OBJECT_READ(view, kinds_ils_node, span_text(node->name), arena, &row) == 1 &&
             !row->error[0])
             endpoints[count++] = row->endpoint;
     }

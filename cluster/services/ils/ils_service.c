@@ -93,8 +93,8 @@ static void ils_service_listen(struct ils_service *s, bool has_quorum)
     node.name = arena_text(&batch.arena, span_text(s->services->node->name));
     node.endpoint = peer_info_endpoint(s->services->node, &batch.arena);
     node.error = arena_text(&batch.arena, strbuf_span(&why));
-    if (object_store_read(replica_view(s->services->replica), &kinds_ils_node,
-                          span_text(node.name), &batch.arena, &stored) == 1 &&
+    if (OBJECT_READ(replica_view(s->services->replica), kinds_ils_node, span_text(node.name),
+                    &batch.arena, &stored) == 1 &&
         strcmp(stored->error, node.error) == 0 &&
         ils_store_is_equal(stored->endpoint, node.endpoint))
         return;

@@ -156,8 +156,8 @@ static void ils_status_check_network(struct check_report *c, const struct stated
     ils_status_check_homes(c, view, &network);
     for (size_t i = 0; i < topology.count; i++) {
         const Peering__IlsNode *node = NULL;
-        if (object_store_read(view, &kinds_ils_node, span_text(topology.nodes[i].name), arena,
-                              &node) == 1 &&
+        if (OBJECT_READ(view, kinds_ils_node, span_text(topology.nodes[i].name), arena,
+                        &node) == 1 &&
             node->error[0])
             check_report_add(c, "ils.listener", CHECK_REPORT_WARN,
                              "free the port, or change listeners.peering in node.yaml",
@@ -172,7 +172,7 @@ static void ils_status_check_central(struct check_report *c, const struct stated
     size_t count = 0;
     bool has_hub = false;
 
-    if (object_store_all(view, &kinds_telephony_cluster, arena, &all, &count) < 0)
+    if (OBJECT_ALL(view, kinds_telephony_cluster, arena, &all, &count) < 0)
         return;
     for (size_t i = 0; i < count; i++)
         has_hub |= strcmp(all[i]->ils_role, "hub") == 0;

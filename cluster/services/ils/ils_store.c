@@ -15,9 +15,8 @@ Admin__IlsConfig *ils_store_config(const struct statedb_view *view, struct arena
 {
     Admin__IlsConfig *config = NULL;
 
-    if (object_store_read(view, &kinds_ils_config, SPAN(OBJECT_SINGLETON_NAME), arena,
-                          &config) != 1)
-        return object_rules_new(&kinds_ils_config, arena);
+    if (OBJECT_READ(view, kinds_ils_config, SPAN(OBJECT_SINGLETON_NAME), arena, &config) != 1)
+        return OBJECT_NEW(kinds_ils_config, arena);
     return config;
 }
 
@@ -25,7 +24,7 @@ struct ils_network ils_store_read(const struct statedb_view *view, struct arena 
 {
     struct ils_network network = {.config = ils_store_config(view, arena)};
 
-    if (object_store_all(view, &kinds_ils_cluster, arena, &network.rows, &network.count) < 0)
+    if (OBJECT_ALL(view, kinds_ils_cluster, arena, &network.rows, &network.count) < 0)
         network.count = 0;
     for (size_t i = 0; i < network.count && ils_store_is_active(network.config->role); i++)
         if (!network.rows[i]->via[0] && ils_store_is_active(network.rows[i]->member->role))

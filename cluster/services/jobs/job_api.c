@@ -60,9 +60,9 @@ static void job_reply(struct rpc_call *call, const char *id)
         rpc_call_finish(call, &job->base);
 }
 
-void job_api_get(struct rpc_call *call, const ProtobufCMessage *request)
+void job_api_get(struct rpc_call *call, const Admin__ObjectRequest *request)
 {
-    job_reply(call, ((const Admin__ObjectRequest *)request)->name);
+    job_reply(call, request->name);
 }
 
 static void job_submitted(struct rpc_call *call, const Store__Result *result)
@@ -99,9 +99,9 @@ void job_api_cancel_job(struct rpc_call *call, Admin__Job *job)
     job_api_submit(call, &batch, job->name);
 }
 
-void job_api_cancel(struct rpc_call *call, const ProtobufCMessage *request)
+void job_api_cancel(struct rpc_call *call, const Admin__ObjectRequest *request)
 {
-    Admin__Job *job = job_api_read(call, ((const Admin__ObjectRequest *)request)->name);
+    Admin__Job *job = job_api_read(call, request->name);
     if (job)
         job_api_cancel_job(call, job);
 }
@@ -133,32 +133,30 @@ static bool job_page_add(const void *object, void *arg)
     return true;
 }
 
-void job_api_list(struct rpc_call *call, const ProtobufCMessage *request)
+void job_api_list(struct rpc_call *call, const Admin__ListObjectsRequest *request)
 {
-    const Admin__ListObjectsRequest *ask = (const void *)request;
     const struct statedb_view *view = job_api_view(call);
     if (!view)
         return;
     struct job_page page = {call, view, ADMIN__JOB_LIST__INIT,
-                            ask->page_size ? ask->page_size : JOB_PAGE_DEFAULT};
+                            request->page_size ? request->page_size : JOB_PAGE_DEFAULT};
     page.max = MIN(page.max, JOB_PAGE_MAX);
     page.list.objects = arena_zeroed(&call->arena, page.max * sizeof(void *));
     const int rc = object_store_list(page.view, &kinds_ldap_job, SPAN(""),
-                                     span_text(ask->page_token), job_page_add, &page);
+                                     span_text(request->page_token), job_page_add, &page);
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
     else
         rpc_call_finish(call, &page.list.base);
 }
 
-void job_api_get_report(struct rpc_call *call, const ProtobufCMessage *request)
+void job_api_get_report(struct rpc_call *call, const Admin__JobReportRequest *request)
 {
-    const Admin__JobReportRequest *ask = (const void *)request;
-    const Admin__Job *job = job_api_read(call, ask->name);
+    const Admin__Job *job = job_api_read(call, request->name);
     if (!job)
         return;
     char *end = NULL;
-    const unsigned long number = strtoul(ask->page_token, &end, 10);
+    const unsigned long number = strtoul(request->page_token, &end, 10);
     if (*end || (number > 0 && number >= job->checkpoint->report_count)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "the page token is not valid");
         return;

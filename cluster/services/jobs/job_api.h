@@ -3,12 +3,14 @@
 #pragma once
 
 #include "cluster/services/jobs/job_store.h"
+#include "presenced/admin/v1/job.pb-c.h"
+#include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
-void job_api_get(struct rpc_call *call, const ProtobufCMessage *request);
-void job_api_list(struct rpc_call *call, const ProtobufCMessage *request);
-void job_api_get_report(struct rpc_call *call, const ProtobufCMessage *request);
-void job_api_cancel(struct rpc_call *call, const ProtobufCMessage *request);
+void job_api_get(struct rpc_call *call, const Admin__ObjectRequest *request);
+void job_api_list(struct rpc_call *call, const Admin__ListObjectsRequest *request);
+void job_api_get_report(struct rpc_call *call, const Admin__JobReportRequest *request);
+void job_api_cancel(struct rpc_call *call, const Admin__ObjectRequest *request);
 
 /* The local replica. On a witness or before `cluster init`, fails the call and returns NULL. */
 const struct statedb_view *job_api_view(struct rpc_call *call);

@@ -9,6 +9,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/jobs/job_api.h"
 #include "cluster/services/jobs/job_run.h"
+#include "presenced/admin/v1/job.rpc.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "replication/replica.h"
 
@@ -166,11 +167,10 @@ static void job_check(struct check_report *c)
 static const struct check_report_family job_checks[] = {{.name = "jobs", .run = job_check}};
 
 static const struct rpc_method job_methods[] = {
-    SERVICES_METHOD("JobService", "Get", object_request, job, VIEWER, job_api_get),
-    SERVICES_METHOD("JobService", "List", list_objects_request, job_list, VIEWER, job_api_list),
-    SERVICES_METHOD("JobService", "GetReport", job_report_request, job_report, VIEWER,
-                    job_api_get_report),
-    SERVICES_METHOD("JobService", "Cancel", object_request, job, ADMIN, job_api_cancel),
+    ADMIN_METHOD(JobService_Get, VIEWER, job_api_get),
+    ADMIN_METHOD(JobService_List, VIEWER, job_api_list),
+    ADMIN_METHOD(JobService_GetReport, VIEWER, job_api_get_report),
+    ADMIN_METHOD(JobService_Cancel, ADMIN, job_api_cancel),
 };
 
 const struct services_module job_module = {

@@ -46,7 +46,7 @@ bool job_store_is_expired(const Admin__Job *job)
 Admin__Job *job_store_read(const struct statedb_view *view, const char *id, struct arena *arena)
 {
     Admin__Job *job = NULL;
-    if (!id[0] || object_store_read(view, &kinds_ldap_job, span_text(id), arena, &job) != 1)
+    if (!id[0] || OBJECT_READ(view, kinds_ldap_job, span_text(id), arena, &job) != 1)
         return NULL;
     return job->checkpoint && !job_store_is_expired(job) ? job : NULL;
 }
@@ -57,8 +57,8 @@ Admin__JobChunk *job_store_read_chunk(const struct statedb_view *view, const cha
     char name[JOB_NAME_SIZE];
     Admin__JobChunk *chunk = NULL;
     const int rc =
-        object_store_read(view, &kinds_ldap_job_chunk,
-                          span_text(job_chunk_name(name, id, part, number)), arena, &chunk);
+        OBJECT_READ(view, kinds_ldap_job_chunk,
+                    span_text(job_chunk_name(name, id, part, number)), arena, &chunk);
     return rc == 1 ? chunk : NULL;
 }
 

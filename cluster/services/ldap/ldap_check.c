@@ -160,7 +160,7 @@ void ldap_check_run(struct check_report *c)
     CLEANUP(arena_wipe) struct arena arena = {0};
     Admin__LdapDirectory **directories = NULL;
     size_t count = 0;
-    (void)object_store_all(view, &kinds_ldap_directory, &arena, &directories, &count);
+    (void)OBJECT_ALL(view, kinds_ldap_directory, &arena, &directories, &count);
     for (size_t i = 0; i < count; i++) {
         const Admin__LdapDirectory *d = directories[i];
         const struct ldap_check_target target = {

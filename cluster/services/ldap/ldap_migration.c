@@ -154,9 +154,9 @@ static void migration_step(struct job_run *run)
 {
     Admin__LdapDirectory *directory = NULL;
     struct migration *m = run->state = run->state ? run->state : mem_zeroed(1, sizeof(*m));
-    if (object_store_find(run->view, &kinds_ldap_directory, "uuid",
-                          span_text(run->job->checkpoint->directory_uuid), &run->scratch,
-                          &directory) != 1) {
+    if (OBJECT_FIND(run->view, kinds_ldap_directory, "uuid",
+                    span_text(run->job->checkpoint->directory_uuid), &run->scratch,
+                    &directory) != 1) {
         job_run_set_message(run, "the directory has been removed");
         job_run_finish(run, JOB_SUCCEEDED);
         return;

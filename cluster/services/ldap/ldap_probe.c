@@ -108,7 +108,7 @@ static void ldap_probe_submit(struct object_probe *probe, struct ldap_source *so
     object_probe_run(probe, ldap_probe_work);
 }
 
-void ldap_probe_directory(struct rpc_call *call, const ProtobufCMessage *request)
+void ldap_probe_directory(struct rpc_call *call, const Admin__LdapDirectoryRequest *request)
 {
     struct object_probe *probe = object_probe_begin(call, &kinds_ldap_directory);
 
@@ -124,7 +124,8 @@ void ldap_probe_directory(struct rpc_call *call, const ProtobufCMessage *request
 }
 
 /* As in a login, the servers and the search base default to those of each directory. */
-void ldap_probe_authentication(struct rpc_call *call, const ProtobufCMessage *request)
+void ldap_probe_authentication(struct rpc_call *call,
+                               const Admin__LdapAuthenticationRequest *request)
 {
     struct object_probe *probe = object_probe_begin(call, &kinds_ldap_authentication);
     Admin__LdapDirectory **directories = NULL;
@@ -135,10 +136,10 @@ void ldap_probe_authentication(struct rpc_call *call, const ProtobufCMessage *re
         return;
     const Admin__LdapAuthentication *a = probe->object;
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    (void)object_store_all(view, &kinds_ldap_directory, &call->arena, &directories, &total);
+    (void)OBJECT_ALL(view, kinds_ldap_directory, &call->arena, &directories, &total);
     if (total == 0 && a->n_servers > 0) {
         directories = arena_zeroed(&call->arena, sizeof(void *));
-        directories[total++] = object_rules_new(&kinds_ldap_directory, &call->arena);
+        directories[total++] = OBJECT_NEW(kinds_ldap_directory, &call->arena);
     }
     struct ldap_source *sources = arena_zeroed(&call->arena, (total + 1) * sizeof(*sources));
     for (size_t i = 0; i < total; i++) {

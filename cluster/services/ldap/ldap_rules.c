@@ -144,13 +144,12 @@ bool ldap_rules_stage_directory(struct object_edit *edit)
 bool ldap_rules_stage_authentication(struct object_edit *edit)
 {
     const Admin__LdapAuthentication *a = edit->object;
-    void *directories = NULL;
+    Admin__LdapDirectory **directories = NULL;
     size_t count = 0;
     if (!ldap_rules_check(edit))
         return false;
     if (a->enabled && a->n_servers == 0 &&
-        object_store_all(edit->view, &kinds_ldap_directory, edit->arena, &directories,
-                         &count) == 0 &&
+        OBJECT_ALL(edit->view, kinds_ldap_directory, edit->arena, &directories, &count) == 0 &&
         count == 0)
         return object_value_fail(
             &edit->error, RPC_STATUS_FAILED_PRECONDITION, "presencectl ldap add",

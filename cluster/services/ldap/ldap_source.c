@@ -8,8 +8,7 @@ static bool source_load_filter(const struct statedb_view *view, const char *name
                                struct arena *arena, const char **ret_filter)
 {
     const Admin__LdapFilter *filter = NULL;
-    if (name[0] &&
-        object_store_read(view, &kinds_ldap_filter, span_text(name), arena, &filter) != 1)
+    if (name[0] && OBJECT_READ(view, kinds_ldap_filter, span_text(name), arena, &filter) != 1)
         return false;
     *ret_filter = filter ? filter->filter : NULL;
     return true;
@@ -20,7 +19,7 @@ bool ldap_source_load(const struct statedb_view *view, const char *name, struct 
 {
     const Admin__LdapDirectory *d = NULL;
     return name && name[0] &&
-           object_store_read(view, &kinds_ldap_directory, span_text(name), arena, &d) == 1 &&
+           OBJECT_READ(view, kinds_ldap_directory, span_text(name), arena, &d) == 1 &&
            ldap_source_of(view, d, arena, ret_source);
 }
 
@@ -28,8 +27,7 @@ bool ldap_source_of(const struct statedb_view *view, const Admin__LdapDirectory 
                     struct arena *arena, struct ldap_source *ret_source)
 {
     const Admin__LdapSystem *system = NULL;
-    if (object_store_read(view, &kinds_ldap_system, SPAN(OBJECT_SINGLETON_NAME), arena,
-                          &system) != 1)
+    if (OBJECT_READ(view, kinds_ldap_system, SPAN(OBJECT_SINGLETON_NAME), arena, &system) != 1)
         return false;
     *ret_source = (struct ldap_source){
         .directory = d,
@@ -49,8 +47,8 @@ const Admin__LdapAuthentication *ldap_source_authentication(const struct statedb
                                                             struct arena *arena)
 {
     const Admin__LdapAuthentication *a = NULL;
-    const int rc = object_store_read(view, &kinds_ldap_authentication,
-                                     SPAN(OBJECT_SINGLETON_NAME), arena, &a);
+    const int rc =
+        OBJECT_READ(view, kinds_ldap_authentication, SPAN(OBJECT_SINGLETON_NAME), arena, &a);
     return rc == 1 && a->enabled ? a : NULL;
 }
 
@@ -78,7 +76,7 @@ size_t ldap_source_load_others(const struct statedb_view *view, const struct lda
 {
     Admin__LdapDirectory **all = NULL;
     size_t total = 0, count = 0;
-    if (object_store_all(view, &kinds_ldap_directory, arena, &all, &total) < 0)
+    if (OBJECT_ALL(view, kinds_ldap_directory, arena, &all, &total) < 0)
         total = 0;
     *ret_sources = arena_zeroed(arena, total * sizeof(**ret_sources));
     for (size_t i = 0; i < total; i++)

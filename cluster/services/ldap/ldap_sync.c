@@ -23,8 +23,8 @@ Admin__LdapSyncState *ldap_sync_state(const struct statedb_view *view,
                                       struct arena *arena)
 {
     Admin__LdapSyncState *state = NULL;
-    if (object_store_read(view, &kinds_ldap_sync_state, span_text(directory->uuid), arena,
-                          &state) == 1)
+    if (OBJECT_READ(view, kinds_ldap_sync_state, span_text(directory->uuid), arena, &state) ==
+        1)
         return state;
     state = object_value_new(kinds_ldap_sync_state.type, arena);
     state->name = directory->uuid;
@@ -274,15 +274,15 @@ static const struct sync_phase {
 static void sync_step(struct job_run *run)
 {
     struct ldap_sync *s = run->state;
-    void *directory = NULL;
+    Admin__LdapDirectory *directory = NULL;
     if (!s) {
         s = run->state = mem_zeroed(1, sizeof(*s));
         s->run = run;
         s->services = run->services;
     }
-    if (object_store_find(run->view, &kinds_ldap_directory, "uuid",
-                          span_text(run->job->checkpoint->directory_uuid), &run->scratch,
-                          &directory) != 1) {
+    if (OBJECT_FIND(run->view, kinds_ldap_directory, "uuid",
+                    span_text(run->job->checkpoint->directory_uuid), &run->scratch,
+                    &directory) != 1) {
         (void)sync_fail(s, "the directory has been removed");
         return;
     }

@@ -32,25 +32,24 @@ static Admin__Job *sync_active(const struct statedb_view *view,
 {
     Admin__Job *job = NULL;
     const struct span lock = span_text(sync_lock(directory, is_dry_run, arena));
-    return object_store_find(view, &kinds_ldap_job, "lock", lock, arena, &job) == 1 ? job
-                                                                                    : NULL;
+    return OBJECT_FIND(view, kinds_ldap_job, "lock", lock, arena, &job) == 1 ? job : NULL;
 }
 
 /* Returns the ID of the new job. */
 static const char *sync_stage(struct object_batch *batch, const struct statedb_view *view,
                               const Admin__LdapDirectory *directory,
-                              const Admin__LdapSyncRequest *ask, const char *by)
+                              const Admin__LdapSyncRequest *request, const char *by)
 {
     Admin__Job *job = job_store_new(ldap_sync_type.name, directory->name, by, &batch->arena);
-    job->dry_run = ask->dry_run;
-    job->lock = sync_lock(directory, ask->dry_run, &batch->arena);
+    job->dry_run = request->dry_run;
+    job->lock = sync_lock(directory, request->dry_run, &batch->arena);
     job->checkpoint->directory_uuid = directory->uuid;
-    job->checkpoint->confirm_disable = ask->confirm_disable;
-    job->checkpoint->relink = ask->relink;
-    job->checkpoint->take_over = ask->take_over;
-    job->checkpoint->n_take_over = ask->n_take_over;
+    job->checkpoint->confirm_disable = request->confirm_disable;
+    job->checkpoint->relink = request->relink;
+    job->checkpoint->take_over = request->take_over;
+    job->checkpoint->n_take_over = request->n_take_over;
     (void)job_store_put(batch, job);
-    if (!ask->dry_run) {
+    if (!request->dry_run) {
         Admin__LdapSyncState *state = ldap_sync_state(view, directory, &batch->arena);
         state->last_job = job->name;
         state->last_start_us = job->submitted_us;
@@ -60,41 +59,41 @@ static const char *sync_stage(struct object_batch *batch, const struct statedb_v
 }
 
 /* Replaces the names in take_over with IM addresses. On error, fails the call. */
-static bool sync_resolve_users(struct rpc_call *call, Admin__LdapSyncRequest *ask)
+static bool sync_resolve_users(struct rpc_call *call, Admin__LdapSyncRequest *request)
 {
-    char *const *names = ask->take_over;
-    if (ask->n_take_over > SYNC_TAKE_OVER_MAX) {
+    char *const *names = request->take_over;
+    if (request->n_take_over > SYNC_TAKE_OVER_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "--take-over '*' means all users",
                       "a sync takes over at most %d named users", (int)SYNC_TAKE_OVER_MAX);
         return false;
     }
-    ask->take_over = arena_zeroed(&call->arena, (ask->n_take_over + 1) * sizeof(char *));
-    for (size_t i = 0; i < ask->n_take_over; i++) {
+    request->take_over =
+        arena_zeroed(&call->arena, (request->n_take_over + 1) * sizeof(char *));
+    for (size_t i = 0; i < request->n_take_over; i++) {
         const char *user =
             strcmp(names[i], "*") == 0 ? names[i] : directory_account_existing(call, names[i]);
         if (!user)
             return false;
-        ask->take_over[i] = UNCONST(user);
+        request->take_over[i] = UNCONST(user);
     }
     return true;
 }
 
-void ldap_sync_api_sync(struct rpc_call *call, const ProtobufCMessage *request)
+void ldap_sync_api_sync(struct rpc_call *call, const Admin__LdapSyncRequest *request)
 {
-    const Admin__LdapSyncRequest *ask = (const void *)request;
     const struct statedb_view *view = job_api_view(call);
     const Admin__LdapDirectory *directory =
-        view ? object_rpc_read(call, &kinds_ldap_directory, ask->name) : NULL;
+        view ? OBJECT_RPC_READ(call, kinds_ldap_directory, request->name) : NULL;
     struct ldap_source source;
     if (!directory)
         return;
-    if (!ask->dry_run && ldap_source_load(view, ask->name, &call->arena, &source) &&
+    if (!request->dry_run && ldap_source_load(view, request->name, &call->arena, &source) &&
         !source.is_sync_enabled) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "presencectl ldapsystem update --sync-enabled", "LDAP sync is disabled");
         return;
     }
-    Admin__Job *active = sync_active(view, directory, ask->dry_run, &call->arena);
+    Admin__Job *active = sync_active(view, directory, request->dry_run, &call->arena);
     if (active) {
         const bool is_sync = strcmp(active->type, ldap_sync_type.name) == 0;
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS,
@@ -105,7 +104,7 @@ void ldap_sync_api_sync(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     }
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    Admin__LdapSyncRequest order = *ask;
+    Admin__LdapSyncRequest order = *request;
     if (sync_resolve_users(call, &order))
         job_api_submit(call, &batch,
                        sync_stage(&batch, view, directory, &order, call->caller.name));
@@ -113,11 +112,12 @@ void ldap_sync_api_sync(struct rpc_call *call, const ProtobufCMessage *request)
 
 static const Admin__LdapDirectory *sync_directory_of(struct rpc_call *call)
 {
-    const Admin__ObjectRequest *ask = (const void *)call->request;
-    return job_api_view(call) ? object_rpc_read(call, &kinds_ldap_directory, ask->name) : NULL;
+    const Admin__ObjectRequest *request = RPC_CALL_REQUEST(call, Admin__ObjectRequest);
+    return job_api_view(call) ? OBJECT_RPC_READ(call, kinds_ldap_directory, request->name)
+                              : NULL;
 }
 
-void ldap_sync_api_cancel(struct rpc_call *call, const ProtobufCMessage *request)
+void ldap_sync_api_cancel(struct rpc_call *call, const Admin__ObjectRequest *request)
 {
     const Admin__LdapDirectory *directory = sync_directory_of(call);
     (void)request;
@@ -133,7 +133,7 @@ void ldap_sync_api_cancel(struct rpc_call *call, const ProtobufCMessage *request
                       "no sync of %s is in progress", directory->name);
 }
 
-void ldap_sync_api_status(struct rpc_call *call, const ProtobufCMessage *request)
+void ldap_sync_api_status(struct rpc_call *call, const Admin__ObjectRequest *request)
 {
     const Admin__LdapDirectory *directory = sync_directory_of(call);
     (void)request;

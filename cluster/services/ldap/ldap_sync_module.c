@@ -12,6 +12,7 @@
 #include "cluster/services/ldap/ldap_sync.h"
 #include "cluster/services/ldap/ldap_sync_api.h"
 #include "cluster/services/object/object_edit.h"
+#include "presenced/admin/v1/ldap.rpc.h"
 #include "replication/replica.h"
 
 enum { LDAP_MODULE_TICK_MS = 1000, LDAP_MODULE_QUEUE_MAX = 64 };
@@ -63,15 +64,11 @@ static void ldap_module_free(void *state)
 }
 
 static const struct rpc_method ldap_module_methods[] = {
-    SERVICES_METHOD("LdapDirectoryService", "Test", ldap_directory_request, connection_test,
-                    ADMIN, ldap_probe_directory),
-    SERVICES_METHOD("LdapAuthenticationService", "Test", ldap_authentication_request,
-                    connection_test, ADMIN, ldap_probe_authentication),
-    SERVICES_METHOD("LdapService", "Sync", ldap_sync_request, job, ADMIN, ldap_sync_api_sync),
-    SERVICES_METHOD("LdapService", "CancelSync", object_request, job, ADMIN,
-                    ldap_sync_api_cancel),
-    SERVICES_METHOD("LdapService", "GetSyncStatus", object_request, ldap_sync_status, VIEWER,
-                    ldap_sync_api_status),
+    ADMIN_METHOD(LdapDirectoryService_Test, ADMIN, ldap_probe_directory),
+    ADMIN_METHOD(LdapAuthenticationService_Test, ADMIN, ldap_probe_authentication),
+    ADMIN_METHOD(LdapService_Sync, ADMIN, ldap_sync_api_sync),
+    ADMIN_METHOD(LdapService_CancelSync, ADMIN, ldap_sync_api_cancel),
+    ADMIN_METHOD(LdapService_GetSyncStatus, VIEWER, ldap_sync_api_status),
 };
 
 static const struct object_hooks ldap_module_hooks[] = {

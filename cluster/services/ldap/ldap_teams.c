@@ -70,9 +70,8 @@ struct teams_list {
 static Admin__LdapSyncState *teams_state(struct ldap_sync *s)
 {
     Admin__LdapSyncState *state = NULL;
-    const int rc =
-        object_store_read(s->run->view, &kinds_ldap_sync_state,
-                          span_text(s->source.directory->uuid), &s->run->scratch, &state);
+    const int rc = OBJECT_READ(s->run->view, kinds_ldap_sync_state,
+                               span_text(s->source.directory->uuid), &s->run->scratch, &state);
     return rc == 1 ? state : NULL;
 }
 

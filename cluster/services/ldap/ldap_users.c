@@ -153,11 +153,10 @@ static bool ldap_users_is_usable(struct ldap_sync *s, const struct ldap_fetch_us
 static bool ldap_users_has_other_directory(const struct ldap_sync *s,
                                            const Admin__EndUser *user)
 {
-    void *directory = NULL;
+    Admin__LdapDirectory *directory = NULL;
     return user->ldap_directory[0] && !ldap_users_is_ours(s, user) &&
-           object_store_read(s->run->view, &kinds_ldap_directory,
-                             span_text(user->ldap_directory), &s->run->scratch,
-                             &directory) != 0;
+           OBJECT_READ(s->run->view, kinds_ldap_directory, span_text(user->ldap_directory),
+                       &s->run->scratch, &directory) != 0;
 }
 
 /* Whether the user's directory is known not to have the user's entry any more. */
@@ -228,8 +227,8 @@ static Admin__EndUser *ldap_users_merge(struct ldap_sync *s,
                                         const Admin__EndUser *former)
 {
     struct arena *arena = &s->run->scratch;
-    Admin__EndUser *user = former ? object_value_clone(former, arena)
-                                  : object_rules_new(&kinds_directory_user, arena);
+    Admin__EndUser *user =
+        former ? object_value_clone(former, arena) : OBJECT_NEW(kinds_directory_user, arena);
     ldap_values_fill(s, entry, former, user);
     user->ldap_directory = s->source.directory->name;
     user->ldap_id = UNCONST(entry->id);

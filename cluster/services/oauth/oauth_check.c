@@ -70,9 +70,9 @@ static bool lockout_report(struct check_report *c, struct lockout_scan *scan, si
     const struct lockout_domain *domain = &scan->domains[n];
     const char *name = scan->names.names[n];
     CLEANUP(strbuf_done) struct strbuf fix = {0};
-    const void *object = NULL;
-    const bool has_object = object_store_read(scan->view, &kinds_directory_domain,
-                                              span_text(name), &scan->arena, &object) == 1;
+    const Admin__Domain *object = NULL;
+    const bool has_object = OBJECT_READ(scan->view, kinds_directory_domain, span_text(name),
+                                        &scan->arena, &object) == 1;
     strbuf_printf(&fix, "presencectl domain %s %s --authentication ldap",
                   has_object ? "update" : "add", name);
     if (domain->by_scram.count)
@@ -160,7 +160,7 @@ void oauth_check_run(struct check_report *c)
     const struct statedb_view *view = replica_view(services->replica);
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct cluster_settings settings;
-    void *clients = NULL;
+    Admin__OauthClient **clients = NULL;
     size_t client_count = 0;
     cluster_settings_get(&settings, view);
     if (services->node->kind == NODE_CONFIG_CENTRAL) {
@@ -170,7 +170,7 @@ void oauth_check_run(struct check_report *c)
         oauth_check_verifiers(c, view, offered);
     }
     if (settings.oauth_enabled &&
-        object_store_all(view, &kinds_oauth_client, &arena, &clients, &client_count) >= 0 &&
+        OBJECT_ALL(view, kinds_oauth_client, &arena, &clients, &client_count) >= 0 &&
         client_count == 0)
         check_report_add(c, "auth.oauth", CHECK_REPORT_WARN,
                          "presencectl oauthclient add NAME --redirect-uri URI",

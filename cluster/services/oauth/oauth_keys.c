@@ -57,7 +57,7 @@ int oauth_keys_find(const struct statedb_view *view, const char *id, struct aren
                     struct oauth_key *ret_key)
 {
     const Admin__TokenKey *row = NULL;
-    const int rc = object_store_read(view, &kinds_oauth_key, span_text(id), arena, &row);
+    const int rc = OBJECT_READ(view, kinds_oauth_key, span_text(id), arena, &row);
     return rc == 1 ? keys_found(keys_is_expired(row) ? NULL : row, ret_key) : rc;
 }
 
@@ -66,7 +66,7 @@ int oauth_keys_list(const struct statedb_view *view, struct span cluster, struct
 {
     size_t total = 0;
     *ret_list = (struct oauth_key_list){0};
-    const int rc = object_store_all(view, &kinds_oauth_key, arena, &ret_list->rows, &total);
+    const int rc = OBJECT_ALL(view, kinds_oauth_key, arena, &ret_list->rows, &total);
     for (size_t i = 0; rc >= 0 && i < total; i++) {
         Admin__TokenKey *row = ret_list->rows[i];
         if (!keys_is_expired(row) && (span_is_none(cluster) || span_is(cluster, row->cluster)))
@@ -111,8 +111,7 @@ bool oauth_keys_has_empty_source(const struct statedb_view *view)
     Admin__TelephonyCluster **clusters = NULL;
     size_t count = 0;
     struct oauth_key_list keys;
-    if (object_store_all(view, &kinds_telephony_cluster, &arena, (void *)&clusters, &count) <
-            0 ||
+    if (OBJECT_ALL(view, kinds_telephony_cluster, &arena, &clusters, &count) < 0 ||
         oauth_keys_list(view, SPAN_NONE, &arena, &keys) < 0)
         return false;
     for (size_t i = 0; i < count; i++) {

@@ -14,6 +14,7 @@
 #include "cluster/services/oauth/oauth_check.h"
 #include "cluster/services/oauth/oauth_rotation.h"
 #include "cluster/services/object/object_edit.h"
+#include "presenced/admin/v1/oauth.rpc.h"
 #include "proto/auth/verifier_record.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "replication/replica.h"
@@ -58,12 +59,12 @@ static void oauth_tokens_revoked(struct rpc_call *call, const Store__Result *res
                       "the address or the client ID is too long");
 }
 
-static void oauth_revoke_tokens(struct rpc_call *call, const ProtobufCMessage *request)
+static void oauth_revoke_tokens(struct rpc_call *call,
+                                const Admin__RevokeOauthTokensRequest *request)
 {
-    const Admin__RevokeOauthTokensRequest *ask = (const void *)request;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     Admin__EndUser *user = NULL;
-    const char *address = directory_account_existing(call, ask->user);
+    const char *address = directory_account_existing(call, request->user);
     if (!address)
         return;
     if (directory_user_by_address(replica_view(services_context_of(call)->replica),
@@ -72,17 +73,14 @@ static void oauth_revoke_tokens(struct rpc_call *call, const ProtobufCMessage *r
         return;
     }
     call->user = user->address;
-    grant_revocation_stage_tokens(&batch, user, ask->client_id);
+    grant_revocation_stage_tokens(&batch, user, request->client_id);
     services_propose(call, object_batch_command(&batch), oauth_tokens_revoked);
 }
 
 static const struct rpc_method oauth_methods[] = {
-    SERVICES_METHOD("OauthService", "ListKeys", list_oauth_keys_request, oauth_key_list, VIEWER,
-                    oauth_rotation_list),
-    SERVICES_METHOD("OauthService", "RotateKeys", rotate_oauth_keys_request, oauth_key_list,
-                    ADMIN, oauth_rotation_rotate),
-    SERVICES_METHOD("OauthService", "RevokeTokens", revoke_oauth_tokens_request,
-                    revoke_oauth_tokens_response, HELPDESK, oauth_revoke_tokens),
+    ADMIN_METHOD(OauthService_ListKeys, VIEWER, oauth_rotation_list),
+    ADMIN_METHOD(OauthService_RotateKeys, ADMIN, oauth_rotation_rotate),
+    ADMIN_METHOD(OauthService_RevokeTokens, HELPDESK, oauth_revoke_tokens),
 };
 
 static const struct object_hooks oauth_hooks[] = {

@@ -210,21 +210,20 @@ static Admin__OauthKey *rotation_describe(struct rpc_call *call, const Admin__To
 {
     static const char *const uses[] = {"signing", "encryption", "session"};
     Admin__OauthKey *key = object_value_new(&admin__oauth_key__descriptor, &call->arena);
-    const void *source = NULL;
+    const Admin__TelephonyCluster *source = NULL;
     key->id = row->name;
     key->use = rpc_call_text(call, uses[row->role % OAUTH_KEY_ROLES]);
     key->created_us = row->created_us;
     key->expires_us = row->expires_us;
     key->telephony_cluster = row->cluster;
     if (row->cluster[0] &&
-        object_store_find(replica_view(services_context_of(call)->replica),
-                          &kinds_telephony_cluster, "uuid", span_text(row->cluster),
-                          &call->arena, &source) == 1)
-        key->telephony_cluster = *object_value_name(source);
+        OBJECT_FIND(replica_view(services_context_of(call)->replica), kinds_telephony_cluster,
+                    "uuid", span_text(row->cluster), &call->arena, &source) == 1)
+        key->telephony_cluster = source->name;
     return key;
 }
 
-void oauth_rotation_list(struct rpc_call *call, const ProtobufCMessage *request)
+void oauth_rotation_list(struct rpc_call *call, const Admin__ListOauthKeysRequest *request)
 {
     Admin__OauthKeyList answer = ADMIN__OAUTH_KEY_LIST__INIT;
     struct oauth_key_list list;
@@ -304,11 +303,10 @@ static void rotation_generated(struct message *message, void *owner)
     rotation_job_free(message);
 }
 
-void oauth_rotation_rotate(struct rpc_call *call, const ProtobufCMessage *request)
+void oauth_rotation_rotate(struct rpc_call *call, const Admin__RotateOauthKeysRequest *request)
 {
-    const Admin__RotateOauthKeysRequest *ask = (const void *)request;
     const struct rotation_job job = {
-        .services = services_context_of(call), .call = call, .is_revoking = ask->revoke};
+        .services = services_context_of(call), .call = call, .is_revoking = request->revoke};
     if (services_context_has_directory(call) && !rotation_submit(&job, rotation_generated))
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
                       "the node is busy");

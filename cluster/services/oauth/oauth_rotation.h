@@ -7,11 +7,12 @@
 #pragma once
 
 #include "cluster/services/core/services_context.h"
+#include "presenced/admin/v1/oauth.pb-c.h"
 
 /* The open and close members of the admin module. The state is released with free(). */
 void *oauth_rotation_open(struct services_context *services);
 void oauth_rotation_close(void *state);
 
 /* Handlers of OauthService. */
-void oauth_rotation_rotate(struct rpc_call *call, const ProtobufCMessage *request);
-void oauth_rotation_list(struct rpc_call *call, const ProtobufCMessage *request);
+void oauth_rotation_rotate(struct rpc_call *call, const Admin__RotateOauthKeysRequest *request);
+void oauth_rotation_list(struct rpc_call *call, const Admin__ListOauthKeysRequest *request);

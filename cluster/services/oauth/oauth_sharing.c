@@ -45,7 +45,7 @@ static int sharing_needs_link(const struct statedb_view *view, const Admin__EndU
     const bool has_role = rc == 1 && row->role[0];
     store__user_row__free_unpacked(row, NULL);
     if (rc >= 0)
-        rc = object_store_all(view, &kinds_ldap_directory, arena, &directories, &count);
+        rc = OBJECT_ALL(view, kinds_ldap_directory, arena, &directories, &count);
     return rc < 0 ? rc : has_role || count > 0;
 }
 

@@ -13,8 +13,8 @@ const Admin__AuditSyslog *audit_row_syslog(const struct statedb_view *view, stru
 {
     const Admin__AuditSyslog *config = NULL;
     return object_store_version(view, &kinds_access_syslog) != 0 &&
-                   object_store_read(view, &kinds_access_syslog, SPAN(OBJECT_SINGLETON_NAME),
-                                     arena, &config) == 1 &&
+                   OBJECT_READ(view, kinds_access_syslog, SPAN(OBJECT_SINGLETON_NAME), arena,
+                               &config) == 1 &&
                    config->host[0]
                ? config
                : NULL;

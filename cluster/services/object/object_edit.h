@@ -81,6 +81,8 @@ bool object_edit_put(struct object_edit *edit);
  */
 int object_edit_read(const struct statedb_view *view, const struct object_kind *kind,
                      struct span name, struct arena *arena, void *ret_object);
+#define OBJECT_EDIT_READ(view, kind, name, arena, ret_object)                                  \
+    object_edit_read(view, &(kind), name, arena, OBJECT_RET(kind, ret_object))
 int object_edit_list(const struct statedb_view *view, const struct object_kind *kind,
                      struct span after, object_store_fn each, void *arg);
 

@@ -24,10 +24,12 @@ void object_rpc_fail(struct rpc_call *call, const struct object_error *error);
 
 /* Reads an object for a handler into the call's arena, or fails the call and returns NULL. */
 void *object_rpc_read(struct rpc_call *call, const struct object_kind *kind, const char *name);
+#define OBJECT_RPC_READ(call, kind, name) ((kind##_type *)object_rpc_read(call, &(kind), name))
 
 /* The object that the call's request would store, with the checks of Update if it exists and
  * of Create otherwise. Changes nothing. Fails the call and returns NULL if a check fails. */
 const void *object_rpc_try(struct rpc_call *call, const struct object_kind *kind);
+#define OBJECT_RPC_TRY(call, kind) ((const kind##_type *)object_rpc_try(call, &(kind)))
 
 /* A copy as the API returns it, without secrets, in the call's arena. */
 void *object_rpc_public(struct rpc_call *call, const struct object_kind *kind,

@@ -5,7 +5,10 @@
  * and has its secrets. Lookups return 1 found, 0 not there; walks 0; all of them ERR_STORAGE or
  * ERR_CORRUPT. No quorum is needed. Users are read through
  * cluster/services/directory/directory_user.h. An expired object stays readable until it is
- * purged: its reader compares the time. Threads: any. */
+ * purged: its reader compares the time. Threads: any.
+ *
+ * The macros take the name of a kind, and check the object's type. The functions behind them
+ * are for code that serves several kinds. */
 #pragma once
 
 #include <stdbool.h>
@@ -20,11 +23,15 @@ struct statedb_view;
  * with its defaults. */
 int object_store_read(const struct statedb_view *view, const struct object_kind *kind,
                       struct span name, struct arena *arena, void *ret_object);
+#define OBJECT_READ(view, kind, name, arena, ret_object)                                       \
+    object_store_read(view, &(kind), name, arena, OBJECT_RET(kind, ret_object))
 
 /* By "uuid" or an OBJECT_UNIQUE field. */
 int object_store_find(const struct statedb_view *view, const struct object_kind *kind,
                       const char *field, struct span value, struct arena *arena,
                       void *ret_object);
+#define OBJECT_FIND(view, kind, field, value, arena, ret_object)                               \
+    object_store_find(view, &(kind), field, value, arena, OBJECT_RET(kind, ret_object))
 
 /* Walks in the order of names. The object is borrowed; false stops the walk. */
 typedef bool (*object_store_fn)(const void *object, void *arg);
@@ -41,6 +48,11 @@ int object_store_list_by(const struct statedb_view *view, const struct object_ki
  * pointer to pointers. */
 int object_store_all(const struct statedb_view *view, const struct object_kind *kind,
                      struct arena *arena, void *ret_objects, size_t *ret_count);
+/* clang-format off */
+#define OBJECT_ALL(view, kind, arena, ret_objects, ret_count)                                  \
+    object_store_all(view, &(kind), arena,                                                     \
+                     _Generic(***(ret_objects), kind##_type: (ret_objects)), ret_count)
+/* clang-format on */
 
 /* Changes whenever an object of the kind does; 0 before the first. One lookup. */
 uint64_t object_store_version(const struct statedb_view *view, const struct object_kind *kind);
@@ -54,3 +66,5 @@ char *object_store_key(const struct object_kind *kind, struct span name, struct 
 /* The message of a stored row, or NULL when it is damaged. */
 void *object_store_decode(const struct object_kind *kind, const Store__ObjectRow *row,
                           struct arena *arena);
+#define OBJECT_DECODE(kind, row, arena)                                                        \
+    ((kind##_type *)object_store_decode(&(kind), row, arena))

@@ -9,7 +9,7 @@ const Admin__OutboundProxy *outbound_proxy_read(const struct statedb_view *view,
 {
     const Admin__OutboundProxy *proxy = NULL;
 
-    if (object_store_read(view, &kinds_proxy, SPAN(""), arena, &proxy) != 1 || !proxy->host[0])
+    if (OBJECT_READ(view, kinds_proxy, SPAN(""), arena, &proxy) != 1 || !proxy->host[0])
         return NULL;
     return proxy;
 }

@@ -12,6 +12,7 @@
 #include "cluster/services/peering/peer_setup.h"
 #include "cluster/services/peering/peer_status.h"
 #include "cluster/services/peering/peer_user.h"
+#include "presenced/admin/v1/peering_admin.rpc.h"
 #include "replication/read/read_move.h"
 #include "replication/read/routing.h"
 
@@ -44,7 +45,7 @@ static void peer_propose(struct rpc_call *call, Store__PeerChange__Step step, ui
     services_propose(call, &command, done);
 }
 
-static void peer_handle_list(struct rpc_call *call, const ProtobufCMessage *request)
+static void peer_handle_list(struct rpc_call *call, const Admin__ListPeersRequest *request)
 {
     Admin__PeerList answer = ADMIN__PEER_LIST__INIT;
     Admin__Peer *peers[READ_PEER_COUNT_MAX];
@@ -60,10 +61,9 @@ static void peer_handle_list(struct rpc_call *call, const ProtobufCMessage *requ
     rpc_call_finish(call, &answer.base);
 }
 
-static void peer_handle_get(struct rpc_call *call, const ProtobufCMessage *request)
+static void peer_handle_get(struct rpc_call *call, const Admin__PeerRequest *request)
 {
-    const Admin__PeerRequest *ask = (const void *)request;
-    const Store__PeerRow *row = peer_named(call, ask->name);
+    const Store__PeerRow *row = peer_named(call, request->name);
 
     if (row)
         rpc_call_finish(call,
@@ -73,13 +73,12 @@ static void peer_handle_get(struct rpc_call *call, const ProtobufCMessage *reque
 static void peer_sync_begun(struct rpc_call *call, const Store__Result *result)
 {
     (void)result;
-    peer_handle_get(call, call->request);
+    peer_handle_get(call, RPC_CALL_REQUEST(call, Admin__PeerRequest));
 }
 
-static void peer_handle_sync(struct rpc_call *call, const ProtobufCMessage *request)
+static void peer_handle_sync(struct rpc_call *call, const Admin__PeerRequest *request)
 {
-    const Admin__PeerRequest *ask = (const void *)request;
-    const Store__PeerRow *row = peer_named(call, ask->name);
+    const Store__PeerRow *row = peer_named(call, request->name);
 
     if (row)
         peer_propose(call, STORE__PEER_CHANGE__STEP__SYNC, row->id, "", peer_sync_begun);
@@ -97,10 +96,9 @@ static void peer_removal_stepped(struct rpc_call *call, const Store__Result *res
                         &peer_status_of(services_context_view(call), row, &call->arena)->base);
 }
 
-static void peer_handle_remove(struct rpc_call *call, const ProtobufCMessage *request)
+static void peer_handle_remove(struct rpc_call *call, const Admin__PeerRequest *request)
 {
-    const Admin__PeerRequest *ask = (const void *)request;
-    Store__PeerRow *row = peer_named(call, ask->name);
+    Store__PeerRow *row = peer_named(call, request->name);
 
     if (!row)
         return;
@@ -108,20 +106,19 @@ static void peer_handle_remove(struct rpc_call *call, const ProtobufCMessage *re
     peer_propose(call, STORE__PEER_CHANGE__STEP__REMOVE, row->id, "", peer_removal_stepped);
 }
 
-static void peer_handle_mesh(struct rpc_call *call, const ProtobufCMessage *request)
+static void peer_handle_mesh(struct rpc_call *call, const Admin__ListPeersRequest *request)
 {
     (void)request;
     if (services_context_has_directory(call))
         rpc_call_finish(call, &peer_mesh_read(services_context_view(call), &call->arena)->base);
 }
 
-static void peer_handle_duplicates(struct rpc_call *call, const ProtobufCMessage *request)
+static void peer_handle_duplicates(struct rpc_call *call,
+                                   const Admin__ListDuplicatesRequest *request)
 {
-    const Admin__ListDuplicatesRequest *ask = (const void *)request;
-
     if (services_context_has_directory(call))
         rpc_call_finish(call, &peer_status_duplicates(services_context_view(call),
-                                                      span_text(ask->page_token),
+                                                      span_text(request->page_token),
                                                       PEER_DUPLICATES_PAGE, &call->arena)
                                    ->base);
 }
@@ -173,36 +170,34 @@ static const char *peer_moving_user(struct rpc_call *call, const char *name)
     return is_found ? found->address : directory_account_jid(call, name);
 }
 
-static void peer_handle_get_move(struct rpc_call *call, const ProtobufCMessage *request)
+static void peer_handle_get_move(struct rpc_call *call, const Admin__MoveUserRequest *request)
 {
-    const Admin__MoveUserRequest *ask = (const void *)request;
-    const char *user = peer_moving_user(call, ask->user);
+    const char *user = peer_moving_user(call, request->user);
 
     if (user)
         peer_answer_move(call, user);
 }
 
-static void peer_handle_list_moves(struct rpc_call *call, const ProtobufCMessage *request)
+static void peer_handle_list_moves(struct rpc_call *call,
+                                   const Admin__ListMovesRequest *request)
 {
-    const Admin__ListMovesRequest *ask = (const void *)request;
-
     if (services_context_has_directory(call))
-        rpc_call_finish(call,
-                        &peer_move_list(services_context_view(call), span_text(ask->page_token),
-                                        PEER_MOVES_PAGE, &call->arena)
-                             ->base);
+        rpc_call_finish(call, &peer_move_list(services_context_view(call),
+                                              span_text(request->page_token), PEER_MOVES_PAGE,
+                                              &call->arena)
+                                   ->base);
 }
 
 static void peer_move_cancelled(struct rpc_call *call, const Store__Result *result)
 {
-    const Admin__CancelMoveRequest *ask = (const void *)call->request;
+    const Admin__CancelMoveRequest *request = RPC_CALL_REQUEST(call, Admin__CancelMoveRequest);
     const bool is_too_late = strcmp(result->reason, "handed-over") == 0;
     Admin__UserMove forgotten = ADMIN__USER_MOVE__INIT;
 
     forgotten.user = call->user;
     forgotten.state = UNCONST("done");
     forgotten.reason = UNCONST("the record of the move is deleted");
-    if (result->outcome == STORE__RESULT__OUTCOME__DONE && ask->forget)
+    if (result->outcome == STORE__RESULT__OUTCOME__DONE && request->forget)
         rpc_call_finish(call, &forgotten.base);
     else if (result->outcome == STORE__RESULT__OUTCOME__DONE)
         peer_answer_move(call, call->user);
@@ -216,10 +211,10 @@ static void peer_move_cancelled(struct rpc_call *call, const Store__Result *resu
             peer_move_refusal(result->reason));
 }
 
-static void peer_handle_cancel_move(struct rpc_call *call, const ProtobufCMessage *request)
+static void peer_handle_cancel_move(struct rpc_call *call,
+                                    const Admin__CancelMoveRequest *request)
 {
-    const Admin__CancelMoveRequest *ask = (const void *)request;
-    const char *user = peer_moving_user(call, ask->user);
+    const char *user = peer_moving_user(call, request->user);
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
     const Store__Command command = peer_info_command(&change);
 
@@ -235,9 +230,9 @@ static void peer_handle_cancel_move(struct rpc_call *call, const ProtobufCMessag
     change.step = STORE__PEER_CHANGE__STEP__MOVE;
     change.peer_id = row->peer_id;
     call->user = change.name = UNCONST(user);
-    change.move_action = ask->force ? STORE__PEER_CHANGE__MOVE_ACTION__FORCE_CANCEL
-                                    : STORE__PEER_CHANGE__MOVE_ACTION__CANCEL;
-    if (ask->forget)
+    change.move_action = request->force ? STORE__PEER_CHANGE__MOVE_ACTION__FORCE_CANCEL
+                                        : STORE__PEER_CHANGE__MOVE_ACTION__CANCEL;
+    if (request->forget)
         change.move_action = STORE__PEER_CHANGE__MOVE_ACTION__FORGET;
     services_propose(call, &command, peer_move_cancelled);
 }
@@ -251,11 +246,10 @@ static void peer_move_offered(struct rpc_call *call, const Store__Result *result
                       (const char *)call->user, peer_move_refusal(result->reason));
 }
 
-static void peer_handle_move(struct rpc_call *call, const ProtobufCMessage *request)
+static void peer_handle_move(struct rpc_call *call, const Admin__MoveUserRequest *request)
 {
-    const Admin__MoveUserRequest *ask = (const void *)request;
-    const Store__PeerRow *row = peer_named(call, ask->peer);
-    const char *user = row ? directory_account_jid(call, ask->user) : NULL;
+    const Store__PeerRow *row = peer_named(call, request->peer);
+    const char *user = row ? directory_account_jid(call, request->user) : NULL;
     Admin__EndUser *entry = NULL;
     const char *name = NULL, *rival = NULL;
     bool is_served = false;
@@ -284,26 +278,18 @@ static void peer_handle_move(struct rpc_call *call, const ProtobufCMessage *requ
 }
 
 static const struct rpc_method peer_methods[] = {
-    SERVICES_METHOD("PeerService", "CreateToken", create_peer_token_request, peer_token, ADMIN,
-                    peer_setup_token),
-    SERVICES_METHOD("PeerService", "Add", add_peer_request, peer, ADMIN, peer_setup_add),
-    SERVICES_METHOD("PeerService", "List", list_peers_request, peer_list, VIEWER,
-                    peer_handle_list),
-    SERVICES_METHOD("PeerService", "Get", peer_request, peer, VIEWER, peer_handle_get),
-    SERVICES_METHOD("PeerService", "Sync", peer_request, peer, OPERATOR, peer_handle_sync),
-    SERVICES_METHOD("PeerService", "Remove", peer_request, peer, ADMIN, peer_handle_remove),
-    SERVICES_METHOD("PeerService", "GetMesh", list_peers_request, peer_mesh, VIEWER,
-                    peer_handle_mesh),
-    SERVICES_METHOD("PeerService", "ListDuplicates", list_duplicates_request, duplicate_list,
-                    VIEWER, peer_handle_duplicates),
-    SERVICES_METHOD("PeerService", "MoveUser", move_user_request, user_move, ADMIN,
-                    peer_handle_move),
-    SERVICES_METHOD("PeerService", "GetMove", move_user_request, user_move, VIEWER,
-                    peer_handle_get_move),
-    SERVICES_METHOD("PeerService", "ListMoves", list_moves_request, user_move_list, VIEWER,
-                    peer_handle_list_moves),
-    SERVICES_METHOD("PeerService", "CancelMove", cancel_move_request, user_move, ADMIN,
-                    peer_handle_cancel_move),
+    ADMIN_METHOD(PeerService_CreateToken, ADMIN, peer_setup_token),
+    ADMIN_METHOD(PeerService_Add, ADMIN, peer_setup_add),
+    ADMIN_METHOD(PeerService_List, VIEWER, peer_handle_list),
+    ADMIN_METHOD(PeerService_Get, VIEWER, peer_handle_get),
+    ADMIN_METHOD(PeerService_Sync, OPERATOR, peer_handle_sync),
+    ADMIN_METHOD(PeerService_Remove, ADMIN, peer_handle_remove),
+    ADMIN_METHOD(PeerService_GetMesh, VIEWER, peer_handle_mesh),
+    ADMIN_METHOD(PeerService_ListDuplicates, VIEWER, peer_handle_duplicates),
+    ADMIN_METHOD(PeerService_MoveUser, ADMIN, peer_handle_move),
+    ADMIN_METHOD(PeerService_GetMove, VIEWER, peer_handle_get_move),
+    ADMIN_METHOD(PeerService_ListMoves, VIEWER, peer_handle_list_moves),
+    ADMIN_METHOD(PeerService_CancelMove, ADMIN, peer_handle_cancel_move),
 };
 
 static const struct check_report_family peer_checks[] = {{"peers", peer_status_check, true},

@@ -157,7 +157,8 @@ static void setup_token_stored(struct rpc_call *call, const Store__Result *resul
 
 static void setup_make_token(struct rpc_call *call)
 {
-    const Admin__CreatePeerTokenRequest *ask = (const void *)call->request;
+    const Admin__CreatePeerTokenRequest *request =
+        RPC_CALL_REQUEST(call, Admin__CreatePeerTokenRequest);
     const Store__PeeringRow *identity =
         read_peer_identity(services_context_view(call), &call->arena);
     struct peer_setup *setup = call->user;
@@ -173,13 +174,14 @@ static void setup_make_token(struct rpc_call *call)
     }
     entropy_fill(setup->token.secret, sizeof(setup->token.secret));
     join_token_hash(setup->token.secret, hash);
-    setup->expires_us = monoclock_wall_us() +
-                        (ask->valid_seconds ? ask->valid_seconds : SETUP_VALID_S) * 1000000;
+    setup->expires_us =
+        monoclock_wall_us() +
+        (request->valid_seconds ? request->valid_seconds : SETUP_VALID_S) * 1000000;
     token.hash = (ProtobufCBinaryData){sizeof(hash), hash};
     token.expires_us = setup->expires_us;
-    token.name = ask->name;
+    token.name = request->name;
     token.peer_id = setup->peer;
-    token.is_renewal = ask->renew;
+    token.is_renewal = request->renew;
     change.step = STORE__PEER_CHANGE__STEP__TOKEN;
     change.token = &token;
     services_propose(call, &command, setup_token_stored);
@@ -200,15 +202,13 @@ static bool setup_find_renewed(struct peer_setup *setup, const char *name)
     return false;
 }
 
-void peer_setup_token(struct rpc_call *call, const ProtobufCMessage *request)
+void peer_setup_token(struct rpc_call *call, const Admin__CreatePeerTokenRequest *request)
 {
-    const Admin__CreatePeerTokenRequest *ask = (const void *)request;
-
-    if (ask->valid_seconds > SETUP_VALID_MAX_S)
+    if (request->valid_seconds > SETUP_VALID_MAX_S)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "a token is valid for 7 days at most");
-    else if (setup_begin(call, ask->name) &&
-             (!ask->renew || setup_find_renewed(call->user, ask->name)))
+    else if (setup_begin(call, request->name) &&
+             (!request->renew || setup_find_renewed(call->user, request->name)))
         setup_ensure_identity(call, setup_make_token);
 }
 
@@ -232,7 +232,7 @@ static void setup_added(struct rpc_call *call, const Store__Result *result)
 static void setup_store_peer(struct peer_setup *setup, struct span packed)
 {
     struct rpc_call *call = setup->call;
-    const Admin__AddPeerRequest *ask = (const void *)call->request;
+    const Admin__AddPeerRequest *request = RPC_CALL_REQUEST(call, Admin__AddPeerRequest);
     uint8_t fingerprint[CLUSTER_CA_FINGERPRINT_SIZE] = {0};
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
     const Store__Command command = peer_info_command(&change);
@@ -249,7 +249,7 @@ static void setup_store_peer(struct peer_setup *setup, struct span packed)
                       fault ? fault : "its CA is not that of the token");
         return;
     }
-    if (!ask->renew)
+    if (!request->renew)
         setup->peer = peer_info_find(services_context_view(call), change.cluster->authority,
                                      &call->arena);
     if (!setup->peer) {
@@ -260,9 +260,9 @@ static void setup_store_peer(struct peer_setup *setup, struct span packed)
     }
     change.step = STORE__PEER_CHANGE__STEP__ADD;
     change.peer_id = setup->peer;
-    change.name = ask->name[0] ? ask->name
-                               : peer_info_name(services_context_view(call), change.cluster,
-                                                &call->arena);
+    change.name = request->name[0] ? request->name
+                                   : peer_info_name(services_context_view(call), change.cluster,
+                                                    &call->arena);
     change.seed = setup->address;
     services_propose(call, &command, setup_added);
 }
@@ -318,24 +318,23 @@ static bool setup_is_name_taken(struct rpc_call *call, const char *name)
     return false;
 }
 
-void peer_setup_add(struct rpc_call *call, const ProtobufCMessage *request)
+void peer_setup_add(struct rpc_call *call, const Admin__AddPeerRequest *request)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    const Admin__AddPeerRequest *ask = (const void *)request;
-    struct peer_setup *setup = setup_begin(call, ask->name);
+    struct peer_setup *setup = setup_begin(call, request->name);
 
     if (!setup)
         return;
-    setup->address = host_port_parse(ask->address, &call->arena);
+    setup->address = host_port_parse(request->address, &call->arena);
     if (!setup->address)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the address must be HOST, HOST:PORT or [IPV6]:PORT");
-    else if (join_token_parse(span_text(ask->token), &setup->token, &why) < 0)
+    else if (join_token_parse(span_text(request->token), &setup->token, &why) < 0)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "run presencectl peer token in the other cluster", "%s", why.data);
-    else if (!ask->renew && setup_is_name_taken(call, ask->name))
+    else if (!request->renew && setup_is_name_taken(call, request->name))
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL, "%s",
                       peer_setup_refusal("name-taken"));
-    else if (!ask->renew || setup_find_renewed(setup, ask->name))
+    else if (!request->renew || setup_find_renewed(setup, request->name))
         setup_ensure_identity(call, setup_join);
 }

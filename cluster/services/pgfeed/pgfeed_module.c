@@ -16,6 +16,7 @@
 #include "cluster/services/pgfeed/pgfeed_probe.h"
 #include "cluster/services/pgfeed/pgfeed_runner.h"
 #include "cluster/services/pgfeed/pgfeed_state.h"
+#include "presenced/admin/v1/feed.rpc.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
@@ -245,8 +246,8 @@ static void pgfeed_free(void *state)
     free(s);
 }
 
-static const struct rpc_method pgfeed_methods[] = {SERVICES_METHOD(
-    "FeedService", "Test", feed_request, connection_test, ADMIN, pgfeed_probe_test)};
+static const struct rpc_method pgfeed_methods[] = {
+    ADMIN_METHOD(FeedService_Test, ADMIN, pgfeed_probe_test)};
 
 static const struct object_hooks pgfeed_hooks[] = {
     {.kind = &kinds_feed, .stage = pgfeed_stage, .complete = pgfeed_complete}};

@@ -48,7 +48,7 @@ static void probe_work(struct object_probe *probe)
         (void)object_probe_step(probe, "tables", false, "%s", strbuf_span(&c.error).ptr);
 }
 
-void pgfeed_probe_test(struct rpc_call *call, const ProtobufCMessage *request)
+void pgfeed_probe_test(struct rpc_call *call, const Admin__FeedRequest *request)
 {
     struct object_probe *probe = object_probe_begin(call, &kinds_feed);
 

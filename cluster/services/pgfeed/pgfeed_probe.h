@@ -4,6 +4,7 @@
  * Threads: the admin loop; the work is done on the check pool. */
 #pragma once
 
+#include "presenced/admin/v1/feed.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
-void pgfeed_probe_test(struct rpc_call *call, const ProtobufCMessage *request);
+void pgfeed_probe_test(struct rpc_call *call, const Admin__FeedRequest *request);

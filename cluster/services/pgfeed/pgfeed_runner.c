@@ -54,8 +54,8 @@ static bool runner_is_current(const struct runner_slot *slot)
     const Admin__Feed *feed = NULL;
 
     return !atomic_cell_get(&slot->cancel) &&
-           object_store_read(slot->send.view, &kinds_feed, span_text(slot->send.feed->name),
-                             &arena, &feed) == 1 &&
+           OBJECT_READ(slot->send.view, kinds_feed, span_text(slot->send.feed->name), &arena,
+                       &feed) == 1 &&
            feed->version == slot->send.feed->version;
 }
 
@@ -179,8 +179,8 @@ static bool runner_add(const void *object, void *arg)
     slot->send.replica = runner->services->replica;
     slot->send.view = replica_view(runner->services->replica);
     slot->send.conn.cancel = &slot->cancel;
-    if (object_store_read(slot->send.view, &kinds_feed, span_text(feed->name), &slot->arena,
-                          &slot->send.feed) != 1 ||
+    if (OBJECT_READ(slot->send.view, kinds_feed, span_text(feed->name), &slot->arena,
+                    &slot->send.feed) != 1 ||
         !slot->send.feed->enabled) {
         runner_slot_free(slot); /* it has just changed */
         return true;

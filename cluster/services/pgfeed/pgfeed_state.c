@@ -9,14 +9,14 @@ size_t pgfeed_state_feeds(const struct statedb_view *view, struct arena *arena,
                           Admin__Feed ***ret_feeds)
 {
     size_t count = 0;
-    return object_store_all(view, &kinds_feed, arena, ret_feeds, &count) < 0 ? 0 : count;
+    return OBJECT_ALL(view, kinds_feed, arena, ret_feeds, &count) < 0 ? 0 : count;
 }
 
 Admin__FeedState *pgfeed_state_read(const struct statedb_view *view, const Admin__Feed *feed,
                                     struct arena *arena)
 {
     Admin__FeedState *state = NULL;
-    return object_store_read(view, &kinds_feed_state, span_text(feed->name), arena, &state) == 1
+    return OBJECT_READ(view, kinds_feed_state, span_text(feed->name), arena, &state) == 1
                ? state
                : NULL;
 }

@@ -26,8 +26,8 @@ const Admin__PushSettings *push_device_settings(const struct statedb_view *view,
     static const Admin__PushSettings off = ADMIN__PUSH_SETTINGS__INIT;
     Admin__PushSettings *settings = NULL;
 
-    if (object_store_read(view, &kinds_push_settings, SPAN(OBJECT_SINGLETON_NAME), arena,
-                          &settings) != 1)
+    if (OBJECT_READ(view, kinds_push_settings, SPAN(OBJECT_SINGLETON_NAME), arena, &settings) !=
+        1)
         return &off;
     if (!settings->call_text[0]) /* also in settings that an earlier release stored */
         settings->call_text = settings->alert_text;

@@ -9,6 +9,7 @@
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/push/push_device.h"
 #include "cluster/services/push/push_provider.h"
+#include "presenced/admin/v1/push.rpc.h"
 #include "replication/replica.h"
 
 /* ---- Apps ------------------------------------------------------------------------------- */
@@ -36,8 +37,8 @@ static void push_complete_app(struct services_context *services, void *object,
     Admin__PushApp *app = object;
     Admin__PushAppStatus *status = NULL;
 
-    if (object_store_read(replica_view(services->replica), &kinds_push_status,
-                          span_text(app->uuid), arena, &status) == 1)
+    if (OBJECT_READ(replica_view(services->replica), kinds_push_status, span_text(app->uuid),
+                    arena, &status) == 1)
         app->last_error = status->error;
 }
 
@@ -45,10 +46,9 @@ static void push_complete_app(struct services_context *services, void *object,
 
 /* On error, fails the call and returns NULL. */
 static Admin__PushDeviceList *push_find_devices(struct rpc_call *call,
-                                                const ProtobufCMessage *request)
+                                                const Admin__PushDevicesRequest *request)
 {
-    const Admin__PushDevicesRequest *ask = (const void *)request;
-    const char *user = directory_account_existing(call, ask->user);
+    const char *user = directory_account_existing(call, request->user);
 
     if (!user)
         return NULL;
@@ -59,9 +59,8 @@ static Admin__PushDeviceList *push_find_devices(struct rpc_call *call,
                               &call->arena);
     for (size_t i = 0; i < found->count; i++) {
         Admin__PushAppStatus *status = NULL;
-        if (object_store_read(replica_view(services_context_of(call)->replica),
-                              &kinds_push_status, span_text(found->devices[i]->handle),
-                              &call->arena, &status) == 1)
+        if (OBJECT_READ(replica_view(services_context_of(call)->replica), kinds_push_status,
+                        span_text(found->devices[i]->handle), &call->arena, &status) == 1)
             found->devices[i]->last_error = status->error;
         object_value_clear(found->devices[i], "token");
         object_value_clear(found->devices[i], "options");
@@ -72,7 +71,7 @@ static Admin__PushDeviceList *push_find_devices(struct rpc_call *call,
     return list;
 }
 
-static void push_list_devices(struct rpc_call *call, const ProtobufCMessage *request)
+static void push_list_devices(struct rpc_call *call, const Admin__PushDevicesRequest *request)
 {
     const Admin__PushDeviceList *list = push_find_devices(call, request);
     if (list)
@@ -85,7 +84,7 @@ static void push_devices_removed(struct rpc_call *call, const Store__Result *res
     rpc_call_finish(call, call->user);
 }
 
-static void push_remove_devices(struct rpc_call *call, const ProtobufCMessage *request)
+static void push_remove_devices(struct rpc_call *call, const Admin__PushDevicesRequest *request)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     Admin__PushDeviceList *list = push_find_devices(call, request);
@@ -114,7 +113,7 @@ static void push_check(struct check_report *c)
     size_t count = 0;
 
     cluster_settings_get(&settings, view);
-    (void)object_store_all(view, &kinds_push_app, &arena, &apps, &count);
+    (void)OBJECT_ALL(view, kinds_push_app, &arena, &apps, &count);
     if (!is_enabled && count)
         check_report_add(c, "push.enabled", CHECK_REPORT_WARN,
                          "presencectl push update --enabled true",
@@ -138,10 +137,8 @@ static void push_check(struct check_report *c)
 }
 
 static const struct rpc_method push_methods[] = {
-    SERVICES_METHOD("PushDeviceService", "ListOfUser", push_devices_request, push_device_list,
-                    AUDITOR, push_list_devices),
-    SERVICES_METHOD("PushDeviceService", "Remove", push_devices_request, push_device_list,
-                    ADMIN, push_remove_devices),
+    ADMIN_METHOD(PushDeviceService_ListOfUser, AUDITOR, push_list_devices),
+    ADMIN_METHOD(PushDeviceService_Remove, ADMIN, push_remove_devices),
 };
 
 static const struct object_hooks push_hooks[] = {

@@ -13,8 +13,8 @@
 static int record_find(const struct statedb_view *view, struct arena *arena,
                        Store__RestoreRecord **ret_record)
 {
-    return object_store_read(view, &kinds_access_restore, SPAN(OBJECT_SINGLETON_NAME), arena,
-                             ret_record);
+    return OBJECT_READ(view, kinds_access_restore, SPAN(OBJECT_SINGLETON_NAME), arena,
+                       ret_record);
 }
 
 Store__RestoreRecord *restore_record_read(const struct statedb_view *view, struct arena *arena)

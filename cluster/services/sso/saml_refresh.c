@@ -98,8 +98,8 @@ static void saml_refresh_stage(struct saml_refresh *r, const struct saml_metadat
     p->entity_id = arena_text(&r->arena, span_text(metadata->entity_id));
     (void)object_batch_put(batch, &kinds_sso_provider, p, OBJECT_BATCH_REPLACE);
     /* A key rollover does not outdate the test login. */
-    if (object_store_read(replica_view(r->services->replica), &kinds_sso_test,
-                          span_text(p->uuid), &r->arena, &test) == 1 &&
+    if (OBJECT_READ(replica_view(r->services->replica), kinds_sso_test, span_text(p->uuid),
+                    &r->arena, &test) == 1 &&
         sso_site_is_test_current(test, p)) {
         test->provider_version = 0;
         object_batch_put(batch, &kinds_sso_test, test, OBJECT_BATCH_REPLACE)->is_required =
@@ -112,7 +112,7 @@ static const char *saml_refresh_error(const struct statedb_view *view,
                                       const Admin__IdentityProvider *p, struct arena *arena)
 {
     const Admin__SamlRefresh *failure = NULL;
-    return object_store_read(view, &kinds_sso_refresh, span_text(p->uuid), arena, &failure) == 1
+    return OBJECT_READ(view, kinds_sso_refresh, span_text(p->uuid), arena, &failure) == 1
                ? failure->error
                : "";
 }
@@ -199,7 +199,7 @@ static void saml_refresh_poll(struct wheel_timer *timer, void *arg)
         r->next_request_ms = monoclock_ms() + SAML_REFRESH_PAUSE_MS;
     }
     if (object_store_version(view, &kinds_sso_provider) != 0)
-        (void)object_store_all(view, &kinds_sso_provider, &r->arena, &providers, &count);
+        (void)OBJECT_ALL(view, kinds_sso_provider, &r->arena, &providers, &count);
     for (size_t i = 0; i < count; i++)
         if (providers[i]->metadata_url[0])
             saml_refresh_consider(r, providers[i]);

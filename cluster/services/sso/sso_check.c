@@ -34,7 +34,7 @@ Admin__SsoTest *sso_check_read_test(const struct statedb_view *view,
                                     struct arena *arena)
 {
     Admin__SsoTest *test = NULL;
-    if (object_store_read(view, &kinds_sso_test, span_text(provider->uuid), arena, &test) != 1)
+    if (OBJECT_READ(view, kinds_sso_test, span_text(provider->uuid), arena, &test) != 1)
         return NULL;
     if (strcmp(test->state, "waiting") == 0 &&
         wallclock_us() > test->started_us + SSO_SITE_LOGIN_S * UINT64_C(1000000))
@@ -57,8 +57,8 @@ static const Admin__IdentityProvider *sso_check_provider(const struct statedb_vi
 {
     const char *name = sso_site_settings(view, arena)->provider;
     Admin__IdentityProvider *provider = NULL;
-    return name[0] && object_store_read(view, &kinds_sso_provider, span_text(name), arena,
-                                        &provider) == 1
+    return name[0] &&
+                   OBJECT_READ(view, kinds_sso_provider, span_text(name), arena, &provider) == 1
                ? provider
                : NULL;
 }

@@ -13,6 +13,7 @@
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/sso/sso_check.h"
 #include "cluster/services/sso/sso_site.h"
+#include "presenced/admin/v1/sso.rpc.h"
 #include "proto/auth/sso/saml_metadata.h"
 #include "proto/auth/sso/saml_request.h"
 #include "proto/http/http_params.h"
@@ -164,33 +165,32 @@ static void sso_answer_metadata(struct rpc_call *call, const Store__Result *resu
     rpc_call_finish(call, &answer.base);
 }
 
-static void sso_export_metadata(struct rpc_call *call, const ProtobufCMessage *request)
+static void sso_export_metadata(struct rpc_call *call,
+                                const Admin__ExportSsoMetadataRequest *request)
 {
-    const Admin__ExportSsoMetadataRequest *ask = (const void *)request;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     struct sso_site site;
     if (!sso_load_site(call, &site))
         return;
-    if (site.key && !ask->renew) {
+    if (site.key && !request->renew) {
         sso_answer_metadata(call, NULL);
         return;
     }
-    sso_stage_key(&batch, ask->renew);
+    sso_stage_key(&batch, request->renew);
     services_propose(call, object_batch_command(&batch), sso_answer_metadata);
 }
 
 static const Admin__IdentityProvider *sso_tested_provider(struct rpc_call *call,
-                                                          const ProtobufCMessage *request)
+                                                          const Admin__SsoTestRequest *request)
 {
-    const Admin__SsoTestRequest *ask = (const void *)request;
     Admin__IdentityProvider *provider = NULL;
     if (!services_context_has_directory(call))
         return NULL;
-    if (object_store_read(replica_view(services_context_of(call)->replica), &kinds_sso_provider,
-                          span_text(ask->provider), &call->arena, &provider) == 1)
+    if (OBJECT_READ(replica_view(services_context_of(call)->replica), kinds_sso_provider,
+                    span_text(request->provider), &call->arena, &provider) == 1)
         return provider;
     rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl idp list",
-                  "there is no identity provider \"%s\"", ask->provider);
+                  "there is no identity provider \"%s\"", request->provider);
     return NULL;
 }
 
@@ -202,7 +202,7 @@ static void sso_answer_test(struct rpc_call *call, const Store__Result *result)
     rpc_call_finish(call, &test->base);
 }
 
-static void sso_start_test(struct rpc_call *call, const ProtobufCMessage *request)
+static void sso_start_test(struct rpc_call *call, const Admin__SsoTestRequest *request)
 {
     const Admin__IdentityProvider *provider = sso_tested_provider(call, request);
     CLEANUP(object_batch_done) struct object_batch batch = {0};
@@ -227,7 +227,7 @@ static void sso_start_test(struct rpc_call *call, const ProtobufCMessage *reques
     services_propose(call, object_batch_command(&batch), sso_answer_test);
 }
 
-static void sso_get_test(struct rpc_call *call, const ProtobufCMessage *request)
+static void sso_get_test(struct rpc_call *call, const Admin__SsoTestRequest *request)
 {
     const Admin__IdentityProvider *provider = sso_tested_provider(call, request);
     if (!provider)
@@ -242,11 +242,9 @@ static void sso_get_test(struct rpc_call *call, const ProtobufCMessage *request)
 }
 
 static const struct rpc_method sso_methods[] = {
-    SERVICES_METHOD("SsoService", "ExportMetadata", export_sso_metadata_request, sso_metadata,
-                    ADMIN, sso_export_metadata),
-    SERVICES_METHOD("SsoService", "StartTest", sso_test_request, sso_test, ADMIN,
-                    sso_start_test),
-    SERVICES_METHOD("SsoService", "GetTest", sso_test_request, sso_test, AUDITOR, sso_get_test),
+    ADMIN_METHOD(SsoService_ExportMetadata, ADMIN, sso_export_metadata),
+    ADMIN_METHOD(SsoService_StartTest, ADMIN, sso_start_test),
+    ADMIN_METHOD(SsoService_GetTest, AUDITOR, sso_get_test),
 };
 
 static const struct object_hooks sso_hooks[] = {

@@ -21,10 +21,10 @@ const Admin__SingleSignOn *sso_site_settings(const struct statedb_view *view,
                                              struct arena *arena)
 {
     Admin__SingleSignOn *settings = NULL;
-    if (object_store_read(view, &kinds_sso_settings, SPAN(OBJECT_SINGLETON_NAME), arena,
-                          &settings) == 1)
+    if (OBJECT_READ(view, kinds_sso_settings, SPAN(OBJECT_SINGLETON_NAME), arena, &settings) ==
+        1)
         return settings;
-    settings = object_rules_new(&kinds_sso_settings, arena);
+    settings = OBJECT_NEW(kinds_sso_settings, arena);
     settings->provider = arena_text(arena, SPAN("(unreadable)"));
     settings->console = true;
     return settings;
@@ -88,8 +88,8 @@ int sso_site_read(const struct statedb_view *view, const struct node_config *nod
     Store__ClusterRow *cluster = NULL;
     struct topology topology;
     *ret_site = (struct sso_site){.settings = settings};
-    if (object_store_read(view, &kinds_sso_key, name, arena, &ret_site->key) < 0 ||
-        object_store_read(view, &kinds_sso_edge, name, arena, &edge) != 1 ||
+    if (OBJECT_READ(view, kinds_sso_key, name, arena, &ret_site->key) < 0 ||
+        OBJECT_READ(view, kinds_sso_edge, name, arena, &edge) != 1 ||
         topology_read(view, arena, &topology) < 0 || read_cluster(view, &cluster) != 1)
         return ERR_STORAGE;
     strbuf_add_text(&urn, "urn:presenced:");

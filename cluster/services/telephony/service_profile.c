@@ -12,7 +12,7 @@ int service_profile_default(const struct statedb_view *view, struct arena *arena
 {
     Admin__ServiceProfile **all = NULL;
     size_t count = 0;
-    const int rc = object_store_all(view, &kinds_telephony_profile, arena, &all, &count);
+    const int rc = OBJECT_ALL(view, kinds_telephony_profile, arena, &all, &count);
     *ret_profile = NULL;
     /* Two concurrent changes can leave two defaults; the later one wins. */
     for (size_t i = 0; rc == 0 && i < count; i++)
@@ -27,8 +27,8 @@ int service_profile_of(const struct statedb_view *view, const Admin__EndUser *us
     int rc = 0;
     *ret_profile = NULL;
     if (user->service_profile[0])
-        rc = object_store_read(view, &kinds_telephony_profile, span_text(user->service_profile),
-                               arena, ret_profile);
+        rc = OBJECT_READ(view, kinds_telephony_profile, span_text(user->service_profile), arena,
+                         ret_profile);
     return rc != 0 ? rc : service_profile_default(view, arena, ret_profile);
 }
 
@@ -43,8 +43,8 @@ int service_profile_section(const struct statedb_view *view,
     *ret_servers = (struct service_profile_servers){0};
     for (size_t i = 0; i < count; i++) {
         Admin__UcService *service = NULL;
-        const int rc = object_store_read(view, &kinds_telephony_service, span_text(names[i]),
-                                         arena, &service);
+        const int rc =
+            OBJECT_READ(view, kinds_telephony_service, span_text(names[i]), arena, &service);
         if (rc < 0)
             return rc;
         if (rc == 0)
@@ -62,8 +62,7 @@ static int profile_central_servers(const struct statedb_view *view, struct arena
 {
     Admin__CentralProfile **all = NULL;
     size_t count = 0;
-    const int rc =
-        object_store_all(view, &kinds_telephony_central_profile, arena, &all, &count);
+    const int rc = OBJECT_ALL(view, kinds_telephony_central_profile, arena, &all, &count);
     for (size_t i = 0; count > 0 && i < all[0]->n_servers && i < KINDS_TELEPHONY_RANKS; i++) {
         servers->at[i].host = all[0]->servers[i];
         servers->at[servers->count++].protocol = "";
@@ -114,8 +113,8 @@ static bool profile_check_section(struct object_edit *edit,
             if (strcmp(names[k], names[i]) == 0)
                 return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
                                          "the UC service %s is named twice", names[i]);
-        if (object_store_read(edit->view, &kinds_telephony_service, span_text(names[i]),
-                              edit->arena, &service) == 1 &&
+        if (OBJECT_READ(edit->view, kinds_telephony_service, span_text(names[i]), edit->arena,
+                        &service) == 1 &&
             strcmp(service->service_type, section->type) != 0)
             return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT,
                                      "presencectl ucservice list",

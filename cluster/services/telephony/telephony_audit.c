@@ -266,8 +266,8 @@ static bool audit_start(const void *object, void *arg)
         return true; /* there are no AXL credentials for it */
     struct audit *a = mem_zeroed(1, sizeof(*a));
     a->check = arg;
-    if (object_store_read(audit_view(a), &kinds_telephony_cluster,
-                          span_text(*object_value_name(object)), &a->arena, &a->cluster) != 1) {
+    if (OBJECT_READ(audit_view(a), kinds_telephony_cluster,
+                    span_text(*object_value_name(object)), &a->arena, &a->cluster) != 1) {
         arena_done(&a->arena);
         free(a);
         return true;

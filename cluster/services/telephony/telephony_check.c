@@ -83,8 +83,8 @@ void telephony_check_users(struct check_report *c)
     int rc = service_profile_im_servers(view, NULL, false, &arena, &servers);
     census.has_default = servers.count > 0;
     if (rc == 0)
-        rc = object_store_all(view, &kinds_telephony_profile, &arena, &census.profiles,
-                              &census.profile_count);
+        rc = OBJECT_ALL(view, kinds_telephony_profile, &arena, &census.profiles,
+                        &census.profile_count);
     if (rc == 0)
         rc = directory_user_list(view, SPAN(""), census_add_user, &census);
     if (rc < 0) {

@@ -107,7 +107,7 @@ Admin__TelephonyCluster *telephony_learned_hub(const struct statedb_view *view,
 
     if (!cluster->learned_from[0])
         return object_value_clone(cluster, arena);
-    if (object_store_all(view, &kinds_telephony_cluster, arena, &s.all, &s.count) < 0)
+    if (OBJECT_ALL(view, kinds_telephony_cluster, arena, &s.all, &s.count) < 0)
         return NULL;
     return learned_find(&s, cluster->learned_from, false);
 }
@@ -126,8 +126,8 @@ static Admin__TelephonyCluster *learned_entry(const struct learned_sync *s,
                                               const struct xml_node *element)
 {
     struct arena *arena = &s->batch->arena;
-    Admin__TelephonyCluster *entry = stored ? object_value_clone(stored, arena)
-                                            : object_rules_new(&kinds_telephony_cluster, arena);
+    Admin__TelephonyCluster *entry =
+        stored ? object_value_clone(stored, arena) : OBJECT_NEW(kinds_telephony_cluster, arena);
     struct object_error error;
 
     entry->name = entry->cluster_id =
@@ -242,7 +242,7 @@ bool telephony_learned_stage(const struct statedb_view *view,
     const struct xml_node *first = answer ? xml_node_child(answer, "ilsCluster", NULL) : NULL;
     size_t listed = 0;
 
-    if (object_store_all(view, &kinds_telephony_cluster, &batch->arena, &s.all, &s.count) < 0)
+    if (OBJECT_ALL(view, kinds_telephony_cluster, &batch->arena, &s.all, &s.count) < 0)
         return false;
     for (size_t i = 0; i < s.count; i++)
         if (strcmp(s.all[i]->uuid, hub->uuid) == 0)

@@ -20,6 +20,7 @@
 #include "cluster/services/telephony/telephony_remote.h"
 #include "cluster/services/telephony/telephony_sync.h"
 #include "presenced/admin/v1/object.pb-c.h"
+#include "presenced/admin/v1/telephony.rpc.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -132,7 +133,7 @@ static void telephony_synced(const struct object_error *error, void *arg)
 static void telephony_sync_and_reply(struct rpc_call *call, const char *name,
                                      const Admin__TelephonyCluster *saved)
 {
-    Admin__TelephonyCluster *cluster = object_rpc_read(call, &kinds_telephony_cluster, name);
+    Admin__TelephonyCluster *cluster = OBJECT_RPC_READ(call, kinds_telephony_cluster, name);
     if (!cluster)
         return;
     struct services_context *services = services_context_of(call);
@@ -155,12 +156,13 @@ static void telephony_committed(struct rpc_call *call, const struct object_edit 
         object_rpc_reply(call, edit);
 }
 
-static void telephony_handle_sync(struct rpc_call *call, const ProtobufCMessage *request)
+static void telephony_handle_sync(struct rpc_call *call, const Admin__ObjectRequest *request)
 {
     telephony_sync_and_reply(call, *object_value_name(request), NULL);
 }
 
-static void telephony_export_keys(struct rpc_call *call, const ProtobufCMessage *request)
+static void telephony_export_keys(struct rpc_call *call,
+                                  const Admin__ExportTokenKeysRequest *request)
 {
     const struct services_context *services = services_context_of(call);
     const struct statedb_view *view = replica_view(services->replica);
@@ -195,10 +197,10 @@ static void telephony_described(struct rpc_call *call, const Store__Result *resu
     rpc_call_finish(call, call->request);
 }
 
-static void telephony_describe_group(struct rpc_call *call, const ProtobufCMessage *request)
+static void telephony_describe_group(struct rpc_call *call,
+                                     const Admin__GroupDescription *request)
 {
     const struct object_kind *kind = &kinds_telephony_group_description;
-    const Admin__GroupDescription *ask = (const void *)request;
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     Admin__GroupDescription note = ADMIN__GROUP_DESCRIPTION__INIT;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
@@ -206,25 +208,26 @@ static void telephony_describe_group(struct rpc_call *call, const ProtobufCMessa
     void *stored = NULL;
     if (!services_context_has_directory(call))
         return;
-    if (!ask->description[0]) {
-        if (object_store_read(view, kind, span_text(ask->name), &call->arena, &stored) != 1) {
-            rpc_call_finish(call, request);
+    if (!request->description[0]) {
+        if (object_store_read(view, kind, span_text(request->name), &call->arena, &stored) !=
+            1) {
+            rpc_call_finish(call, &request->base);
             return;
         }
-        (void)object_batch_delete(&batch, kind, span_text(ask->name));
-    } else if (strlen(ask->description) > OBJECT_TEXT_MAX) {
+        (void)object_batch_delete(&batch, kind, span_text(request->name));
+    } else if (strlen(request->description) > OBJECT_TEXT_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "description is longer than %d bytes", OBJECT_TEXT_MAX);
         return;
-    } else if (strlen(ask->name) > OBJECT_TEXT_MAX ||
-               read_group(view, ask->name, &group) != 1) {
+    } else if (strlen(request->name) > OBJECT_TEXT_MAX ||
+               read_group(view, request->name, &group) != 1) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl group list",
-                      "there is no group %.128s", ask->name);
+                      "there is no group %.128s", request->name);
         return;
     } else {
         store__group_row__free_unpacked(group, NULL);
-        note.name = ask->name;
-        note.description = ask->description;
+        note.name = request->name;
+        note.description = request->description;
         (void)object_batch_put(&batch, kind, &note, OBJECT_BATCH_PUT);
     }
     services_propose(call, object_batch_command(&batch), telephony_described);
@@ -233,21 +236,13 @@ static void telephony_describe_group(struct rpc_call *call, const ProtobufCMessa
 /* ---- The module ------------------------------------------------------------------------- */
 
 static const struct rpc_method telephony_methods[] = {
-    SERVICES_METHOD("TelephonyClusterService", "Test", telephony_cluster_request,
-                    connection_test, ADMIN, telephony_probe_test),
-    SERVICES_METHOD("TelephonyClusterService", "Sync", object_request, telephony_cluster,
-                    OPERATOR, telephony_handle_sync),
+    ADMIN_METHOD(TelephonyClusterService_Test, ADMIN, telephony_probe_test),
+    ADMIN_METHOD(TelephonyClusterService_Sync, OPERATOR, telephony_handle_sync),
     /* Called every minute, so only failures are logged. Consistent, because the caller drops
      * the keys that the answer lacks. */
-    {.path = "/presenced.admin.v1.TelephonyClusterService/ExportTokenKeys",
-     .in = &admin__export_token_keys_request__descriptor,
-     .out = &admin__token_key_export__descriptor,
-     .role = RPC_ROLE_ADMIN,
-     .is_consistent = true,
-     .is_piece = true,
-     .handle = telephony_export_keys},
-    SERVICES_METHOD("GroupDescriptionService", "Set", group_description, group_description,
-                    OPERATOR, telephony_describe_group),
+    ADMIN_METHOD_WITH(TelephonyClusterService_ExportTokenKeys, ADMIN, telephony_export_keys,
+                      .is_consistent = true, .is_piece = true),
+    ADMIN_METHOD(GroupDescriptionService_Set, OPERATOR, telephony_describe_group),
 };
 
 static const struct object_hooks telephony_hooks[] = {

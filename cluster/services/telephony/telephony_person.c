@@ -155,8 +155,8 @@ void telephony_person_ask(struct telephony_person *person)
     Admin__TelephonyCluster **clusters = NULL;
     size_t count = 0;
 
-    (void)object_store_all(services_context_view(call), &kinds_telephony_cluster, &call->arena,
-                           (void *)&clusters, &count);
+    (void)OBJECT_ALL(services_context_view(call), kinds_telephony_cluster, &call->arena,
+                     &clusters, &count);
     admin__login_list__init(&person->logins);
     person->logins.events =
         arena_zeroed(&call->arena, (count * TELEPHONY_PERSON_EVENTS_MAX + 1) * sizeof(void *));

@@ -106,7 +106,7 @@ static void telephony_probe_answered(const struct telephony_remote_reply *reply,
                                   telephony_probe_nobody_answered, probe);
 }
 
-void telephony_probe_test(struct rpc_call *call, const ProtobufCMessage *request)
+void telephony_probe_test(struct rpc_call *call, const Admin__TelephonyClusterRequest *request)
 {
     struct object_probe *probe = object_probe_begin(call, &kinds_telephony_cluster);
 

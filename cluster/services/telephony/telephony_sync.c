@@ -89,9 +89,8 @@ static Admin__TelephonyCluster *keysync_read(struct keysync_run *run, struct are
     Admin__TelephonyCluster *cluster = NULL;
     if (!run->sync->client)
         keysync_end(run, RPC_STATUS_UNAVAILABLE, "the node is stopping");
-    else if (object_store_find(replica_view(run->sync->services->replica),
-                               &kinds_telephony_cluster, "uuid", span_text(run->uuid), arena,
-                               &cluster) != 1)
+    else if (OBJECT_FIND(replica_view(run->sync->services->replica), kinds_telephony_cluster,
+                         "uuid", span_text(run->uuid), arena, &cluster) != 1)
         keysync_end(run, RPC_STATUS_NOT_FOUND, "the telephony cluster was removed");
     else if (!(cluster = telephony_learned_hub(replica_view(run->sync->services->replica),
                                                cluster, arena)))
@@ -328,8 +327,8 @@ static const char *keysync_redirect_to_hub(struct keysync *sync, const char *uui
     const struct statedb_view *view = replica_view(sync->services->replica);
     const Admin__TelephonyCluster *cluster = NULL;
     if (!uuid || !uuid[0] ||
-        object_store_find(view, &kinds_telephony_cluster, "uuid", span_text(uuid), arena,
-                          &cluster) != 1 ||
+        OBJECT_FIND(view, kinds_telephony_cluster, "uuid", span_text(uuid), arena, &cluster) !=
+            1 ||
         !cluster->learned_from[0])
         return uuid;
     cluster = telephony_learned_hub(view, cluster, arena);
@@ -349,7 +348,7 @@ static void keysync_look(struct keysync *sync, const char *wanted)
     struct replica_status status;
     size_t count = 0;
     replica_status(sync->services->replica, &status);
-    if (object_store_all(view, &kinds_telephony_cluster, &arena, &all, &count) < 0)
+    if (OBJECT_ALL(view, kinds_telephony_cluster, &arena, &all, &count) < 0)
         return;
     wanted = keysync_redirect_to_hub(sync, wanted, &arena);
     for (size_t i = 0; i < count; i++) {

@@ -53,7 +53,7 @@ bool telephony_token_is_offered(const struct statedb_view *view, struct span uui
     telephony_cluster **clusters = NULL;
     size_t count = 0;
 
-    (void)object_store_all(view, &kinds_telephony_cluster, &arena, (void *)&clusters, &count);
+    (void)OBJECT_ALL(view, kinds_telephony_cluster, &arena, &clusters, &count);
     for (size_t i = 0; i < count; i++)
         if (clusters[i]->uds_tokens && (span_is_none(uuid) || span_is(uuid, clusters[i]->uuid)))
             return true;
@@ -297,9 +297,8 @@ static void token_begin(struct message *message, void *owner)
     run->verifier = v;
     run->call_count = 1;
     v->running_count++;
-    run->has_failure =
-        object_store_all(replica_view(run->services->replica), &kinds_telephony_cluster,
-                         &run->arena, (void *)&clusters, &count) < 0;
+    run->has_failure = OBJECT_ALL(replica_view(run->services->replica), kinds_telephony_cluster,
+                                  &run->arena, &clusters, &count) < 0;
     for (size_t i = 0; i < count && run->request; i++)
         if (plain_cache_has(v->cache, token_cache_key(run, clusters[i]),
                             token_cache_index(run, clusters[i]),

@@ -1,23 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/rpc/object/kinds_access.h"
 
-#include "presenced/admin/v1/access.pb-c.h"
-#include "presenced/store/v1/restore_store.pb-c.h"
-
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): a designated initializer */
-#define CREDENTIAL .type = &admin__admin_credential__descriptor
-
-const struct object_kind kinds_access_token = {.id = 140, .title = "API token", CREDENTIAL};
+const struct object_kind kinds_access_token = {
+    .id = 140, .title = "API token", OBJECT_TYPE(kinds_access_token, admin__admin_credential)};
 const struct object_kind kinds_access_certificate = {
-    .id = 141, .title = "administrator certificate", CREDENTIAL};
-const struct object_kind kinds_access_logout = {.id = 142, .title = "logout", CREDENTIAL};
+    .id = 141,
+    .title = "administrator certificate",
+    OBJECT_TYPE(kinds_access_certificate, admin__admin_credential)};
+const struct object_kind kinds_access_logout = {
+    .id = 142, .title = "logout", OBJECT_TYPE(kinds_access_logout, admin__admin_credential)};
 const struct object_kind kinds_access_audit = {
-    .id = 143, .title = "audit record", .type = &admin__audit_record__descriptor};
+    .id = 143, .title = "audit record", OBJECT_TYPE(kinds_access_audit, admin__audit_record)};
 const struct object_kind kinds_access_restore = {
-    .id = 144, .title = "restore record", .type = &store__restore_record__descriptor};
+    .id = 144,
+    .title = "restore record",
+    OBJECT_TYPE(kinds_access_restore, store__restore_record)};
 
 const struct object_kind kinds_access_unsent = {
-    .id = 145, .title = "unsent audit record", .type = &admin__audit_record__descriptor};
+    .id = 145,
+    .title = "unsent audit record",
+    OBJECT_TYPE(kinds_access_unsent, admin__audit_record)};
 
 static const struct object_field syslog_fields[] = {
     {"host", "The syslog server, as its certificate names it; empty: nothing is sent.",
@@ -38,7 +41,7 @@ const struct object_kind kinds_access_syslog = {
     .id = 146,
     .noun = "syslog",
     .title = "syslog server for the audit trail",
-    OBJECT_SINGLETON_MESSAGES(AuditSyslog, audit_syslog),
+    OBJECT_SINGLETON_MESSAGES(kinds_access_syslog, AuditSyslog, audit_syslog),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(syslog_fields),

@@ -44,7 +44,7 @@ const struct object_kind kinds_backup_schedule = {
     .noun = "backupschedule",
     .has_test = true,
     .title = "backup schedule",
-    OBJECT_MESSAGES(BackupSchedule, backup_schedule),
+    OBJECT_MESSAGES(kinds_backup_schedule, BackupSchedule, backup_schedule),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(backup_schedule_fields),
@@ -53,19 +53,19 @@ const struct object_kind kinds_backup_schedule = {
 const struct object_kind kinds_backup_state = {
     .id = KINDS_BACKUP_STATE,
     .title = "backup state",
-    .type = &admin__backup_state__descriptor,
+    OBJECT_TYPE(kinds_backup_state, admin__backup_state),
 };
 
 const struct object_kind kinds_backup_catalog = {
     .id = KINDS_BACKUP_CATALOG,
     .title = "backup catalog",
-    .type = &admin__backup_catalog__descriptor,
+    OBJECT_TYPE(kinds_backup_catalog, admin__backup_catalog),
 };
 
 const struct object_kind kinds_backup_record = {
     .id = KINDS_BACKUP_RECORD,
     .title = "backup record",
-    .type = &admin__backup_record__descriptor,
+    OBJECT_TYPE(kinds_backup_record, admin__backup_record),
 };
 
 static const struct object_kind *const backup_kinds[] = {

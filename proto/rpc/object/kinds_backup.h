@@ -12,7 +12,9 @@ enum {
     KINDS_BACKUP_RECORD = 213,
 };
 
-extern const struct object_kind kinds_backup_schedule, kinds_backup_state, kinds_backup_catalog,
-    kinds_backup_record;
+OBJECT_KIND_DECLARE(kinds_backup_schedule, Admin__BackupSchedule);
+OBJECT_KIND_DECLARE(kinds_backup_state, Admin__BackupState);
+OBJECT_KIND_DECLARE(kinds_backup_catalog, Admin__BackupCatalog);
+OBJECT_KIND_DECLARE(kinds_backup_record, Admin__BackupRecord);
 
 extern const struct object_kind_table kinds_backup_table;

@@ -47,7 +47,7 @@ const struct object_kind kinds_calendar_server = {
     .has_test = true,
     .clusters = OBJECT_ON_CENTRAL,
     .title = "calendar server",
-    OBJECT_MESSAGES(CalendarServer, calendar_server),
+    OBJECT_MESSAGES(kinds_calendar_server, CalendarServer, calendar_server),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(calendar_server_fields),

@@ -7,6 +7,6 @@
 
 enum { KINDS_CALENDAR_SERVER = 190 };
 
-extern const struct object_kind kinds_calendar_server;
+OBJECT_KIND_DECLARE(kinds_calendar_server, Admin__CalendarServer);
 
 extern const struct object_kind_table kinds_calendar_table;

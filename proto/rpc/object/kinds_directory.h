@@ -12,9 +12,9 @@ enum {
     KINDS_DIRECTORY_TEMPLATE = 4,
 };
 
-extern const struct object_kind kinds_directory_domain;
-extern const struct object_kind kinds_directory_user;
-extern const struct object_kind kinds_directory_app_user;
-extern const struct object_kind kinds_directory_template;
+OBJECT_KIND_DECLARE(kinds_directory_domain, Admin__Domain);
+OBJECT_KIND_DECLARE(kinds_directory_user, Admin__EndUser);
+OBJECT_KIND_DECLARE(kinds_directory_app_user, Admin__AppUser);
+OBJECT_KIND_DECLARE(kinds_directory_template, Admin__FeatureGroupTemplate);
 
 extern const struct object_kind_table kinds_directory_table;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/rpc/object/kinds_feed.h"
 
-#include "presenced/admin/v1/feed.pb-c.h"
-
 enum { FEED_IDENTIFIER_MAX = 63 }; /* PostgreSQL cuts longer names */
 
 static const struct object_field feed_fields[] = {
@@ -45,7 +43,7 @@ const struct object_kind kinds_feed = {
     .noun = "feed",
     .has_test = true,
     .title = "PostgreSQL feed",
-    OBJECT_MESSAGES(Feed, feed),
+    OBJECT_MESSAGES(kinds_feed, Feed, feed),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(feed_fields),
@@ -53,7 +51,7 @@ const struct object_kind kinds_feed = {
 };
 
 const struct object_kind kinds_feed_state = {
-    .id = 241, .title = "feed state", .type = &admin__feed_state__descriptor};
+    .id = 241, .title = "feed state", OBJECT_TYPE(kinds_feed_state, admin__feed_state)};
 
 static const struct object_kind *const feed_kinds[] = {&kinds_feed, &kinds_feed_state};
 

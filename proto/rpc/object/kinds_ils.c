@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/rpc/object/kinds_ils.h"
 
-#include "presenced/peering/v1/ils.pb-c.h"
-
 static const struct object_field ils_config_fields[] = {
     {"role", "A hub or spoke takes part in ILS; standalone leaves the network.",
      .choices = "standalone|hub|spoke", .fallback = "standalone", .section = "Network"},
@@ -30,7 +28,7 @@ const struct object_kind kinds_ils_config = {
     .noun = "ils",
     .clusters = OBJECT_ON_TELEPHONY,
     .title = "ILS configuration",
-    OBJECT_SINGLETON_MESSAGES(IlsConfig, ils_config),
+    OBJECT_SINGLETON_MESSAGES(kinds_ils_config, IlsConfig, ils_config),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(ils_config_fields),
@@ -39,19 +37,19 @@ const struct object_kind kinds_ils_config = {
 const struct object_kind kinds_ils_cluster = {
     .id = KINDS_ILS_CLUSTER,
     .title = "ILS cluster",
-    .type = &peering__ils_cluster__descriptor,
+    OBJECT_TYPE(kinds_ils_cluster, peering__ils_cluster),
 };
 
 const struct object_kind kinds_ils_page = {
     .id = KINDS_ILS_PAGE,
     .title = "ILS directory page",
-    .type = &peering__ils_page__descriptor,
+    OBJECT_TYPE(kinds_ils_page, peering__ils_page),
 };
 
 const struct object_kind kinds_ils_node = {
     .id = KINDS_ILS_NODE,
     .title = "ILS listener",
-    .type = &peering__ils_node__descriptor,
+    OBJECT_TYPE(kinds_ils_node, peering__ils_node),
 };
 
 static const struct object_field ils_remote_fields[] = {
@@ -69,7 +67,7 @@ const struct object_kind kinds_ils_remote = {
     .noun = "remotecluster",
     .clusters = OBJECT_ON_TELEPHONY,
     .title = "remote cluster",
-    OBJECT_MESSAGES(RemoteCluster, remote_cluster),
+    OBJECT_MESSAGES(kinds_ils_remote, RemoteCluster, remote_cluster),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(ils_remote_fields),

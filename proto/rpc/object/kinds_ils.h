@@ -3,6 +3,7 @@
 #pragma once
 
 #include "presenced/admin/v1/ils_admin.pb-c.h"
+#include "presenced/peering/v1/ils.pb-c.h"
 #include "proto/rpc/object/object_kind.h"
 
 enum {
@@ -13,6 +14,9 @@ enum {
     KINDS_ILS_REMOTE = 174,
 };
 
-extern const struct object_kind kinds_ils_config, kinds_ils_cluster, kinds_ils_page,
-    kinds_ils_node, kinds_ils_remote;
+OBJECT_KIND_DECLARE(kinds_ils_config, Admin__IlsConfig);
+OBJECT_KIND_DECLARE(kinds_ils_cluster, Peering__IlsCluster);
+OBJECT_KIND_DECLARE(kinds_ils_page, Peering__IlsPage);
+OBJECT_KIND_DECLARE(kinds_ils_node, Peering__IlsNode);
+OBJECT_KIND_DECLARE(kinds_ils_remote, Admin__RemoteCluster);
 extern const struct object_kind_table kinds_ils_table;

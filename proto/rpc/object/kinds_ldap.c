@@ -65,7 +65,7 @@ const struct object_kind kinds_ldap_directory = {
     .noun = "ldap",
     .has_test = true,
     .title = "LDAP directory",
-    OBJECT_MESSAGES(LdapDirectory, ldap_directory),
+    OBJECT_MESSAGES(kinds_ldap_directory, LdapDirectory, ldap_directory),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(directory_fields),
@@ -90,7 +90,8 @@ const struct object_kind kinds_ldap_authentication = {
     .noun = "ldapauth",
     .has_test = true,
     .title = "LDAP authentication",
-    OBJECT_SINGLETON_MESSAGES(LdapAuthentication, ldap_authentication),
+    OBJECT_SINGLETON_MESSAGES(kinds_ldap_authentication, LdapAuthentication,
+                              ldap_authentication),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(authentication_fields),
@@ -105,7 +106,7 @@ const struct object_kind kinds_ldap_filter = {
     .id = KINDS_LDAP_FILTER,
     .noun = "ldapfilter",
     .title = "LDAP filter",
-    OBJECT_MESSAGES(LdapFilter, ldap_filter),
+    OBJECT_MESSAGES(kinds_ldap_filter, LdapFilter, ldap_filter),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(filter_fields),
@@ -122,7 +123,7 @@ const struct object_kind kinds_ldap_system = {
     .id = KINDS_LDAP_SYSTEM,
     .noun = "ldapsystem",
     .title = "LDAP system configuration",
-    OBJECT_SINGLETON_MESSAGES(LdapSystem, ldap_system),
+    OBJECT_SINGLETON_MESSAGES(kinds_ldap_system, LdapSystem, ldap_system),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(system_fields),
@@ -131,7 +132,7 @@ const struct object_kind kinds_ldap_system = {
 const struct object_kind kinds_ldap_sync_state = {
     .id = KINDS_LDAP_SYNC_STATE,
     .title = "LDAP sync state",
-    .type = &admin__ldap_sync_state__descriptor,
+    OBJECT_TYPE(kinds_ldap_sync_state, admin__ldap_sync_state),
 };
 
 static const struct object_field job_fields[] = {
@@ -142,14 +143,14 @@ static const struct object_field job_fields[] = {
 const struct object_kind kinds_ldap_job = {
     .id = KINDS_LDAP_JOB,
     .title = "job",
-    .type = &admin__job__descriptor,
+    OBJECT_TYPE(kinds_ldap_job, admin__job),
     OBJECT_FIELDS(job_fields),
 };
 
 const struct object_kind kinds_ldap_job_chunk = {
     .id = KINDS_LDAP_JOB_CHUNK,
     .title = "job chunk",
-    .type = &admin__job_chunk__descriptor,
+    OBJECT_TYPE(kinds_ldap_job_chunk, admin__job_chunk),
 };
 
 static const struct object_kind *const ldap_kinds[] = {

@@ -16,12 +16,12 @@ enum {
     KINDS_LDAP_JOB_CHUNK = 71,
 };
 
-extern const struct object_kind kinds_ldap_directory;
-extern const struct object_kind kinds_ldap_authentication;
-extern const struct object_kind kinds_ldap_filter;
-extern const struct object_kind kinds_ldap_system;
-extern const struct object_kind kinds_ldap_sync_state;
-extern const struct object_kind kinds_ldap_job;
-extern const struct object_kind kinds_ldap_job_chunk;
+OBJECT_KIND_DECLARE(kinds_ldap_directory, Admin__LdapDirectory);
+OBJECT_KIND_DECLARE(kinds_ldap_authentication, Admin__LdapAuthentication);
+OBJECT_KIND_DECLARE(kinds_ldap_filter, Admin__LdapFilter);
+OBJECT_KIND_DECLARE(kinds_ldap_system, Admin__LdapSystem);
+OBJECT_KIND_DECLARE(kinds_ldap_sync_state, Admin__LdapSyncState);
+OBJECT_KIND_DECLARE(kinds_ldap_job, Admin__Job);
+OBJECT_KIND_DECLARE(kinds_ldap_job_chunk, Admin__JobChunk);
 
 extern const struct object_kind_table kinds_ldap_table;

@@ -23,7 +23,7 @@ const struct object_kind kinds_oauth_client = {
     .id = KINDS_OAUTH_CLIENT,
     .noun = "oauthclient",
     .title = "OAuth client",
-    OBJECT_MESSAGES(OauthClient, oauth_client),
+    OBJECT_MESSAGES(kinds_oauth_client, OauthClient, oauth_client),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(client_fields),
@@ -32,13 +32,13 @@ const struct object_kind kinds_oauth_client = {
 const struct object_kind kinds_oauth_key = {
     .id = KINDS_OAUTH_KEY,
     .title = "token key",
-    .type = &admin__token_key__descriptor,
+    OBJECT_TYPE(kinds_oauth_key, admin__token_key),
 };
 
 const struct object_kind kinds_oauth_revocation = {
     .id = KINDS_OAUTH_REVOCATION,
     .title = "token revocation",
-    .type = &admin__token_revocation__descriptor,
+    OBJECT_TYPE(kinds_oauth_revocation, admin__token_revocation),
 };
 
 static const struct object_kind *const oauth_kinds[] = {

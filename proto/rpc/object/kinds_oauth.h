@@ -11,8 +11,8 @@ enum {
     KINDS_OAUTH_REVOCATION = 42,
 };
 
-extern const struct object_kind kinds_oauth_client;
-extern const struct object_kind kinds_oauth_key;
-extern const struct object_kind kinds_oauth_revocation;
+OBJECT_KIND_DECLARE(kinds_oauth_client, Admin__OauthClient);
+OBJECT_KIND_DECLARE(kinds_oauth_key, Admin__TokenKey);
+OBJECT_KIND_DECLARE(kinds_oauth_revocation, Admin__TokenRevocation);
 
 extern const struct object_kind_table kinds_oauth_table;

@@ -46,7 +46,7 @@ const struct object_kind kinds_phone_gateway = {
     .noun = "gateway",
     .clusters = OBJECT_ON_CENTRAL,
     .title = "presence gateway",
-    OBJECT_MESSAGES(PresenceGateway, presence_gateway),
+    OBJECT_MESSAGES(kinds_phone_gateway, PresenceGateway, presence_gateway),
     PHONE_ADMIN_ONLY,
     OBJECT_FIELDS(gateway_fields),
 };
@@ -62,7 +62,7 @@ const struct object_kind kinds_phone_acl = {
     .id = KINDS_PHONE_ACL,
     .noun = "acl",
     .title = "incoming ACL",
-    OBJECT_MESSAGES(IncomingAcl, incoming_acl),
+    OBJECT_MESSAGES(kinds_phone_acl, IncomingAcl, incoming_acl),
     PHONE_ADMIN_ONLY,
     OBJECT_FIELDS(acl_fields),
 };
@@ -78,7 +78,7 @@ const struct object_kind kinds_phone_subject = {
     .id = KINDS_PHONE_SUBJECT,
     .noun = "tlspeer",
     .title = "TLS peer subject",
-    OBJECT_MESSAGES(TlsPeerSubject, tls_peer_subject),
+    OBJECT_MESSAGES(kinds_phone_subject, TlsPeerSubject, tls_peer_subject),
     PHONE_ADMIN_ONLY,
     OBJECT_FIELDS(subject_fields),
 };
@@ -93,7 +93,7 @@ const struct object_kind kinds_phone_context = {
     .id = KINDS_PHONE_CONTEXT,
     .noun = "tlscontext",
     .title = "TLS context",
-    OBJECT_MESSAGES(TlsContext, tls_context),
+    OBJECT_MESSAGES(kinds_phone_context, TlsContext, tls_context),
     PHONE_ADMIN_ONLY,
     OBJECT_FIELDS(context_fields),
 };
@@ -125,7 +125,7 @@ const struct object_kind kinds_phone_trunk = {
     .noun = "trunk",
     .clusters = OBJECT_ON_TELEPHONY,
     .title = "SIP trunk",
-    OBJECT_MESSAGES(SipTrunk, sip_trunk),
+    OBJECT_MESSAGES(kinds_phone_trunk, SipTrunk, sip_trunk),
     PHONE_ADMIN_ONLY,
     OBJECT_FIELDS(trunk_fields),
 };
@@ -153,7 +153,7 @@ const struct object_kind kinds_phone_line = {
     .id = KINDS_PHONE_LINE,
     .noun = "line",
     .title = "line",
-    OBJECT_MESSAGES(Line, line),
+    OBJECT_MESSAGES(kinds_phone_line, Line, line),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_OPERATOR,
     OBJECT_FIELDS(line_fields),
@@ -162,19 +162,19 @@ const struct object_kind kinds_phone_line = {
 const struct object_kind kinds_phone_resolved_host = {
     .id = KINDS_PHONE_RESOLVED_HOST,
     .title = "resolved host",
-    .type = &admin__resolved_host__descriptor,
+    OBJECT_TYPE(kinds_phone_resolved_host, admin__resolved_host),
 };
 
 const struct object_kind kinds_phone_line_state = {
     .id = KINDS_PHONE_LINE_STATE,
     .title = "line state",
-    .type = &admin__line_state__descriptor,
+    OBJECT_TYPE(kinds_phone_line_state, admin__line_state),
 };
 
 const struct object_kind kinds_phone_trunk_status = {
     .id = KINDS_PHONE_TRUNK_STATUS,
     .title = "trunk status",
-    .type = &admin__trunk_status__descriptor,
+    OBJECT_TYPE(kinds_phone_trunk_status, admin__trunk_status),
 };
 
 static const struct object_kind *const phone_kinds[] = {

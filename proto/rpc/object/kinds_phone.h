@@ -19,14 +19,14 @@ enum {
 
 #define KINDS_PHONE_DEFAULT_CONTEXT "Default_Cisco_UP_SIP_Proxy_Peer_Auth_TLS_Context"
 
-extern const struct object_kind kinds_phone_gateway;
-extern const struct object_kind kinds_phone_acl;
-extern const struct object_kind kinds_phone_subject;
-extern const struct object_kind kinds_phone_context;
-extern const struct object_kind kinds_phone_trunk;
-extern const struct object_kind kinds_phone_line;
-extern const struct object_kind kinds_phone_resolved_host;
-extern const struct object_kind kinds_phone_line_state;
-extern const struct object_kind kinds_phone_trunk_status;
+OBJECT_KIND_DECLARE(kinds_phone_gateway, Admin__PresenceGateway);
+OBJECT_KIND_DECLARE(kinds_phone_acl, Admin__IncomingAcl);
+OBJECT_KIND_DECLARE(kinds_phone_subject, Admin__TlsPeerSubject);
+OBJECT_KIND_DECLARE(kinds_phone_context, Admin__TlsContext);
+OBJECT_KIND_DECLARE(kinds_phone_trunk, Admin__SipTrunk);
+OBJECT_KIND_DECLARE(kinds_phone_line, Admin__Line);
+OBJECT_KIND_DECLARE(kinds_phone_resolved_host, Admin__ResolvedHost);
+OBJECT_KIND_DECLARE(kinds_phone_line_state, Admin__LineState);
+OBJECT_KIND_DECLARE(kinds_phone_trunk_status, Admin__TrunkStatus);
 
 extern const struct object_kind_table kinds_phone_table;

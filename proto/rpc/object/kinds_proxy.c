@@ -16,7 +16,7 @@ const struct object_kind kinds_proxy = {
     .id = KINDS_PROXY,
     .noun = "proxy",
     .title = "outbound proxy",
-    OBJECT_SINGLETON_MESSAGES(OutboundProxy, outbound_proxy),
+    OBJECT_SINGLETON_MESSAGES(kinds_proxy, OutboundProxy, outbound_proxy),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(proxy_fields),

@@ -7,6 +7,6 @@
 
 enum { KINDS_PROXY = 230 };
 
-extern const struct object_kind kinds_proxy;
+OBJECT_KIND_DECLARE(kinds_proxy, Admin__OutboundProxy);
 
 extern const struct object_kind_table kinds_proxy_table;

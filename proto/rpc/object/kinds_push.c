@@ -19,7 +19,7 @@ const struct object_kind kinds_push_settings = {
     .noun = "push",
     .clusters = OBJECT_ON_CENTRAL,
     .title = "push notification configuration",
-    OBJECT_SINGLETON_MESSAGES(PushSettings, push_settings),
+    OBJECT_SINGLETON_MESSAGES(kinds_push_settings, PushSettings, push_settings),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(push_settings_fields),
@@ -47,7 +47,7 @@ const struct object_kind kinds_push_app = {
     .noun = "push-app",
     .clusters = OBJECT_ON_CENTRAL,
     .title = "push app",
-    OBJECT_MESSAGES(PushApp, push_app),
+    OBJECT_MESSAGES(kinds_push_app, PushApp, push_app),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(push_app_fields),
@@ -60,20 +60,20 @@ static const struct object_field push_device_fields[] = {
 const struct object_kind kinds_push_device = {
     .id = KINDS_PUSH_DEVICE,
     .title = "push registration",
-    .type = &admin__push_device__descriptor,
+    OBJECT_TYPE(kinds_push_device, admin__push_device),
     OBJECT_FIELDS(push_device_fields),
 };
 
 const struct object_kind kinds_push_status = {
     .id = KINDS_PUSH_STATUS,
     .title = "push app status",
-    .type = &admin__push_app_status__descriptor,
+    OBJECT_TYPE(kinds_push_status, admin__push_app_status),
 };
 
 const struct object_kind kinds_push_room = {
     .id = KINDS_PUSH_ROOM,
     .title = "room of a push registration",
-    .type = &admin__push_room__descriptor,
+    OBJECT_TYPE(kinds_push_room, admin__push_room),
 };
 
 static const struct object_kind *const push_kinds[] = {&kinds_push_settings, &kinds_push_app,

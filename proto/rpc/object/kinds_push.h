@@ -13,10 +13,10 @@ enum {
     KINDS_PUSH_ROOM = 204,
 };
 
-extern const struct object_kind kinds_push_settings;
-extern const struct object_kind kinds_push_app;
-extern const struct object_kind kinds_push_device;
-extern const struct object_kind kinds_push_status;
-extern const struct object_kind kinds_push_room;
+OBJECT_KIND_DECLARE(kinds_push_settings, Admin__PushSettings);
+OBJECT_KIND_DECLARE(kinds_push_app, Admin__PushApp);
+OBJECT_KIND_DECLARE(kinds_push_device, Admin__PushDevice);
+OBJECT_KIND_DECLARE(kinds_push_status, Admin__PushAppStatus);
+OBJECT_KIND_DECLARE(kinds_push_room, Admin__PushRoom);
 
 extern const struct object_kind_table kinds_push_table;

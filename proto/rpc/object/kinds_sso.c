@@ -39,7 +39,7 @@ const struct object_kind kinds_sso_provider = {
     .id = KINDS_SSO_PROVIDER,
     .noun = "idp",
     .title = "identity provider",
-    OBJECT_MESSAGES(IdentityProvider, identity_provider),
+    OBJECT_MESSAGES(kinds_sso_provider, IdentityProvider, identity_provider),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(provider_fields),
@@ -66,7 +66,7 @@ const struct object_kind kinds_sso_settings = {
     .id = KINDS_SSO_SETTINGS,
     .noun = "sso",
     .title = "single sign-on configuration",
-    OBJECT_SINGLETON_MESSAGES(SingleSignOn, single_sign_on),
+    OBJECT_SINGLETON_MESSAGES(kinds_sso_settings, SingleSignOn, single_sign_on),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(sso_fields),
@@ -75,19 +75,19 @@ const struct object_kind kinds_sso_settings = {
 const struct object_kind kinds_sso_test = {
     .id = KINDS_SSO_TEST,
     .title = "test login",
-    .type = &admin__sso_test__descriptor,
+    OBJECT_TYPE(kinds_sso_test, admin__sso_test),
 };
 
 const struct object_kind kinds_sso_key = {
     .id = KINDS_SSO_KEY,
     .title = "SAML key",
-    .type = &admin__saml_key__descriptor,
+    OBJECT_TYPE(kinds_sso_key, admin__saml_key),
 };
 
 const struct object_kind kinds_sso_refresh = {
     .id = KINDS_SSO_REFRESH,
     .title = "metadata refresh",
-    .type = &admin__saml_refresh__descriptor,
+    OBJECT_TYPE(kinds_sso_refresh, admin__saml_refresh),
 };
 
 static const struct object_field edge_fields[] = {
@@ -122,7 +122,7 @@ const struct object_kind kinds_sso_edge = {
     .id = KINDS_SSO_EDGE,
     .noun = "edge",
     .title = "remote access configuration",
-    OBJECT_SINGLETON_MESSAGES(RemoteAccess, remote_access),
+    OBJECT_SINGLETON_MESSAGES(kinds_sso_edge, RemoteAccess, remote_access),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(edge_fields),

@@ -15,11 +15,11 @@ enum {
     KINDS_SSO_NETWORKS_MAX = 32, /* in each list of proxies */
 };
 
-extern const struct object_kind kinds_sso_provider;
-extern const struct object_kind kinds_sso_settings;
-extern const struct object_kind kinds_sso_test;
-extern const struct object_kind kinds_sso_key;
-extern const struct object_kind kinds_sso_refresh;
-extern const struct object_kind kinds_sso_edge;
+OBJECT_KIND_DECLARE(kinds_sso_provider, Admin__IdentityProvider);
+OBJECT_KIND_DECLARE(kinds_sso_settings, Admin__SingleSignOn);
+OBJECT_KIND_DECLARE(kinds_sso_test, Admin__SsoTest);
+OBJECT_KIND_DECLARE(kinds_sso_key, Admin__SamlKey);
+OBJECT_KIND_DECLARE(kinds_sso_refresh, Admin__SamlRefresh);
+OBJECT_KIND_DECLARE(kinds_sso_edge, Admin__RemoteAccess);
 
 extern const struct object_kind_table kinds_sso_table;

@@ -25,7 +25,7 @@ const struct object_kind kinds_telephony_service = {
     .id = KINDS_TELEPHONY_SERVICE,
     .noun = "ucservice",
     .title = "UC service",
-    OBJECT_MESSAGES(UcService, uc_service),
+    OBJECT_MESSAGES(kinds_telephony_service, UcService, uc_service),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_OPERATOR,
     OBJECT_FIELDS(service_fields),
@@ -62,7 +62,7 @@ const struct object_kind kinds_telephony_profile = {
     .id = KINDS_TELEPHONY_PROFILE,
     .noun = "profile",
     .title = "service profile",
-    OBJECT_MESSAGES(ServiceProfile, service_profile),
+    OBJECT_MESSAGES(kinds_telephony_profile, ServiceProfile, service_profile),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_OPERATOR,
     OBJECT_FIELDS(profile_fields),
@@ -78,7 +78,7 @@ const struct object_kind kinds_telephony_central_profile = {
     .noun = "centralprofile",
     .clusters = OBJECT_ON_TELEPHONY,
     .title = "central cluster profile",
-    OBJECT_MESSAGES(CentralProfile, central_profile),
+    OBJECT_MESSAGES(kinds_telephony_central_profile, CentralProfile, central_profile),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_OPERATOR,
     OBJECT_FIELDS(central_profile_fields),
@@ -96,7 +96,7 @@ const struct object_kind kinds_telephony_jabber_config = {
     .id = KINDS_TELEPHONY_JABBER_CONFIG,
     .noun = "jabberconfig",
     .title = "Jabber configuration file",
-    OBJECT_MESSAGES(JabberConfig, jabber_config),
+    OBJECT_MESSAGES(kinds_telephony_jabber_config, JabberConfig, jabber_config),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_OPERATOR,
     OBJECT_FIELDS(jabber_config_fields),
@@ -183,7 +183,7 @@ const struct object_kind kinds_telephony_cluster = {
     .has_test = true,
     .clusters = OBJECT_ON_CENTRAL,
     .title = "telephony cluster",
-    OBJECT_MESSAGES(TelephonyCluster, telephony_cluster),
+    OBJECT_MESSAGES(kinds_telephony_cluster, TelephonyCluster, telephony_cluster),
     .read_role = RPC_ROLE_VIEWER,
     .write_role = RPC_ROLE_ADMIN,
     OBJECT_FIELDS(cluster_fields),
@@ -192,7 +192,7 @@ const struct object_kind kinds_telephony_cluster = {
 const struct object_kind kinds_telephony_group_description = {
     .id = KINDS_TELEPHONY_GROUP_DESCRIPTION,
     .title = "group description",
-    .type = &admin__group_description__descriptor,
+    OBJECT_TYPE(kinds_telephony_group_description, admin__group_description),
 };
 
 static const struct object_kind *const telephony_kinds[] = {

@@ -34,11 +34,11 @@ size_t kinds_telephony_section_services(const Admin__ServiceProfile *profile,
                                         const struct kinds_telephony_section *section,
                                         const char *ret_names[KINDS_TELEPHONY_RANKS]);
 
-extern const struct object_kind kinds_telephony_service;
-extern const struct object_kind kinds_telephony_profile;
-extern const struct object_kind kinds_telephony_central_profile;
-extern const struct object_kind kinds_telephony_jabber_config;
-extern const struct object_kind kinds_telephony_cluster;
-extern const struct object_kind kinds_telephony_group_description;
+OBJECT_KIND_DECLARE(kinds_telephony_service, Admin__UcService);
+OBJECT_KIND_DECLARE(kinds_telephony_profile, Admin__ServiceProfile);
+OBJECT_KIND_DECLARE(kinds_telephony_central_profile, Admin__CentralProfile);
+OBJECT_KIND_DECLARE(kinds_telephony_jabber_config, Admin__JabberConfig);
+OBJECT_KIND_DECLARE(kinds_telephony_cluster, Admin__TelephonyCluster);
+OBJECT_KIND_DECLARE(kinds_telephony_group_description, Admin__GroupDescription);
 
 extern const struct object_kind_table kinds_telephony_table;

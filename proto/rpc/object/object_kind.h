@@ -90,12 +90,27 @@ struct object_kind_table {
 
 #define OBJECT_SINGLETON_NAME "default"
 
-/* Initializers for a kind: OBJECT_MESSAGES(Domain, domain), OBJECT_FIELDS(domain_fields). */
-#define OBJECT_SINGLETON_MESSAGES(Name, name)                                                  \
-    .service = #Name "Service", .type = &admin__##name##__descriptor,                          \
+/* Declares a kind, and KIND_type as the type of its objects. The macros that read objects take
+ * the kind's name, and check their arguments against that type. */
+#define OBJECT_KIND_DECLARE(kind, Type)                                                        \
+    typedef Type kind##_type;                                                                  \
+    extern const struct object_kind kind
+
+/* clang-format off */
+/* `ret`, which must be the address of a pointer to an object of the kind. */
+#define OBJECT_RET(kind, ret) _Generic(ret, kind##_type **: (ret), const kind##_type **: (ret))
+
+/* Initializers for a kind, which check its declared type. An internal kind has
+ * OBJECT_TYPE(kinds_ldap_job, admin__job), and the others have
+ * OBJECT_MESSAGES(kinds_directory_domain, Domain, domain). */
+#define OBJECT_TYPE(kind, message)                                                             \
+    .type = _Generic(message##__init, void (*)(kind##_type *): &message##__descriptor)
+/* clang-format on */
+#define OBJECT_SINGLETON_MESSAGES(kind, Name, name)                                            \
+    .service = #Name "Service", OBJECT_TYPE(kind, admin__##name),                              \
     .request = &admin__##name##_request__descriptor
-#define OBJECT_MESSAGES(Name, name)                                                            \
-    OBJECT_SINGLETON_MESSAGES(Name, name), .list = &admin__##name##_list__descriptor
+#define OBJECT_MESSAGES(kind, Name, name)                                                      \
+    OBJECT_SINGLETON_MESSAGES(kind, Name, name), .list = &admin__##name##_list__descriptor
 #define OBJECT_FIELDS(array) .fields = (array), .field_count = COUNT_OF(array)
 #define OBJECT_KINDS(array)                                                                    \
     {                                                                                          \

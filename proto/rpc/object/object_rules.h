@@ -7,6 +7,7 @@
 
 /* A new object with the default of every field. */
 void *object_rules_new(const struct object_kind *kind, struct arena *arena);
+#define OBJECT_NEW(kind, arena) ((kind##_type *)object_rules_new(&(kind), arena))
 
 /* Gives empty texts, empty lists and zero numbers their defaults. */
 void object_rules_fill(const struct object_kind *kind, void *object, struct arena *arena);

@@ -75,10 +75,10 @@ static void admission_load(struct phone_admission *a, const struct statedb_view 
     size_t acl_count = 0;
     uint16_t port = 0;
 
-    (void)object_store_all(view, &kinds_phone_acl, arena, &acls, &acl_count);
-    (void)object_store_all(view, &kinds_phone_gateway, arena, &a->gateways, &a->gateway_count);
-    (void)object_store_all(view, &kinds_phone_subject, arena, &a->subjects, &a->subject_count);
-    (void)object_store_all(view, &kinds_phone_trunk, arena, &a->trunks, &a->trunk_count);
+    (void)OBJECT_ALL(view, kinds_phone_acl, arena, &acls, &acl_count);
+    (void)OBJECT_ALL(view, kinds_phone_gateway, arena, &a->gateways, &a->gateway_count);
+    (void)OBJECT_ALL(view, kinds_phone_subject, arena, &a->subjects, &a->subject_count);
+    (void)OBJECT_ALL(view, kinds_phone_trunk, arena, &a->trunks, &a->trunk_count);
     for (size_t i = 0; i < acl_count; i++)
         phone_host_networks(view, acls[i]->address, &networks);
     a->acl_networks = admission_keep_networks(a, &networks);
@@ -153,9 +153,9 @@ static bool admission_context_selects(struct phone_admission *a, const char *nam
     CLEANUP(arena_done) struct arena arena = {0};
     const Admin__TlsContext *context = NULL;
 
-    if (object_store_read(replica_view(a->replica), &kinds_phone_context,
-                          span_text(name[0] ? name : KINDS_PHONE_DEFAULT_CONTEXT), &arena,
-                          &context) != 1)
+    if (OBJECT_READ(replica_view(a->replica), kinds_phone_context,
+                    span_text(name[0] ? name : KINDS_PHONE_DEFAULT_CONTEXT), &arena,
+                    &context) != 1)
         return false;
     for (size_t i = 0; i < context->n_peer_subjects; i++)
         if (strcasecmp(context->peer_subjects[i], subject) == 0)

@@ -27,7 +27,7 @@ static bool phone_acl_covers(const struct statedb_view *view, const char *host,
     Admin__IncomingAcl **acls = NULL;
     size_t count = 0;
 
-    (void)object_store_all(view, &kinds_phone_acl, arena, &acls, &count);
+    (void)OBJECT_ALL(view, kinds_phone_acl, arena, &acls, &count);
     for (size_t i = 0; i < count; i++)
         phone_host_networks(view, acls[i]->address, &admitted);
     phone_host_networks(view, host, &own);
@@ -50,16 +50,15 @@ static bool phone_check_gateway_tls(struct check_report *c, const struct statedb
     const char *name = gateway->tls_context[0] ? gateway->tls_context : OBJECT_SINGLETON_NAME;
     const Admin__TlsContext *context = NULL;
     char fix[PHONE_FIX_SIZE];
-    void *subject = NULL;
+    Admin__TlsPeerSubject *subject = NULL;
     bool is_selected = false;
 
-    if (object_edit_read(view, &kinds_phone_context, span_text(name), arena, &context) != 1)
+    if (OBJECT_EDIT_READ(view, kinds_phone_context, span_text(name), arena, &context) != 1)
         return true;
     for (size_t i = 0; i < context->n_peer_subjects; i++)
         is_selected |= strcasecmp(context->peer_subjects[i], gateway->address) == 0;
-    const bool has_subject =
-        object_store_read(view, &kinds_phone_subject, span_text(gateway->address), arena,
-                          &subject) == 1;
+    const bool has_subject = OBJECT_READ(view, kinds_phone_subject, span_text(gateway->address),
+                                         arena, &subject) == 1;
     /* The name in its certificate may differ from its address. */
     if (is_selected || (!has_subject && context->n_peer_subjects > 0))
         return true;
@@ -144,8 +143,8 @@ static void phone_check_trunk(struct check_report *c, const struct statedb_view 
                                  "this telephony cluster",
                                  "with publish_phone_presence but without a line",
                                  "presencectl line add NUMBER --user USER");
-    if (object_store_find(view, &kinds_phone_trunk, "is_publish_trunk", SPAN("true"), arena,
-                          &trunk) != 1) {
+    if (OBJECT_FIND(view, kinds_phone_trunk, "is_publish_trunk", SPAN("true"), arena, &trunk) !=
+        1) {
         if (census.count > 0)
             check_report_add(
                 c, "phone.trunk", CHECK_REPORT_WARN,
@@ -174,7 +173,7 @@ void phone_check_run(struct check_report *c)
             check_report_add(c, "phone.dns", CHECK_REPORT_WARN,
                              "add it to DNS, or use an IP address",
                              "%s has no address, so it matches no SIP peer", names.at[i]);
-    (void)object_store_all(view, &kinds_phone_gateway, &arena, &gateways, &count);
+    (void)OBJECT_ALL(view, kinds_phone_gateway, &arena, &gateways, &count);
     for (size_t i = 0; i < count; i++) {
         phone_check_gateway(c, view, gateways[i], &arena);
         phone_check_status(c, gateways[i], &arena);

@@ -21,9 +21,9 @@ struct phone_host_addresses phone_host_addresses(const struct statedb_view *view
         texts[0] = arena_text(arena, span_text(host));
         return (struct phone_host_addresses){texts, 1};
     }
-    if (object_store_read(view, &kinds_phone_resolved_host,
-                          span_text(object_rules_fold(span_text(host), arena)), arena,
-                          &resolved) != 1)
+    if (OBJECT_READ(view, kinds_phone_resolved_host,
+                    span_text(object_rules_fold(span_text(host), arena)), arena,
+                    &resolved) != 1)
         return (struct phone_host_addresses){0};
     return (struct phone_host_addresses){resolved->addresses, resolved->n_addresses};
 }

@@ -21,9 +21,8 @@ static bool line_search_add(const void *object, void *arg)
 {
     struct line_search *search = arg;
     search->list.count +=
-        object_store_read(search->view, &kinds_phone_line,
-                          span_text(*object_value_name(object)), search->arena,
-                          &search->list.at[search->list.count]) == 1;
+        OBJECT_READ(search->view, kinds_phone_line, span_text(*object_value_name(object)),
+                    search->arena, &search->list.at[search->list.count]) == 1;
     return search->list.count < PHONE_LINE_LIST_MAX;
 }
 

@@ -13,6 +13,7 @@
 #include "cluster/services/telephony/phone/phone_setup.h"
 #include "cluster/services/telephony/phone/phone_state.h"
 #include "cluster/services/telephony/phone/phone_status.h"
+#include "presenced/admin/v1/phone.rpc.h"
 #include "replication/replica.h"
 
 void phone_module_complete_trunk(struct services_context *services, void *object,
@@ -23,10 +24,9 @@ void phone_module_complete_trunk(struct services_context *services, void *object
 
     if (!trunk->is_publish_trunk)
         return;
-    const bool is_known =
-        object_store_read(replica_view(services->replica), &kinds_phone_trunk_status,
-                          SPAN(OBJECT_SINGLETON_NAME), arena, &status) == 1 &&
-        status->trunk_version == trunk->version && status->text[0];
+    const bool is_known = OBJECT_READ(replica_view(services->replica), kinds_phone_trunk_status,
+                                      SPAN(OBJECT_SINGLETON_NAME), arena, &status) == 1 &&
+                          status->trunk_version == trunk->version && status->text[0];
     trunk->status = arena_text(arena, span_text(!is_known       ? "Idle"
                                                 : status->is_up ? "Up"
                                                                 : "Down"));
@@ -64,7 +64,7 @@ static const Admin__Line *phone_find_line(struct rpc_call *call, const char *nam
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     const Admin__Line *line = NULL;
 
-    if (object_store_read(view, &kinds_phone_line, span_text(name), &call->arena, &line) == 1)
+    if (OBJECT_READ(view, kinds_phone_line, span_text(name), &call->arena, &line) == 1)
         return line;
     const struct phone_state_target target =
         phone_state_find(view, span_text(name), SPAN(""), &call->arena);
@@ -78,12 +78,12 @@ static const Admin__Line *phone_find_line(struct rpc_call *call, const char *nam
     return NULL;
 }
 
-static void phone_set_line_state(struct rpc_call *call, const ProtobufCMessage *request)
+static void phone_set_line_state(struct rpc_call *call,
+                                 const Admin__SetLineStateRequest *request)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const Admin__SetLineStateRequest *ask = (const void *)request;
     Admin__LineState state = ADMIN__LINE_STATE__INIT;
-    const int dnd = object_value_boolean(span_text(ask->dnd));
+    const int dnd = object_value_boolean(span_text(request->dnd));
 
     if (!services_context_has_directory(call))
         return;
@@ -94,14 +94,14 @@ static void phone_set_line_state(struct rpc_call *call, const ProtobufCMessage *
         return;
     }
     for (uint32_t flag = PHONE_STATE_RINGING; flag <= PHONE_STATE_UNREGISTERED; flag <<= 1)
-        state.flags |= strcmp(ask->state, phone_state_name(flag)) == 0 ? flag : 0;
-    const bool has_state = strcmp(ask->state, phone_state_name(state.flags)) == 0;
-    if ((ask->state[0] && !has_state) || (dnd < 0 && (ask->dnd[0] || !has_state))) {
+        state.flags |= strcmp(request->state, phone_state_name(flag)) == 0 ? flag : 0;
+    const bool has_state = strcmp(request->state, phone_state_name(state.flags)) == 0;
+    if ((request->state[0] && !has_state) || (dnd < 0 && (request->dnd[0] || !has_state))) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the state is idle, ringing, busy or unregistered, and dnd is on or off");
         return;
     }
-    const Admin__Line *line = phone_find_line(call, ask->name);
+    const Admin__Line *line = phone_find_line(call, request->name);
     if (!line)
         return;
     state.expires_us = state.flags ? 0 : 1; /* an idle line stores no object */
@@ -117,10 +117,8 @@ static void phone_set_line_state(struct rpc_call *call, const ProtobufCMessage *
 /* ---- The module ------------------------------------------------------------------------- */
 
 static const struct rpc_method phone_methods[] = {
-    SERVICES_METHOD("LineService", "SetState", set_line_state_request, line, HELPDESK,
-                    phone_set_line_state),
-    SERVICES_METHOD("PhonePresenceService", "Readdress", readdress_request, readdress_response,
-                    ADMIN, phone_setup_readdress),
+    ADMIN_METHOD(LineService_SetState, HELPDESK, phone_set_line_state),
+    ADMIN_METHOD(PhonePresenceService_Readdress, ADMIN, phone_setup_readdress),
 };
 
 static const struct object_hooks phone_hooks[] = {

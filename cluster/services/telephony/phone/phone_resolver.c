@@ -151,8 +151,7 @@ static void hosts_work(struct pool_job *job)
         if (!hosts_resolve_one(run, settings.dns_servers, names.at[i]))
             break;
     if (run->is_for_all)
-        (void)object_store_all(view, &kinds_phone_resolved_host, &run->arena, &stored,
-                               &stored_count);
+        (void)OBJECT_ALL(view, kinds_phone_resolved_host, &run->arena, &stored, &stored_count);
     for (size_t i = 0; i < stored_count && i < HOSTS_MAX; i++)
         if (!host_names_have(&names, stored[i]->name))
             object_batch_delete(&run->batch, &kinds_phone_resolved_host,

@@ -74,8 +74,8 @@ bool phone_rules_stage_gateway(struct object_edit *edit)
         if (!phone_check_pattern(edit, gateway->other_addresses[i]))
             return false;
     if (!gateway->telephony_cluster[0] &&
-        object_store_find(edit->view, &kinds_telephony_cluster, "address",
-                          span_text(gateway->address), edit->arena, &cluster) == 1)
+        OBJECT_FIND(edit->view, kinds_telephony_cluster, "address", span_text(gateway->address),
+                    edit->arena, &cluster) == 1)
         gateway->telephony_cluster = cluster->name;
     return object_edit_put(edit);
 }
@@ -112,7 +112,7 @@ int phone_rules_read_context(const struct statedb_view *view, struct span name,
                                      arena, ret_object);
     if (rc != 0 || !is_default)
         return rc;
-    Admin__TlsContext *context = object_rules_new(&kinds_phone_context, arena);
+    Admin__TlsContext *context = OBJECT_NEW(kinds_phone_context, arena);
     context->name = arena_text(arena, SPAN(KINDS_PHONE_DEFAULT_CONTEXT));
     context->uuid = arena_text(arena, SPAN(DEFAULT_CONTEXT_UUID));
     context->version = APPLY_OBJECT_NO_ENTRY;

@@ -24,7 +24,7 @@ static Admin__PresenceGateway *setup_gateway_of(const struct object_edit *edit,
     Admin__PresenceGateway **all = NULL, *found = NULL;
     size_t count = 0;
 
-    (void)object_store_all(edit->view, &kinds_phone_gateway, edit->arena, &all, &count);
+    (void)OBJECT_ALL(edit->view, kinds_phone_gateway, edit->arena, &all, &count);
     for (size_t i = 0; i < count; i++) {
         if (strcasecmp(all[i]->address, cluster->address) == 0)
             return all[i];
@@ -109,7 +109,7 @@ static bool setup_select_subject(struct object_edit *edit, const char *context_n
 {
     const Admin__TlsContext *stored = NULL;
 
-    if (object_edit_read(edit->view, &kinds_phone_context,
+    if (OBJECT_EDIT_READ(edit->view, kinds_phone_context,
                          span_text(context_name[0] ? context_name : OBJECT_SINGLETON_NAME),
                          edit->arena, &stored) != 1)
         return object_value_fail(&edit->error, RPC_STATUS_UNAVAILABLE, NULL,
@@ -134,7 +134,7 @@ static bool setup_replace_subject(struct object_edit *edit, const char *former, 
     size_t count = 0;
     bool is_good = true;
 
-    (void)object_store_all(edit->view, &kinds_phone_context, edit->arena, &contexts, &count);
+    (void)OBJECT_ALL(edit->view, kinds_phone_context, edit->arena, &contexts, &count);
     for (size_t i = 0; i < count; i++)
         for (size_t k = 0; is_good && k < contexts[i]->n_peer_subjects; k++)
             if (strcasecmp(contexts[i]->peer_subjects[k], former) == 0) {
@@ -189,8 +189,8 @@ bool phone_setup_stage_removal(struct object_edit *edit)
         strbuf_printf(&notice, "%s TLS peer subject %s",
                       acl ? "," : "also removed:", *object_value_name(subject));
     const Admin__IncomingAcl *namesake = NULL;
-    if (!acl && object_store_read(edit->view, &kinds_phone_acl, span_text(cluster->name),
-                                  edit->arena, &namesake) == 1)
+    if (!acl && OBJECT_READ(edit->view, kinds_phone_acl, span_text(cluster->name), edit->arena,
+                            &namesake) == 1)
         strbuf_printf(&notice, "%sincoming ACL %s has another address, and still trusts %s",
                       notice.size ? "; " : "", namesake->name, namesake->address);
     if (notice.size)
@@ -313,11 +313,10 @@ static void readdress_applied(int rc, const Store__Result *result, void *arg)
         object_rpc_fail(r->call, &r->edit.error);
 }
 
-void phone_setup_readdress(struct rpc_call *call, const ProtobufCMessage *request)
+void phone_setup_readdress(struct rpc_call *call, const Admin__ReaddressRequest *request)
 {
-    const Admin__ReaddressRequest *ask = (const void *)request;
     const Admin__TelephonyCluster *cluster =
-        object_rpc_read(call, &kinds_telephony_cluster, ask->name);
+        OBJECT_RPC_READ(call, kinds_telephony_cluster, request->name);
 
     if (!cluster)
         return;
@@ -328,8 +327,8 @@ void phone_setup_readdress(struct rpc_call *call, const ProtobufCMessage *reques
                                      .batch = &r->batch,
                                      .former = cluster},
                             .former = cluster->address,
-                            .address = ask->address,
-                            .password = ask->axl_password};
+                            .address = request->address,
+                            .password = request->axl_password};
     if (readdress_move(r, &kinds_telephony_cluster) &&
         readdress_move(r, &kinds_phone_gateway) && readdress_move(r, &kinds_phone_acl) &&
         readdress_move_subject(r)) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "cluster/services/object/object_edit.h"
+#include "presenced/admin/v1/phone.pb-c.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/rpc_call.h"
 
@@ -21,4 +22,4 @@ bool phone_setup_stage(struct object_edit *edit);
 bool phone_setup_stage_removal(struct object_edit *edit);
 
 /* PhonePresenceService/Readdress. */
-void phone_setup_readdress(struct rpc_call *call, const ProtobufCMessage *request);
+void phone_setup_readdress(struct rpc_call *call, const Admin__ReaddressRequest *request);

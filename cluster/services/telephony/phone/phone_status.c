@@ -23,9 +23,8 @@ static const Admin__TrunkStatus *status_read(struct replica *replica,
 {
     const Admin__TrunkStatus *status = NULL;
 
-    return object_store_read(replica_view(replica), &kinds_phone_trunk_status,
-                             span_text(status_name(gateway, part, arena)), arena,
-                             &status) == 1 &&
+    return OBJECT_READ(replica_view(replica), kinds_phone_trunk_status,
+                       span_text(status_name(gateway, part, arena)), arena, &status) == 1 &&
                    status->trunk_version == gateway->version
                ? status
                : NULL;

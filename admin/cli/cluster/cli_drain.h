@@ -1,0 +1,7 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* presencectl node drain, which waits until the node's last client has left. */
+#pragma once
+
+#include "admin/cli/core/cli_command.h"
+
+int cli_node_drain(struct cli_command *command);
