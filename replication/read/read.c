@@ -12,34 +12,6 @@
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
-/* Rows use the plain allocator, which aborts on failure, so free_unpacked(row, NULL) can free
- * them. */
-static void *read_allocate(void *data, size_t size)
-{
-    (void)data;
-    return mem_resized(NULL, size, 1);
-}
-
-static void read_deallocate(void *data, void *pointer)
-{
-    (void)data;
-    free(pointer);
-}
-
-static ProtobufCAllocator read_allocator = {read_allocate, read_deallocate, NULL};
-
-static void read_release(ProtobufCMessage **row)
-{
-    if (*row)
-        protobuf_c_message_free_unpacked(*row, NULL);
-}
-
-static ProtobufCMessage *read_unpack(const ProtobufCMessageDescriptor *type, struct span bytes)
-{
-    return protobuf_c_message_unpack(type, &read_allocator, bytes.size,
-                                     (const uint8_t *)bytes.ptr);
-}
-
 int read_row(const struct statedb_view *view, enum keyspace_cf cf, const struct strbuf *key,
              const ProtobufCMessageDescriptor *type, void *ret_row)
 {
@@ -48,7 +20,7 @@ int read_row(const struct statedb_view *view, enum keyspace_cf cf, const struct 
     const int rc = statedb_get(view, cf, strbuf_span(key), &value);
     if (rc != 1)
         return rc;
-    ProtobufCMessage *row = read_unpack(type, strbuf_span(&value));
+    ProtobufCMessage *row = read_cursor_unpack(type, strbuf_span(&value));
     if (!row)
         return ERR_CORRUPT;
     memcpy(ret_row, &row, sizeof(void *)); /* the caller's type starts with this base */
@@ -62,7 +34,7 @@ int read_rows(struct statedb_scan *scan, const ProtobufCMessageDescriptor *type,
     int going = 1;
 
     while (going == 1 && statedb_scan_next(scan, &key, &value)) {
-        CLEANUP(read_release) ProtobufCMessage *row = type ? read_unpack(type, value) : NULL;
+        READ_OWNED ProtobufCMessage *row = type ? read_cursor_unpack(type, value) : NULL;
         going = type && !row ? ERR_CORRUPT : each(key, row, arg);
     }
     const int rc = statedb_scan_close(scan);
@@ -163,6 +135,23 @@ int read_settings(const struct statedb_view *view, read_setting_fn each, void *a
                      read_setting_found, &c);
 }
 
+struct read_settings read_settings_open(const struct statedb_view *view, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    strbuf_add_u32be(&key, KEYSPACE_GROUP);
+    return (struct read_settings){
+        .cursor = read_cursor_prefix(view, KEYSPACE_SETTINGS, &key, ret_rc)};
+}
+
+bool read_settings_next(struct read_settings *it)
+{
+    it->row = READ_NEXT(&it->cursor, store__setting_row);
+    if (it->row)
+        it->name = keyspace_text_at(it->cursor.key, 0);
+    return it->row != NULL;
+}
+
 /* ---- Users ------------------------------------------------------------------------------ */
 
 static int read_counters(const struct statedb_view *view, struct span user, Store__UserRow *row)
@@ -246,6 +235,33 @@ int read_users(const struct statedb_view *view, struct span after, size_t max,
                      read_user_found, &c);
 }
 
+struct read_users read_users_open(const struct statedb_view *view, struct span after,
+                                  size_t max, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_text(&key, KEYSPACE_GROUP, after);
+    if (span_is_none(after))
+        key.size--;
+    else
+        strbuf_add_byte(&key, '\0'); /* the first key after it */
+    return (struct read_users){
+        .cursor = read_cursor_from(view, KEYSPACE_USERS, &key, sizeof(uint32_t), ret_rc),
+        .left = max};
+}
+
+bool read_users_next(struct read_users *it)
+{
+    Store__UserRow *row = it->left > 0 ? READ_NEXT(&it->cursor, store__user_row) : NULL;
+
+    if (!row)
+        return false;
+    it->left--;
+    it->user = keyspace_text_at(it->cursor.key, 0);
+    it->row = row;
+    return read_cursor_check(&it->cursor, read_counters(it->cursor.view, it->user, row));
+}
+
 /* ---- Blocks and preferences ------------------------------------------------------------- */
 
 static int read_block_found(struct span key, ProtobufCMessage *row, void *arg)
@@ -263,6 +279,24 @@ int read_blocks(const struct statedb_view *view, struct span user, read_block_fn
     keyspace_text(&key, KEYSPACE_GROUP, user);
     return read_walk(view, KEYSPACE_BLOCKS, &key, key.size, &store__block_row__descriptor,
                      read_block_found, &c);
+}
+
+struct read_blocks read_blocks_open(const struct statedb_view *view, struct span user,
+                                    int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_text(&key, KEYSPACE_GROUP, user);
+    return (struct read_blocks){.cursor =
+                                    read_cursor_prefix(view, KEYSPACE_BLOCKS, &key, ret_rc)};
+}
+
+bool read_blocks_next(struct read_blocks *it)
+{
+    it->row = READ_NEXT(&it->cursor, store__block_row);
+    if (it->row)
+        it->address = keyspace_text_at(it->cursor.key, 1);
+    return it->row != NULL;
 }
 
 int read_is_blocked(const struct statedb_view *view, struct span user, struct span address)
@@ -338,6 +372,36 @@ int read_sessions_of(const struct statedb_view *view, struct span user, read_ses
     return read_walk(view, KEYSPACE_SESSIONS_OF, &key, key.size, NULL, read_session_named, &c);
 }
 
+struct read_sessions_of read_sessions_of_open(const struct statedb_view *view, struct span user,
+                                              int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_text(&key, KEYSPACE_GROUP, user);
+    return (struct read_sessions_of){
+        .cursor = read_cursor_prefix(view, KEYSPACE_SESSIONS_OF, &key, ret_rc)};
+}
+
+bool read_sessions_of_next(struct read_sessions_of *it)
+{
+    struct read_cursor *c = &it->cursor;
+
+    while (read_cursor_next(c)) {
+        Store__SessionRow *row = NULL;
+        const int rc =
+            read_session(c->view, keyspace_tail(c->key, KEYSPACE_SESSION_SIZE), &row);
+        if (!read_cursor_check(c, rc))
+            return false;
+        if (!row)
+            continue; /* ended between the two reads */
+        c->row = &row->base;
+        it->row = row;
+        if (!row->ended_us)
+            return true;
+    }
+    return false;
+}
+
 int read_sessions(const struct statedb_view *view, read_session_fn each, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
@@ -346,6 +410,23 @@ int read_sessions(const struct statedb_view *view, read_session_fn each, void *a
     strbuf_add_u32be(&key, KEYSPACE_GROUP);
     return read_walk(view, KEYSPACE_SESSIONS, &key, key.size, &store__session_row__descriptor,
                      read_session_found, &c);
+}
+
+struct read_sessions read_sessions_open(const struct statedb_view *view, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    strbuf_add_u32be(&key, KEYSPACE_GROUP);
+    return (struct read_sessions){
+        .cursor = read_cursor_prefix(view, KEYSPACE_SESSIONS, &key, ret_rc)};
+}
+
+bool read_sessions_next(struct read_sessions *it)
+{
+    do
+        it->row = READ_NEXT(&it->cursor, store__session_row);
+    while (it->row && it->row->ended_us);
+    return it->row != NULL;
 }
 
 static int read_mark_found(struct span key, ProtobufCMessage *row, void *arg)
@@ -453,6 +534,26 @@ int read_inbox(const struct statedb_view *view, struct span user, uint64_t after
                      &store__inbox_row__descriptor, read_inbox_found, &c);
 }
 
+struct read_inbox read_inbox_open(const struct statedb_view *view, struct span user,
+                                  uint64_t after, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    if (after == UINT64_MAX)
+        return (struct read_inbox){.cursor = read_cursor_empty(view, ret_rc)};
+    keyspace_user_number(&key, KEYSPACE_GROUP, user, after + 1);
+    return (struct read_inbox){.cursor = read_cursor_from(view, KEYSPACE_INBOX, &key,
+                                                          key.size - sizeof(uint64_t), ret_rc)};
+}
+
+bool read_inbox_next(struct read_inbox *it)
+{
+    it->row = READ_NEXT(&it->cursor, store__inbox_row);
+    if (it->row)
+        it->index = keyspace_tail_u64(it->cursor.key, sizeof(uint64_t));
+    return it->row != NULL;
+}
+
 int read_inbox_has(const struct statedb_view *view, struct span user, uint64_t index)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
@@ -489,6 +590,24 @@ int read_iterations(const struct statedb_view *view, read_iterations_fn each, vo
                 keyspace_tail_u64(value, sizeof(uint64_t)), arg))
         ;
     return statedb_scan_close(scan);
+}
+
+struct read_iterations read_iterations_open(const struct statedb_view *view, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_cluster(&key, KEYSPACE_GROUP, 'i');
+    return (struct read_iterations){
+        .cursor = read_cursor_prefix(view, KEYSPACE_CLUSTER, &key, ret_rc)};
+}
+
+bool read_iterations_next(struct read_iterations *it)
+{
+    if (!read_cursor_next(&it->cursor))
+        return false;
+    it->iterations = keyspace_tail_u64(it->cursor.key, sizeof(uint64_t));
+    it->users = keyspace_tail_u64(it->cursor.value, sizeof(uint64_t));
+    return true;
 }
 
 int read_ticket_key(const struct statedb_view *view, Store__TicketKeyRow **ret_row)

@@ -3,10 +3,11 @@
  *
  * Threads: any. Two reads through a view are not atomic: the second may see a later entry.
  *
- * Users and contacts are prepared bare JIDs. The caller frees a row returned through ret_ with
- * the message's free_unpacked(row, NULL); a row passed to a callback is borrowed for the call.
- * A callback returns false to stop. Lookups return 1 (found) or 0; iterations return 0; all may
- * return ERR_STORAGE or ERR_CORRUPT. */
+ * Users and contacts are prepared bare JIDs. The caller owns a row returned through ret_, and
+ * declares it READ_OWNED. Lookups return 1 (found), 0, ERR_STORAGE or ERR_CORRUPT.
+ *
+ * A struct with a cursor is a table for READ_EACH (read_cursor.h). Other walks take a callback,
+ * which borrows its row and returns false to stop; they return 0 or one of those errors. */
 #pragma once
 
 #include <stdbool.h>
@@ -14,6 +15,7 @@
 
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/read_roster.h"
 
 struct statedb_view;
@@ -26,6 +28,13 @@ int read_setting(const struct statedb_view *view, const char *name,
 
 typedef bool (*read_setting_fn)(struct span name, const Store__SettingRow *row, void *arg);
 int read_settings(const struct statedb_view *view, read_setting_fn each, void *arg);
+struct read_settings {
+    struct read_cursor cursor;
+    struct span name;
+    const Store__SettingRow *row;
+};
+struct read_settings read_settings_open(const struct statedb_view *view, int *ret_rc);
+bool read_settings_next(struct read_settings *it);
 
 /* inbox_count, last_seen_us and roster_count (of stored items) are filled in. */
 int read_user(const struct statedb_view *view, struct span user, Store__UserRow **ret_row);
@@ -38,11 +47,28 @@ bool read_is_login_outdated(const struct statedb_view *view, struct span user,
 typedef bool (*read_user_fn)(struct span user, const Store__UserRow *row, void *arg);
 int read_users(const struct statedb_view *view, struct span after, size_t max,
                read_user_fn each, void *arg);
+struct read_users {
+    struct read_cursor cursor;
+    size_t left;
+    struct span user;
+    const Store__UserRow *row;
+};
+struct read_users read_users_open(const struct statedb_view *view, struct span after,
+                                  size_t max, int *ret_rc);
+bool read_users_next(struct read_users *it);
 
 /* A user with privacy lists first has a row with an empty address (read_privacy.h). */
 typedef bool (*read_block_fn)(struct span address, const Store__BlockRow *row, void *arg);
 int read_blocks(const struct statedb_view *view, struct span user, read_block_fn each,
                 void *arg);
+struct read_blocks {
+    struct read_cursor cursor;
+    struct span address;
+    const Store__BlockRow *row;
+};
+struct read_blocks read_blocks_open(const struct statedb_view *view, struct span user,
+                                    int *ret_rc);
+bool read_blocks_next(struct read_blocks *it);
 
 /* Whether the block list covers an address: bare, full, domain or domain/resource (XEP-0191).
  * Returns 1 or 0. Stanzas are judged by read_privacy_blocks(). */
@@ -55,7 +81,6 @@ int read_prefs(const struct statedb_view *view, struct span user,
 /* Also finds a session for 10 minutes after it has ended: check ended_us. */
 int read_session(const struct statedb_view *view, struct span session_id,
                  Store__SessionRow **ret_row);
-/* Active sessions, of one user or of all. */
 /* The client's h when it resumed away from the owner of an epoch; 0 if it is no longer
  * known. */
 static inline uint64_t read_session_h_of(const Store__SessionRow *row, uint64_t epoch)
@@ -65,10 +90,25 @@ static inline uint64_t read_session_h_of(const Store__SessionRow *row, uint64_t 
         return 0;
     return claims == 1 ? row->claim_h : row->former_claim_h[claims - 2];
 }
+/* Active sessions, of one user or of all. */
 typedef bool (*read_session_fn)(const Store__SessionRow *row, void *arg);
 int read_sessions_of(const struct statedb_view *view, struct span user, read_session_fn each,
                      void *arg);
+struct read_sessions_of {
+    struct read_cursor cursor;
+    const Store__SessionRow *row;
+};
+struct read_sessions_of read_sessions_of_open(const struct statedb_view *view, struct span user,
+                                              int *ret_rc);
+bool read_sessions_of_next(struct read_sessions_of *it);
+
 int read_sessions(const struct statedb_view *view, read_session_fn each, void *arg);
+struct read_sessions {
+    struct read_cursor cursor;
+    const Store__SessionRow *row;
+};
+struct read_sessions read_sessions_open(const struct statedb_view *view, int *ret_rc);
+bool read_sessions_next(struct read_sessions *it);
 
 /* Send marks in seq order, except those left by an earlier build. */
 typedef bool (*read_mark_fn)(uint64_t seq, uint64_t message, void *arg);
@@ -84,6 +124,14 @@ int read_message(const struct statedb_view *view, uint64_t index, Store__Message
 typedef bool (*read_inbox_fn)(uint64_t index, const Store__InboxRow *row, void *arg);
 int read_inbox(const struct statedb_view *view, struct span user, uint64_t after,
                read_inbox_fn each, void *arg);
+struct read_inbox {
+    struct read_cursor cursor;
+    uint64_t index;
+    const Store__InboxRow *row;
+};
+struct read_inbox read_inbox_open(const struct statedb_view *view, struct span user,
+                                  uint64_t after, int *ret_rc);
+bool read_inbox_next(struct read_inbox *it);
 
 /* Whether a message is in the user's inbox (queued or in flight). Returns 1, 0 or an error. */
 int read_inbox_has(const struct statedb_view *view, struct span user, uint64_t index);
@@ -95,6 +143,12 @@ int read_token(const struct statedb_view *view, struct span user, struct span ag
 /* The number of users per password iteration count, in ascending order of iterations. */
 typedef bool (*read_iterations_fn)(uint64_t iterations, uint64_t users, void *arg);
 int read_iterations(const struct statedb_view *view, read_iterations_fn each, void *arg);
+struct read_iterations {
+    struct read_cursor cursor;
+    uint64_t iterations, users;
+};
+struct read_iterations read_iterations_open(const struct statedb_view *view, int *ret_rc);
+bool read_iterations_next(struct read_iterations *it);
 
 /* The secret from which TLS ticket keys are derived. */
 int read_ticket_key(const struct statedb_view *view, Store__TicketKeyRow **ret_row);

@@ -6,10 +6,21 @@
 
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/read_cursor.h"
+#include "replication/read/row_type.h"
 #include "replication/state/keyspace.h"
 
 struct statedb_scan;
 struct statedb_view;
+
+/* The cursor's next row, or NULL. message: see row_type.h. */
+#define READ_NEXT(cursor, message) ROW_TYPE_CALL(message, read_cursor_next_row, cursor)
+
+/* As keyspace_text_at(), for a text that follows a tag. */
+static inline struct span read_tagged_text(struct span key, unsigned nth)
+{
+    return span_from(keyspace_text_at(key, nth), 1);
+}
 
 /* Called with each row of a walk; row is NULL if the family's values are not protobuf messages.
  * Returns 1 to continue, 0 to stop, or an error. */

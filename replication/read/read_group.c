@@ -29,9 +29,39 @@ int read_group_table(const struct statedb_view *view, read_group_fn each, void *
     return read_table(view, 'g', false, &store__group_row__descriptor, group_found, &caller);
 }
 
+struct read_group_table read_group_table_open(const struct statedb_view *view, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_cluster(&key, KEYSPACE_GROUP, 'g');
+    return (struct read_group_table){
+        .cursor = read_cursor_prefix(view, KEYSPACE_CLUSTER, &key, ret_rc)};
+}
+
+bool read_group_table_next(struct read_group_table *it)
+{
+    it->row = READ_NEXT(&it->cursor, store__group_row);
+    return it->row != NULL;
+}
+
 int read_group_events(const struct statedb_view *view, read_group_event_fn each, void *arg)
 {
     struct group_caller caller = {.each_event = each, .arg = arg};
     return read_table(view, 'v', true, &store__node_event_row__descriptor, group_event_found,
                       &caller);
+}
+
+struct read_group_events read_group_events_open(const struct statedb_view *view, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_cluster(&key, KEYSPACE_GROUP, 'v');
+    return (struct read_group_events){
+        .cursor = read_cursor_reverse(view, KEYSPACE_CLUSTER, &key, ret_rc)};
+}
+
+bool read_group_events_next(struct read_group_events *it)
+{
+    it->row = READ_NEXT(&it->cursor, store__node_event_row);
+    return it->row != NULL;
 }

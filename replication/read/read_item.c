@@ -55,6 +55,24 @@ int read_item_nodes(const struct statedb_view *view, struct span user, read_item
                           read_item_node_found, &c);
 }
 
+struct read_item_nodes read_item_nodes_open(const struct statedb_view *view, struct span user,
+                                            int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_item_node(&key, KEYSPACE_GROUP, user, KEYSPACE_ITEM_NODE, SPAN_NONE);
+    return (struct read_item_nodes){.cursor =
+                                        read_cursor_prefix(view, KEYSPACE_ITEMS, &key, ret_rc)};
+}
+
+bool read_item_nodes_next(struct read_item_nodes *it)
+{
+    it->row = READ_NEXT(&it->cursor, store__item_node_row);
+    if (it->row)
+        it->node = read_tagged_text(it->cursor.key, 1);
+    return it->row != NULL;
+}
+
 int read_item_number(const struct statedb_view *view, struct span user, struct span node,
                      struct span id, uint64_t *ret_number)
 {
@@ -98,4 +116,22 @@ int read_item_each(const struct statedb_view *view, struct span user, struct spa
 
     keyspace_item_node(&key, KEYSPACE_GROUP, user, KEYSPACE_ITEM_NUMBER, node);
     return read_item_walk(view, &key, true, &store__item_row__descriptor, read_item_found, &c);
+}
+
+struct read_item_list read_item_list_open(const struct statedb_view *view, struct span user,
+                                          struct span node, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_item_node(&key, KEYSPACE_GROUP, user, KEYSPACE_ITEM_NUMBER, node);
+    return (struct read_item_list){.cursor =
+                                       read_cursor_reverse(view, KEYSPACE_ITEMS, &key, ret_rc)};
+}
+
+bool read_item_list_next(struct read_item_list *it)
+{
+    it->row = READ_NEXT(&it->cursor, store__item_row);
+    if (it->row)
+        it->number = keyspace_tail_u64(it->cursor.key, sizeof(uint64_t));
+    return it->row != NULL;
 }

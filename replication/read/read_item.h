@@ -8,6 +8,7 @@
 
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/read_cursor.h"
 
 struct statedb_view;
 
@@ -18,6 +19,14 @@ int read_item_node(const struct statedb_view *view, struct span user, struct spa
 typedef bool (*read_item_node_fn)(struct span node, const Store__ItemNodeRow *row, void *arg);
 int read_item_nodes(const struct statedb_view *view, struct span user, read_item_node_fn each,
                     void *arg);
+struct read_item_nodes {
+    struct read_cursor cursor;
+    struct span node;
+    const Store__ItemNodeRow *row;
+};
+struct read_item_nodes read_item_nodes_open(const struct statedb_view *view, struct span user,
+                                            int *ret_rc);
+bool read_item_nodes_next(struct read_item_nodes *it);
 
 /* An item by its id, or by its number. */
 int read_item(const struct statedb_view *view, struct span user, struct span node,
@@ -32,3 +41,11 @@ int read_item_number(const struct statedb_view *view, struct span user, struct s
 typedef bool (*read_item_fn)(uint64_t number, const Store__ItemRow *row, void *arg);
 int read_item_each(const struct statedb_view *view, struct span user, struct span node,
                    read_item_fn each, void *arg);
+struct read_item_list {
+    struct read_cursor cursor;
+    uint64_t number;
+    const Store__ItemRow *row;
+};
+struct read_item_list read_item_list_open(const struct statedb_view *view, struct span user,
+                                          struct span node, int *ret_rc);
+bool read_item_list_next(struct read_item_list *it);

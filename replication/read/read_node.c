@@ -26,6 +26,21 @@ int read_node_table(const struct statedb_view *view, read_node_fn each, void *ar
     return read_table(view, 'n', false, &store__node_row__descriptor, node_found, &caller);
 }
 
+struct read_node_table read_node_table_open(const struct statedb_view *view, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_cluster(&key, KEYSPACE_GROUP, 'n');
+    return (struct read_node_table){
+        .cursor = read_cursor_prefix(view, KEYSPACE_CLUSTER, &key, ret_rc)};
+}
+
+bool read_node_table_next(struct read_node_table *it)
+{
+    it->row = READ_NEXT(&it->cursor, store__node_row);
+    return it->row != NULL;
+}
+
 struct node_search {
     const char *name;
     uint64_t found; /* id; 0: none */

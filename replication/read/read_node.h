@@ -7,6 +7,7 @@
 
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/read_cursor.h"
 
 struct statedb_view;
 
@@ -19,6 +20,12 @@ static inline bool read_node_was_removed(const Store__NodeRow *row)
 /* All nodes in the order of their ids, including removed ones: check is_removed. */
 typedef bool (*read_node_fn)(const Store__NodeRow *row, void *arg);
 int read_node_table(const struct statedb_view *view, read_node_fn each, void *arg);
+struct read_node_table {
+    struct read_cursor cursor;
+    const Store__NodeRow *row;
+};
+struct read_node_table read_node_table_open(const struct statedb_view *view, int *ret_rc);
+bool read_node_table_next(struct read_node_table *it);
 
 /* The current (not removed) node with this name. */
 int read_node_named(const struct statedb_view *view, const char *name,

@@ -75,6 +75,37 @@ int read_object_list(const struct statedb_view *view, uint32_t kind, struct span
                      &store__object_row__descriptor, object_walk_found, &walk);
 }
 
+struct read_object_list read_object_list_open(const struct statedb_view *view, uint32_t kind,
+                                              struct span prefix, struct span after,
+                                              int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    read_object_key_begin(&key, KEYSPACE_GROUP, READ_OBJECT_ROW);
+    strbuf_add_u32be(&key, kind);
+    const size_t offset = key.size;
+    if (after.size > 0 && span_has_prefix(after, prefix)) {
+        strbuf_add(&key, after);
+        strbuf_add(&key, SPAN("\0\0"));
+    } else if (span_compare(after, prefix) > 0) {
+        return (struct read_object_list){.cursor = read_cursor_empty(view, ret_rc)};
+    } else {
+        strbuf_add(&key, prefix);
+    }
+    return (struct read_object_list){
+        .cursor = read_cursor_from(view, KEYSPACE_MENTIONS, &key, offset + prefix.size, ret_rc),
+        .key_offset = offset};
+}
+
+bool read_object_list_next(struct read_object_list *it)
+{
+    it->row = READ_NEXT(&it->cursor, store__object_row);
+    if (it->row)
+        it->key =
+            span_from(span_first(it->cursor.key, it->cursor.key.size - 1), it->key_offset);
+    return it->row != NULL;
+}
+
 int read_object_unique(const struct statedb_view *view, uint32_t kind, uint32_t index,
                        struct span value, struct strbuf *ret_key)
 {
@@ -96,6 +127,28 @@ int read_object_indexed(const struct statedb_view *view, uint32_t kind, uint32_t
     read_object_key_add(&at, index, value);
     struct object_walk walk = {.key_offset = at.size, .each_key = each, .arg = arg};
     return read_walk(view, KEYSPACE_MENTIONS, &at, at.size, NULL, object_walk_found, &walk);
+}
+
+struct read_object_indexed read_object_indexed_open(const struct statedb_view *view,
+                                                    uint32_t kind, uint32_t index,
+                                                    struct span value, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    read_object_key_begin(&key, KEYSPACE_GROUP, READ_OBJECT_INDEX);
+    strbuf_add_u32be(&key, kind);
+    read_object_key_add(&key, index, value);
+    return (struct read_object_indexed){
+        .cursor = read_cursor_prefix(view, KEYSPACE_MENTIONS, &key, ret_rc),
+        .key_offset = key.size};
+}
+
+bool read_object_indexed_next(struct read_object_indexed *it)
+{
+    if (!read_cursor_next(&it->cursor))
+        return false;
+    it->key = span_from(span_first(it->cursor.key, it->cursor.key.size - 1), it->key_offset);
+    return true;
 }
 
 uint64_t read_object_version(const struct statedb_view *view, uint32_t kind)

@@ -21,6 +21,7 @@
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/read_cursor.h"
 
 struct statedb_view;
 
@@ -57,6 +58,16 @@ int read_object_exists(const struct statedb_view *view, uint32_t kind, struct sp
 typedef bool (*read_object_fn)(struct span key, const Store__ObjectRow *row, void *arg);
 int read_object_list(const struct statedb_view *view, uint32_t kind, struct span prefix,
                      struct span after, read_object_fn each, void *arg);
+struct read_object_list {
+    struct read_cursor cursor;
+    size_t key_offset; /* of the object's key in a row's key */
+    struct span key;
+    const Store__ObjectRow *row;
+};
+struct read_object_list read_object_list_open(const struct statedb_view *view, uint32_t kind,
+                                              struct span prefix, struct span after,
+                                              int *ret_rc);
+bool read_object_list_next(struct read_object_list *it);
 
 /* Sets ret_key to the key of the object that has a value in a unique index. */
 int read_object_unique(const struct statedb_view *view, uint32_t kind, uint32_t index,
@@ -66,6 +77,15 @@ int read_object_unique(const struct statedb_view *view, uint32_t kind, uint32_t 
 typedef bool (*read_object_key_fn)(struct span key, void *arg);
 int read_object_indexed(const struct statedb_view *view, uint32_t kind, uint32_t index,
                         struct span value, read_object_key_fn each, void *arg);
+struct read_object_indexed {
+    struct read_cursor cursor;
+    size_t key_offset; /* of the object's key in a row's key */
+    struct span key;
+};
+struct read_object_indexed read_object_indexed_open(const struct statedb_view *view,
+                                                    uint32_t kind, uint32_t index,
+                                                    struct span value, int *ret_rc);
+bool read_object_indexed_next(struct read_object_indexed *it);
 
 /* Log index of the last change of any object of the kind; 0 when there was none, or on an
  * error. One lookup: a cache compares it to learn that it is stale. */

@@ -5,6 +5,8 @@
 
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "replication/read/read_core.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
@@ -194,6 +196,28 @@ void read_peer_outbox(const struct statedb_view *view, uint64_t peer, uint64_t a
             break;
     }
     (void)statedb_scan_close(scan);
+}
+
+struct read_peer_outbox read_peer_outbox_open(const struct statedb_view *view, uint64_t peer,
+                                              uint64_t after, struct arena *arena, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    read_peer_key(&key, READ_PEER_OUTBOX, peer, SPAN_NONE);
+    strbuf_add_u64be(&key, after + 1);
+    return (struct read_peer_outbox){
+        .cursor =
+            read_cursor_from(view, KEYSPACE_MENTIONS, &key, key.size - sizeof(after), ret_rc),
+        .arena = arena};
+}
+
+bool read_peer_outbox_next(struct read_peer_outbox *it)
+{
+    if (!read_cursor_next(&it->cursor))
+        return false;
+    it->size = it->cursor.value.size;
+    it->row = peer_row_unpack(&store__peer_outbox_row__descriptor, it->cursor.value, it->arena);
+    return read_cursor_check(&it->cursor, it->row && it->row->item ? 0 : ERR_CORRUPT);
 }
 
 void read_peer_entries(const struct statedb_view *view, Peering__DirectoryEntry__Kind kind,

@@ -31,6 +31,7 @@
 #include "base/util/arena.h"
 #include "base/util/strbuf.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/read_cursor.h"
 
 struct statedb_view;
 
@@ -115,6 +116,15 @@ uint64_t read_peer_home(const struct statedb_view *view, struct span address);
 typedef bool (*read_peer_item_fn)(const Store__PeerOutboxRow *row, size_t size, void *arg);
 void read_peer_outbox(const struct statedb_view *view, uint64_t peer, uint64_t after,
                       struct arena *arena, read_peer_item_fn each, void *arg);
+struct read_peer_outbox {
+    struct read_cursor cursor;
+    struct arena *arena;
+    size_t size;
+    const Store__PeerOutboxRow *row; /* in the arena */
+};
+struct read_peer_outbox read_peer_outbox_open(const struct statedb_view *view, uint64_t peer,
+                                              uint64_t after, struct arena *arena, int *ret_rc);
+bool read_peer_outbox_next(struct read_peer_outbox *it);
 
 /* The entries of one kind that begin with a prefix and that their peer is home to: by peer,
  * then by address. Entries are borrowed. */

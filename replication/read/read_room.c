@@ -90,6 +90,35 @@ int read_room_page(const struct statedb_view *view, struct span after, size_t ma
                      read_room_found, &c);
 }
 
+struct read_room_page read_room_page_open(const struct statedb_view *view, struct span after,
+                                          size_t max, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM, SPAN_NONE);
+    const size_t prefix_size = key.size;
+    if (!span_is_none(after)) {
+        keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM, after);
+        strbuf_add_byte(&key, '\0'); /* the first key after it */
+    }
+    return (struct read_room_page){
+        .cursor = read_cursor_from(view, KEYSPACE_ROOMS, &key, prefix_size, ret_rc),
+        .left = max};
+}
+
+bool read_room_page_next(struct read_room_page *it)
+{
+    if (it->left == 0)
+        return false;
+    it->left--;
+    do
+        it->row = READ_NEXT(&it->cursor, store__room_row);
+    while (it->row && it->row->tombstone);
+    if (it->row)
+        it->room = read_tagged_text(it->cursor.key, 0);
+    return it->row != NULL;
+}
+
 /* ---- Options ---------------------------------------------------------------------------- */
 
 /* By RoomConfig.private_role. A visitor is anyone. */
@@ -284,6 +313,24 @@ int read_room_members(const struct statedb_view *view, struct span room,
                      read_room_member_found, &c);
 }
 
+struct read_room_members read_room_members_open(const struct statedb_view *view,
+                                                struct span room, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_MEMBER, room);
+    return (struct read_room_members){
+        .cursor = read_cursor_prefix(view, KEYSPACE_ROOMS, &key, ret_rc)};
+}
+
+bool read_room_members_next(struct read_room_members *it)
+{
+    it->row = READ_NEXT(&it->cursor, store__room_member_row);
+    if (it->row)
+        it->address = keyspace_text_at(it->cursor.key, 1);
+    return it->row != NULL;
+}
+
 /* ---- Occupants -------------------------------------------------------------------------- */
 
 int read_room_occupant(const struct statedb_view *view, struct span room,
@@ -356,6 +403,22 @@ int read_room_occupants(const struct statedb_view *view, struct span room,
                      &store__room_occupant_row__descriptor, read_room_occupant_found, &c);
 }
 
+struct read_room_occupants read_room_occupants_open(const struct statedb_view *view,
+                                                    struct span room, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_OCCUPANT, room);
+    return (struct read_room_occupants){
+        .cursor = read_cursor_prefix(view, KEYSPACE_ROOMS, &key, ret_rc)};
+}
+
+bool read_room_occupants_next(struct read_room_occupants *it)
+{
+    it->row = READ_NEXT(&it->cursor, store__room_occupant_row);
+    return it->row != NULL;
+}
+
 int read_room_entered(const struct statedb_view *view, struct span session_id,
                       read_room_entered_fn each, void *arg)
 {
@@ -372,4 +435,26 @@ int read_room_entered(const struct statedb_view *view, struct span session_id,
             break;
     store__room_session_row__free_unpacked(row, NULL);
     return 0;
+}
+
+struct read_room_entered read_room_entered_open(const struct statedb_view *view,
+                                                struct span session_id, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    Store__RoomSessionRow *row = NULL;
+    struct read_cursor c = read_cursor_empty(view, ret_rc);
+
+    keyspace_room_session(&key, KEYSPACE_GROUP, session_id);
+    (void)read_cursor_check(
+        &c, read_row(view, KEYSPACE_ROOMS, &key, &store__room_session_row__descriptor, &row));
+    c.row = row ? &row->base : NULL;
+    return (struct read_room_entered){.cursor = c, .row = row};
+}
+
+bool read_room_entered_next(struct read_room_entered *it)
+{
+    if (!it->row || it->next == it->row->n_rooms)
+        return false;
+    it->room = span_text(it->row->rooms[it->next++]);
+    return true;
 }

@@ -11,6 +11,7 @@
 
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/read_cursor.h"
 
 struct arena;
 struct statedb_view;
@@ -92,6 +93,15 @@ int read_room_vcard(const struct statedb_view *view, struct span room,
 typedef bool (*read_room_fn)(struct span room, const Store__RoomRow *row, void *arg);
 int read_room_page(const struct statedb_view *view, struct span after, size_t max,
                    read_room_fn each, void *arg);
+struct read_room_page {
+    struct read_cursor cursor;
+    size_t left;
+    struct span room;
+    const Store__RoomRow *row;
+};
+struct read_room_page read_room_page_open(const struct statedb_view *view, struct span after,
+                                          size_t max, int *ret_rc);
+bool read_room_page_next(struct read_room_page *it);
 
 /* address: a bare JID or a domain. */
 int read_room_member(const struct statedb_view *view, struct span room, struct span address,
@@ -112,6 +122,14 @@ typedef bool (*read_room_member_fn)(struct span address, const Store__RoomMember
                                     void *arg);
 int read_room_members(const struct statedb_view *view, struct span room,
                       read_room_member_fn each, void *arg);
+struct read_room_members {
+    struct read_cursor cursor;
+    struct span address;
+    const Store__RoomMemberRow *row;
+};
+struct read_room_members read_room_members_open(const struct statedb_view *view,
+                                                struct span room, int *ret_rc);
+bool read_room_members_next(struct read_room_members *it);
 
 /* Look up an occupant by session id, or one of the occupants with a nick. */
 int read_room_occupant(const struct statedb_view *view, struct span room,
@@ -125,8 +143,24 @@ int read_room_nick_each(const struct statedb_view *view, struct span room, struc
 /* All sessions in a room, in unspecified order. */
 int read_room_occupants(const struct statedb_view *view, struct span room,
                         read_room_occupant_fn each, void *arg);
+struct read_room_occupants {
+    struct read_cursor cursor;
+    const Store__RoomOccupantRow *row;
+};
+struct read_room_occupants read_room_occupants_open(const struct statedb_view *view,
+                                                    struct span room, int *ret_rc);
+bool read_room_occupants_next(struct read_room_occupants *it);
 
 /* The rooms that a session is in. */
 typedef bool (*read_room_entered_fn)(struct span room, void *arg);
 int read_room_entered(const struct statedb_view *view, struct span session_id,
                       read_room_entered_fn each, void *arg);
+struct read_room_entered {
+    struct read_cursor cursor;
+    const Store__RoomSessionRow *row;
+    size_t next;
+    struct span room;
+};
+struct read_room_entered read_room_entered_open(const struct statedb_view *view,
+                                                struct span session_id, int *ret_rc);
+bool read_room_entered_next(struct read_room_entered *it);

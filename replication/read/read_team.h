@@ -7,6 +7,7 @@
 
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/read_cursor.h"
 
 struct statedb_view;
 
@@ -16,16 +17,47 @@ int read_team(const struct statedb_view *view, const char *name, Store__TeamRow 
 typedef bool (*read_team_fn)(struct span name, const Store__TeamRow *row, void *arg);
 int read_team_list(const struct statedb_view *view, struct span after, read_team_fn each,
                    void *arg);
+struct read_team_list {
+    struct read_cursor cursor;
+    struct span name;
+    const Store__TeamRow *row;
+};
+struct read_team_list read_team_list_open(const struct statedb_view *view, struct span after,
+                                          int *ret_rc);
+bool read_team_list_next(struct read_team_list *it);
 
 /* Users of a team after a name (SPAN_NONE: from the first), in byte order. */
 typedef bool (*read_team_name_fn)(struct span name, void *arg);
 int read_team_users(const struct statedb_view *view, const char *team, struct span after,
                     read_team_name_fn each, void *arg);
+struct read_team_users {
+    struct read_cursor cursor;
+    struct span user;
+};
+struct read_team_users read_team_users_open(const struct statedb_view *view, const char *team,
+                                            struct span after, int *ret_rc);
+bool read_team_users_next(struct read_team_users *it);
 
 /* The rooms that have the team as a member, in byte order. */
 int read_team_rooms(const struct statedb_view *view, const char *team, read_team_name_fn each,
                     void *arg);
+struct read_team_rooms {
+    struct read_cursor cursor;
+    struct span room;
+};
+struct read_team_rooms read_team_rooms_open(const struct statedb_view *view, const char *team,
+                                            int *ret_rc);
+bool read_team_rooms_next(struct read_team_rooms *it);
 
 /* The teams of a user. */
 int read_team_of(const struct statedb_view *view, struct span user, read_team_name_fn each,
                  void *arg);
+struct read_team_of {
+    struct read_cursor cursor;
+    const Store__CountersRow *row;
+    size_t next;
+    struct span team;
+};
+struct read_team_of read_team_of_open(const struct statedb_view *view, struct span user,
+                                      int *ret_rc);
+bool read_team_of_next(struct read_team_of *it);
