@@ -3,6 +3,7 @@
  * on the leader stamps the entries and records changes of the time in the log. */
 #include "base/util/cleanup.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/raft/raft_rpc.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_time.h"
@@ -186,7 +187,7 @@ static char *time_format(const struct replicator *r, Store__TimeSet *set, uint64
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     const struct command_header header = {
-        .level = READ_TIME_LEVEL, .group = r->config->group, .stamp_us = stamp_us};
+        .level = LEVEL_TIME, .group = r->config->group, .stamp_us = stamp_us};
     (void)command_format(&bytes, &header, STORE_COMMAND(TIME_SET, time_set, set));
     char *block = consensus_block_new(bytes.size);
     memcpy(block, bytes.data, bytes.size);
@@ -230,7 +231,7 @@ char *replicator_time_record(struct replicator *r, struct span *entry,
                                      .is_recorded = true};
     /* Until the entry is appended, as before the first NodeUp of a restored cluster. */
     end->is_held = end->is_recorded && set.doubt_us > end->doubt_us;
-    return read_node_has_level(statedb_view(r->statedb), READ_TIME_LEVEL)
+    return read_node_has_level(statedb_view(r->statedb), LEVEL_TIME)
                ? time_format(r, &set, next->stamp_us, entry)
                : NULL;
 }

@@ -14,12 +14,12 @@
 #include "cluster/pki/pem.h"
 #include "replication/apply/apply_authority.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum { CERT_RENEWAL_RETRY_S = 60 }; /* after failing to create or save a certificate */
-enum { CERT_RENEWAL_LEVEL = 3 };    /* the command level that stores a site and a host name */
 
 static int64_t cert_renewal_now_s(void)
 {
@@ -246,7 +246,7 @@ static Store__NodeData cert_renewal_data(const struct cert_renewal *i,
     data.xmpp_port = self->clients.xmpp_port;
     data.xmpps_port = self->clients.xmpps_port;
     if ((site[0] || host[0]) &&
-        read_node_has_level(replica_view(i->replica), CERT_RENEWAL_LEVEL)) {
+        read_node_has_level(replica_view(i->replica), LEVEL_NODE_SITES)) {
         data.site = UNCONST(site);
         data.host = UNCONST(host);
     } else if (strlen(data.client_address) >= INET6_ADDRSTRLEN) {

@@ -19,7 +19,9 @@
 #include "cluster/pki/join_token.h"
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_call.h"
+#include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/raft/proposal.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
@@ -38,27 +40,27 @@ static const char new_token[] = "create a new token: presencectl node token";
 /* ---- Error messages ---------------------------------------------------------------------- */
 
 static const struct {
-    const char *reason; /* as in NodeJoin (store.proto) */
+    enum refusal reason; /* as in NodeJoin (store.proto) */
     const char *says, *hint;
 } refusals[] = {
-    {"token-unknown", "the cluster does not know this token", new_token},
-    {"token-expired", "the token has expired", new_token},
-    {"token-used", "the token was already used by another node", new_token},
-    {"name-taken", "the cluster already has a node with this name",
+    {REFUSAL_TOKEN_UNKNOWN, "the cluster does not know this token", new_token},
+    {REFUSAL_TOKEN_EXPIRED, "the token has expired", new_token},
+    {REFUSAL_TOKEN_USED, "the token was already used by another node", new_token},
+    {REFUSAL_NAME_TAKEN, "the cluster already has a node with this name",
      "choose another name in node.yaml, or remove the old node: presencectl node remove NAME"},
-    {"node-known", "this node is already in the cluster", "presencectl cluster status"},
-    {"node-removed", "this node was removed from the cluster",
+    {REFUSAL_NODE_KNOWN, "this node is already in the cluster", "presencectl cluster status"},
+    {REFUSAL_NODE_REMOVED, "this node was removed from the cluster",
      "empty its data directory to join as a new node"},
-    {"name-removed", "an administrator has removed the node of this name",
+    {REFUSAL_NAME_REMOVED, "an administrator has removed the node of this name",
      "to readmit it: `presencectl node token` on a member, `presencectl node join` here"},
-    {"cluster-full", "the cluster has the maximum number of nodes",
+    {REFUSAL_CLUSTER_FULL, "the cluster has the maximum number of nodes",
      "remove one: presencectl node remove NAME"},
 };
 
 static void join_server_refuse(struct rpc_call *call, const char *reason)
 {
     for (size_t i = 0; i < COUNT_OF(refusals); i++)
-        if (strcmp(refusals[i].reason, reason) == 0) {
+        if (refusals[i].reason == refusal_parse(reason)) {
             rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, refusals[i].hint, "%s",
                           refusals[i].says);
             return;
@@ -137,22 +139,22 @@ static void join_server_answered(struct proposal *p, void *owner)
 
 /* ---- Checks before proposing ------------------------------------------------------------- */
 
-/* The reason to reject the token, or NULL. This reads the local replica, which may lag; but a
+/* The reason to reject the token, if any. This reads the local replica, which may lag; but a
  * used token never becomes valid again. */
-static const char *join_server_token_fault(const struct rpc_call *call,
-                                           const Link__JoinRequest *request,
-                                           uint8_t hash[JOIN_TOKEN_HASH_SIZE])
+static enum refusal join_server_token_fault(const struct rpc_call *call,
+                                            const Link__JoinRequest *request,
+                                            uint8_t hash[JOIN_TOKEN_HASH_SIZE])
 {
     const struct statedb_view *view = replica_view(link_context_of(call)->replica);
     Store__JoinTokenRow *token = NULL;
     if (request->secret.len != JOIN_TOKEN_SECRET_SIZE)
-        return "token-unknown";
+        return REFUSAL_TOKEN_UNKNOWN;
     join_token_hash(request->secret.data, hash);
     if (read_node_token(view, span_of(hash, JOIN_TOKEN_HASH_SIZE), &token) != 1)
-        return "token-unknown";
+        return REFUSAL_TOKEN_UNKNOWN;
     const bool is_used = token->node_id != 0 && token->node_id != request->node_id;
     store__join_token_row__free_unpacked(token, NULL);
-    return is_used ? "token-used" : NULL;
+    return is_used ? REFUSAL_TOKEN_USED : REFUSAL_NONE;
 }
 
 /* From the cluster's time or this node's clock, whichever is closer. If the time is only an
@@ -238,9 +240,9 @@ void join_server_join(struct rpc_call *call, const ProtobufCMessage *message)
     uint8_t hash[JOIN_TOKEN_HASH_SIZE];
     Store__NodeJoin join = STORE__NODE_JOIN__INIT;
     join.token_hash = (ProtobufCBinaryData){.len = sizeof(hash), .data = hash};
-    const char *fault = join_server_token_fault(call, request, hash);
+    const enum refusal fault = join_server_token_fault(call, request, hash);
     if (fault)
-        join_server_refuse(call, fault);
+        join_server_refuse(call, refusal_text(fault));
     else if (join_server_check(call, request))
         join_server_propose(call, request, join);
 }
@@ -278,7 +280,7 @@ static bool join_server_may_replace(struct rpc_call *call, const Link__JoinReque
                       call->caller.node_id ? JOIN_SERVER_RECOVER_HINT
                                            : JOIN_SERVER_RECOVER_STEP,
                       "the other voter has no quorum without this node");
-    else if (!read_node_has_level(view, 3))
+    else if (!read_node_has_level(view, LEVEL_REJOIN))
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, JOIN_SERVER_REMOVE_HINT,
                       "not all nodes are upgraded");
     else
@@ -359,11 +361,11 @@ void join_server_enroll(struct rpc_call *call, const ProtobufCMessage *message)
     if (rc < 0 || request->n_addresses == 0) {
         rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL,
                       "the request has no address, or the node table cannot be read");
-    } else if (!read_node_has_level(view, 3)) {
+    } else if (!read_node_has_level(view, LEVEL_JOIN_BY_SECRET)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "upgrade them, or join with a token", "not all nodes are upgraded");
     } else if (old.id == 0 && old.is_removed) { /* so that its retries do not fill the log */
-        join_server_refuse(call, "name-removed");
+        join_server_refuse(call, refusal_text(REFUSAL_NAME_REMOVED));
     } else if (old.id != 0 && old.is_witness != request->is_witness) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "correct role in the node file, or choose another name",

@@ -13,6 +13,7 @@
 #include "node/peering/peering_context.h"
 #include "node/peering/peering_stanza.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/routing.h"
 
 enum {
@@ -89,7 +90,7 @@ static void receipt_refused(struct im_worker *w, const Peering__Item *item,
     /* RFC 6121, 8.5.3.2.1. The room then removes an occupant whose leave was lost. */
     if (item->body_case == PEERING__ITEM__BODY_STANZA &&
         packet_kind_of(item->stanza->kind) == PACKET_GROUPCHAT &&
-        strcmp(result->reason, "no-such-session") == 0) {
+        refusal_of(result) == REFUSAL_NO_SUCH_SESSION) {
         struct packet *p = remote_peer_packet_of(item->stanza, 0);
         delivery_bounce(w, p, "service-unavailable");
         packet_unref(p);

@@ -13,6 +13,7 @@
 #include "node/im/remote/remote_domain.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/im/remote/remote_snapshot.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
@@ -159,10 +160,10 @@ sender_route(struct federation_outbox *o, struct federation_pair pair, const cha
         return route;
     if (!c->tls.client || !federation_context_permits(c, pair.remote) ||
         !federation_context_serves(c, pair.local)) {
-        *ret_error = "remote-server-not-found";
+        *ret_error = refusal_text(REFUSAL_REMOTE_SERVER_NOT_FOUND);
         route = NULL;
     } else if (!route && hashmap_count(&o->routes) >= FEDERATION_OUTBOX_ROUTES_MAX) {
-        *ret_error = "remote-server-timeout";
+        *ret_error = refusal_text(REFUSAL_REMOTE_SERVER_TIMEOUT);
     } else if (!route) {
         route = federation_route_new(&o->owner, pair);
         (void)hashmap_set(&o->routes, strbuf_span(&key), route);

@@ -13,6 +13,7 @@
 #include "node/xmpp/pep/xmpp_caps.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/caps.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 
@@ -116,7 +117,7 @@ bool federation_pep_follows(const struct federation_context *c, struct span user
     Store__RosterRow *row = NULL;
 
     /* An older node does not pass on the answer to a capabilities request. */
-    if (!read_node_has_level(c->view, 2) ||
+    if (!read_node_has_level(c->view, LEVEL_FEDERATED_PEP) ||
         read_roster_item(c->view, user, im_bare(contact), &row) != 1)
         return false;
     const bool is_subscribed = row->is_to;

@@ -18,6 +18,7 @@
 #include "node/im/message/delivery.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read_peer.h"
 
 enum {
@@ -274,9 +275,9 @@ static void outgoing_ended(enum federation_client_outcome outcome, const char *w
         backoff_next(r->backoff_ms, OUTGOING_BACKOFF_MIN_MS, OUTGOING_BACKOFF_MAX_MS);
     outgoing_set_status(r, NULL, was_ready && !r->count ? "" : why);
     if (outcome == FEDERATION_CLIENT_NO_SUCH_DOMAIN)
-        outgoing_fail(r, "remote-server-not-found", true);
+        outgoing_fail(r, refusal_text(REFUSAL_REMOTE_SERVER_NOT_FOUND), true);
     else if (!was_ready)
-        outgoing_fail(r, "remote-server-timeout", false);
+        outgoing_fail(r, refusal_text(REFUSAL_REMOTE_SERVER_TIMEOUT), false);
     outgoing_run(r);
 }
 
@@ -370,7 +371,7 @@ void federation_route_add_item(struct federation_route *r, const Peering__Item *
 {
     if (r->error.size && outgoing_is_full(r)) {
         metric_add(r->owner->context->bounced, 1);
-        r->owner->finished(r->owner, item->position, "queue-full");
+        r->owner->finished(r->owner, item->position, refusal_text(REFUSAL_QUEUE_FULL));
         return;
     }
     struct federation_entry *e = mem_zeroed(1, sizeof(*e));
@@ -427,7 +428,7 @@ bool federation_route_tick(struct federation_route *r)
     /* After a change of leader, old items get one attempt. */
     while (r->first && r->first == r->unsent && r->first->queued_us + expiry_us < now_us &&
            (r->error.size || outgoing_now(r) - r->used_ms > expiry_us / 1000)) {
-        outgoing_finish(r, outgoing_pop(r), "remote-server-timeout");
+        outgoing_finish(r, outgoing_pop(r), refusal_text(REFUSAL_REMOTE_SERVER_TIMEOUT));
         r->owner->has_changed = true;
     }
     return r->first || outgoing_now(r) - r->used_ms < OUTGOING_IDLE_MS;
@@ -440,7 +441,7 @@ void federation_route_reconsider(struct federation_route *r)
     r->retry_ms = r->backoff_ms = 0;
     if (!federation_context_permits(c, span_text(r->remote))) {
         outgoing_disconnect(r, "");
-        outgoing_fail(r, "remote-server-not-found", true);
+        outgoing_fail(r, refusal_text(REFUSAL_REMOTE_SERVER_NOT_FOUND), true);
     } else if (r->authentication && strcmp(r->authentication, "dialback") == 0 &&
                !c->settings.accepts_dialback) {
         outgoing_disconnect(r, "");

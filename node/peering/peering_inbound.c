@@ -20,6 +20,8 @@
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_inbound.h"
+#include "replication/apply/refusal.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_node.h"
@@ -151,7 +153,7 @@ static void inbound_answered(int rc, const Store__Result *result, void *arg)
         inbound_fail(s, RPC_STATUS_UNAVAILABLE, "this node cannot commit now");
     else if (result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND)
         inbound_fail(s, RPC_STATUS_PERMISSION_DENIED, "this cluster has removed the caller");
-    else if (strcmp(result->reason, APPLY_INBOUND_NOT_HOME) == 0)
+    else if (refusal_of(result) == REFUSAL_NOT_HOME)
         inbound_refuse(s, INBOUND_NOT_HOME);
     else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED && s->call &&
              item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST &&
@@ -296,7 +298,7 @@ static void inbound_append(struct peering_inbound *s, struct inbound_frame *fram
     struct inbound_op *op = arena_zeroed(&frame->arena, sizeof(*op));
     const char *fault = item ? peering_item_fault(item) : NULL;
 
-    if (item && !fault && !read_node_has_level(s->context->view, READ_PEER_ROOM_LEVEL) &&
+    if (item && !fault && !read_node_has_level(s->context->view, LEVEL_PEER_ROOMS) &&
         !peering_item_downgrade(item))
         fault = "an item needs a release that not all nodes run";
     if (item && !fault)
@@ -339,7 +341,7 @@ static void inbound_describe(struct peering_inbound *s, const Peering__Frame *fr
     change.peer_id = s->peer;
     Store__PeerChange stored = change;
     change.cluster = frame->cluster;
-    if (read_node_has_level(s->context->view, PEER_INFO_AUTHORITIES_LEVEL)) {
+    if (read_node_has_level(s->context->view, LEVEL_PEER_AUTHORITIES)) {
         change.authorities = frame->authorities;
         change.mesh = peer_mesh_accept(frame->mesh, &arena);
     }
@@ -364,7 +366,7 @@ static void inbound_resume(struct peering_inbound *s, const Peering__Frame *fram
 
     s->ack.committed = queue ? queue->received : 0;
     if (frame->acknowledged <= s->ack.committed ||
-        !read_node_has_level(s->context->view, APPLY_COMPARE_STATE_LEVEL))
+        !read_node_has_level(s->context->view, LEVEL_PEER_COMPARISON))
         return;
     change.step = STORE__PEER_CHANGE__STEP__SYNC;
     change.peer_id = s->peer;
@@ -380,7 +382,7 @@ static void inbound_follow_description(struct peering_inbound *s, const Peering_
     if (!frame->cluster && s->early.size == 0)
         return;
     CLEANUP(arena_done) struct arena arena = {0};
-    const bool has_level = read_node_has_level(s->context->view, PEER_INFO_AUTHORITIES_LEVEL);
+    const bool has_level = read_node_has_level(s->context->view, LEVEL_PEER_AUTHORITIES);
     ProtobufCMessage *early = NULL;
 
     if (frame->cluster)
@@ -457,7 +459,7 @@ static void inbound_take_frame(struct peering_inbound *s, struct span packed)
     metric_add(s->context->received, (int64_t)frame->frame->n_items);
     Peering__Addressee *const *to = frame->frame->addressees;
     size_t left = frame->frame->n_addressees;
-    if (left > 0 && !read_node_has_level(s->context->view, READ_IDENTITY_LEVEL))
+    if (left > 0 && !read_node_has_level(s->context->view, LEVEL_ACCOUNT_IDS))
         left = 0;
     for (size_t i = 0; i < frame->frame->n_items; i++) {
         const uint64_t position = frame->frame->items[i]->position;

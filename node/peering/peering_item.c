@@ -15,6 +15,7 @@
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/raft/command.h"
 #include "replication/raft/command_level.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/routing.h"
 
@@ -229,7 +230,8 @@ static bool item_needs_level_3(Peering__Item *item)
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
 
     change.item = item;
-    return command_level(STORE_COMMAND(PEER_CHANGE, peer_change, &change)) >= 3;
+    return command_level(STORE_COMMAND(PEER_CHANGE, peer_change, &change)) >=
+           LEVEL_PEER_COMPARISON;
 }
 
 /* Below level 3, a mirror shows every occupant. */

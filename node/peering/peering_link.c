@@ -25,12 +25,12 @@
 #include "node/peering/peering_outbound.h"
 #include "node/peering/peering_pace.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 
 enum {
     LINK_RETRY_MAX_MS = 2000,
-    LINK_BULK_LEVEL = 3,       /* from which a step takes a size */
     LINK_BULK_WATCH_MS = 2000, /* after a step, each commit may bring work for another */
     LINK_ACK_MAX = 4096,
     LINK_ERROR_SIZE = 240,
@@ -423,7 +423,7 @@ static void peering_link_step(struct peering_link *l)
     l->is_bulk_due &= budget == 0;
     if (!budget || !peering_bulk_next(&l->bulk, l->context, l->outbound.peer, &arena, &change))
         return;
-    if (read_node_has_level(l->context->view, LINK_BULK_LEVEL))
+    if (read_node_has_level(l->context->view, LEVEL_PEER_BULK))
         change.bulk_size = budget;
     l->is_stepping = true;
     l->step_us = monoclock_us();

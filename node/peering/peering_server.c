@@ -18,6 +18,7 @@
 #include "node/peering/peering_uploads.h"
 #include "presenced/peering/v1/files.pb-c.h"
 #include "presenced/peering/v1/link_state.pb-c.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
@@ -110,14 +111,14 @@ static void peering_handle_join(struct rpc_call *call, const ProtobufCMessage *r
                       "this cluster speaks peering version %d", PEER_INFO_VERSION);
     } else if (!known) {
         rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL, "%s",
-                      peer_setup_refusal("token-unknown"));
+                      peer_setup_refusal(refusal_text(REFUSAL_TOKEN_UNKNOWN)));
     } else if (fault ||
                peer_info_id(ask->cluster->authority) == peer_info_id(identity->certificate)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s",
                       fault ? fault : "a cluster cannot be its own peer");
     } else if (!change.peer_id) {
         rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL, "%s",
-                      peer_setup_refusal("other-authority"));
+                      peer_setup_refusal(refusal_text(REFUSAL_OTHER_AUTHORITY)));
     } else {
         token.hash = (ProtobufCBinaryData){sizeof(hash), hash};
         change.step = STORE__PEER_CHANGE__STEP__ADD;

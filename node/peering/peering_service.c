@@ -23,6 +23,7 @@
 #include "node/peering/peering_server.h"
 #include "node/peering/peering_uploads.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -296,7 +297,7 @@ static void service_ticked(struct wheel_timer *timer, void *arg)
         service_listen(s);
         service_announce(s, identity, &arena);
         const bool may_record =
-            status.is_leader && read_node_has_level(c->view, PEER_INFO_AUTHORITIES_LEVEL);
+            status.is_leader && read_node_has_level(c->view, LEVEL_PEER_AUTHORITIES);
         for (size_t i = 0; i < peers.count; i++)
             service_watch_silence(s, peers.rows[i], may_record);
         if (may_record && s->ticks % SERVICE_AUTHORITY_TICKS == 0)

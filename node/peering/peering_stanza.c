@@ -16,6 +16,7 @@
 #include "node/xmpp/muc/muc_vcard.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_room.h"
 
@@ -162,7 +163,7 @@ bool peering_stanza_needs_record(const struct im_worker *w, const Peering__Item 
 bool peering_stanza_is_recorded(struct im_worker *w, const Peering__Item *item,
                                 const Store__Result *result)
 {
-    if (strcmp(result->reason, "blocked") == 0 || strcmp(result->reason, "no-such-user") == 0) {
+    if (refusal_of(result) == REFUSAL_BLOCKED || refusal_of(result) == REFUSAL_NO_SUCH_USER) {
         struct packet *p = remote_peer_packet_of(item->stanza, 0);
         delivery_bounce(w, p, "service-unavailable");
         packet_unref(p);

@@ -22,7 +22,7 @@ struct xep0227_import {
     bool is_new;                     /* the first command creates the user */
     bool is_merge;                   /* leave out what the user already has */
     bool is_dry_run;                 /* earlier pieces were not stored */
-    bool places_history;             /* the cluster has READ_HISTORY_LEVEL */
+    bool places_history;             /* the cluster has LEVEL_IMPORTED_HISTORY */
 
     Store__Command **commands;
     size_t count, capacity;

@@ -44,6 +44,7 @@
 #include "replication/apply/user/apply_upload.h"
 #include "replication/apply/user/apply_users.h"
 #include "replication/raft/command_level.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_conversation.h"
 #include "replication/state/statedb.h"
@@ -106,8 +107,7 @@ static bool applier_is_first(struct apply *a, const struct command_header *h)
     if (h->proposer_node == 0)
         return true;
     keyspace_number(&a->key, a->group, h->proposer_node);
-    Store__ProposerRow *row =
-        apply_get(a, KEYSPACE_PROPOSERS, &store__proposer_row__descriptor);
+    Store__ProposerRow *row = APPLY_GET(a, KEYSPACE_PROPOSERS, store__proposer_row);
     Store__ProposerRow fresh = STORE__PROPOSER_ROW__INIT;
     const bool exists = row != NULL;
     if (!row)
@@ -120,12 +120,11 @@ static bool applier_is_first(struct apply *a, const struct command_header *h)
     if (h->proposer_epoch == row->epoch && exists) {
         if (h->sequence < row->oldest) {
             apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
-            a->result->reason = apply_text(a, SPAN("already-applied"));
+            a->result->reason = apply_text(a, span_text(refusal_text(REFUSAL_ALREADY_APPLIED)));
             return false;
         }
         keyspace_proposal(&a->key, a->group, h->proposer_node, h->proposer_epoch, h->sequence);
-        const Store__Result *former =
-            apply_get(a, KEYSPACE_PROPOSALS, &store__result__descriptor);
+        const Store__Result *former = APPLY_GET(a, KEYSPACE_PROPOSALS, store__result);
         if (former) {
             *a->result = *former;
             return false;
@@ -149,8 +148,7 @@ static void applier_begin_incarnation(struct apply *a, const Store__NodeUp *up)
     if (up->boot_id == 0 || a->result->outcome != STORE__RESULT__OUTCOME__DONE)
         return;
     keyspace_number(&a->key, a->group, up->node_id);
-    Store__ProposerRow *row =
-        apply_get(a, KEYSPACE_PROPOSERS, &store__proposer_row__descriptor);
+    Store__ProposerRow *row = APPLY_GET(a, KEYSPACE_PROPOSERS, store__proposer_row);
     if (!row || row->epoch < up->epoch)
         applier_move_window(a, &first, row ? row : &fresh, row != NULL);
 }
@@ -351,15 +349,15 @@ static void applier_dispatch_archive(struct apply *a, const Store__Command *c)
 
 static void applier_dispatch_node(struct apply *a, const Store__Command *c)
 {
-    const bool had_level = apply_has_level(a, READ_COMPLIANCE_LEVEL);
-    const bool had_lists = apply_has_level(a, READ_CONVERSATION_LEVEL);
+    const bool had_level = apply_has_level(a, LEVEL_COMPLIANCE);
+    const bool had_lists = apply_has_level(a, LEVEL_CONVERSATIONS);
 
     apply_node_command(a, c);
     if (c->body_case == STORE__COMMAND__BODY_NODE_UP)
         applier_begin_incarnation(a, c->node_up);
-    if (!had_level && apply_has_level(a, READ_COMPLIANCE_LEVEL))
+    if (!had_level && apply_has_level(a, LEVEL_COMPLIANCE))
         apply_holds_count(a);
-    if (!had_lists && apply_has_level(a, READ_CONVERSATION_LEVEL))
+    if (!had_lists && apply_has_level(a, LEVEL_CONVERSATIONS))
         apply_conversation_begin(a);
 }
 

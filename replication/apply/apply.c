@@ -34,7 +34,7 @@ int apply_checked(struct apply *a, int rc)
     return rc;
 }
 
-void *apply_unpack(struct apply *a, const ProtobufCMessageDescriptor *type, struct span bytes)
+void *apply_unpack(struct apply *a, struct span bytes, const ProtobufCMessageDescriptor *type)
 {
     ProtobufCAllocator allocator = {apply_allocate, apply_deallocate, a->arena};
     void *row =
@@ -49,7 +49,7 @@ void *apply_get(struct apply *a, enum keyspace_cf cf, const ProtobufCMessageDesc
     const int rc = statedb_get(a->view, cf, strbuf_span(&a->key), &a->value);
     if (rc < 0)
         apply_fail(a, rc);
-    return rc == 1 ? apply_unpack(a, type, strbuf_span(&a->value)) : NULL;
+    return rc == 1 ? apply_unpack(a, strbuf_span(&a->value), type) : NULL;
 }
 
 bool apply_has(struct apply *a, enum keyspace_cf cf)
@@ -258,10 +258,10 @@ void apply_outcome(struct apply *a, Store__Result__Outcome outcome)
     a->result->outcome = outcome;
 }
 
-void apply_refuse(struct apply *a, const char *reason)
+void apply_refuse(struct apply *a, enum refusal refusal)
 {
     a->result->outcome = STORE__RESULT__OUTCOME__REFUSED;
-    a->result->reason = apply_text(a, span_text(reason));
+    a->result->reason = apply_text(a, span_text(refusal_text(refusal)));
 }
 
 bool apply_has_level(struct apply *a, uint32_t level)
@@ -288,7 +288,7 @@ char *apply_text(struct apply *a, struct span text)
 Store__UserRow *apply_user(struct apply *a, struct span user)
 {
     keyspace_text(&a->key, a->group, user);
-    return apply_get(a, KEYSPACE_USERS, &store__user_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_USERS, store__user_row);
 }
 
 void apply_user_put(struct apply *a, struct span user, const Store__UserRow *row)
@@ -340,7 +340,7 @@ Store__CountersRow *apply_counters(struct apply *a, struct span user)
     if (c->row)
         return c->row;
     keyspace_text(&a->key, a->group, user);
-    c->row = apply_get(a, KEYSPACE_COUNTERS, &store__counters_row__descriptor);
+    c->row = APPLY_GET(a, KEYSPACE_COUNTERS, store__counters_row);
     if (!c->row) {
         c->row = arena_zeroed(a->arena, sizeof(*c->row));
         store__counters_row__init(c->row);
@@ -443,9 +443,8 @@ struct span apply_default_domain(struct apply *a)
 {
     if (!span_is_none(a->domain))
         return a->domain;
-    keyspace_cluster(&a->key, a->group, 'c');
-    const Store__ClusterRow *row =
-        apply_get(a, KEYSPACE_CLUSTER, &store__cluster_row__descriptor);
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_ROW);
+    const Store__ClusterRow *row = APPLY_GET(a, KEYSPACE_CLUSTER, store__cluster_row);
     a->domain = row ? span_text(row->domain) : SPAN("");
     return a->domain;
 }
@@ -454,8 +453,8 @@ Store__PeerListRow *apply_peers(struct apply *a)
 {
     if (a->peers)
         return a->peers;
-    read_peer_key(&a->key, READ_PEER_LIST, 0, SPAN_NONE);
-    a->peers = apply_get(a, KEYSPACE_MENTIONS, &store__peer_list_row__descriptor);
+    read_peer_key(&a->key, KEYSPACE_PEER_LIST, 0, SPAN_NONE);
+    a->peers = APPLY_GET(a, KEYSPACE_MENTIONS, store__peer_list_row);
     if (!a->peers) {
         a->peers = arena_zeroed(a->arena, sizeof(*a->peers));
         store__peer_list_row__init(a->peers);

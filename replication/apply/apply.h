@@ -14,8 +14,10 @@
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read_privacy.h"
 #include "replication/read/routing.h"
+#include "replication/read/row_type.h"
 #include "replication/state/keyspace.h"
 
 struct statedb_batch;
@@ -77,7 +79,9 @@ struct apply {
     struct strbuf value;
 };
 
-/* Operations on the row at a->key. apply_get() returns NULL if it does not exist. */
+/* Operations on the row at a->key. APPLY_GET() returns NULL if it does not exist.
+ * message: see row_type.h. */
+#define APPLY_GET(a, cf, message) ROW_TYPE_CALL(message, apply_get, a, cf)
 void *apply_get(struct apply *a, enum keyspace_cf cf, const ProtobufCMessageDescriptor *type);
 bool apply_has(struct apply *a, enum keyspace_cf cf);
 void apply_put(struct apply *a, enum keyspace_cf cf, const ProtobufCMessage *row);
@@ -112,7 +116,9 @@ struct apply_list apply_list_prefix(struct apply *a, enum keyspace_cf cf, size_t
 /* Whether any key starts with a->key. Searches from the end, because rows are removed from the
  * start. */
 bool apply_has_prefix(struct apply *a, enum keyspace_cf cf);
-void *apply_unpack(struct apply *a, const ProtobufCMessageDescriptor *type, struct span bytes);
+/* The row in a listed value; NULL if it is malformed. */
+#define APPLY_UNPACK(a, bytes, message) ROW_TYPE_CALL(message, apply_unpack, a, bytes)
+void *apply_unpack(struct apply *a, struct span bytes, const ProtobufCMessageDescriptor *type);
 void apply_delete_key(struct apply *a, enum keyspace_cf cf, struct span key);
 void apply_delete_prefix(struct apply *a, enum keyspace_cf cf);
 
@@ -129,8 +135,8 @@ void apply_feed_of_remove(struct apply *a, struct span user, uint64_t index, boo
 /* Returns the result of a read_*() function, and stores an error in `rc`. */
 int apply_checked(struct apply *a, int rc);
 
-/* Sets the outcome REFUSED with a stable reason code (static string). */
-void apply_refuse(struct apply *a, const char *reason);
+/* Sets the outcome REFUSED and its reason. */
+void apply_refuse(struct apply *a, enum refusal refusal);
 void apply_outcome(struct apply *a, Store__Result__Outcome outcome);
 
 /* Whether all nodes support a command level. An older command may have a new effect only then.

@@ -26,7 +26,7 @@ static void authority_store(struct apply *a, const Store__AuthorityRow *row)
 {
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
 
-    keyspace_cluster(&a->key, a->group, 'a');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_AUTHORITY);
     apply_put(a, KEYSPACE_CLUSTER, &row->base);
     feed.kind = STORE__FEED_ROW__KIND__AUTHORITY;
     apply_feed(a, &feed);
@@ -44,7 +44,7 @@ static void authority_put_at_once(struct apply *a, const Store__AuthorityPut *c,
     if (!span_equal(replaces, former
                                   ? span_of(former->fingerprint.data, former->fingerprint.len)
                                   : SPAN(""))) {
-        apply_refuse(a, "other-authority");
+        apply_refuse(a, REFUSAL_OTHER_AUTHORITY);
         return;
     }
     if (former) {
@@ -59,16 +59,15 @@ static void authority_replace_secrets(struct apply *a, const Store__AuthorityPut
 {
     Store__TicketKeyRow ticket = STORE__TICKET_KEY_ROW__INIT;
 
-    keyspace_cluster(&a->key, a->group, 'k');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_TICKET_KEY);
     ticket.secret = c->ticket_secret;
     ticket.index = a->index;
     ticket.created_us = a->stamp_us;
-    if (apply_get(a, KEYSPACE_CLUSTER, &store__ticket_key_row__descriptor))
+    if (APPLY_GET(a, KEYSPACE_CLUSTER, store__ticket_key_row))
         apply_put(a, KEYSPACE_CLUSTER, &ticket.base);
 
-    read_peer_key(&a->key, READ_PEER_FEDERATION, 0, SPAN_NONE);
-    Store__FederationRow *federation =
-        apply_get(a, KEYSPACE_MENTIONS, &store__federation_row__descriptor);
+    read_peer_key(&a->key, KEYSPACE_PEER_FEDERATION, 0, SPAN_NONE);
+    Store__FederationRow *federation = APPLY_GET(a, KEYSPACE_MENTIONS, store__federation_row);
     if (federation) {
         federation->secret = c->dialback_secret;
         apply_put(a, KEYSPACE_MENTIONS, &federation->base);
@@ -89,7 +88,7 @@ static void authority_take_step(struct apply *a, const Store__AuthorityPut *c,
                                 Store__AuthorityRow *row, Store__AuthorityRow *given)
 {
     if (!row || c->after != row->index || c->step != apply_authority_next_step(row)) {
-        apply_refuse(a, "other-authority");
+        apply_refuse(a, REFUSAL_OTHER_AUTHORITY);
         return;
     }
     if (c->step == STORE__AUTHORITY_PUT__STEP__PREPARE) {
@@ -115,9 +114,8 @@ void apply_authority_put(struct apply *a, const Store__AuthorityPut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    keyspace_cluster(&a->key, a->group, 'a');
-    Store__AuthorityRow *stored =
-        apply_get(a, KEYSPACE_CLUSTER, &store__authority_row__descriptor);
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_AUTHORITY);
+    Store__AuthorityRow *stored = APPLY_GET(a, KEYSPACE_CLUSTER, store__authority_row);
     given.certificate = c->certificate;
     given.key = c->key;
     given.fingerprint = c->fingerprint;

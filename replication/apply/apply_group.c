@@ -19,7 +19,7 @@ static bool group_is_name(const char *name)
 static Store__GroupRow *group_get(struct apply *a, const char *name)
 {
     keyspace_redundancy(&a->key, a->group, span_text(name));
-    return apply_get(a, KEYSPACE_CLUSTER, &store__group_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_CLUSTER, store__group_row);
 }
 
 static void group_put(struct apply *a, const Store__GroupRow *row)
@@ -31,11 +31,10 @@ static void group_put(struct apply *a, const Store__GroupRow *row)
 /* The group that a node is in, or NULL. */
 static Store__GroupRow *group_of(struct apply *a, uint64_t node_id)
 {
-    keyspace_cluster(&a->key, a->group, 'g');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_GROUP);
     const struct apply_list found = apply_list_prefix(a, KEYSPACE_CLUSTER, SIZE_MAX);
     for (size_t i = 0; i < found.count; i++) {
-        Store__GroupRow *row =
-            apply_unpack(a, &store__group_row__descriptor, found.rows[i].value);
+        Store__GroupRow *row = APPLY_UNPACK(a, found.rows[i].value, store__group_row);
         for (size_t k = 0; row && k < row->n_node_ids; k++)
             if (row->node_ids[k] == node_id)
                 return row;
@@ -51,14 +50,14 @@ static bool group_has(const Store__GroupRow *row, uint64_t node_id)
     return false;
 }
 
-/* The reason why a node cannot join the group, or NULL. */
-static const char *group_node_fault(struct apply *a, const char *name, uint64_t node_id)
+/* The reason why a node cannot join the group, or none. */
+static enum refusal group_node_fault(struct apply *a, const char *name, uint64_t node_id)
 {
     const Store__NodeRow *node = apply_node_get(a, node_id);
     if (!node || node->is_removed || node->role != STORE__NODE_ROLE__NODE_FULL)
-        return "node-unknown";
+        return REFUSAL_NODE_UNKNOWN;
     const Store__GroupRow *other = group_of(a, node_id);
-    return other && strcmp(other->name, name) != 0 ? "node-taken" : NULL;
+    return other && strcmp(other->name, name) != 0 ? REFUSAL_NODE_TAKEN : REFUSAL_NONE;
 }
 
 /* Clears a node's state and order, which are meaningless after its group has changed. */
@@ -109,7 +108,7 @@ static void group_set(struct apply *a, const Store__GroupPut *c)
         return;
     }
     for (size_t i = 0; i < count; i++) {
-        const char *fault = group_node_fault(a, c->name, c->node_ids[i]);
+        enum refusal fault = group_node_fault(a, c->name, c->node_ids[i]);
         if (fault) {
             apply_refuse(a, fault);
             return;
@@ -186,7 +185,7 @@ static void group_take_order(struct apply *a, const Store__NodeOrder *c)
         return;
     }
     if (row->is_removed) {
-        apply_refuse(a, "node-removed");
+        apply_refuse(a, REFUSAL_NODE_REMOVED);
         return;
     }
     row->order = c->order;
@@ -199,7 +198,7 @@ static void group_take_order(struct apply *a, const Store__NodeOrder *c)
 
 static void group_trim_events(struct apply *a)
 {
-    keyspace_cluster(&a->key, a->group, 'v');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_NODE_EVENT);
     const struct apply_list found = apply_list_prefix(a, KEYSPACE_CLUSTER, SIZE_MAX);
     for (size_t i = 0; i + APPLY_GROUP_EVENTS_MAX < found.count; i++)
         apply_delete_key(a, KEYSPACE_CLUSTER, found.rows[i].key);

@@ -26,7 +26,7 @@ struct node_table {
 Store__NodeRow *apply_node_get(struct apply *a, uint64_t node_id)
 {
     keyspace_node(&a->key, a->group, node_id);
-    return apply_get(a, KEYSPACE_CLUSTER, &store__node_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_CLUSTER, store__node_row);
 }
 
 static void node_put(struct apply *a, const Store__NodeRow *row)
@@ -53,15 +53,14 @@ void apply_node_change(struct apply *a, const Store__NodeRow *row)
 
 static struct node_table node_list(struct apply *a)
 {
-    keyspace_cluster(&a->key, a->group, 'n');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_NODE);
     /* No limit is needed: each row required a join token or the formation secret. */
     const struct apply_list found = apply_list_prefix(a, KEYSPACE_CLUSTER, SIZE_MAX);
     struct node_table table = {
         .rows = arena_zeroed(a->arena, found.count * sizeof(Store__NodeRow *))};
 
     for (size_t i = 0; i < found.count; i++) {
-        Store__NodeRow *row =
-            apply_unpack(a, &store__node_row__descriptor, found.rows[i].value);
+        Store__NodeRow *row = APPLY_UNPACK(a, found.rows[i].value, store__node_row);
         if (row)
             table.rows[table.count++] = row;
     }
@@ -141,11 +140,10 @@ static void node_init(struct apply *a, const Store__ClusterInit *c)
 {
     const size_t domain_size = strlen(c->domain);
 
-    keyspace_cluster(&a->key, a->group, 'c');
-    const Store__ClusterRow *former =
-        apply_get(a, KEYSPACE_CLUSTER, &store__cluster_row__descriptor);
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_ROW);
+    const Store__ClusterRow *former = APPLY_GET(a, KEYSPACE_CLUSTER, store__cluster_row);
     if (former) {
-        apply_refuse(a, "has-domain");
+        apply_refuse(a, REFUSAL_HAS_DOMAIN);
         return;
     }
     if (c->cluster_id.len != NODE_CLUSTER_ID_SIZE || domain_size == 0 ||
@@ -158,7 +156,7 @@ static void node_init(struct apply *a, const Store__ClusterInit *c)
     row.cluster_id = c->cluster_id;
     row.domain = c->domain;
     row.created_us = a->stamp_us;
-    keyspace_cluster(&a->key, a->group, 'c');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_ROW);
     apply_put(a, KEYSPACE_CLUSTER, &row.base);
     node_put_first(a, c);
 }
@@ -187,7 +185,7 @@ static void node_up(struct apply *a, const Store__NodeUp *c)
         row->name = c->node_name;
     }
     if (row->is_removed) {
-        apply_refuse(a, "node-removed");
+        apply_refuse(a, REFUSAL_NODE_REMOVED);
         return;
     }
     if (c->boot_id != 0 && c->boot_id == row->boot_id && c->epoch == row->epoch) {
@@ -227,7 +225,7 @@ static void node_down(struct apply *a, const Store__NodeDown *c)
     if (!row) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
     } else if (row->is_removed) {
-        apply_refuse(a, "node-removed");
+        apply_refuse(a, REFUSAL_NODE_REMOVED);
     } else if (row->epoch != c->epoch) {
         apply_outcome(a, STORE__RESULT__OUTCOME__STALE);
     } else if (row->is_down) {
@@ -251,7 +249,7 @@ static void node_put_data(struct apply *a, const Store__NodePut *c)
         return;
     }
     if (row->is_removed) {
-        apply_refuse(a, "node-removed");
+        apply_refuse(a, REFUSAL_NODE_REMOVED);
         return;
     }
     node_fill(row, c->node);
@@ -265,12 +263,12 @@ static size_t node_trim_tokens(struct apply *a)
 {
     size_t left = 0;
 
-    keyspace_cluster(&a->key, a->group, 'j');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_JOIN_TOKEN);
     const struct apply_list found =
         apply_list_prefix(a, KEYSPACE_CLUSTER, APPLY_NODE_TOKENS_MAX);
     for (size_t i = 0; i < found.count; i++) {
         const Store__JoinTokenRow *row =
-            apply_unpack(a, &store__join_token_row__descriptor, found.rows[i].value);
+            APPLY_UNPACK(a, found.rows[i].value, store__join_token_row);
         if (row && row->expires_us <= a->stamp_us)
             apply_delete_key(a, KEYSPACE_CLUSTER, found.rows[i].key);
         else
@@ -283,7 +281,7 @@ static size_t node_trim_tokens(struct apply *a)
 static Store__JoinTokenRow *node_get_token(struct apply *a, ProtobufCBinaryData hash)
 {
     keyspace_join_token(&a->key, a->group, span_of(hash.data, hash.len));
-    return apply_get(a, KEYSPACE_CLUSTER, &store__join_token_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_CLUSTER, store__join_token_row);
 }
 
 static void node_add_token(struct apply *a, const Store__JoinTokenPut *c)
@@ -293,7 +291,7 @@ static void node_add_token(struct apply *a, const Store__JoinTokenPut *c)
         return;
     }
     if (c->expires_us <= a->stamp_us) {
-        apply_refuse(a, "token-expired");
+        apply_refuse(a, REFUSAL_TOKEN_EXPIRED);
         return;
     }
     const size_t left = node_trim_tokens(a);
@@ -302,7 +300,7 @@ static void node_add_token(struct apply *a, const Store__JoinTokenPut *c)
         return;
     }
     if (left >= APPLY_NODE_TOKENS_MAX) {
-        apply_refuse(a, "too-many-tokens");
+        apply_refuse(a, REFUSAL_TOO_MANY_TOKENS);
         return;
     }
     Store__JoinTokenRow row = STORE__JOIN_TOKEN_ROW__INIT;
@@ -314,33 +312,33 @@ static void node_add_token(struct apply *a, const Store__JoinTokenPut *c)
 
 /* ---- Join and leave --------------------------------------------------------------------- */
 
-/* The reason why the token does not admit the node, or NULL. */
-static const char *node_token_fault(const struct apply *a, const Store__NodeJoin *c,
-                                    const Store__JoinTokenRow *token)
+/* The reason why the token does not admit the node, or none. */
+static enum refusal node_token_fault(const struct apply *a, const Store__NodeJoin *c,
+                                     const Store__JoinTokenRow *token)
 {
     if (!token)
-        return "token-unknown";
+        return REFUSAL_TOKEN_UNKNOWN;
     if (token->expires_us <= a->stamp_us)
-        return "token-expired";
+        return REFUSAL_TOKEN_EXPIRED;
     if (token->node_id != 0 && token->node_id != c->node_id)
-        return "token-used";
-    return NULL;
+        return REFUSAL_TOKEN_USED;
+    return REFUSAL_NONE;
 }
 
-/* The reason why the node cannot be added to the table, or NULL. */
-static const char *node_table_fault(const struct node_table *table, const Store__NodeJoin *c)
+/* The reason why the node cannot be added to the table, or none. */
+static enum refusal node_table_fault(const struct node_table *table, const Store__NodeJoin *c)
 {
     size_t living = 0;
 
     for (size_t i = 0; i < table->count; i++) {
         const Store__NodeRow *row = table->rows[i];
         if (row->node_id == c->node_id)
-            return row->is_removed ? "node-removed" : "node-known";
+            return row->is_removed ? REFUSAL_NODE_REMOVED : REFUSAL_NODE_KNOWN;
         living += !row->is_removed;
     }
     if (node_named(table, c->node_name))
-        return "name-taken";
-    return living >= APPLY_NODE_MAX ? "cluster-full" : NULL;
+        return REFUSAL_NAME_TAKEN;
+    return living >= APPLY_NODE_MAX ? REFUSAL_CLUSTER_FULL : REFUSAL_NONE;
 }
 
 static void node_add(struct apply *a, const Store__NodeJoin *c)
@@ -370,9 +368,9 @@ static void node_enroll(struct apply *a, const Store__NodeJoin *c)
     const Store__NodeRow *known = node_named(&table, c->node_name);
     if (known && known->node_id == c->node_id && known->epoch == 0)
         return; /* a retry */
-    const char *fault = node_table_fault(&table, c);
+    enum refusal fault = node_table_fault(&table, c);
     if (!fault && node_is_name_removed(&table, c->node_name))
-        fault = "name-removed";
+        fault = REFUSAL_NAME_REMOVED;
     if (fault)
         apply_refuse(a, fault);
     else
@@ -392,7 +390,7 @@ static void node_join(struct apply *a, const Store__NodeJoin *c)
         return;
     }
     Store__JoinTokenRow *token = node_get_token(a, c->token_hash);
-    const char *fault = node_token_fault(a, c, token);
+    enum refusal fault = node_token_fault(a, c, token);
     if (fault) {
         apply_refuse(a, fault);
         return;
@@ -402,9 +400,9 @@ static void node_join(struct apply *a, const Store__NodeJoin *c)
          * since, because the answer may have been lost. */
         const Store__NodeRow *row = apply_node_get(a, c->node_id);
         if (row && row->is_removed)
-            apply_refuse(a, "node-removed");
+            apply_refuse(a, REFUSAL_NODE_REMOVED);
         else if (!row || row->epoch > 0 || strcmp(row->name, c->node_name) != 0)
-            apply_refuse(a, "token-used");
+            apply_refuse(a, REFUSAL_TOKEN_USED);
         return;
     }
     const struct node_table table = node_list(a);
@@ -433,10 +431,10 @@ static void node_rejoin(struct apply *a, const Store__NodeJoin *c)
     if (former && former->replaced_by == c->node_id && known && !known->is_removed &&
         known->epoch == 0)
         return; /* a retry */
-    const char *fault = !former || former->is_removed           ? "node-removed"
-                        : known                                 ? "node-known"
-                        : former->epoch > 0 && !former->is_down ? "node-running"
-                                                                : NULL;
+    enum refusal fault = !former || former->is_removed           ? REFUSAL_NODE_REMOVED
+                         : known                                 ? REFUSAL_NODE_KNOWN
+                         : former->epoch > 0 && !former->is_down ? REFUSAL_NODE_RUNNING
+                                                                 : REFUSAL_NONE;
     if (fault) {
         apply_refuse(a, fault);
         return;
@@ -487,7 +485,7 @@ static void node_remove(struct apply *a, const Store__NodeRemove *c)
         return;
     }
     if (node_is_last(&table, row)) {
-        apply_refuse(a, "last-node");
+        apply_refuse(a, REFUSAL_LAST_NODE);
         return;
     }
     row->is_removed = true;
@@ -505,7 +503,7 @@ static void node_recover(struct apply *a, const Store__ClusterRecover *c)
         return;
     }
     if (left->is_removed) {
-        apply_refuse(a, "node-removed");
+        apply_refuse(a, REFUSAL_NODE_REMOVED);
         return;
     }
     for (size_t i = 0; i < table.count; i++) {

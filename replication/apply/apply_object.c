@@ -11,6 +11,7 @@
 #include "replication/apply/user/apply_rename.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_move.h"
 #include "replication/read/read_node.h"
@@ -21,7 +22,7 @@ enum { OBJECT_PURGE_MIN = 8 };
 
 /* ---- Rows ------------------------------------------------------------------------------- */
 
-static void object_at(struct apply *a, enum read_object_tag tag, uint32_t kind, struct span key)
+static void object_at(struct apply *a, enum keyspace_object tag, uint32_t kind, struct span key)
 {
     read_object_key_begin(&a->key, a->group, tag);
     read_object_key_add(&a->key, kind, key);
@@ -30,15 +31,15 @@ static void object_at(struct apply *a, enum read_object_tag tag, uint32_t kind, 
 static void object_at_index(struct apply *a, uint32_t kind, const Store__ObjectKey *entry)
 {
     read_object_key_begin(&a->key, a->group,
-                          entry->is_unique ? READ_OBJECT_UNIQUE : READ_OBJECT_INDEX);
+                          entry->is_unique ? KEYSPACE_OBJECT_UNIQUE : KEYSPACE_OBJECT_INDEX);
     strbuf_add_u32be(&a->key, kind);
     read_object_key_add(&a->key, entry->index, span_text(entry->value));
 }
 
 static Store__ObjectRow *object_row_get(struct apply *a, uint32_t kind, struct span key)
 {
-    object_at(a, READ_OBJECT_ROW, kind, key);
-    return apply_get(a, KEYSPACE_MENTIONS, &store__object_row__descriptor);
+    object_at(a, KEYSPACE_OBJECT_ROW, kind, key);
+    return APPLY_GET(a, KEYSPACE_MENTIONS, store__object_row);
 }
 
 /* Writes or deletes the row at a->key. */
@@ -82,22 +83,22 @@ static void object_link(struct apply *a, uint32_t kind, struct span key,
         object_link_index(a, kind, key, row->keys[i], is_added);
     for (size_t i = 0; i < row->n_references; i++) {
         const Store__ObjectReference *to = row->references[i];
-        object_at(a, READ_OBJECT_REFERENCE, to->kind, span_text(to->key));
+        object_at(a, KEYSPACE_OBJECT_REFERENCE, to->kind, span_text(to->key));
         read_object_key_add(&a->key, kind, key);
         object_link_row(a, is_added, SPAN(""));
     }
     if (row->expires_us) {
-        read_object_key_begin(&a->key, a->group, READ_OBJECT_EXPIRY);
+        read_object_key_begin(&a->key, a->group, KEYSPACE_OBJECT_EXPIRY);
         strbuf_add_u64be(&a->key, row->expires_us);
         read_object_key_add(&a->key, kind, key);
         object_link_row(a, is_added, SPAN(""));
     }
-    object_at(a, READ_OBJECT_ROW, kind, key);
+    object_at(a, KEYSPACE_OBJECT_ROW, kind, key);
     if (is_added)
         apply_put(a, KEYSPACE_MENTIONS, &row->base);
     else
         apply_delete(a, KEYSPACE_MENTIONS);
-    read_object_key_begin(&a->key, a->group, READ_OBJECT_VERSION);
+    read_object_key_begin(&a->key, a->group, KEYSPACE_OBJECT_VERSION);
     strbuf_add_u32be(&a->key, kind);
     apply_put_number(a, KEYSPACE_MENTIONS, a->index);
 }
@@ -150,7 +151,7 @@ static bool object_is_well_formed(const Store__ObjectOp *op)
 static bool object_is_referenced(struct apply *a, uint32_t kind, struct span key,
                                  Store__ObjectRefusal *refusal)
 {
-    object_at(a, READ_OBJECT_REFERENCE, kind, key);
+    object_at(a, KEYSPACE_OBJECT_REFERENCE, kind, key);
     const size_t offset = a->key.size;
     const struct apply_list found = apply_list_prefix(a, KEYSPACE_MENTIONS, 1);
 
@@ -173,7 +174,8 @@ static bool object_is_duplicate(struct apply *a, uint32_t kind, struct span key,
         a->rc = rc;
     /* An account without a directory entry has its address in no index. */
     if (rc == 0 && kind == READ_OBJECT_USER && entry->index == READ_OBJECT_USER_NAME &&
-        apply_has_user(a, span_text(entry->value)) && read_node_has_level(a->view, 2)) {
+        apply_has_user(a, span_text(entry->value)) &&
+        read_node_has_level(a->view, LEVEL_UNIQUE_NAMES)) {
         strbuf_add_text(&owner, entry->value);
         rc = 1;
     }
@@ -198,7 +200,7 @@ static bool object_fits(struct apply *a, const Store__ObjectOp *op, struct span 
         if (object_is_duplicate(a, op->kind, key, row->keys[i], refusal))
             return false;
     for (size_t i = 0; i < row->n_references; i++) {
-        object_at(a, READ_OBJECT_ROW, row->references[i]->kind,
+        object_at(a, KEYSPACE_OBJECT_ROW, row->references[i]->kind,
                   span_text(row->references[i]->key));
         if (apply_has(a, KEYSPACE_MENTIONS))
             continue;
@@ -286,8 +288,8 @@ static Store__Result__Outcome object_apply_op(struct apply *a, const Store__Obje
     Store__ObjectRow row = *op->row;
     row.version = a->index;
     /* A user who moves here keeps the ID, also in place of an account without IM. */
-    if (former && !(a->peer && read_identity_is_valid(row.uuid) &&
-                    apply_has_level(a, READ_IDENTITY_LEVEL)))
+    if (former &&
+        !(a->peer && read_identity_is_valid(row.uuid) && apply_has_level(a, LEVEL_ACCOUNT_IDS)))
         row.uuid = former->uuid;
     if (!object_fits(a, op, key, &row, refusal))
         return STORE__RESULT__OUTCOME__REFUSED;
@@ -305,9 +307,9 @@ static void object_purge(struct apply *a, size_t max)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
 
-    read_object_key_begin(&upper, a->group, READ_OBJECT_EXPIRY);
+    read_object_key_begin(&upper, a->group, KEYSPACE_OBJECT_EXPIRY);
     strbuf_add_u64be(&upper, apply_time_earliest_us(a));
-    read_object_key_begin(&a->key, a->group, READ_OBJECT_EXPIRY);
+    read_object_key_begin(&a->key, a->group, KEYSPACE_OBJECT_EXPIRY);
     const struct apply_list due =
         apply_list_range(a, KEYSPACE_MENTIONS, strbuf_span(&upper), max);
     for (size_t i = 0; i < due.count; i++) {
@@ -360,7 +362,7 @@ static bool object_at_domain_reference(struct apply *a, struct span user)
 {
     if (span_equal(routing_domain(user), apply_default_domain(a)))
         return false;
-    object_at(a, READ_OBJECT_REFERENCE, READ_OBJECT_DOMAIN, routing_domain(user));
+    object_at(a, KEYSPACE_OBJECT_REFERENCE, READ_OBJECT_DOMAIN, routing_domain(user));
     read_object_key_add(&a->key, READ_OBJECT_USER, user);
     return true;
 }
@@ -378,7 +380,7 @@ bool apply_object_user_clashes(struct apply *a, char *user, const Store__ObjectR
     for (size_t i = 0; row && !clashes && i < row->n_keys; i++)
         clashes =
             object_is_duplicate(a, READ_OBJECT_USER, span_text(user), row->keys[i], &refusal);
-    return clashes && read_node_has_level(a->view, 2);
+    return clashes && read_node_has_level(a->view, LEVEL_UNIQUE_NAMES);
 }
 
 void apply_object_user_created(struct apply *a, struct span user)
@@ -389,7 +391,7 @@ void apply_object_user_created(struct apply *a, struct span user)
 
 static void object_remove_devices(struct apply *a, struct span user)
 {
-    read_object_key_begin(&a->key, a->group, READ_OBJECT_ROW);
+    read_object_key_begin(&a->key, a->group, KEYSPACE_OBJECT_ROW);
     const size_t offset = a->key.size;
     strbuf_add_u32be(&a->key, READ_OBJECT_PUSH_DEVICE);
     strbuf_add(&a->key, user);

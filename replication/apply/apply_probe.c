@@ -28,7 +28,7 @@ static bool probe_admit(struct apply *a, uint64_t rows)
     keyspace_probe(&a->key, a->group, KEYSPACE_PROBE_COUNT, SPAN(""));
     const uint64_t count = apply_get_number(a, KEYSPACE_PROBES) + rows;
     if (count > APPLY_PROBE_ROWS_MAX) {
-        apply_refuse(a, "too-many-rows");
+        apply_refuse(a, REFUSAL_TOO_MANY_ROWS);
         return false;
     }
     apply_put_number(a, KEYSPACE_PROBES, count);
@@ -49,7 +49,7 @@ static void probe_swap(struct apply *a, const struct probe *p, const Store__Prob
         probe_put(a, p, c->value);
         return;
     }
-    apply_refuse(a, "other-value");
+    apply_refuse(a, REFUSAL_OTHER_VALUE);
     a->result->value.len = p->value.size;
     a->result->value.data = (uint8_t *)apply_text(a, p->value);
 }
@@ -73,7 +73,7 @@ static void probe_append(struct apply *a, const struct probe *p, ProtobufCBinary
 {
     const uint64_t count = keyspace_tail_u64(p->value, sizeof(uint64_t)) + 1;
     if (count > APPLY_PROBE_LIST_MAX) {
-        apply_refuse(a, "list-full");
+        apply_refuse(a, REFUSAL_LIST_FULL);
         return;
     }
     if (!probe_admit(a, 1 + !p->exists))

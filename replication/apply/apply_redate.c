@@ -41,8 +41,7 @@ static bool redate_is_before(struct apply *a, const Store__WrongPeriod *p, uint6
     bool has_right = false;
 
     for (size_t i = 0; i < found.count; i++) {
-        const Store__MessageRow *m =
-            apply_unpack(a, &store__message_row__descriptor, found.rows[i].value);
+        const Store__MessageRow *m = APPLY_UNPACK(a, found.rows[i].value, store__message_row);
         if (!m || redate_is_wrong(a, p, m->stamp_us))
             return false;
         has_right |= !m->is_past;
@@ -71,7 +70,7 @@ static void redate_number(struct apply *a, enum keyspace_cf cf, uint64_t us)
 static void redate_archive(struct apply *a, struct span user, uint64_t index, uint64_t us)
 {
     keyspace_user_number(&a->key, a->group, user, index);
-    Store__ArchiveRow *row = apply_get(a, KEYSPACE_ARCHIVE, &store__archive_row__descriptor);
+    Store__ArchiveRow *row = APPLY_GET(a, KEYSPACE_ARCHIVE, store__archive_row);
     if (!row)
         return;
     row->stamp_us = us;
@@ -84,7 +83,7 @@ static void redate_archive(struct apply *a, struct span user, uint64_t index, ui
 
 static void redate_message(struct apply *a, Store__WrongPeriod *p, struct span value)
 {
-    Store__MessageRow *m = apply_unpack(a, &store__message_row__descriptor, value);
+    Store__MessageRow *m = APPLY_UNPACK(a, value, store__message_row);
 
     if (!m || m->is_placed) /* its time is the source's, and is in its keys */
         return;
@@ -100,7 +99,7 @@ static void redate_message(struct apply *a, Store__WrongPeriod *p, struct span v
 
 static void redate_record(struct apply *a, Store__WrongPeriod *p, struct span value)
 {
-    Store__ComplianceRow *row = apply_unpack(a, &store__compliance_row__descriptor, value);
+    Store__ComplianceRow *row = APPLY_UNPACK(a, value, store__compliance_row);
     const uint64_t us = row ? redate_next(a, p, row->stamp_us) : 0;
 
     if (!row || us == row->stamp_us)

@@ -9,11 +9,10 @@ void apply_ticket_put(struct apply *a, const Store__TicketKeyPut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    keyspace_cluster(&a->key, a->group, 'k');
-    const Store__TicketKeyRow *former =
-        apply_get(a, KEYSPACE_CLUSTER, &store__ticket_key_row__descriptor);
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_TICKET_KEY);
+    const Store__TicketKeyRow *former = APPLY_GET(a, KEYSPACE_CLUSTER, store__ticket_key_row);
     if (c->replaces != (former ? former->index : 0)) {
-        apply_refuse(a, "replaced");
+        apply_refuse(a, REFUSAL_REPLACED);
         return;
     }
     Store__TicketKeyRow row = STORE__TICKET_KEY_ROW__INIT;

@@ -11,13 +11,13 @@
 
 static Store__TimeRow *time_row_get(struct apply *a)
 {
-    keyspace_cluster(&a->key, a->group, READ_TIME_KEY);
-    return apply_get(a, KEYSPACE_CLUSTER, &store__time_row__descriptor);
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_TIME);
+    return APPLY_GET(a, KEYSPACE_CLUSTER, store__time_row);
 }
 
 static void time_row_put(struct apply *a, const Store__TimeRow *row)
 {
-    keyspace_cluster(&a->key, a->group, READ_TIME_KEY);
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_TIME);
     apply_put(a, KEYSPACE_CLUSTER, &row->base);
 }
 
@@ -29,7 +29,7 @@ uint64_t apply_time_earliest_us(struct apply *a)
 
 /* ---- Setting the time back --------------------------------------------------------------- */
 
-static void time_lower_number(struct apply *a, char what, uint64_t most)
+static void time_lower_number(struct apply *a, enum keyspace_cluster what, uint64_t most)
 {
     keyspace_cluster(&a->key, a->group, what);
     if (apply_get_number(a, KEYSPACE_CLUSTER) > most)
@@ -42,9 +42,9 @@ static void time_reset_scans(struct apply *a)
     CLEANUP(strbuf_done) struct strbuf upper = {0};
     const uint64_t bucket = a->stamp_us / KEYSPACE_BUCKET_US;
 
-    time_lower_number(a, 'e', a->stamp_us);
-    time_lower_number(a, 'o', bucket);
-    keyspace_cluster(&a->key, a->group, 'x');
+    time_lower_number(a, KEYSPACE_CLUSTER_ENDED_TRIM, a->stamp_us);
+    time_lower_number(a, KEYSPACE_CLUSTER_ORIGIN_TRIM, bucket);
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_TOKEN_SCAN);
     if (apply_has(a, KEYSPACE_CLUSTER))
         apply_put_number(a, KEYSPACE_CLUSTER, a->stamp_us);
     keyspace_number(&a->key, a->group, bucket + 1);
@@ -55,11 +55,10 @@ static void time_reset_scans(struct apply *a)
 
 static void time_reset_nodes(struct apply *a)
 {
-    keyspace_cluster(&a->key, a->group, 'n');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_NODE);
     const struct apply_list nodes = apply_list_prefix(a, KEYSPACE_CLUSTER, SIZE_MAX);
     for (size_t i = 0; i < nodes.count; i++) {
-        Store__NodeRow *row =
-            apply_unpack(a, &store__node_row__descriptor, nodes.rows[i].value);
+        Store__NodeRow *row = APPLY_UNPACK(a, nodes.rows[i].value, store__node_row);
         if (!row || MAX(MAX(row->up_us, row->down_us), row->condition_us) <= a->stamp_us)
             continue;
         row->up_us = MIN(row->up_us, a->stamp_us);
@@ -72,18 +71,17 @@ static void time_reset_nodes(struct apply *a)
 /* Join tokens and the key of TLS tickets would otherwise outlive their term. */
 static void time_reset_secrets(struct apply *a)
 {
-    keyspace_cluster(&a->key, a->group, 'j');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_JOIN_TOKEN);
     const struct apply_list tokens =
         apply_list_prefix(a, KEYSPACE_CLUSTER, APPLY_NODE_TOKENS_MAX);
     for (size_t i = 0; i < tokens.count; i++) {
         const Store__JoinTokenRow *row =
-            apply_unpack(a, &store__join_token_row__descriptor, tokens.rows[i].value);
+            APPLY_UNPACK(a, tokens.rows[i].value, store__join_token_row);
         if (row && row->created_us > a->stamp_us)
             apply_delete_key(a, KEYSPACE_CLUSTER, tokens.rows[i].key);
     }
-    keyspace_cluster(&a->key, a->group, 'k');
-    Store__TicketKeyRow *key =
-        apply_get(a, KEYSPACE_CLUSTER, &store__ticket_key_row__descriptor);
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_TICKET_KEY);
+    Store__TicketKeyRow *key = APPLY_GET(a, KEYSPACE_CLUSTER, store__ticket_key_row);
     if (key && key->created_us > a->stamp_us) {
         key->created_us = a->stamp_us;
         apply_put(a, KEYSPACE_CLUSTER, &key->base);
@@ -153,7 +151,7 @@ void apply_time_repair(struct apply *a, const Store__TimeRepair *c)
     if (!row || row->n_periods == 0)
         return;
     if (row->doubt_us) {
-        apply_refuse(a, "time-unconfirmed");
+        apply_refuse(a, REFUSAL_TIME_UNCONFIRMED);
         return;
     }
     if (apply_redate_step(a, row->periods[0], MAX(MIN(c->rows_max, APPLY_TIME_ROWS_MAX), 1U))) {

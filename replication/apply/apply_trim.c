@@ -19,13 +19,13 @@ enum {
     TRIM_ENDED_EVERY_US = 10 * TRIM_SECOND_US,
 };
 
-static uint64_t trim_reached(struct apply *a, char what)
+static uint64_t trim_reached(struct apply *a, enum keyspace_cluster what)
 {
     keyspace_cluster(&a->key, a->group, what);
     return apply_get_number(a, KEYSPACE_CLUSTER);
 }
 
-static void trim_reach(struct apply *a, char what, uint64_t number)
+static void trim_reach(struct apply *a, enum keyspace_cluster what, uint64_t number)
 {
     keyspace_cluster(&a->key, a->group, what);
     apply_put_number(a, KEYSPACE_CLUSTER, number);
@@ -53,15 +53,14 @@ static uint64_t trim_before(const struct apply *a, uint64_t kept_s)
 static void trim_feed(struct apply *a)
 {
     const uint64_t to = a->index > APPLIER_FEED_KEPT ? a->index - APPLIER_FEED_KEPT : 0;
-    const uint64_t from = trim_reached(a, 'f');
+    const uint64_t from = trim_reached(a, KEYSPACE_CLUSTER_FEED_TRIM);
 
     if (to < from + TRIM_FEED_EVERY)
         return;
     const struct apply_list rows = trim_list(a, KEYSPACE_FEED, from, to);
 
     for (size_t i = 0; i < rows.count; i++) {
-        const Store__FeedRow *row =
-            apply_unpack(a, &store__feed_row__descriptor, rows.rows[i].value);
+        const Store__FeedRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__feed_row);
         if (!row)
             return;
         const uint64_t index = keyspace_head_u64(rows.rows[i].key);
@@ -75,28 +74,28 @@ static void trim_feed(struct apply *a)
         }
     }
     /* The step may have ended within an entry's rows, so the next step starts at that index. */
-    trim_reach(a, 'f',
+    trim_reach(a, KEYSPACE_CLUSTER_FEED_TRIM,
                rows.count < TRIM_STEP ? to : keyspace_head_u64(rows.rows[rows.count - 1].key));
 }
 
 static void trim_origin_ids(struct apply *a)
 {
     const uint64_t to = trim_before(a, APPLIER_DEDUPE_KEPT_S) / KEYSPACE_BUCKET_US;
-    const uint64_t from = trim_reached(a, 'o');
+    const uint64_t from = trim_reached(a, KEYSPACE_CLUSTER_ORIGIN_TRIM);
 
     if (from >= to)
         return;
     const struct apply_list rows = trim_list(a, KEYSPACE_ORIGIN_IDS, from, to);
     for (size_t i = 0; i < rows.count; i++)
         apply_delete_key(a, KEYSPACE_ORIGIN_IDS, rows.rows[i].key);
-    trim_reach(a, 'o',
+    trim_reach(a, KEYSPACE_CLUSTER_ORIGIN_TRIM,
                rows.count < TRIM_STEP ? to : keyspace_head_u64(rows.rows[rows.count - 1].key));
 }
 
 static void trim_ended(struct apply *a)
 {
     const uint64_t before = trim_before(a, APPLIER_ENDED_KEPT_S);
-    const uint64_t from = trim_reached(a, 'e');
+    const uint64_t from = trim_reached(a, KEYSPACE_CLUSTER_ENDED_TRIM);
 
     if (before < from + TRIM_ENDED_EVERY_US)
         return;
@@ -109,7 +108,7 @@ static void trim_ended(struct apply *a)
             apply_session_erase(a, row);
         apply_delete_key(a, KEYSPACE_ENDED, rows.rows[i].key);
     }
-    trim_reach(a, 'e',
+    trim_reach(a, KEYSPACE_CLUSTER_ENDED_TRIM,
                rows.count < TRIM_STEP ? before
                                       : keyspace_head_u64(rows.rows[rows.count - 1].key));
 }

@@ -56,7 +56,7 @@ int read_walk(const struct statedb_view *view, enum keyspace_cf cf, const struct
     return rc < 0 ? rc : read_rows(scan, type, each, arg);
 }
 
-int read_table(const struct statedb_view *view, char kind, bool is_backwards,
+int read_table(const struct statedb_view *view, enum keyspace_cluster kind, bool is_backwards,
                const ProtobufCMessageDescriptor *type, read_each_fn each, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
@@ -91,8 +91,8 @@ int read_cluster(const struct statedb_view *view, Store__ClusterRow **ret_row)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
-    keyspace_cluster(&key, KEYSPACE_GROUP, 'c');
-    return read_row(view, KEYSPACE_CLUSTER, &key, &store__cluster_row__descriptor, ret_row);
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_ROW);
+    return READ_ROW(view, KEYSPACE_CLUSTER, &key, store__cluster_row, ret_row);
 }
 
 int read_node(const struct statedb_view *view, uint64_t node_id, Store__NodeRow **ret_row)
@@ -100,7 +100,7 @@ int read_node(const struct statedb_view *view, uint64_t node_id, Store__NodeRow 
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     keyspace_node(&key, KEYSPACE_GROUP, node_id);
-    return read_row(view, KEYSPACE_CLUSTER, &key, &store__node_row__descriptor, ret_row);
+    return READ_ROW(view, KEYSPACE_CLUSTER, &key, store__node_row, ret_row);
 }
 
 int read_group(const struct statedb_view *view, const char *name, Store__GroupRow **ret_row)
@@ -108,7 +108,7 @@ int read_group(const struct statedb_view *view, const char *name, Store__GroupRo
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     keyspace_redundancy(&key, KEYSPACE_GROUP, span_text(name));
-    return read_row(view, KEYSPACE_CLUSTER, &key, &store__group_row__descriptor, ret_row);
+    return READ_ROW(view, KEYSPACE_CLUSTER, &key, store__group_row, ret_row);
 }
 
 int read_setting(const struct statedb_view *view, const char *name, Store__SettingRow **ret_row)
@@ -116,7 +116,7 @@ int read_setting(const struct statedb_view *view, const char *name, Store__Setti
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     keyspace_text(&key, KEYSPACE_GROUP, span_text(name));
-    return read_row(view, KEYSPACE_SETTINGS, &key, &store__setting_row__descriptor, ret_row);
+    return READ_ROW(view, KEYSPACE_SETTINGS, &key, store__setting_row, ret_row);
 }
 
 static int read_setting_found(struct span key, ProtobufCMessage *row, void *arg)
@@ -160,8 +160,7 @@ static int read_counters(const struct statedb_view *view, struct span user, Stor
     Store__CountersRow *counters = NULL;
 
     keyspace_text(&key, KEYSPACE_GROUP, user);
-    const int rc =
-        read_row(view, KEYSPACE_COUNTERS, &key, &store__counters_row__descriptor, &counters);
+    const int rc = READ_ROW(view, KEYSPACE_COUNTERS, &key, store__counters_row, &counters);
     if (rc != 1)
         return rc;
     row->inbox_count = counters->inbox_count;
@@ -177,7 +176,7 @@ int read_user(const struct statedb_view *view, struct span user, Store__UserRow 
     Store__UserRow *row = NULL;
 
     keyspace_text(&key, KEYSPACE_GROUP, user);
-    int rc = read_row(view, KEYSPACE_USERS, &key, &store__user_row__descriptor, &row);
+    int rc = READ_ROW(view, KEYSPACE_USERS, &key, store__user_row, &row);
     if (rc != 1)
         return rc;
     rc = read_counters(view, user, row);
@@ -196,8 +195,7 @@ bool read_is_login_outdated(const struct statedb_view *view, struct span user,
     Store__UserRow *row = NULL;
 
     keyspace_text(&key, KEYSPACE_GROUP, user);
-    if (!login_index ||
-        read_row(view, KEYSPACE_USERS, &key, &store__user_row__descriptor, &row) != 1)
+    if (!login_index || READ_ROW(view, KEYSPACE_USERS, &key, store__user_row, &row) != 1)
         return false;
     const bool is_outdated =
         row->credentials_index > login_index || row->revoked_index > login_index;
@@ -323,7 +321,7 @@ int read_prefs(const struct statedb_view *view, struct span user, Store__Archive
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     keyspace_text(&key, KEYSPACE_GROUP, user);
-    return read_row(view, KEYSPACE_PREFS, &key, &store__archive_prefs__descriptor, ret_row);
+    return READ_ROW(view, KEYSPACE_PREFS, &key, store__archive_prefs, ret_row);
 }
 
 /* ---- Sessions --------------------------------------------------------------------------- */
@@ -336,7 +334,7 @@ int read_session(const struct statedb_view *view, struct span session_id,
     if (session_id.size != KEYSPACE_SESSION_SIZE)
         return 0;
     keyspace_session(&key, KEYSPACE_GROUP, session_id);
-    return read_row(view, KEYSPACE_SESSIONS, &key, &store__session_row__descriptor, ret_row);
+    return READ_ROW(view, KEYSPACE_SESSIONS, &key, store__session_row, ret_row);
 }
 
 static int read_session_found(struct span key, ProtobufCMessage *message, void *arg)
@@ -500,7 +498,7 @@ int read_message(const struct statedb_view *view, uint64_t index, Store__Message
 
     keyspace_number(&key, KEYSPACE_GROUP, index);
     Store__MessageRow *row = NULL;
-    int rc = read_row(view, KEYSPACE_MESSAGES, &key, &store__message_row__descriptor, &row);
+    int rc = READ_ROW(view, KEYSPACE_MESSAGES, &key, store__message_row, &row);
     if (rc != 1)
         return rc;
     rc = read_follow_rename(view, index, &row->from);
@@ -570,7 +568,7 @@ int read_token(const struct statedb_view *view, struct span user, struct span ag
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     keyspace_token(&key, KEYSPACE_GROUP, user, agent);
-    return read_row(view, KEYSPACE_TOKENS, &key, &store__token_row__descriptor, ret_row);
+    return READ_ROW(view, KEYSPACE_TOKENS, &key, store__token_row, ret_row);
 }
 
 int read_iterations(const struct statedb_view *view, read_iterations_fn each, void *arg)
@@ -579,8 +577,8 @@ int read_iterations(const struct statedb_view *view, read_iterations_fn each, vo
     struct statedb_scan *scan = NULL;
     struct span key, value;
 
-    keyspace_cluster(&lower, KEYSPACE_GROUP, 'i');
-    keyspace_cluster(&upper, KEYSPACE_GROUP, 'i' + 1);
+    keyspace_cluster(&lower, KEYSPACE_GROUP, KEYSPACE_CLUSTER_ITERATIONS);
+    keyspace_cluster(&upper, KEYSPACE_GROUP, KEYSPACE_CLUSTER_ITERATIONS + 1);
     const int rc = statedb_scan_open(view, KEYSPACE_CLUSTER, strbuf_span(&lower),
                                      strbuf_span(&upper), false, &scan);
     if (rc < 0)
@@ -596,7 +594,7 @@ struct read_iterations read_iterations_open(const struct statedb_view *view, int
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
-    keyspace_cluster(&key, KEYSPACE_GROUP, 'i');
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_ITERATIONS);
     return (struct read_iterations){
         .cursor = read_cursor_prefix(view, KEYSPACE_CLUSTER, &key, ret_rc)};
 }
@@ -614,6 +612,6 @@ int read_ticket_key(const struct statedb_view *view, Store__TicketKeyRow **ret_r
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
-    keyspace_cluster(&key, KEYSPACE_GROUP, 'k');
-    return read_row(view, KEYSPACE_CLUSTER, &key, &store__ticket_key_row__descriptor, ret_row);
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_TICKET_KEY);
+    return READ_ROW(view, KEYSPACE_CLUSTER, &key, store__ticket_key_row, ret_row);
 }

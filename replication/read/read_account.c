@@ -55,8 +55,7 @@ static int account_read_policy(const struct statedb_view *view, struct span user
 
     store__archive_policy__init(ret_policy);
     keyspace_text(&key, KEYSPACE_GROUP, user);
-    const int rc =
-        read_row(view, KEYSPACE_COUNTERS, &key, &store__counters_row__descriptor, &row);
+    const int rc = READ_ROW(view, KEYSPACE_COUNTERS, &key, store__counters_row, &row);
     if (rc != 1)
         return rc;
     uint64_t weight = 0;
@@ -90,6 +89,5 @@ int read_account_announcement(const struct statedb_view *view, Store__Announce__
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     keyspace_announcement(&key, KEYSPACE_GROUP, kind);
-    return read_row(view, KEYSPACE_CLUSTER, &key, &store__announcement_row__descriptor,
-                    ret_row);
+    return READ_ROW(view, KEYSPACE_CLUSTER, &key, store__announcement_row, ret_row);
 }

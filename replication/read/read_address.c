@@ -12,14 +12,14 @@
 
 void read_address_key(struct strbuf *key, uint32_t group, struct span address)
 {
-    keyspace_cluster(key, group, 'h');
+    keyspace_cluster(key, group, KEYSPACE_CLUSTER_ADDRESS);
     strbuf_add(key, address);
     strbuf_add_byte(key, '\0');
 }
 
 void read_address_last_rename_key(struct strbuf *key, uint32_t group)
 {
-    keyspace_cluster(key, group, 'w');
+    keyspace_cluster(key, group, KEYSPACE_CLUSTER_LAST_RENAME);
 }
 
 int read_address(const struct statedb_view *view, struct span address, struct arena *arena,

@@ -6,11 +6,6 @@
  * index in a row's key falls into the period of one holder of the address. Only the address of
  * a renamed or removed user has such a row.
  *
- * In the cluster family:
- *
- *   'h' address\0   AddressRow
- *   'w'             u64: log index of the last rename
- *
  * Results live in the given arena. Errors as in read.h. Threads: any. */
 #pragma once
 

@@ -5,6 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "proto/auth/upload_slot.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_core.h"
 #include "replication/read/read_node.h"
@@ -13,7 +14,7 @@
 
 void read_compliance_state_key(struct strbuf *key, uint32_t group)
 {
-    keyspace_cluster(key, group, 'C');
+    keyspace_cluster(key, group, KEYSPACE_CLUSTER_COMPLIANCE);
 }
 
 void read_compliance_file_key(struct strbuf *key, uint32_t group, struct span id)
@@ -38,7 +39,7 @@ int read_compliance_state(const struct statedb_view *view, Store__ComplianceStat
 
     store__compliance_state__init(ret_state);
     read_compliance_state_key(&key, KEYSPACE_GROUP);
-    int rc = read_row(view, KEYSPACE_CLUSTER, &key, &store__compliance_state__descriptor, &row);
+    int rc = READ_ROW(view, KEYSPACE_CLUSTER, &key, store__compliance_state, &row);
     if (rc != 1)
         return rc;
     ret_state->records_all = row->records_all;
@@ -52,7 +53,7 @@ int read_compliance_state(const struct statedb_view *view, Store__ComplianceStat
     if (ret_state->first_index)
         return 1;
     rc = read_node_level(view, &level);
-    return rc < 0 ? rc : level >= READ_COMPLIANCE_LEVEL;
+    return rc < 0 ? rc : level >= LEVEL_COMPLIANCE;
 }
 
 bool read_compliance_is_on(const struct statedb_view *view)
@@ -145,8 +146,7 @@ int read_compliance_row(const struct statedb_view *view, uint64_t position,
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     keyspace_number(&key, KEYSPACE_GROUP, position);
-    return read_row(view, KEYSPACE_COMPLIANCE, &key, &store__compliance_row__descriptor,
-                    ret_row);
+    return READ_ROW(view, KEYSPACE_COMPLIANCE, &key, store__compliance_row, ret_row);
 }
 
 struct compliance_probe {
@@ -225,6 +225,5 @@ int read_compliance_file(const struct statedb_view *view, struct span id,
     read_compliance_file_key(&key, KEYSPACE_GROUP, id);
     if (!ret_row)
         return statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value);
-    return read_row(view, KEYSPACE_MENTIONS, &key, &store__compliance_file_row__descriptor,
-                    ret_row);
+    return READ_ROW(view, KEYSPACE_MENTIONS, &key, store__compliance_file_row, ret_row);
 }

@@ -4,10 +4,6 @@
  * A row's position is the log index of its entry, so a message that is also in an archive has
  * the same number there. Rows appear in the order of their positions and of their stamp_us.
  *
- *   compliance   index:u64    ComplianceRow
- *   cluster      'C'          ComplianceState
- *   mentions     \0 'f' id\0  ComplianceFileRow
- *
  * Ownership, threads and errors as in read.h. */
 #pragma once
 
@@ -24,7 +20,6 @@ struct statedb_view;
 #define READ_COMPLIANCE_SETTING "compliance.record_all"
 
 enum {
-    READ_COMPLIANCE_LEVEL = 2,
     /* In MessagePut.kind, whose lowest byte is the type. The front end sets it for a chat state
      * or a receipt, so a message that nobody has examined is recorded. */
     READ_COMPLIANCE_NO_CONTENT = 0x800,

@@ -10,8 +10,8 @@
 /* The Raft group, an empty text, the table and the ID. */
 enum { GROUP_PREFIX_SIZE = sizeof(uint32_t) + 2 + sizeof(uint64_t) };
 
-void read_contact_group_key(struct strbuf *key, enum read_contact_group_table table,
-                            uint64_t id, struct span user)
+void read_contact_group_key(struct strbuf *key, enum keyspace_contact_group table, uint64_t id,
+                            struct span user)
 {
     keyspace_text(key, KEYSPACE_GROUP, SPAN(""));
     strbuf_add_byte(key, (char)table);
@@ -30,7 +30,7 @@ struct span read_contact_group_key_user(struct span key)
 void read_contact_group_name_key(struct strbuf *key, struct span name, uint64_t id)
 {
     keyspace_text(key, KEYSPACE_GROUP, SPAN(""));
-    strbuf_add_byte(key, READ_CONTACT_GROUP_NAMES);
+    strbuf_add_byte(key, KEYSPACE_CONTACT_GROUP_NAMES);
     for (size_t i = 0; i < name.size; i++) {
         const char c = name.ptr[i];
         strbuf_add_byte(key, (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c));
@@ -46,9 +46,8 @@ int read_contact_group(const struct statedb_view *view, uint64_t id,
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
-    read_contact_group_key(&key, READ_CONTACT_GROUP_ROW, id, SPAN_NONE);
-    const int rc =
-        read_row(view, KEYSPACE_MENTIONS, &key, &store__contact_group_row__descriptor, ret_row);
+    read_contact_group_key(&key, KEYSPACE_CONTACT_GROUP_ROW, id, SPAN_NONE);
+    const int rc = READ_ROW(view, KEYSPACE_MENTIONS, &key, store__contact_group_row, ret_row);
     if (rc != 1 || (*ret_row)->options)
         return rc;
     store__contact_group_row__free_unpacked(STEAL(*ret_row), NULL);
@@ -61,8 +60,7 @@ int read_contact_group_of(const struct statedb_view *view, struct span user,
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     keyspace_pair(&key, KEYSPACE_GROUP, user, SPAN(""));
-    return read_row(view, KEYSPACE_ROSTER, &key, &store__user_contact_groups_row__descriptor,
-                    ret_row);
+    return READ_ROW(view, KEYSPACE_ROSTER, &key, store__user_contact_groups_row, ret_row);
 }
 
 int read_contact_group_member(const struct statedb_view *view, uint64_t id, struct span member,
@@ -70,15 +68,14 @@ int read_contact_group_member(const struct statedb_view *view, uint64_t id, stru
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
 
-    read_contact_group_key(&key, READ_CONTACT_GROUP_MEMBERS, id, member);
+    read_contact_group_key(&key, KEYSPACE_CONTACT_GROUP_MEMBERS, id, member);
     const int rc = statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value);
     *ret_name = arena_text(arena, rc == 1 && value.size ? strbuf_span(&value) : SPAN(""));
     return rc;
 }
 
-int read_contact_group_users(const struct statedb_view *view,
-                             enum read_contact_group_table table, uint64_t id,
-                             read_contact_group_user_fn each, void *arg)
+int read_contact_group_users(const struct statedb_view *view, enum keyspace_contact_group table,
+                             uint64_t id, read_contact_group_user_fn each, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
     struct statedb_scan *scan = NULL;

@@ -12,6 +12,7 @@
 
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/state/keyspace_tag.h"
 
 struct arena;
 struct statedb_view;
@@ -26,17 +27,9 @@ enum {
 /* Among the viewers of a ContactGroupEvent, it stands for all of them. */
 #define READ_CONTACT_GROUP_ALL_VIEWERS "*"
 
-/* Row types in the mentions family; part of the disk format. */
-enum read_contact_group_table {
-    READ_CONTACT_GROUP_ROW = 'c',
-    READ_CONTACT_GROUP_MEMBERS = 'e', /* the value is the name of the roster item */
-    READ_CONTACT_GROUP_WATCHERS = 'v',
-    READ_CONTACT_GROUP_NAMES = 'q',
-};
-
 /* With user SPAN_NONE, the key of the group's row or the prefix of its users' rows. */
-void read_contact_group_key(struct strbuf *key, enum read_contact_group_table table,
-                            uint64_t id, struct span user);
+void read_contact_group_key(struct strbuf *key, enum keyspace_contact_group table, uint64_t id,
+                            struct span user);
 /* The user in such a key. Borrowed. */
 struct span read_contact_group_key_user(struct span key);
 /* With id 0, the prefix of all names that begin with this text. */
@@ -53,9 +46,8 @@ int read_contact_group_member(const struct statedb_view *view, uint64_t id, stru
 
 /* The members or the watchers, in byte order. */
 typedef bool (*read_contact_group_user_fn)(struct span user, struct span name, void *arg);
-int read_contact_group_users(const struct statedb_view *view,
-                             enum read_contact_group_table table, uint64_t id,
-                             read_contact_group_user_fn each, void *arg);
+int read_contact_group_users(const struct statedb_view *view, enum keyspace_contact_group table,
+                             uint64_t id, read_contact_group_user_fn each, void *arg);
 
 /* The groups whose name begins with a text, ignoring ASCII case, in the order of names. */
 typedef bool (*read_contact_group_fn)(uint64_t id, const Store__ContactGroupRow *row,

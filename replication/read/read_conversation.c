@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/util/cleanup.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_archive_id.h"
@@ -252,14 +253,14 @@ bool read_conversation_is_of_room(struct span address)
 
 void read_conversation_horizon_key(struct strbuf *key, uint32_t group)
 {
-    keyspace_cluster(key, group, 'L');
+    keyspace_cluster(key, group, KEYSPACE_CLUSTER_READ_BASELINE);
 }
 
 uint64_t read_conversation_horizon(const struct statedb_view *view)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
 
-    if (!read_node_has_level(view, READ_CONVERSATION_LEVEL))
+    if (!read_node_has_level(view, LEVEL_CONVERSATIONS))
         return UINT64_MAX;
     read_conversation_horizon_key(&key, KEYSPACE_GROUP);
     (void)statedb_get(view, KEYSPACE_CLUSTER, strbuf_span(&key), &value);

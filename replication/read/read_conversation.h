@@ -4,7 +4,7 @@
  *
  * - A hint about the last message that two users share. It is the value of the row
  *   KEYSPACE_MENTION_ARCHIVE, and only saves reads: a row without one means the same.
- * - The horizon: the log index at which an upgraded cluster reached READ_CONVERSATION_LEVEL.
+ * - The horizon: the log index at which an upgraded cluster reached LEVEL_CONVERSATIONS.
  * - Two nodes of PEP items, whose IDs are the conversations' addresses.
  *
  * Errors as in read.h. Threads: any. */
@@ -24,7 +24,6 @@ struct statedb_view;
 #define READ_CONVERSATION_ROOMS     "urn:presenced:inbox:rooms" /* only has notifications */
 
 enum {
-    READ_CONVERSATION_LEVEL = 3,
     /* The two nodes have these limits instead of pep.items_max and pep.size_max. */
     READ_CONVERSATION_ITEMS_MAX = 100000,
     READ_CONVERSATION_SIZE_MAX = 32 << 20, /* bytes of both */

@@ -27,10 +27,12 @@ static inline struct span read_tagged_text(struct span key, unsigned nth)
 typedef int (*read_each_fn)(struct span key, ProtobufCMessage *row, void *arg);
 
 /* Walks all rows of one keyspace_cluster() tag, forwards or backwards. */
-int read_table(const struct statedb_view *view, char kind, bool is_backwards,
+int read_table(const struct statedb_view *view, enum keyspace_cluster kind, bool is_backwards,
                const ProtobufCMessageDescriptor *type, read_each_fn each, void *arg);
 
-/* Reads the row at a key as the given type. Returns 1, 0 or an error. */
+/* Reads the row at a key. Returns 1, 0 or an error. ret_row must have the message's type. */
+#define READ_ROW(view, cf, key, message, ret_row)                                              \
+    read_row(view, cf, key, &message##__descriptor, (ROW_TYPE(message) **){ret_row})
 int read_row(const struct statedb_view *view, enum keyspace_cf cf, const struct strbuf *key,
              const ProtobufCMessageDescriptor *type, void *ret_row);
 

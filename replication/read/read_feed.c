@@ -7,6 +7,7 @@
 #include "base/util/err.h"
 #include "replication/read/read.h"
 #include "replication/read/routing.h"
+#include "replication/read/row_type.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
@@ -79,8 +80,8 @@ static int feed_merge_end(struct feed_merge *m, int rc)
     return rc < 0 ? rc : 0;
 }
 
-static void *feed_unpack(struct feed_merge *m, const ProtobufCMessageDescriptor *type,
-                         struct span bytes)
+static void *feed_unpack(struct feed_merge *m, struct span bytes,
+                         const ProtobufCMessageDescriptor *type)
 {
     ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, &m->arena};
     return protobuf_c_message_unpack(type, &allocator, bytes.size, (const uint8_t *)bytes.ptr);
@@ -159,7 +160,7 @@ static int feed_stored(struct feed_merge *m, uint64_t index, const Store__Messag
     struct feed_source *rows = &m->sources[FEED_ROWS];
 
     for (; rows->index == index; feed_source_next(rows)) {
-        const Store__FeedRow *row = feed_unpack(m, &store__feed_row__descriptor, rows->value);
+        const Store__FeedRow *row = ROW_TYPE_CALL(store__feed_row, feed_unpack, m, rows->value);
         if (!row)
             return ERR_CORRUPT;
         if (row->kind == STORE__FEED_ROW__KIND__MESSAGE ||
@@ -208,7 +209,7 @@ static int feed_entry(struct feed_merge *m, uint64_t index)
     }
     arena_reset(&m->arena);
     if (messages->index == index) {
-        message = feed_unpack(m, &store__message_row__descriptor, messages->value);
+        message = ROW_TYPE_CALL(store__message_row, feed_unpack, m, messages->value);
         if (!message)
             return ERR_CORRUPT;
     }
@@ -282,7 +283,7 @@ static int feed_entry_of(struct feed_merge *m, uint64_t index)
     if (rc != 1)
         return rc; /* erased */
     const Store__MessageRow *message =
-        feed_unpack(m, &store__message_row__descriptor, strbuf_span(&value));
+        ROW_TYPE_CALL(store__message_row, feed_unpack, m, strbuf_span(&value));
     return message ? feed_derive(m, index, message) : ERR_CORRUPT;
 }
 
@@ -314,7 +315,7 @@ int read_feed_trimmed(const struct statedb_view *view, uint64_t *ret_index)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
 
-    keyspace_cluster(&key, KEYSPACE_GROUP, 'f');
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_FEED_TRIM);
     const int rc = statedb_get(view, KEYSPACE_CLUSTER, strbuf_span(&key), &value);
     if (rc < 0)
         return rc;

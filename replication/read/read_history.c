@@ -9,7 +9,7 @@
 #include "replication/read/read_room.h"
 #include "replication/state/statedb_scan.h"
 
-enum { PAST_NUMBER = sizeof(uint64_t), PAST_SUFFIX = 3 * PAST_NUMBER, PAST_DELETED = 'd' };
+enum { PAST_NUMBER = sizeof(uint64_t), PAST_SUFFIX = 3 * PAST_NUMBER };
 
 void read_history_place(struct strbuf *key, uint64_t placed_us)
 {
@@ -29,7 +29,7 @@ uint64_t read_history_key_us(struct span key)
                : 0;
 }
 
-void read_history_key(struct strbuf *key, uint32_t group, enum read_history_list list,
+void read_history_key(struct strbuf *key, uint32_t group, enum keyspace_history list,
                       uint64_t time_us)
 {
     keyspace_text(key, group, SPAN(""));
@@ -40,7 +40,7 @@ void read_history_key(struct strbuf *key, uint32_t group, enum read_history_list
 void read_history_import_key(struct strbuf *key, uint32_t group, uint64_t time_us,
                              uint64_t fingerprint, uint64_t ordinal)
 {
-    read_history_key(key, group, READ_HISTORY_IMPORTED, time_us);
+    read_history_key(key, group, KEYSPACE_HISTORY_IMPORTED, time_us);
     strbuf_add_u64be(key, fingerprint);
     strbuf_add_u64be(key, ordinal);
 }
@@ -85,8 +85,8 @@ int read_history_imports(const struct statedb_view *view, uint64_t from_us,
     struct statedb_scan *scan = NULL;
     struct span key, value;
 
-    read_history_key(&lower, KEYSPACE_GROUP, READ_HISTORY_IMPORTED, from_us);
-    read_history_key(&upper, KEYSPACE_GROUP, READ_HISTORY_IMPORTED, UINT64_MAX);
+    read_history_key(&lower, KEYSPACE_GROUP, KEYSPACE_HISTORY_IMPORTED, from_us);
+    read_history_key(&upper, KEYSPACE_GROUP, KEYSPACE_HISTORY_IMPORTED, UINT64_MAX);
     int rc = statedb_scan_open(view, KEYSPACE_ARCHIVE_WITH, strbuf_span(&lower),
                                strbuf_span(&upper), false, &scan);
     while (rc == 0 && statedb_scan_next(scan, &key, &value)) {
@@ -114,14 +114,14 @@ void read_history_digest(struct span address, uint8_t ret_digest[READ_HISTORY_DI
     memcpy(ret_digest, whole, READ_HISTORY_DIGEST_SIZE);
 }
 
-void read_history_deleted_key(struct strbuf *key, uint32_t group,
-                              enum read_history_deletion kind, struct span address)
+void read_history_deleted_key(struct strbuf *key, uint32_t group, enum keyspace_deletion kind,
+                              struct span address)
 {
     uint8_t digest[READ_HISTORY_DIGEST_SIZE];
 
     read_history_digest(address, digest);
     keyspace_text(key, group, SPAN(""));
-    strbuf_add_byte(key, PAST_DELETED);
+    strbuf_add_byte(key, KEYSPACE_MENTION_DELETED);
     strbuf_add_byte(key, (char)kind);
     strbuf_add(key, span_of(digest, sizeof(digest)));
 }
@@ -143,8 +143,8 @@ int read_history_has_recorded(const struct statedb_view *view, uint64_t before_u
 {
     CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
 
-    read_history_key(&lower, KEYSPACE_GROUP, READ_HISTORY_RECORDED, 0);
-    read_history_key(&upper, KEYSPACE_GROUP, READ_HISTORY_RECORDED, before_us);
+    read_history_key(&lower, KEYSPACE_GROUP, KEYSPACE_HISTORY_RECORDED, 0);
+    read_history_key(&upper, KEYSPACE_GROUP, KEYSPACE_HISTORY_RECORDED, before_us);
     return past_has_row(view, KEYSPACE_ARCHIVE_WITH, &lower, &upper);
 }
 
@@ -154,12 +154,12 @@ int read_history_has_deleted(const struct statedb_view *view)
 
     keyspace_text(&lower, KEYSPACE_GROUP, SPAN(""));
     strbuf_add(&upper, strbuf_span(&lower));
-    strbuf_add_byte(&lower, PAST_DELETED);
-    strbuf_add_byte(&upper, PAST_DELETED + 1);
+    strbuf_add_byte(&lower, KEYSPACE_MENTION_DELETED);
+    strbuf_add_byte(&upper, KEYSPACE_MENTION_DELETED + 1);
     return past_has_row(view, KEYSPACE_MENTIONS, &lower, &upper);
 }
 
-int read_history_is_deleted(const struct statedb_view *view, enum read_history_deletion kind,
+int read_history_is_deleted(const struct statedb_view *view, enum keyspace_deletion kind,
                             struct span address, uint64_t time_us)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};

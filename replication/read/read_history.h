@@ -5,12 +5,6 @@
  * three archive families, the key of its row has `0:u64 time:u64` before the index. These rows
  * thus precede the *live* ones of the same prefix, whose indexes begin at 1.
  *
- *   archive_with  \0 'i' time:u64 fingerprint:u64 ordinal:u64   ImportedRow
- *                 \0 'a' time:u64 index:u64    empty: archived, and not yet expired
- *                 \0 'r' time:u64 index:u64    empty: in the compliance record
- *   mentions      \0 'd' kind:u8 digest:u64    two u64: the first and last time of deleted
- *                                              messages; the digest is that of an address
- *
  * Errors as in read.h. Threads: any. */
 #pragma once
 
@@ -20,11 +14,11 @@
 #include "base/util/arena.h"
 #include "base/util/strbuf.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/state/keyspace_tag.h"
 
 struct statedb_view;
 
 enum {
-    READ_HISTORY_LEVEL = 3,
     READ_HISTORY_COPY_US = 5 * 1000 * 1000, /* a source logs a message's copies within this */
 };
 
@@ -38,13 +32,8 @@ void read_history_place(struct strbuf *key, uint64_t placed_us);
 /* The time in the key of a placed row; 0 for a live one. */
 uint64_t read_history_key_us(struct span key);
 
-enum read_history_list {
-    READ_HISTORY_IMPORTED = 'i',
-    READ_HISTORY_ARCHIVED = 'a',
-    READ_HISTORY_RECORDED = 'r',
-};
 /* A key up to and including the time. */
-void read_history_key(struct strbuf *key, uint32_t group, enum read_history_list list,
+void read_history_key(struct strbuf *key, uint32_t group, enum keyspace_history list,
                       uint64_t time_us);
 void read_history_import_key(struct strbuf *key, uint32_t group, uint64_t time_us,
                              uint64_t fingerprint, uint64_t ordinal);
@@ -67,16 +56,12 @@ int read_history_imports(const struct statedb_view *view, uint64_t from_us,
 /* Whether the compliance record has an imported message that is older: 1 or 0. */
 int read_history_has_recorded(const struct statedb_view *view, uint64_t before_us);
 
-enum read_history_deletion {
-    READ_HISTORY_TRIMMED = 't', /* live messages of an archive; the empty address: of all */
-    READ_HISTORY_ERASED = 'e',  /* a user, with the other side of each conversation */
-};
-void read_history_deleted_key(struct strbuf *key, uint32_t group,
-                              enum read_history_deletion kind, struct span address);
+void read_history_deleted_key(struct strbuf *key, uint32_t group, enum keyspace_deletion kind,
+                              struct span address);
 /* Whether any deletion is noted: 1 or 0. */
 int read_history_has_deleted(const struct statedb_view *view);
 /* Whether messages of this time were deleted: 1 or 0. */
-int read_history_is_deleted(const struct statedb_view *view, enum read_history_deletion kind,
+int read_history_is_deleted(const struct statedb_view *view, enum keyspace_deletion kind,
                             struct span address, uint64_t time_us);
 
 /* A migrated room's secret ends with a digest of its former address (import_rooms.h). */

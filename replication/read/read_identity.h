@@ -17,8 +17,6 @@ struct statedb_view;
 
 #define READ_IDENTITY_ATTRIBUTE "uuid"
 
-enum { READ_IDENTITY_LEVEL = 3 }; /* from which the store records and compares IDs */
-
 /* A version 8 UUID from the SHA-256 of a seed (RFC 9562, appendix B.2). */
 char *read_identity_make(struct span seed, struct arena *arena);
 bool read_identity_is_valid(const char *id);

@@ -34,7 +34,7 @@ int read_item_node(const struct statedb_view *view, struct span user, struct spa
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     keyspace_item_node(&key, KEYSPACE_GROUP, user, KEYSPACE_ITEM_NODE, node);
-    return read_row(view, KEYSPACE_ITEMS, &key, &store__item_node_row__descriptor, ret_row);
+    return READ_ROW(view, KEYSPACE_ITEMS, &key, store__item_node_row, ret_row);
 }
 
 static int read_item_node_found(struct span key, ProtobufCMessage *row, void *arg)
@@ -90,7 +90,7 @@ int read_item_at(const struct statedb_view *view, struct span user, struct span 
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     keyspace_item_number(&key, KEYSPACE_GROUP, user, node, number);
-    return read_row(view, KEYSPACE_ITEMS, &key, &store__item_row__descriptor, ret_row);
+    return READ_ROW(view, KEYSPACE_ITEMS, &key, store__item_row, ret_row);
 }
 
 int read_item(const struct statedb_view *view, struct span user, struct span node,

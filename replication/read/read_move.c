@@ -8,7 +8,7 @@
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
-static void moves_scan(const struct statedb_view *view, enum read_peer_tag tag, uint64_t peer,
+static void moves_scan(const struct statedb_view *view, enum keyspace_peer tag, uint64_t peer,
                        struct span after, read_move_fn each, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf from = {0}, upper = {0};
@@ -36,13 +36,13 @@ static void moves_scan(const struct statedb_view *view, enum read_peer_tag tag, 
 void read_move_all(const struct statedb_view *view, struct span after, read_move_fn each,
                    void *arg)
 {
-    moves_scan(view, READ_PEER_MOVE, 0, after, each, arg);
+    moves_scan(view, KEYSPACE_PEER_MOVE, 0, after, each, arg);
 }
 
 void read_move_pending(const struct statedb_view *view, uint64_t peer, struct span after,
                        read_move_fn each, void *arg)
 {
-    moves_scan(view, READ_PEER_PENDING_MOVE, peer, after, each, arg);
+    moves_scan(view, KEYSPACE_PEER_PENDING_MOVE, peer, after, each, arg);
 }
 
 static const char *moves_awaited(const Store__PeerMoveRow *row)
@@ -71,7 +71,7 @@ char *read_move_find_account(const struct statedb_view *view, uint64_t peer, con
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
 
-    read_peer_key(&key, READ_PEER_ACCOUNT, peer, span_text(id));
+    read_peer_key(&key, KEYSPACE_PEER_ACCOUNT, peer, span_text(id));
     return statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value) == 1
                ? arena_text(arena, strbuf_span(&value))
                : NULL;

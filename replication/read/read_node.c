@@ -23,14 +23,15 @@ static int node_found(struct span key, ProtobufCMessage *row, void *arg)
 int read_node_table(const struct statedb_view *view, read_node_fn each, void *arg)
 {
     struct node_caller caller = {.each = each, .arg = arg};
-    return read_table(view, 'n', false, &store__node_row__descriptor, node_found, &caller);
+    return read_table(view, KEYSPACE_CLUSTER_NODE, false, &store__node_row__descriptor,
+                      node_found, &caller);
 }
 
 struct read_node_table read_node_table_open(const struct statedb_view *view, int *ret_rc)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
-    keyspace_cluster(&key, KEYSPACE_GROUP, 'n');
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_NODE);
     return (struct read_node_table){
         .cursor = read_cursor_prefix(view, KEYSPACE_CLUSTER, &key, ret_rc)};
 }
@@ -96,7 +97,7 @@ int read_node_authority(const struct statedb_view *view, Store__AuthorityRow **r
     CLEANUP(strbuf_done) struct strbuf key = {0};
     CLEANUP(strbuf_wipe) struct strbuf value = {0};
 
-    keyspace_cluster(&key, KEYSPACE_GROUP, 'a');
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_AUTHORITY);
     const int rc = statedb_get(view, KEYSPACE_CLUSTER, strbuf_span(&key), &value);
     if (rc != 1)
         return rc;

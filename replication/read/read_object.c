@@ -13,7 +13,7 @@ struct object_walk {
     void *arg;
 };
 
-void read_object_key_begin(struct strbuf *key, uint32_t group, enum read_object_tag tag)
+void read_object_key_begin(struct strbuf *key, uint32_t group, enum keyspace_object tag)
 {
     keyspace_text(key, group, SPAN(""));
     strbuf_add_byte(key, (char)tag);
@@ -31,16 +31,16 @@ int read_object(const struct statedb_view *view, uint32_t kind, struct span key,
 {
     CLEANUP(strbuf_done) struct strbuf at = {0};
 
-    read_object_key_begin(&at, KEYSPACE_GROUP, READ_OBJECT_ROW);
+    read_object_key_begin(&at, KEYSPACE_GROUP, KEYSPACE_OBJECT_ROW);
     read_object_key_add(&at, kind, key);
-    return read_row(view, KEYSPACE_MENTIONS, &at, &store__object_row__descriptor, ret_row);
+    return READ_ROW(view, KEYSPACE_MENTIONS, &at, store__object_row, ret_row);
 }
 
 int read_object_exists(const struct statedb_view *view, uint32_t kind, struct span key)
 {
     CLEANUP(strbuf_done) struct strbuf at = {0}, value = {0};
 
-    read_object_key_begin(&at, KEYSPACE_GROUP, READ_OBJECT_ROW);
+    read_object_key_begin(&at, KEYSPACE_GROUP, KEYSPACE_OBJECT_ROW);
     read_object_key_add(&at, kind, key);
     return statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&at), &value);
 }
@@ -60,7 +60,7 @@ int read_object_list(const struct statedb_view *view, uint32_t kind, struct span
 {
     CLEANUP(strbuf_done) struct strbuf at = {0};
 
-    read_object_key_begin(&at, KEYSPACE_GROUP, READ_OBJECT_ROW);
+    read_object_key_begin(&at, KEYSPACE_GROUP, KEYSPACE_OBJECT_ROW);
     strbuf_add_u32be(&at, kind);
     struct object_walk walk = {.key_offset = at.size, .each = each, .arg = arg};
     if (after.size > 0 && span_has_prefix(after, prefix)) {
@@ -81,7 +81,7 @@ struct read_object_list read_object_list_open(const struct statedb_view *view, u
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
-    read_object_key_begin(&key, KEYSPACE_GROUP, READ_OBJECT_ROW);
+    read_object_key_begin(&key, KEYSPACE_GROUP, KEYSPACE_OBJECT_ROW);
     strbuf_add_u32be(&key, kind);
     const size_t offset = key.size;
     if (after.size > 0 && span_has_prefix(after, prefix)) {
@@ -111,7 +111,7 @@ int read_object_unique(const struct statedb_view *view, uint32_t kind, uint32_t 
 {
     CLEANUP(strbuf_done) struct strbuf at = {0};
 
-    read_object_key_begin(&at, KEYSPACE_GROUP, READ_OBJECT_UNIQUE);
+    read_object_key_begin(&at, KEYSPACE_GROUP, KEYSPACE_OBJECT_UNIQUE);
     strbuf_add_u32be(&at, kind);
     read_object_key_add(&at, index, value);
     return statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&at), ret_key);
@@ -122,7 +122,7 @@ int read_object_indexed(const struct statedb_view *view, uint32_t kind, uint32_t
 {
     CLEANUP(strbuf_done) struct strbuf at = {0};
 
-    read_object_key_begin(&at, KEYSPACE_GROUP, READ_OBJECT_INDEX);
+    read_object_key_begin(&at, KEYSPACE_GROUP, KEYSPACE_OBJECT_INDEX);
     strbuf_add_u32be(&at, kind);
     read_object_key_add(&at, index, value);
     struct object_walk walk = {.key_offset = at.size, .each_key = each, .arg = arg};
@@ -135,7 +135,7 @@ struct read_object_indexed read_object_indexed_open(const struct statedb_view *v
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
-    read_object_key_begin(&key, KEYSPACE_GROUP, READ_OBJECT_INDEX);
+    read_object_key_begin(&key, KEYSPACE_GROUP, KEYSPACE_OBJECT_INDEX);
     strbuf_add_u32be(&key, kind);
     read_object_key_add(&key, index, value);
     return (struct read_object_indexed){
@@ -155,7 +155,7 @@ uint64_t read_object_version(const struct statedb_view *view, uint32_t kind)
 {
     CLEANUP(strbuf_done) struct strbuf at = {0}, value = {0};
 
-    read_object_key_begin(&at, KEYSPACE_GROUP, READ_OBJECT_VERSION);
+    read_object_key_begin(&at, KEYSPACE_GROUP, KEYSPACE_OBJECT_VERSION);
     strbuf_add_u32be(&at, kind);
     if (statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&at), &value) != 1)
         return 0;

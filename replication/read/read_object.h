@@ -1,18 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads of configuration objects (object_store.proto), undecoded.
  *
- * All rows are in the column family `mentions`, which witnesses do not keep, under the empty
- * name; kinds and indexes are be32:
- *
- *   \0 'O' kind key\0                      ObjectRow
- *   \0 'U' kind index value\0              the key of the object with this unique value
- *   \0 'K' kind index value\0 key\0        empty: an entry of a non-unique index
- *   \0 'R' kind key\0 from-kind from-key\0  empty: a reference to the object
- *   \0 'X' expires_us:u64 kind key\0       empty
- *   \0 'V' kind                            u64: log index of the kind's last change
- *
- * Lookups return 1 found, 0 not there; walks return 0; all ERR_STORAGE or ERR_CORRUPT. Rows
- * given to a callback are borrowed; it returns false to stop. Threads: any. */
+ * All rows are in the column family `mentions`, which witnesses do not keep.
+ * docs/internals/keyspace.md lists their keys. Ownership, threads and errors as in read.h. */
 #pragma once
 
 #include <stdbool.h>
@@ -22,6 +12,7 @@
 #include "base/util/strbuf.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "replication/read/read_cursor.h"
+#include "replication/state/keyspace_tag.h"
 
 struct statedb_view;
 
@@ -34,21 +25,11 @@ enum {
     READ_OBJECT_UUID = 2,          /* the unique index that every kind has */
 };
 
-enum read_object_tag {
-    READ_OBJECT_ROW = 'O',
-    READ_OBJECT_UNIQUE = 'U',
-    READ_OBJECT_INDEX = 'K',
-    READ_OBJECT_REFERENCE = 'R',
-    READ_OBJECT_EXPIRY = 'X',
-    READ_OBJECT_VERSION = 'V',
-};
-
 /* Key encoders: the first clears `key` and writes the tag; the second appends number, text,
  * NUL. */
-void read_object_key_begin(struct strbuf *key, uint32_t group, enum read_object_tag tag);
+void read_object_key_begin(struct strbuf *key, uint32_t group, enum keyspace_object tag);
 void read_object_key_add(struct strbuf *key, uint32_t number, struct span text);
 
-/* The caller frees the row with store__object_row__free_unpacked(). */
 int read_object(const struct statedb_view *view, uint32_t kind, struct span key,
                 Store__ObjectRow **ret_row);
 int read_object_exists(const struct statedb_view *view, uint32_t kind, struct span key);

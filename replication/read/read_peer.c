@@ -7,17 +7,18 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/read/read_core.h"
+#include "replication/read/row_type.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
-enum { PEER_TAG_SIZE = sizeof(uint32_t) + 3 }; /* group, empty name, 'P', tag */
+enum { PEER_TAG_SIZE = sizeof(uint32_t) + 3 }; /* group, empty name, two tags */
 
-void read_peer_key(struct strbuf *key, enum read_peer_tag tag, uint64_t peer,
+void read_peer_key(struct strbuf *key, enum keyspace_peer tag, uint64_t peer,
                    struct span address)
 {
     keyspace_text(key, KEYSPACE_GROUP, SPAN(""));
-    strbuf_add_byte(key, 'P');
+    strbuf_add_byte(key, KEYSPACE_MENTION_PEER);
     strbuf_add_byte(key, (char)tag);
     if (peer)
         strbuf_add_u64be(key, peer);
@@ -30,7 +31,7 @@ void read_peer_key(struct strbuf *key, enum read_peer_tag tag, uint64_t peer,
 void read_peer_entry_key(struct strbuf *key, uint64_t peer, Peering__DirectoryEntry__Kind kind,
                          struct span address)
 {
-    read_peer_key(key, READ_PEER_ENTRY, peer, SPAN_NONE);
+    read_peer_key(key, KEYSPACE_PEER_ENTRY, peer, SPAN_NONE);
     strbuf_add_byte(key, (char)kind);
     if (span_is_none(address))
         return;
@@ -38,59 +39,61 @@ void read_peer_entry_key(struct strbuf *key, uint64_t peer, Peering__DirectoryEn
     strbuf_add_byte(key, '\0');
 }
 
-static void *peer_row_unpack(const ProtobufCMessageDescriptor *type, struct span bytes,
-                             struct arena *arena)
+static void *peer_row_unpack(struct span bytes, struct arena *arena,
+                             const ProtobufCMessageDescriptor *type)
 {
     ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
     return protobuf_c_message_unpack(type, &allocator, bytes.size, (const uint8_t *)bytes.ptr);
 }
 
 static void *peer_row_at(const struct statedb_view *view, const struct strbuf *key,
-                         const ProtobufCMessageDescriptor *type, struct arena *arena)
+                         struct arena *arena, const ProtobufCMessageDescriptor *type)
 {
     CLEANUP(strbuf_done) struct strbuf value = {0};
     if (statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(key), &value) != 1)
         return NULL;
-    return peer_row_unpack(type, strbuf_span(&value), arena);
+    return peer_row_unpack(strbuf_span(&value), arena, type);
 }
 
-static void *peer_row_get(const struct statedb_view *view, enum read_peer_tag tag,
-                          uint64_t peer, const ProtobufCMessageDescriptor *type,
-                          struct arena *arena)
+static void *peer_row_get(const struct statedb_view *view, enum keyspace_peer tag,
+                          uint64_t peer, struct arena *arena,
+                          const ProtobufCMessageDescriptor *type)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     read_peer_key(&key, tag, peer, SPAN_NONE);
-    return peer_row_at(view, &key, type, arena);
+    return peer_row_at(view, &key, arena, type);
 }
 
 Store__PeeringRow *read_peer_identity(const struct statedb_view *view, struct arena *arena)
 {
-    return peer_row_get(view, READ_PEER_IDENTITY, 0, &store__peering_row__descriptor, arena);
+    return ROW_TYPE_CALL(store__peering_row, peer_row_get, view, KEYSPACE_PEER_IDENTITY, 0,
+                         arena);
 }
 
 Store__FederationRow *read_peer_federation(const struct statedb_view *view, struct arena *arena)
 {
-    return peer_row_get(view, READ_PEER_FEDERATION, 0, &store__federation_row__descriptor,
-                        arena);
+    return ROW_TYPE_CALL(store__federation_row, peer_row_get, view, KEYSPACE_PEER_FEDERATION, 0,
+                         arena);
 }
 
 Store__PeerRow *read_peer(const struct statedb_view *view, uint64_t peer, struct arena *arena)
 {
-    return peer_row_get(view, READ_PEER_ROW, peer, &store__peer_row__descriptor, arena);
+    return ROW_TYPE_CALL(store__peer_row, peer_row_get, view, KEYSPACE_PEER_ROW, peer, arena);
 }
 
 Store__PeerQueueRow *read_peer_queue(const struct statedb_view *view, uint64_t peer,
                                      struct arena *arena)
 {
-    return peer_row_get(view, READ_PEER_QUEUE, peer, &store__peer_queue_row__descriptor, arena);
+    return ROW_TYPE_CALL(store__peer_queue_row, peer_row_get, view, KEYSPACE_PEER_QUEUE, peer,
+                         arena);
 }
 
 Store__PeerMoveRow *read_peer_move(const struct statedb_view *view, struct span user,
                                    struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    read_peer_key(&key, READ_PEER_MOVE, 0, user);
-    return peer_row_at(view, &key, &store__peer_move_row__descriptor, arena);
+    read_peer_key(&key, KEYSPACE_PEER_MOVE, 0, user);
+    return ROW_TYPE_CALL(store__peer_move_row, peer_row_at, view, &key, arena);
 }
 
 Peering__DirectoryEntry *read_peer_entry(const struct statedb_view *view, uint64_t peer,
@@ -99,16 +102,17 @@ Peering__DirectoryEntry *read_peer_entry(const struct statedb_view *view, uint64
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     read_peer_entry_key(&key, peer, kind, address);
-    return peer_row_at(view, &key, &peering__directory_entry__descriptor, arena);
+    return ROW_TYPE_CALL(peering__directory_entry, peer_row_at, view, &key, arena);
 }
 
 Store__PeerComparisonRow *read_peer_comparison(const struct statedb_view *view, uint64_t peer,
                                                struct arena *arena)
 {
-    const ProtobufCMessageDescriptor *type = &store__peer_comparison_row__descriptor;
-    Store__PeerComparisonRow *row = peer_row_get(view, READ_PEER_COMPARISON, peer, type, arena);
+    Store__PeerComparisonRow *row = ROW_TYPE_CALL(store__peer_comparison_row, peer_row_get,
+                                                  view, KEYSPACE_PEER_COMPARISON, peer, arena);
 
-    return row ? row : peer_row_unpack(type, SPAN(""), arena);
+    return row ? row
+               : ROW_TYPE_CALL(store__peer_comparison_row, peer_row_unpack, SPAN(""), arena);
 }
 
 bool read_peer_is_syncing(const struct statedb_view *view, const Store__PeerRow *row)
@@ -139,7 +143,8 @@ bool read_peer_can_scan(const struct statedb_view *view, const Store__PeerRow *r
 
 const Store__PeerListRow *read_peer_ids(const struct statedb_view *view, struct arena *arena)
 {
-    return peer_row_get(view, READ_PEER_LIST, 0, &store__peer_list_row__descriptor, arena);
+    return ROW_TYPE_CALL(store__peer_list_row, peer_row_get, view, KEYSPACE_PEER_LIST, 0,
+                         arena);
 }
 
 struct read_peer_list read_peer_all(const struct statedb_view *view, struct arena *arena)
@@ -158,7 +163,7 @@ uint64_t read_peer_home(const struct statedb_view *view, struct span address)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
 
-    read_peer_key(&key, READ_PEER_HOME, 0, address);
+    read_peer_key(&key, KEYSPACE_PEER_HOME, 0, address);
     if (statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value) != 1)
         return 0;
     return keyspace_tail_u64(strbuf_span(&value), sizeof(uint64_t));
@@ -186,12 +191,12 @@ void read_peer_outbox(const struct statedb_view *view, uint64_t peer, uint64_t a
     CLEANUP(strbuf_done) struct strbuf from = {0};
     struct span key, value;
 
-    read_peer_key(&from, READ_PEER_OUTBOX, peer, SPAN_NONE);
+    read_peer_key(&from, KEYSPACE_PEER_OUTBOX, peer, SPAN_NONE);
     strbuf_add_u64be(&from, after + 1);
     struct statedb_scan *scan = peer_scan_open(view, &from, from.size - sizeof(after));
     while (scan && statedb_scan_next(scan, &key, &value)) {
         const Store__PeerOutboxRow *row =
-            peer_row_unpack(&store__peer_outbox_row__descriptor, value, arena);
+            ROW_TYPE_CALL(store__peer_outbox_row, peer_row_unpack, value, arena);
         if (!row || !row->item || !each(row, value.size, arg))
             break;
     }
@@ -203,7 +208,7 @@ struct read_peer_outbox read_peer_outbox_open(const struct statedb_view *view, u
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
-    read_peer_key(&key, READ_PEER_OUTBOX, peer, SPAN_NONE);
+    read_peer_key(&key, KEYSPACE_PEER_OUTBOX, peer, SPAN_NONE);
     strbuf_add_u64be(&key, after + 1);
     return (struct read_peer_outbox){
         .cursor =
@@ -216,7 +221,8 @@ bool read_peer_outbox_next(struct read_peer_outbox *it)
     if (!read_cursor_next(&it->cursor))
         return false;
     it->size = it->cursor.value.size;
-    it->row = peer_row_unpack(&store__peer_outbox_row__descriptor, it->cursor.value, it->arena);
+    it->row =
+        ROW_TYPE_CALL(store__peer_outbox_row, peer_row_unpack, it->cursor.value, it->arena);
     return read_cursor_check(&it->cursor, it->row && it->row->item ? 0 : ERR_CORRUPT);
 }
 
@@ -237,7 +243,7 @@ void read_peer_entries(const struct statedb_view *view, Peering__DirectoryEntry_
         while (scan && wants_more && statedb_scan_next(scan, &key, &value)) {
             arena_reset(&arena);
             const Peering__DirectoryEntry *entry =
-                peer_row_unpack(&peering__directory_entry__descriptor, value, &arena);
+                ROW_TYPE_CALL(peering__directory_entry, peer_row_unpack, value, &arena);
             if (entry && read_peer_home(view, span_text(entry->address)) == peer)
                 wants_more = each(peer, entry, arg);
         }
@@ -252,7 +258,7 @@ void read_peer_search(const struct statedb_view *view, struct span text,
     CLEANUP(strbuf_done) struct strbuf from = {0};
     struct span key, value;
 
-    read_peer_key(&from, READ_PEER_KEY, 0, text);
+    read_peer_key(&from, KEYSPACE_PEER_KEY, 0, text);
     struct statedb_scan *scan = peer_scan_open(view, &from, from.size);
     while (scan && statedb_scan_next(scan, &key, &value)) {
         const struct span address = keyspace_text_at(key, 2);
@@ -272,7 +278,7 @@ void read_peer_duplicates(const struct statedb_view *view, struct span after,
     CLEANUP(strbuf_done) struct strbuf from = {0};
     struct span key, value;
 
-    read_peer_key(&from, READ_PEER_DUPLICATE, 0, after);
+    read_peer_key(&from, KEYSPACE_PEER_DUPLICATE, 0, after);
     strbuf_add_byte(&from, '\0');
     struct statedb_scan *scan = peer_scan_open(view, &from, PEER_TAG_SIZE);
     while (scan && statedb_scan_next(scan, &key, &value))

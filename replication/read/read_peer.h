@@ -1,25 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads of peer clusters, their directories and their queues (peering_store.proto).
  *
- * All rows are in the column family `mentions`, under the empty name and the tag 'P':
- *
- *   'i'                          PeeringRow
- *   'f'                          FederationRow
- *   'l'                          PeerListRow; may be absent
- *   'p' peer:u64                 PeerRow
- *   'q' peer:u64                 PeerQueueRow
- *   'o' peer:u64 position:u64    PeerOutboxRow
- *   'e' peer:u64 kind address\0  DirectoryEntry, as the peer sent it
- *   'h' address\0                u64: the peer that is home to a user, room or domain
- *   'x' address\0                several clusters claim it; not empty: a subscription was
- * refused 'w' word\0 address\0 peer    empty: a search word; not written from level 3 on 'k'
- * key\0 address\0 peer     empty: a user ID, mail address or directory URI 'm' user\0
- * PeerMoveRow 'c' peer:u64                 PeerComparisonRow 'a' peer:u64 ID\0            the
- * address of the peer's account with that ID 'g' ID\0                     the address that has
- * this AddressRow.lost_account 's' peer:u64 address\0       empty: rows about the address go
- * once the users are compared 'M' peer:u64 user\0          empty: that move to the peer is
- * pending 'u' peer:u64 room\0          u64: the last RoomUpdate.sequence sent or received 'n'
- * peer:u64 room\0 session  PeerRoomEntryRow
+ * All rows are in the column family `mentions` (docs/internals/keyspace.md).
  *
  * Rows live in the given arena. A row that cannot be read counts as absent; the replica stops
  * the node on storage errors. Callbacks return false to stop. Threads: any. */
@@ -32,35 +14,14 @@
 #include "base/util/strbuf.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "replication/read/read_cursor.h"
+#include "replication/state/keyspace_tag.h"
 
 struct statedb_view;
-
-enum read_peer_tag {
-    READ_PEER_IDENTITY = 'i',
-    READ_PEER_FEDERATION = 'f',
-    READ_PEER_LIST = 'l',
-    READ_PEER_ROW = 'p',
-    READ_PEER_QUEUE = 'q',
-    READ_PEER_OUTBOX = 'o',
-    READ_PEER_ENTRY = 'e',
-    READ_PEER_HOME = 'h',
-    READ_PEER_DUPLICATE = 'x',
-    READ_PEER_WORD = 'w',
-    READ_PEER_KEY = 'k',
-    READ_PEER_MOVE = 'm',
-    READ_PEER_COMPARISON = 'c',
-    READ_PEER_ACCOUNT = 'a',
-    READ_PEER_LOST_ACCOUNT = 'g',
-    READ_PEER_UNCLAIMED = 's',
-    READ_PEER_PENDING_MOVE = 'M',
-    READ_PEER_ROOM_SEQUENCE = 'u',
-    READ_PEER_ROOM_ENTRY = 'n',
-};
 
 enum { READ_PEER_COUNT_MAX = 64 };
 
 /* Key encoders; they clear `key`. A peer of 0 and an address of SPAN_NONE are left out. */
-void read_peer_key(struct strbuf *key, enum read_peer_tag tag, uint64_t peer,
+void read_peer_key(struct strbuf *key, enum keyspace_peer tag, uint64_t peer,
                    struct span address);
 void read_peer_entry_key(struct strbuf *key, uint64_t peer, Peering__DirectoryEntry__Kind kind,
                          struct span address);
@@ -133,7 +94,7 @@ typedef bool (*read_peer_entry_fn)(uint64_t peer, const Peering__DirectoryEntry 
 void read_peer_entries(const struct statedb_view *view, Peering__DirectoryEntry__Kind kind,
                        struct span prefix, read_peer_entry_fn each, void *arg);
 
-/* The users with exactly that key (READ_PEER_KEY). */
+/* The users with exactly that key (KEYSPACE_PEER_KEY). */
 void read_peer_search(const struct statedb_view *view, struct span text,
                       read_peer_entry_fn each, void *arg);
 

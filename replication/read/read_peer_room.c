@@ -11,7 +11,7 @@ uint64_t read_peer_room_sequence(const struct statedb_view *view, uint64_t peer,
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
 
-    read_peer_key(&key, READ_PEER_ROOM_SEQUENCE, peer, room);
+    read_peer_key(&key, KEYSPACE_PEER_ROOM_SEQUENCE, peer, room);
     if (statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value) != 1)
         return 0;
     return keyspace_tail_u64(strbuf_span(&value), sizeof(uint64_t));
@@ -24,7 +24,7 @@ static struct statedb_scan *peer_room_scan(const struct statedb_view *view, uint
     CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
     struct statedb_scan *scan = NULL;
 
-    read_peer_key(&lower, READ_PEER_ROOM_ENTRY, peer, room);
+    read_peer_key(&lower, KEYSPACE_PEER_ROOM_ENTRY, peer, room);
     strbuf_add(&upper, strbuf_span(&lower));
     keyspace_after_prefix(&upper);
     (void)statedb_scan_open(view, KEYSPACE_MENTIONS, strbuf_span(&lower), strbuf_span(&upper),

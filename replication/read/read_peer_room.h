@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads of the rooms that are shared with a peer cluster: the rows 'u' and 'n' of read_peer.h.
+/* Reads of the rooms that are shared with a peer cluster; see also read_peer.h.
  *
  * Threads: any. */
 #pragma once
 
 #include "replication/read/read_peer.h"
-
-enum { READ_PEER_ROOM_LEVEL = 3 }; /* the command level that writes these rows */
 
 /* Set in a mirror's sequence once it has missed an update. */
 #define READ_PEER_ROOM_GAP (UINT64_C(1) << 63)

@@ -222,7 +222,7 @@ static int privacy_read_counters(const struct statedb_view *view, struct span us
     Store__CountersRow *row = NULL;
 
     keyspace_text(&key, KEYSPACE_GROUP, user);
-    int rc = read_row(view, KEYSPACE_COUNTERS, &key, &store__counters_row__descriptor, &row);
+    int rc = READ_ROW(view, KEYSPACE_COUNTERS, &key, store__counters_row, &row);
     *ret_has_blocks = rc == 1 && row->block_count > 0;
     if (rc == 1)
         rc = row->has_privacy != 0;

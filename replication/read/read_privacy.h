@@ -20,7 +20,6 @@ struct statedb_view;
 #define READ_PRIVACY_BLOCKED "blocked"
 
 enum {
-    READ_PRIVACY_LEVEL = 3,
     READ_PRIVACY_LISTS_MAX = 32,
     READ_PRIVACY_NAME_MAX = 256,       /* bytes of a list's name */
     READ_PRIVACY_SIZE_MAX = 128 << 10, /* bytes of all lists of a user, as stored */

@@ -5,11 +5,9 @@
 #include "replication/read/read_core.h"
 #include "replication/state/statedb.h"
 
-enum { PURGE_KIND = 'u' };
-
 void read_purge_key(struct strbuf *key, uint32_t group, struct span user)
 {
-    keyspace_cluster(key, group, PURGE_KIND);
+    keyspace_cluster(key, group, KEYSPACE_CLUSTER_PURGE);
     strbuf_add(key, user);
     strbuf_add_byte(key, '\0');
 }
@@ -42,7 +40,8 @@ static int purge_listed(struct span key, ProtobufCMessage *row, void *arg)
 int read_purge_pending(const struct statedb_view *view, struct strbuf *ret_user)
 {
     struct purge_listing listing = {.first = ret_user};
-    const int rc = read_table(view, PURGE_KIND, false, NULL, purge_listed, &listing);
+    const int rc =
+        read_table(view, KEYSPACE_CLUSTER_PURGE, false, NULL, purge_listed, &listing);
 
     return rc < 0 ? rc : listing.count;
 }

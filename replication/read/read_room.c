@@ -5,6 +5,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/strbuf.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_core.h"
@@ -30,7 +31,7 @@ static int read_room_row(const struct statedb_view *view, struct span room, bool
     Store__RoomRow *row = NULL;
 
     keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM, room);
-    const int rc = read_row(view, KEYSPACE_ROOMS, &key, &store__room_row__descriptor, &row);
+    const int rc = READ_ROW(view, KEYSPACE_ROOMS, &key, store__room_row, &row);
     if (rc != 1)
         return rc;
     if ((row->tombstone != NULL) != is_tombstone) {
@@ -58,7 +59,7 @@ int read_room_vcard(const struct statedb_view *view, struct span room,
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_VCARD, room);
-    return read_row(view, KEYSPACE_ROOMS, &key, &store__room_vcard__descriptor, ret_row);
+    return READ_ROW(view, KEYSPACE_ROOMS, &key, store__room_vcard, ret_row);
 }
 
 static int read_room_found(struct span key, ProtobufCMessage *row, void *arg)
@@ -193,7 +194,7 @@ int read_room_defaults(const struct statedb_view *view, struct arena *arena,
                                  &(struct read_room_defaults){arena, ret_config});
     uint32_t level = 0;
     const int level_rc = read_node_level(view, &level);
-    if (level < READ_ROOM_LEVEL)
+    if (level < LEVEL_LARGE_ROOMS)
         ret_config->large_above = 0;
     return level_rc < 0 ? level_rc : rc;
 }
@@ -243,7 +244,7 @@ int read_room_member(const struct statedb_view *view, struct span room, struct s
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     keyspace_room_text(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_MEMBER, room, address);
-    return read_row(view, KEYSPACE_ROOMS, &key, &store__room_member_row__descriptor, ret_row);
+    return READ_ROW(view, KEYSPACE_ROOMS, &key, store__room_member_row, ret_row);
 }
 
 struct read_room_team_search {
@@ -291,7 +292,8 @@ Store__RoomAffiliation read_room_affiliation(const struct statedb_view *view, st
         return STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
     const Store__RoomAffiliation affiliation = row->affiliation;
     store__room_member_row__free_unpacked(row, NULL);
-    return is_own || (read_room_is_for_domains(affiliation) && read_node_has_level(view, 2))
+    return is_own || (read_room_is_for_domains(affiliation) &&
+                      read_node_has_level(view, LEVEL_ROOM_DOMAINS))
                ? affiliation
                : STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
 }
@@ -339,7 +341,7 @@ int read_room_occupant(const struct statedb_view *view, struct span room,
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     keyspace_room_occupant(&key, KEYSPACE_GROUP, room, session_id);
-    return read_row(view, KEYSPACE_ROOMS, &key, &store__room_occupant_row__descriptor, ret_row);
+    return READ_ROW(view, KEYSPACE_ROOMS, &key, store__room_occupant_row, ret_row);
 }
 
 int read_room_nick(const struct statedb_view *view, struct span room, struct span nick,
@@ -349,7 +351,7 @@ int read_room_nick(const struct statedb_view *view, struct span room, struct spa
     Store__RoomNickRow *row = NULL;
 
     keyspace_room_text(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_NICK, room, nick);
-    int rc = read_row(view, KEYSPACE_ROOMS, &key, &store__room_nick_row__descriptor, &row);
+    int rc = READ_ROW(view, KEYSPACE_ROOMS, &key, store__room_nick_row, &row);
     if (rc != 1)
         return rc;
     if (row->n_session_ids > 0) {
@@ -368,7 +370,7 @@ int read_room_nick_each(const struct statedb_view *view, struct span room, struc
     bool is_over = false;
 
     keyspace_room_text(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_NICK, room, nick);
-    int rc = read_row(view, KEYSPACE_ROOMS, &key, &store__room_nick_row__descriptor, &row);
+    int rc = READ_ROW(view, KEYSPACE_ROOMS, &key, store__room_nick_row, &row);
     for (size_t i = 0; rc == 1 && i < row->n_session_ids && !is_over; i++) {
         const ProtobufCBinaryData id = row->session_ids[i];
         Store__RoomOccupantRow *occupant = NULL;
@@ -426,8 +428,7 @@ int read_room_entered(const struct statedb_view *view, struct span session_id,
     Store__RoomSessionRow *row = NULL;
 
     keyspace_room_session(&key, KEYSPACE_GROUP, session_id);
-    const int rc =
-        read_row(view, KEYSPACE_ROOMS, &key, &store__room_session_row__descriptor, &row);
+    const int rc = READ_ROW(view, KEYSPACE_ROOMS, &key, store__room_session_row, &row);
     if (rc != 1)
         return rc;
     for (size_t i = 0; i < row->n_rooms; i++)
@@ -446,7 +447,7 @@ struct read_room_entered read_room_entered_open(const struct statedb_view *view,
 
     keyspace_room_session(&key, KEYSPACE_GROUP, session_id);
     (void)read_cursor_check(
-        &c, read_row(view, KEYSPACE_ROOMS, &key, &store__room_session_row__descriptor, &row));
+        &c, READ_ROW(view, KEYSPACE_ROOMS, &key, store__room_session_row, &row));
     c.row = row ? &row->base : NULL;
     return (struct read_room_entered){.cursor = c, .row = row};
 }

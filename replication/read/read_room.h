@@ -20,7 +20,6 @@ struct statedb_view;
 #define READ_ROOM_SERVICE "conference."
 
 enum {
-    READ_ROOM_LEVEL = 3, /* of hidden occupants, limits by people, archived private messages */
     READ_ROOM_LARGE_ABOVE = 200,    /* the default of rooms.default_large_above */
     READ_ROOM_HISTORY_LOOKS = 1000, /* messages without content that a history passes over */
 };

@@ -137,7 +137,7 @@ int read_roster_stored_item(const struct statedb_view *view, struct span user,
     if (contact.size == 0)
         return 0; /* that key has the user's groups */
     keyspace_pair(&key, KEYSPACE_GROUP, user, contact);
-    return read_row(view, KEYSPACE_ROSTER, &key, &store__roster_row__descriptor, ret_row);
+    return READ_ROW(view, KEYSPACE_ROSTER, &key, store__roster_row, ret_row);
 }
 
 int read_roster_item(const struct statedb_view *view, struct span user, struct span contact,
@@ -234,14 +234,14 @@ static int roster_expand(struct roster_walk *w, struct span packed)
             .is_listed = true,
             .is_watched = is_member && group->options->is_shared};
         if (read_contact_group_is_viewer(groups, id, group->options)) {
-            rc = read_contact_group_users(w->view, READ_CONTACT_GROUP_MEMBERS, id,
+            rc = read_contact_group_users(w->view, KEYSPACE_CONTACT_GROUP_MEMBERS, id,
                                           roster_add_part, w);
             scans++;
         }
         w->next_part.is_listed = false;
         w->next_part.is_watched = true;
         if (rc >= 0 && is_member && group->options->has_presence && group->watcher_count > 0) {
-            rc = read_contact_group_users(w->view, READ_CONTACT_GROUP_WATCHERS, id,
+            rc = read_contact_group_users(w->view, KEYSPACE_CONTACT_GROUP_WATCHERS, id,
                                           roster_add_part, w);
             scans++;
         }

@@ -7,12 +7,10 @@
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 
-enum { SOURCE_TAG = 's' };
-
 void read_source_key(struct strbuf *key, uint32_t group, const Store__SourceRow *row)
 {
     keyspace_text(key, group, SPAN(""));
-    strbuf_add_byte(key, SOURCE_TAG);
+    strbuf_add_byte(key, KEYSPACE_MENTION_SOURCE);
     strbuf_add(key, span_of(row->key.data, row->key.len));
 }
 
@@ -25,7 +23,7 @@ uint64_t read_source_digest(struct span text)
 }
 
 static Store__SourceRow *source_read_row(const struct statedb_view *view,
-                                         enum read_source_kind kind, uint64_t owner,
+                                         enum keyspace_source kind, uint64_t owner,
                                          const char *item, size_t capacity, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
@@ -53,7 +51,7 @@ static Store__SourceRow *source_read_row(const struct statedb_view *view,
     return row;
 }
 
-Store__SourceRow *read_source(const struct statedb_view *view, enum read_source_kind kind,
+Store__SourceRow *read_source(const struct statedb_view *view, enum keyspace_source kind,
                               const char *owner, const char *item, size_t capacity,
                               struct arena *arena)
 {
@@ -67,7 +65,7 @@ Store__SourceRow *read_source_of_room(const struct statedb_view *view,
     const struct span secret = span_of(room->secret.data, room->secret.len);
     const bool has_digest = secret.size > READ_HISTORY_DIGEST_SIZE && !room->host_peer;
 
-    return source_read_row(view, READ_SOURCE_OPTIONS,
+    return source_read_row(view, KEYSPACE_SOURCE_OPTIONS,
                            has_digest ? keyspace_tail_u64(secret, READ_HISTORY_DIGEST_SIZE) : 0,
                            "", 0, arena);
 }

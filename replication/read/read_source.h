@@ -2,8 +2,6 @@
 /* What a migration last read at its source. A later run compares that with the new dump and
  * with the state here (docs/internals/adr/0027-a-migration-remembers-its-source.md).
  *
- *   mentions   \0 's' kind:u8 digest:u64 digest:u64   SourceRow
- *
  * Keys and values are digests, and the rows are never deleted. Threads: any. */
 #pragma once
 
@@ -12,11 +10,11 @@
 #include "base/util/arena.h"
 #include "base/util/strbuf.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/state/keyspace_tag.h"
 
 struct statedb_view;
 
 enum {
-    READ_SOURCE_LEVEL = 3,
     READ_SOURCE_GROUPS_MAX = 64, /* of a contact, as in a roster item */
     READ_SOURCE_LIST_MAX =
         4096, /* rows of a contact list; a longer one is noted only in part */
@@ -25,24 +23,12 @@ enum {
 #define READ_SOURCE_OLDER   "a newer dump was migrated already"
 #define READ_SOURCE_UPGRADE "changes are applied once every node has the new version"
 
-/* A room is named by its former address. */
-enum read_source_kind {
-    READ_SOURCE_OPTIONS = 'o',  /* room */
-    READ_SOURCE_SUBJECT = 's',  /* room */
-    READ_SOURCE_MEMBERS = 'l',  /* room: the date of its affiliations */
-    READ_SOURCE_MEMBER = 'm',   /* room, address */
-    READ_SOURCE_BOOKMARK = 'b', /* room, user */
-    READ_SOURCE_USER = 'u',     /* the user's UUID */
-    READ_SOURCE_CONTACTS = 'r', /* user: the date of the contact list, and its rows */
-    READ_SOURCE_CONTACT = 'c',  /* user, contact */
-};
-
 void read_source_key(struct strbuf *key, uint32_t group, const Store__SourceRow *row);
 uint64_t read_source_digest(struct span text);
 
 /* A copy of the row in the arena, with its key and space for `capacity` values, of which it has
  * no more. If none is stored, it has no date and no values. NULL after an error. */
-Store__SourceRow *read_source(const struct statedb_view *view, enum read_source_kind kind,
+Store__SourceRow *read_source(const struct statedb_view *view, enum keyspace_source kind,
                               const char *owner, const char *item, size_t capacity,
                               struct arena *arena);
 

@@ -5,6 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/log/crc32c.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_core.h"
 #include "replication/read/read_node.h"
@@ -63,7 +64,7 @@ static bool original_has_content(const struct original_search *search, ProtobufC
 {
     const ProtobufCBinaryData own = search->put->body;
     return original_bytes_equal(body, own) ||
-           (read_node_has_level(search->view, 3) &&
+           (read_node_has_level(search->view, LEVEL_SPOOLED_IDS) &&
             read_spool_body_hash(span_of(body.data, body.len)) ==
                 read_spool_body_hash(span_of(own.data, own.len)));
 }
@@ -74,7 +75,7 @@ static bool original_matches(const struct original_search *search, const Store__
 
     if (original_bytes_equal(row->session_id, put->spooled->session_id))
         return row->n == put->spooled->n &&
-               (!read_node_has_level(search->view, 3) ||
+               (!read_node_has_level(search->view, LEVEL_SPOOLED_IDS) ||
                 (strcmp(row->origin_id, put->origin_id) == 0 &&
                  (put->origin_id[0] != '\0' || original_has_content(search, row->body))));
     const size_t bare_size = strcspn(put->from, "/");

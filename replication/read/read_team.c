@@ -16,7 +16,7 @@ int read_team(const struct statedb_view *view, const char *name, Store__TeamRow 
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     keyspace_team(&key, KEYSPACE_GROUP, span_text(name));
-    return read_row(view, KEYSPACE_CLUSTER, &key, &store__team_row__descriptor, ret_row);
+    return READ_ROW(view, KEYSPACE_CLUSTER, &key, store__team_row, ret_row);
 }
 
 /* Extends a key prefix to the first key after the row named `after`. */
@@ -53,7 +53,7 @@ struct read_team_list read_team_list_open(const struct statedb_view *view, struc
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
-    keyspace_cluster(&key, KEYSPACE_GROUP, 'p');
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_TEAM);
     const size_t prefix_size = key.size;
     team_begin_after(&key, after);
     return (struct read_team_list){
@@ -146,8 +146,7 @@ int read_team_of(const struct statedb_view *view, struct span user, read_team_na
     Store__CountersRow *row = NULL;
 
     keyspace_text(&key, KEYSPACE_GROUP, user);
-    const int rc =
-        read_row(view, KEYSPACE_COUNTERS, &key, &store__counters_row__descriptor, &row);
+    const int rc = READ_ROW(view, KEYSPACE_COUNTERS, &key, store__counters_row, &row);
     for (size_t i = 0; rc == 1 && i < row->n_teams; i++)
         if (!each(span_text(row->teams[i]), arg))
             break;
@@ -163,8 +162,8 @@ struct read_team_of read_team_of_open(const struct statedb_view *view, struct sp
     struct read_cursor c = read_cursor_empty(view, ret_rc);
 
     keyspace_text(&key, KEYSPACE_GROUP, user);
-    (void)read_cursor_check(
-        &c, read_row(view, KEYSPACE_COUNTERS, &key, &store__counters_row__descriptor, &row));
+    (void)read_cursor_check(&c,
+                            READ_ROW(view, KEYSPACE_COUNTERS, &key, store__counters_row, &row));
     c.row = row ? &row->base : NULL;
     return (struct read_team_of){.cursor = c, .row = row};
 }

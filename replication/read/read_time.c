@@ -9,8 +9,8 @@ int read_time(const struct statedb_view *view, Store__TimeRow **ret_row)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
-    keyspace_cluster(&key, KEYSPACE_GROUP, READ_TIME_KEY);
-    return read_row(view, KEYSPACE_CLUSTER, &key, &store__time_row__descriptor, ret_row);
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_TIME);
+    return READ_ROW(view, KEYSPACE_CLUSTER, &key, store__time_row, ret_row);
 }
 
 void read_time_done(Store__TimeRow **row)

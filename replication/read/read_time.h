@@ -6,10 +6,5 @@
 
 struct statedb_view;
 
-enum {
-    READ_TIME_LEVEL = 3, /* the command level that has the record */
-    READ_TIME_KEY = 'T', /* in the cluster family */
-};
-
 int read_time(const struct statedb_view *view, Store__TimeRow **ret_row);
 void read_time_done(Store__TimeRow **row); /* for CLEANUP() */

@@ -14,12 +14,11 @@ enum read_upload_state read_upload_state(const struct statedb_view *view, struct
     enum read_upload_state state = READ_UPLOAD_VALID;
 
     keyspace_mention(&key, KEYSPACE_GROUP, SPAN(""), KEYSPACE_MENTION_UPLOAD, id);
-    if (read_row(view, KEYSPACE_MENTIONS, &key, &store__upload_row__descriptor, &upload) != 1)
+    if (READ_ROW(view, KEYSPACE_MENTIONS, &key, store__upload_row, &upload) != 1)
         return state;
     keyspace_mention(&key, KEYSPACE_GROUP, SPAN(""), KEYSPACE_MENTION_UPLOADER,
                      span_text(upload->account));
-    if (read_row(view, KEYSPACE_MENTIONS, &key, &store__uploader_row__descriptor, &uploader) ==
-            1 &&
+    if (READ_ROW(view, KEYSPACE_MENTIONS, &key, store__uploader_row, &uploader) == 1 &&
         upload->index < uploader->revoked_index)
         state = uploader->is_erased ? READ_UPLOAD_ERASED : READ_UPLOAD_REVOKED;
     store__upload_row__free_unpacked(upload, NULL);

@@ -2,12 +2,6 @@
 /* Whose an uploaded file is (upload_store.proto). A file whose slot was granted below command
  * level 3, or by a peer, has no owner here.
  *
- * In the column family `mentions`, under the empty name:
- *
- *   'o' file\0      UploadRow
- *   'u' account\0   UploaderRow
- *   'u' \0          u64: log index of the last erasure
- *
  * A row that cannot be read counts as absent; the replica stops the node on storage errors.
  * Threads: any. */
 #pragma once

@@ -147,7 +147,7 @@ static void origin_reset_peers(struct origin_builder *b, uint64_t now_us)
 
     if (identity) {
         identity->n_tokens = 0;
-        read_peer_key(&key, READ_PEER_IDENTITY, 0, SPAN_NONE);
+        read_peer_key(&key, KEYSPACE_PEER_IDENTITY, 0, SPAN_NONE);
         origin_put(b, &key, &identity->base);
     }
     for (size_t i = 0; i < all.count; i++) {
@@ -156,7 +156,7 @@ static void origin_reset_peers(struct origin_builder *b, uint64_t now_us)
         row->silence = NULL;
         row->error = origin_text(b, "");
         row->changed_us = now_us;
-        read_peer_key(&key, READ_PEER_ROW, row->id, SPAN_NONE);
+        read_peer_key(&key, KEYSPACE_PEER_ROW, row->id, SPAN_NONE);
         origin_put(b, &key, &row->base);
         b->peers[b->record.n_waiting_peers++] = row->id;
     }
@@ -172,7 +172,7 @@ static void origin_put_record(const struct origin_builder *b, uint64_t index)
     row.name = origin_text(b, OBJECT_SINGLETON_NAME);
     row.version = index;
     row.data = (ProtobufCBinaryData){.len = data.size, .data = (uint8_t *)data.data};
-    read_object_key_begin(&key, KEYSPACE_GROUP, READ_OBJECT_ROW);
+    read_object_key_begin(&key, KEYSPACE_GROUP, KEYSPACE_OBJECT_ROW);
     read_object_key_add(&key, kinds_access_restore.id, SPAN(OBJECT_SINGLETON_NAME));
     origin_put(b, &key, &row.base);
 }

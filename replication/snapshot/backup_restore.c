@@ -136,12 +136,14 @@ static bool backup_restore_keep_removed(const Store__NodeRow *row, void *arg)
 
 static void backup_restore_forget(struct backup_restore *r)
 {
-    /* Cluster, nodes, CA, join tokens, groups, node events, TLS ticket key. */
-    static const char rows[] = {'c', 'n', 'a', 'j', 'g', 'v', 'k'};
+    static const enum keyspace_cluster rows[] = {
+        KEYSPACE_CLUSTER_ROW,        KEYSPACE_CLUSTER_NODE,  KEYSPACE_CLUSTER_AUTHORITY,
+        KEYSPACE_CLUSTER_JOIN_TOKEN, KEYSPACE_CLUSTER_GROUP, KEYSPACE_CLUSTER_NODE_EVENT,
+        KEYSPACE_CLUSTER_TICKET_KEY};
     static const enum keyspace_cf families[] = {KEYSPACE_TOKENS, KEYSPACE_PROPOSERS,
                                                 KEYSPACE_PROPOSALS};
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    for (size_t i = 0; i < sizeof(rows); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         keyspace_cluster(&key, KEYSPACE_GROUP, rows[i]);
         backup_restore_delete(r, KEYSPACE_CLUSTER, &key);
     }

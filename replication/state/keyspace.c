@@ -59,21 +59,26 @@ static void keyspace_add_text(struct strbuf *key, struct span text)
     strbuf_add_byte(key, '\0');
 }
 
-void keyspace_cluster(struct strbuf *key, uint32_t group, char what)
+static void keyspace_tagged(struct strbuf *key, uint32_t group, char tag)
 {
     keyspace_begin(key, group);
-    strbuf_add_byte(key, what);
+    strbuf_add_byte(key, tag);
+}
+
+void keyspace_cluster(struct strbuf *key, uint32_t group, enum keyspace_cluster what)
+{
+    keyspace_tagged(key, group, (char)what);
 }
 
 void keyspace_iterations(struct strbuf *key, uint32_t group, uint64_t iterations)
 {
-    keyspace_cluster(key, group, 'i');
+    keyspace_cluster(key, group, KEYSPACE_CLUSTER_ITERATIONS);
     strbuf_add_u64be(key, iterations);
 }
 
 void keyspace_announcement(struct strbuf *key, uint32_t group, uint64_t kind)
 {
-    keyspace_cluster(key, group, 'm');
+    keyspace_cluster(key, group, KEYSPACE_CLUSTER_ANNOUNCEMENT);
     strbuf_add_u64be(key, kind);
 }
 
@@ -86,37 +91,37 @@ void keyspace_word(struct strbuf *key, uint32_t group, struct span word)
 
 void keyspace_node(struct strbuf *key, uint32_t group, uint64_t node_id)
 {
-    keyspace_cluster(key, group, 'n');
+    keyspace_cluster(key, group, KEYSPACE_CLUSTER_NODE);
     strbuf_add_u64be(key, node_id);
 }
 
 void keyspace_spool(struct strbuf *key, uint32_t group, uint64_t node_id)
 {
-    keyspace_cluster(key, group, 's');
+    keyspace_cluster(key, group, KEYSPACE_CLUSTER_SPOOL);
     strbuf_add_u64be(key, node_id);
 }
 
 void keyspace_redundancy(struct strbuf *key, uint32_t group, struct span name)
 {
-    keyspace_cluster(key, group, 'g');
+    keyspace_cluster(key, group, KEYSPACE_CLUSTER_GROUP);
     keyspace_add_text(key, name);
 }
 
 void keyspace_team(struct strbuf *key, uint32_t group, struct span name)
 {
-    keyspace_cluster(key, group, 'p');
+    keyspace_cluster(key, group, KEYSPACE_CLUSTER_TEAM);
     keyspace_add_text(key, name);
 }
 
 void keyspace_room_gone(struct strbuf *key, uint32_t group, struct span room)
 {
-    keyspace_cluster(key, group, 'd');
+    keyspace_cluster(key, group, KEYSPACE_CLUSTER_ROOM_GONE);
     keyspace_add_text(key, room);
 }
 
 void keyspace_node_event(struct strbuf *key, uint32_t group, uint64_t index, uint64_t node_id)
 {
-    keyspace_cluster(key, group, 'v');
+    keyspace_cluster(key, group, KEYSPACE_CLUSTER_NODE_EVENT);
     strbuf_add_u64be(key, index);
     strbuf_add_u64be(key, node_id);
 }
@@ -124,7 +129,7 @@ void keyspace_node_event(struct strbuf *key, uint32_t group, uint64_t index, uin
 void keyspace_join_token(struct strbuf *key, uint32_t group, struct span hash)
 {
     assert(hash.size == KEYSPACE_TOKEN_SIZE);
-    keyspace_cluster(key, group, 'j');
+    keyspace_cluster(key, group, KEYSPACE_CLUSTER_JOIN_TOKEN);
     strbuf_add(key, hash);
 }
 
@@ -214,7 +219,7 @@ void keyspace_item_number(struct strbuf *key, uint32_t group, struct span user,
 void keyspace_room(struct strbuf *key, uint32_t group, enum keyspace_room what,
                    struct span room)
 {
-    keyspace_cluster(key, group, (char)what);
+    keyspace_tagged(key, group, (char)what);
     if (!span_is_none(room))
         keyspace_add_text(key, room);
 }
@@ -237,14 +242,14 @@ void keyspace_room_occupant(struct strbuf *key, uint32_t group, struct span room
 void keyspace_room_session(struct strbuf *key, uint32_t group, struct span session_id)
 {
     assert(session_id.size == KEYSPACE_SESSION_SIZE);
-    keyspace_cluster(key, group, KEYSPACE_ROOM_SESSION);
+    keyspace_tagged(key, group, KEYSPACE_ROOM_SESSION);
     strbuf_add(key, session_id);
 }
 
 void keyspace_probe(struct strbuf *key, uint32_t group, enum keyspace_probe what,
                     struct span name)
 {
-    keyspace_cluster(key, group, (char)what);
+    keyspace_tagged(key, group, (char)what);
     keyspace_add_text(key, name);
 }
 

@@ -5,76 +5,7 @@
  * numeric order. A text ends with a NUL, which no address, name or id can contain, so keys are
  * unambiguous and the rows of one user are adjacent.
  *
- *   family        key after the group                    value
- *   cluster       'c'                                    ClusterRow
- *                 'n' node:u64                           NodeRow
- *                 'a'                                    AuthorityRow
- *                 'j' hash:32                            JoinTokenRow
- *                 'g' name\0                             GroupRow
- *                 'v' index:u64 node:u64                 NodeEventRow
- *                 'e' 'f' 'o'                            u64: rows of ended, feed and
- *                                                        origin_ids below it are trimmed
- *                 't'                                    u64: messages up to it have left
- *                                                        every archive
- *                 's' node:u64                           u64: last committed spool sequence
- *                 'k'                                    TicketKeyRow
- *                 'i' iterations:u64                     u64: users with this iteration count
- *                 'm' kind:u64                           AnnouncementRow
- *                 'p' team\0                             TeamRow
- *                 'r'                                    u64: number of rooms
- *                 'd' room\0                             u64: index of the entry that deleted
- *                                                        the room, while its messages remain
- *                 'h', 'w'                               see read_address.h
- *                 'C'                                    ComplianceState
- *                 'x'                                    u64: time of the last scan for expired
- *                                                        tokens, and the key where it ended
- *   settings      name\0                                 SettingRow
- *   users         user\0                                 UserRow
- *   counters      user\0                                 CountersRow
- *   roster        user\0 contact\0                       RosterRow
- *   blocks        user\0 address\0                       BlockRow
- *   prefs         user\0                                 ArchivePrefs
- *   mentions      named\0 what:u8 user\0                 empty: user has rows about `named`
- *                                                        (enum keyspace_mention)
- *                 \0 'A'..'Z' …                          configuration objects: see
- *                                                        read_object.h
- *   sessions      session:16                             SessionRow
- *   sessions_of   user\0 session:16                      empty
- *   ended         ended_us:u64 session:16                empty
- *   marks         session:16 seq:u64                     MarkRow: the 64 stanza numbers from
- *                                                        seq on, which is a multiple of 64
- *   messages      index:u64                              MessageRow
- *   archive       user\0 index:u64                       ArchiveRow
- *   archive_both  one\0 other\0 index:u64               u64: timestamp; in both archives;
- *                                                        the lower address comes first
- *   archive_with  user\0 contact\0 index:u64             u64: timestamp; only in user's archive
- *   inbox         user\0 index:u64                       InboxRow
- *   origin_ids    bucket:u64 sender\0 hash:16            DedupeRow
- *                 bucket:u64 \0 hash:16                  u64: a federated message's arrival
- *   feed          index:u64 part:u32                     FeedRow
- *   feed_of       user\0 index:u64                       empty: the user's messages that no
- *                                                        archive row refers to
- *   proposers     node:u64                               ProposerRow
- *   proposals     node:u64 epoch:u64 sequence:u64        Result
- *   tokens        user\0 agent:16                        TokenRow
- *   items         user\0 'c' node\0                      ItemNodeRow
- *                 user\0 'i' node\0 id\0                 u64: the item's number
- *                 user\0 'n' node\0 number:u64           ItemRow, in the order of publication
- *   rooms         'r' room\0                            RoomRow
- *                 'm' room\0 address\0                  RoomMemberRow
- *                 'k' room\0 nick\0                     the address that reserved the nick
- *                 'o' room\0 session:16                 RoomOccupantRow
- *                 'n' room\0 nick\0                     RoomNickRow
- *                 'p' room\0 user\0                     u64: the user's sessions in the room
- *                 's' session:16                        RoomSessionRow
- *                 'v' room\0                            RoomVcard
- *                 't' until:u64 room                    empty: when a tombstone expires
- *   probes        'r' name\0                            a register's value
- *                 'c' name\0                            u64: a counter's sum
- *                 'l' name\0                            u64: a list's length
- *                 'v' name\0 number:u64                 a list value, numbered from 1
- *                 'n' \0                                u64: total number of probe rows
- *   compliance    index:u64                              ComplianceRow
+ * keyspace_tag.h names the kinds of row, and docs/internals/keyspace.md lists every key.
  *
  * The hash of an origin id's key is FNV-1a (128 bits) of recipient \0 origin id. Its
  * bucket is the timestamp in units of KEYSPACE_BUCKET_US.
@@ -85,6 +16,7 @@
 
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
+#include "replication/state/keyspace_tag.h"
 
 enum keyspace_cf {
     KEYSPACE_CLUSTER,
@@ -133,25 +65,9 @@ const char *keyspace_name(enum keyspace_cf cf);
 /* NULL-terminated names of obsolete column families, dropped when found and never reused. */
 const char *const *keyspace_retired(void);
 
-/* The type of a mention row, whose key has a `named` text and a `user`. */
-enum keyspace_mention {
-    KEYSPACE_MENTION_ARCHIVE = 'a', /* user has archived messages with named */
-    KEYSPACE_MENTION_BLOCK = 'b',   /* user blocks named */
-    KEYSPACE_MENTION_ROSTER = 'r',  /* user has a roster row for named */
-    KEYSPACE_MENTION_ROOM = 'm',    /* user is a room; named is a member or outcast */
-    KEYSPACE_MENTION_PUBSUB = 'n',  /* user is a pubsub node that lists named */
-    KEYSPACE_MENTION_WORD = 'w',    /* named is KEYSPACE_WORD (never in a JID) and a word */
-    KEYSPACE_MENTION_POLICY = 'p',  /* named is empty; user has had a policy or team */
-    KEYSPACE_MENTION_FILE = 'f',    /* named is empty; user is a file ID (ComplianceFileRow) */
-    KEYSPACE_MENTION_TEAM = 't',    /* named is a team; user is a member */
-    KEYSPACE_MENTION_TEAM_ROOM = 'g', /* named is a team; user is a room that has it */
-    KEYSPACE_MENTION_UPLOAD = 'o',    /* named is empty; user is a file ID (read_upload.h) */
-    KEYSPACE_MENTION_UPLOADER = 'u',  /* named is empty; user is an account's ID */
-};
+#define KEYSPACE_WORD "\1" /* never in a JID */
 
-#define KEYSPACE_WORD "\1"
-
-void keyspace_cluster(struct strbuf *key, uint32_t group, char what);
+void keyspace_cluster(struct strbuf *key, uint32_t group, enum keyspace_cluster what);
 void keyspace_iterations(struct strbuf *key, uint32_t group, uint64_t iterations);
 void keyspace_announcement(struct strbuf *key, uint32_t group, uint64_t kind);
 /* The key prefix for all words that start with this text. Append a NUL for an exact match. */
@@ -185,12 +101,6 @@ void keyspace_mark(struct strbuf *key, uint32_t group, struct span id, uint64_t 
 /* agent: KEYSPACE_AGENT_SIZE bytes. */
 void keyspace_token(struct strbuf *key, uint32_t group, struct span user, struct span agent);
 
-/* Row types in the items family. */
-enum keyspace_item {
-    KEYSPACE_ITEM_NODE = 'c',
-    KEYSPACE_ITEM_ID = 'i',
-    KEYSPACE_ITEM_NUMBER = 'n',
-};
 /* The key of a node's row, or the prefix of its items' rows. With node SPAN_NONE, the prefix
  * for all nodes. */
 void keyspace_item_node(struct strbuf *key, uint32_t group, struct span user,
@@ -200,18 +110,6 @@ void keyspace_item_id(struct strbuf *key, uint32_t group, struct span user, stru
 void keyspace_item_number(struct strbuf *key, uint32_t group, struct span user,
                           struct span node, uint64_t number);
 
-/* Row types in the rooms family. */
-enum keyspace_room {
-    KEYSPACE_ROOM = 'r',
-    KEYSPACE_ROOM_MEMBER = 'm',
-    KEYSPACE_ROOM_RESERVED = 'k',
-    KEYSPACE_ROOM_OCCUPANT = 'o',
-    KEYSPACE_ROOM_NICK = 'n',
-    KEYSPACE_ROOM_PERSON = 'p',
-    KEYSPACE_ROOM_SESSION = 's',
-    KEYSPACE_ROOM_VCARD = 'v',
-    KEYSPACE_ROOM_TOMBSTONE = 't',
-};
 /* The key of a room's row, or the prefix of its other rows. With room SPAN_NONE, the prefix for
  * all rooms. */
 void keyspace_room(struct strbuf *key, uint32_t group, enum keyspace_room what,
@@ -223,14 +121,6 @@ void keyspace_room_occupant(struct strbuf *key, uint32_t group, struct span room
                             struct span session_id);
 void keyspace_room_session(struct strbuf *key, uint32_t group, struct span session_id);
 
-/* Row types in the probes family. */
-enum keyspace_probe {
-    KEYSPACE_PROBE_REGISTER = 'r',
-    KEYSPACE_PROBE_COUNTER = 'c',
-    KEYSPACE_PROBE_LIST = 'l',
-    KEYSPACE_PROBE_VALUE = 'v',
-    KEYSPACE_PROBE_COUNT = 'n', /* name: empty */
-};
 /* The key of a probe's row. For KEYSPACE_PROBE_VALUE, the prefix of all values of a list. */
 void keyspace_probe(struct strbuf *key, uint32_t group, enum keyspace_probe what,
                     struct span name);

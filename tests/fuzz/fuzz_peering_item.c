@@ -65,7 +65,7 @@ static void fuzz_check(void)
     for (const char *tag = "caslpqoehxwk"; *tag; tag++) {
         struct statedb_scan *scan = NULL;
         struct span found, value;
-        read_peer_key(&key, (enum read_peer_tag) * tag, 0, SPAN_NONE);
+        read_peer_key(&key, (enum keyspace_peer) * tag, 0, SPAN_NONE);
         if (statedb_scan_open(store_view(&store), KEYSPACE_MENTIONS, strbuf_span(&key),
                               SPAN_NONE, false, &scan) < 0 ||
             (statedb_scan_next(scan, &found, &value) && found.size >= key.size &&

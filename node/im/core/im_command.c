@@ -6,6 +6,7 @@
 #include "node/im/core/packet.h"
 #include "node/im/core/presence.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 
 char *im_command_text(struct span text)
@@ -56,7 +57,7 @@ Store__Command *im_command_subscribe(const struct im_worker *w, struct span from
     subscribe->items_max = w->settings.roster_max;
     subscribe->is_approved = w->settings.has_auto_accept && im_is_local(w->im, from);
     subscribe->is_denial_omitted =
-        p->kind == PRESENCE_ASK && read_node_has_level(im_view(w->im), 1);
+        p->kind == PRESENCE_ASK && read_node_has_level(im_view(w->im), LEVEL_OMITTED_DENIALS);
     Store__Command *command = mem_zeroed(1, sizeof(*command));
     store__command__init(command);
     *command = *STORE_COMMAND(SUBSCRIBE, subscribe, subscribe);

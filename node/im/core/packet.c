@@ -9,6 +9,7 @@
 #include "base/util/mem.h"
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_conversation.h"
 
@@ -177,24 +178,29 @@ const char *packet_reason(const char *word)
 
 const char *packet_refusal(const char *reason)
 {
-    static const char *const errors[][2] = {
-        {"blocked-by-sender", "blocked"},
-        {"remote-server-not-found", "remote-server-not-found"},
-        {"remote-server-timeout", "remote-server-timeout"},
-        {"queue-full", "resource-constraint"},
-        {"forbidden", "forbidden"},
-        {"not-occupant", "not-acceptable"},
-        {"not-moved", "not-moved"},
-        {"too-old", "not-acceptable"},
-        {"no-such-room", "item-not-found"},
-        {"no-such-occupant", "item-not-found"},
-        {"no-voice", "forbidden"},
-        {"not-allowed", "forbidden"},
-        {"banned", "forbidden"},
-        {"too-many-members", "resource-constraint"},
+    static const struct {
+        enum refusal refusal;
+        const char *error;
+    } errors[] = {
+        {REFUSAL_BLOCKED_BY_SENDER, "blocked"},
+        {REFUSAL_REMOTE_SERVER_NOT_FOUND, "remote-server-not-found"},
+        {REFUSAL_REMOTE_SERVER_TIMEOUT, "remote-server-timeout"},
+        {REFUSAL_QUEUE_FULL, "resource-constraint"},
+        {REFUSAL_FORBIDDEN, "forbidden"},
+        {REFUSAL_NOT_OCCUPANT, "not-acceptable"},
+        {REFUSAL_NOT_MOVED, "not-moved"},
+        {REFUSAL_TOO_OLD, "not-acceptable"},
+        {REFUSAL_NO_SUCH_ROOM, "item-not-found"},
+        {REFUSAL_NO_SUCH_OCCUPANT, "item-not-found"},
+        {REFUSAL_NO_VOICE, "forbidden"},
+        {REFUSAL_NOT_ALLOWED, "forbidden"},
+        {REFUSAL_BANNED, "forbidden"},
+        {REFUSAL_TOO_MANY_MEMBERS, "resource-constraint"},
     };
+    const enum refusal refusal = refusal_parse(reason);
+
     for (size_t i = 0; i < COUNT_OF(errors); i++)
-        if (strcmp(reason, errors[i][0]) == 0)
-            return errors[i][1];
+        if (errors[i].refusal == refusal)
+            return errors[i].error;
     return "service-unavailable"; /* an unknown user looks like a block (M7) */
 }

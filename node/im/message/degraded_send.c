@@ -15,11 +15,12 @@
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_input.h"
 #include "node/im/stream/session_output.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
-enum { DEGRADED_SEND_AGAIN_MS = 1000, DEGRADED_SEND_TRANSIENT_LEVEL = 3 };
+enum { DEGRADED_SEND_AGAIN_MS = 1000 };
 
 /* Whether a message gets an early copy. Messages that the log would refuse get none. */
 static bool degraded_send_may_send(const struct pending_op *op)
@@ -63,7 +64,7 @@ static void degraded_send_early_copies(struct session *s)
 
 static bool degraded_send_can_spool_transient(const struct im_worker *w)
 {
-    return w->has_spool && read_node_has_level(im_view(w->im), DEGRADED_SEND_TRANSIENT_LEVEL);
+    return w->has_spool && read_node_has_level(im_view(w->im), LEVEL_SPOOLED_TRANSIENT);
 }
 
 bool degraded_send_spools_transient(const struct im_worker *w, const struct packet *p)

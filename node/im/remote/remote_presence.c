@@ -11,11 +11,13 @@
 #include "node/im/core/user.h"
 #include "node/im/presence/availability.h"
 #include "node/im/remote/remote_domain.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 
 bool remote_presence_queues_rooms(const struct im *im, struct span address)
 {
-    return im_peer_of(im, address) == ROUTING_FEDERATION && read_node_has_level(im_view(im), 2);
+    return im_peer_of(im, address) == ROUTING_FEDERATION &&
+           read_node_has_level(im_view(im), LEVEL_FEDERATED_ROOMS);
 }
 
 bool remote_presence_is_queued(const struct im_worker *w, struct span to)

@@ -21,6 +21,7 @@
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
 #include "node/im/sync/session_mirror.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read.h"
 
 enum { MADE_RESOURCE_SIZE = 8 };
@@ -83,7 +84,7 @@ static void binding_succeed(struct session *s, struct live_session *former)
 static int binding_refusal(const Store__Result *result)
 {
     if (result->outcome == STORE__RESULT__OUTCOME__REFUSED)
-        return span_is(span_text(result->reason), "disabled") ? ERR_DENIED : ERR_NOT_FOUND;
+        return refusal_of(result) == REFUSAL_DISABLED ? ERR_DENIED : ERR_NOT_FOUND;
     return ERR_CLOSED;
 }
 

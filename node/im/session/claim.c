@@ -12,6 +12,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/session/session_teardown.h"
+#include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -138,7 +139,7 @@ static bool claim_is_wanted(const struct session_request *r)
 static bool claim_is_contested(const struct proposal *p)
 {
     return p->rc == 0 && p->result->outcome == STORE__RESULT__OUTCOME__REFUSED &&
-           span_is(span_text(p->result->reason), "newer-session");
+           refusal_of(p->result) == REFUSAL_NEWER_SESSION;
 }
 
 static void claim_answered(struct proposal *p, void *owner)

@@ -20,6 +20,7 @@
 #include "node/im/stream/session_input.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_conversation.h"
 #include "replication/read/read_identity.h"
@@ -238,14 +239,14 @@ void session_grant_upload(struct session *s, uint64_t n, const struct session_up
     grant->user = im_command_text(s->live.bare);
     grant->size = upload->size;
     grant->day_max = upload->day_max;
-    if (read_node_has_level(im_view(s->worker->im), READ_COMPLIANCE_LEVEL)) {
+    if (read_node_has_level(im_view(s->worker->im), LEVEL_COMPLIANCE)) {
         grant->file = mem_zeroed(1, sizeof(*grant->file));
         store__compliance_file__init(grant->file);
         grant->file->id = im_command_text(upload->id);
         grant->file->name = im_command_text(upload->name);
         grant->file->type = im_command_text(upload->type);
     }
-    if (read_node_has_level(im_view(s->worker->im), READ_IDENTITY_LEVEL))
+    if (read_node_has_level(im_view(s->worker->im), LEVEL_ACCOUNT_IDS))
         grant->keep_days = upload->keep_days;
     Store__Command *command = session_command(STORE__COMMAND__BODY_UPLOAD_GRANT);
     command->upload_grant = grant;

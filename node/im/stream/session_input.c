@@ -20,6 +20,7 @@
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_output.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_room.h"
@@ -218,7 +219,7 @@ static void session_input_applied(struct pending_op *op, const Store__Result *re
         if (result->outcome == STORE__RESULT__OUTCOME__REFUSED)
             session_input_bounce(s, op->packet, packet_refusal(result->reason));
     } else if (op->presence && result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
-        const bool is_blocked = span_is(span_text(result->reason), "blocked-by-sender");
+        const bool is_blocked = refusal_of(result) == REFUSAL_BLOCKED_BY_SENDER;
         const struct presence fault = {.kind = PRESENCE_FAULT,
                                        .from = op->presence->to,
                                        .to = session_info_address(s),
@@ -226,7 +227,7 @@ static void session_input_applied(struct pending_op *op, const Store__Result *re
                                        .reason =
                                            is_blocked ? "blocked" : "resource-constraint"};
         struct presence *made = presence_new(&fault);
-        if (!span_is(span_text(result->reason), "self"))
+        if (refusal_of(result) != REFUSAL_SELF)
             session_output_presence(s, made);
         presence_unref(made);
     } else if (op->done && !s->is_ending) {

@@ -29,6 +29,7 @@
 #include "node/im/sync/session_mirror.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/commit_interest.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_conversation.h"
 #include "replication/read/read_feed.h"
@@ -97,9 +98,9 @@ void feed_load_nodes(struct im_worker *w)
     w->is_alone = nodes.other_count == 0;
     uint32_t level = 0;
     (void)read_node_level(im_view(w->im), &level);
-    w->has_spool = config->spool && level >= 1;
-    w->has_level_2 = level >= 2;
-    w->has_level_3 = level >= 3;
+    w->has_spool = config->spool && level >= LEVEL_SPOOL;
+    w->has_level_2 = level >= LEVEL_SAFE_COUNTS;
+    w->has_level_3 = level >= LEVEL_TRANSIENT_MARKS;
     drain_follow(&w->drain, nodes.is_drained && nodes.has_failover_target);
     if (config->nodes_changed)
         config->nodes_changed(config->arg);

@@ -198,10 +198,12 @@ static void backlog_read_roles(struct backlog_change *c, unsigned wanted)
     int rc = read_contact_group(view, id, &before);
     c->next_roles = ROLE_MEMBER | (before && before->options->is_shared ? ROLE_VIEWER : 0);
     if (rc >= 0 && (wanted & c->next_roles))
-        rc = read_contact_group_users(view, READ_CONTACT_GROUP_MEMBERS, id, backlog_note, c);
+        rc =
+            read_contact_group_users(view, KEYSPACE_CONTACT_GROUP_MEMBERS, id, backlog_note, c);
     c->next_roles = ROLE_VIEWER;
     if (rc >= 0 && (wanted & ROLE_VIEWER))
-        rc = read_contact_group_users(view, READ_CONTACT_GROUP_WATCHERS, id, backlog_note, c);
+        rc = read_contact_group_users(view, KEYSPACE_CONTACT_GROUP_WATCHERS, id, backlog_note,
+                                      c);
     if (rc >= 0)
         rc = read_contact_group(view, id, &after);
     c->last_index = after && after->event_index >= c->index ? after->event_index : UINT64_MAX;

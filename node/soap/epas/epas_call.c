@@ -6,6 +6,7 @@
 #include "base/util/err.h"
 #include "cluster/services/directory/directory_user.h"
 #include "proto/auth/address.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -44,12 +45,13 @@ void epas_call_fault(struct epas_call *call, enum soap_envelope_fault fault, con
 static struct epas_status epas_status_of(int rc, const Store__Result *result)
 {
     static const struct {
-        const char *reason, *text;
+        enum refusal reason;
+        const char *text;
     } refusals[] = {
-        {"over-quota", "The user's limit is reached"},
-        {"self", "A user cannot list their own address"},
-        {"remote-server-not-found", "The contact's domain is not reachable"},
-        {"blocked-by-sender", "The contact is on the user's block list"},
+        {REFUSAL_OVER_QUOTA, "The user's limit is reached"},
+        {REFUSAL_SELF, "A user cannot list their own address"},
+        {REFUSAL_REMOTE_SERVER_NOT_FOUND, "The contact's domain is not reachable"},
+        {REFUSAL_BLOCKED_BY_SENDER, "The contact is on the user's block list"},
     };
     if (rc == ERR_UNKNOWN)
         return (struct epas_status){EPAS_UNAVAILABLE, "The change may or may not be stored"};
@@ -63,7 +65,7 @@ static struct epas_status epas_status_of(int rc, const Store__Result *result)
     if (outcome == STORE__RESULT__OUTCOME__MALFORMED)
         return (struct epas_status){EPAS_INVALID, "A name is too long, or there are too many"};
     for (size_t i = 0; i < COUNT_OF(refusals); i++)
-        if (span_is(span_text(result->reason), refusals[i].reason))
+        if (refusals[i].reason == refusal_of(result))
             return (struct epas_status){EPAS_REFUSED, refusals[i].text};
     return (struct epas_status){EPAS_REFUSED, "The change was refused"};
 }

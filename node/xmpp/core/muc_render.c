@@ -13,6 +13,7 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/muc/muc_message.h"
 #include "proto/xmpp/muc/muc_presence.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
@@ -287,7 +288,7 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
         muc_render_add_sender(arena, n, p);
     xml_node_set(arena, n, "to", session_info_address(f->session));
     if (p->index && p->class == PACKET_KEEP && !span_is_none(im_resource(p->to)) &&
-        p->kind != PACKET_HEADLINE && read_node_has_level(im_view(f->im), READ_ROOM_LEVEL))
+        p->kind != PACKET_HEADLINE && read_node_has_level(im_view(f->im), LEVEL_LARGE_ROOMS))
         stanza_id_add(arena, n, span_text(f->user),
                       read_archive_id_text(arena, f->archive_tag, p->index));
     *ret_kind = span_is(n->name, "presence")   ? STANZA_PRESENCE

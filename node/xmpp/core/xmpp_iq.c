@@ -17,6 +17,7 @@
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read_node.h"
 
 /* Bytes of an answer, which can be larger than any stanza that was received. */
@@ -144,9 +145,9 @@ static enum stanza_error_condition iq_condition(int rc, const Store__Result *res
     case STORE__RESULT__OUTCOME__NOT_FOUND:
         return STANZA_ERROR_ITEM_NOT_FOUND;
     case STORE__RESULT__OUTCOME__REFUSED:
-        if (strcmp(result->reason, "over-quota") == 0)
+        if (refusal_of(result) == REFUSAL_OVER_QUOTA)
             return STANZA_ERROR_RESOURCE_CONSTRAINT;
-        if (strcmp(result->reason, "self") == 0)
+        if (refusal_of(result) == REFUSAL_SELF)
             return STANZA_ERROR_NOT_ALLOWED;
         return xmpp_render_condition(result->reason);
     default:

@@ -156,13 +156,13 @@ int import_earlier_is_deleted(struct xep0227_import *in, struct span owner, stru
         return 0;
     int rc = MIN(read_address_own(in->view, owner, &arena, &own), 0);
     for (size_t i = 0; rc == 0 && i < own.count; i++)
-        rc = read_history_is_deleted(in->view, READ_HISTORY_TRIMMED, own.list[i].address,
+        rc = read_history_is_deleted(in->view, KEYSPACE_DELETION_TRIMMED, own.list[i].address,
                                      time_us);
     if (rc == 0 && is_standard)
-        rc = read_history_is_deleted(in->view, READ_HISTORY_TRIMMED, SPAN(""), time_us);
+        rc = read_history_is_deleted(in->view, KEYSPACE_DELETION_TRIMMED, SPAN(""), time_us);
     if (rc == 0 && !span_is_none(with))
-        rc = read_history_is_deleted(in->view, READ_HISTORY_ERASED, owner, time_us);
+        rc = read_history_is_deleted(in->view, KEYSPACE_DELETION_ERASED, owner, time_us);
     if (rc == 0 && !span_is_none(with))
-        rc = read_history_is_deleted(in->view, READ_HISTORY_ERASED, with, time_us);
+        rc = read_history_is_deleted(in->view, KEYSPACE_DELETION_ERASED, with, time_us);
     return rc;
 }

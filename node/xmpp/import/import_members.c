@@ -46,7 +46,7 @@ static bool members_sweep_one(struct span address, const Store__RoomMemberRow *r
         return true;
     char *user = arena_text(m->in.arena, address);
     Store__SourceRow *known =
-        import_migration_source(m, READ_SOURCE_MEMBER, s->room->former, user, 1);
+        import_migration_source(m, KEYSPACE_SOURCE_MEMBER, s->room->former, user, 1);
     if (!known)
         return false;
     if (known->values[0] != (uint64_t)row->affiliation ||
@@ -74,9 +74,9 @@ void import_members_take_list(struct import_migration *m, const Admin__MigratedM
         import_migration_refuse(m, "the list of members is not sorted");
         return;
     }
-    Store__SourceRow *known =
-        sweep.room ? import_migration_source(m, READ_SOURCE_MEMBERS, sweep.room->former, "", 1)
-                   : NULL;
+    Store__SourceRow *known = sweep.room ? import_migration_source(m, KEYSPACE_SOURCE_MEMBERS,
+                                                                   sweep.room->former, "", 1)
+                                         : NULL;
     if (!known || known->as_of_us > m->call->as_of_us)
         return;
     known->as_of_us = m->call->as_of_us;
@@ -114,7 +114,7 @@ static void members_add_bookmark(struct import_migration *m, const struct import
     if (item->nick[0])
         (void)xml_node_add_leaf(arena, bookmark, "nick", span_text(item->nick));
     Store__SourceRow *known =
-        import_migration_source(m, READ_SOURCE_BOOKMARK, room->former, user, 0);
+        import_migration_source(m, KEYSPACE_SOURCE_BOOKMARK, room->former, user, 0);
     const size_t count = m->in.count;
     if (!known)
         return;
@@ -139,7 +139,7 @@ static Store__RoomAffiliation members_follow(struct import_migration *m,
                                              Store__RoomAffiliation here)
 {
     Store__SourceRow *known =
-        import_migration_source(m, READ_SOURCE_MEMBER, room->former, wanted.address, 1);
+        import_migration_source(m, KEYSPACE_SOURCE_MEMBER, room->former, wanted.address, 1);
 
     if (!known)
         return here;
@@ -179,7 +179,7 @@ static void members_import(struct import_migration *m, const struct import_room 
                            const Admin__MigratedMember *item, Store__RoomStep wanted)
 {
     const Store__SourceRow *list =
-        import_migration_source(m, READ_SOURCE_MEMBERS, room->former, "", 1);
+        import_migration_source(m, KEYSPACE_SOURCE_MEMBERS, room->former, "", 1);
     Store__RoomMemberRow *row = NULL;
     const int rc =
         read_room_member(m->in.view, span_text(room->address), span_text(wanted.address), &row);

@@ -49,9 +49,8 @@ void import_migration_warn(struct import_migration *m, const char *format, ...)
     result->warnings[result->n_warnings++] = arena_text(m->in.arena, span_text(text));
 }
 
-Store__SourceRow *import_migration_source(struct import_migration *m,
-                                          enum read_source_kind kind, const char *owner,
-                                          const char *item, size_t capacity)
+Store__SourceRow *import_migration_source(struct import_migration *m, enum keyspace_source kind,
+                                          const char *owner, const char *item, size_t capacity)
 {
     Store__SourceRow *row = read_source(m->in.view, kind, owner, item, capacity, m->in.arena);
     if (!row)

@@ -21,11 +21,10 @@ void import_migration_warn(struct import_migration *m, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* read_source(). Returns NULL after refusing the item. */
-Store__SourceRow *import_migration_source(struct import_migration *m,
-                                          enum read_source_kind kind, const char *owner,
-                                          const char *item, size_t capacity);
+Store__SourceRow *import_migration_source(struct import_migration *m, enum keyspace_source kind,
+                                          const char *owner, const char *item, size_t capacity);
 /* Stores the row with the item's last command if that is the change that follows from it, or
- * else by itself. Does nothing before READ_SOURCE_LEVEL. */
+ * else by itself. Does nothing before LEVEL_MIGRATION_SOURCES. */
 void import_migration_remember(struct import_migration *m, Store__SourceRow *row,
                                bool has_change);
 

@@ -60,7 +60,7 @@ static struct import_room *room_look_up(struct import_migration *m, const char *
     }
     if (!*slot && !room->exists) { /* this row outlasts the tombstone */
         const Store__SourceRow *known =
-            import_migration_source(m, READ_SOURCE_OPTIONS, former, "", 0);
+            import_migration_source(m, KEYSPACE_SOURCE_OPTIONS, former, "", 0);
         if (!known)
             return NULL;
         room->is_removed |= known->as_of_us > 0;
@@ -127,9 +127,10 @@ static void room_create(struct import_migration *m, struct import_room *room,
     change->config = config;
     change->secret = (ProtobufCBinaryData){APPLY_ROOM_SECRET_SIZE, secret};
     Store__SourceRow *list =
-        import_migration_source(m, READ_SOURCE_MEMBERS, room->former, "", 1);
+        import_migration_source(m, KEYSPACE_SOURCE_MEMBERS, room->former, "", 1);
     Store__SourceRow *member =
-        owner ? import_migration_source(m, READ_SOURCE_MEMBER, room->former, owner, 1) : NULL;
+        owner ? import_migration_source(m, KEYSPACE_SOURCE_MEMBER, room->former, owner, 1)
+              : NULL;
     if (list) {
         list->values[0] = IMPORT_ROOMS_ALL_KNOWN;
         list->n_values = 1;
@@ -152,8 +153,8 @@ static void room_create(struct import_migration *m, struct import_room *room,
 static void room_import_options(struct import_migration *m, struct import_room *room,
                                 const Admin__MigratedRoom *item, const Store__RoomRow *here)
 {
-    Store__SourceRow *known = import_migration_source(m, READ_SOURCE_OPTIONS, room->former, "",
-                                                      IMPORT_ROOM_CONFIG_OPTIONS);
+    Store__SourceRow *known = import_migration_source(m, KEYSPACE_SOURCE_OPTIONS, room->former,
+                                                      "", IMPORT_ROOM_CONFIG_OPTIONS);
     bool is_guess = false;
     Store__RoomConfig *config =
         known ? import_room_config_read(m, item->config, &is_guess) : NULL;
@@ -213,7 +214,7 @@ static void room_import_subject(struct import_migration *m, const struct import_
                                 const Admin__MigratedRoom *item, const Store__RoomSubject *here)
 {
     Store__SourceRow *known =
-        import_migration_source(m, READ_SOURCE_SUBJECT, room->former, "", 1);
+        import_migration_source(m, KEYSPACE_SOURCE_SUBJECT, room->former, "", 1);
     Store__MessagePut *put = room_convert_subject(m, room, item);
     const uint64_t none = read_source_digest(SPAN(""));
 

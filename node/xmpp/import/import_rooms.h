@@ -18,7 +18,8 @@ struct import_room {
     bool is_done;    /* the call has had its row of tc_rooms */
 };
 
-/* The value of a READ_SOURCE_MEMBERS row if each affiliation that was migrated has its row. */
+/* The value of a KEYSPACE_SOURCE_MEMBERS row if each affiliation that was migrated has its row.
+ */
 enum { IMPORT_ROOMS_ALL_KNOWN = 1 };
 
 void import_rooms_add(struct import_migration *m, const Admin__MigratedRoom *item);

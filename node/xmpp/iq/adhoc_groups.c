@@ -9,6 +9,8 @@
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/adhoc.h"
+#include "replication/apply/refusal.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_contact_group.h"
 
 #define GROUPS_FORM_TYPE "urn:presenced:contact-groups"
@@ -156,7 +158,7 @@ static void groups_done(struct session *s, struct span ticket, int rc,
         xmpp_iq_done(s, ticket, rc, result);
         return;
     }
-    if (!is_done && strcmp(result->reason, "over-quota") == 0)
+    if (!is_done && refusal_of(result) == REFUSAL_OVER_QUOTA)
         note = "The contact list is full, or has too many groups.";
     else if (!is_done && result->outcome == STORE__RESULT__OUTCOME__REFUSED)
         note = "This group is in the contact list of all its members.";
@@ -175,7 +177,7 @@ static void groups_change(struct xmpp_iq *iq, const struct adhoc *adhoc, struct 
         xmpp_iq_fail_with(iq, adhoc_error(iq->arena, &(struct adhoc){.fault = "bad-payload"}));
         return;
     }
-    if (!xmpp_iq_require_level(iq, 2))
+    if (!xmpp_iq_require_level(iq, LEVEL_CONTACT_GROUPS))
         return;
     xmpp_iq_ticket(iq, &request);
     strbuf_add(&ticket, adhoc->node);

@@ -12,6 +12,7 @@
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_privacy.h"
 #include "replication/read/read_roster.h"
@@ -81,7 +82,7 @@ static bool privacy_check(const struct xmpp_iq *iq, const Store__PrivacyList *li
     return is_valid;
 }
 
-/* Before READ_PRIVACY_LEVEL. Returns false if it has answered the request. */
+/* Before LEVEL_PRIVACY_LISTS. Returns false if it has answered the request. */
 static bool privacy_as_blocks(const struct xmpp_iq *iq, const Store__PrivacyChange *change,
                               struct session_block_change *ret_block)
 {
@@ -93,7 +94,7 @@ static bool privacy_as_blocks(const struct xmpp_iq *iq, const Store__PrivacyChan
     if (change->kind == STORE__PRIVACY_CHANGE__KIND__DEFAULT && !list->name[0] &&
         (read_privacy(xmpp_iq_view(iq), iq->requester, iq->arena, &lists) < 0 ||
          lists->n_lists > 0))
-        return xmpp_iq_require_level(iq, READ_PRIVACY_LEVEL);
+        return xmpp_iq_require_level(iq, LEVEL_PRIVACY_LISTS);
     if (change->kind != STORE__PRIVACY_CHANGE__KIND__PUT) {
         xmpp_iq_result(iq, NULL);
         return false;
@@ -103,7 +104,7 @@ static bool privacy_as_blocks(const struct xmpp_iq *iq, const Store__PrivacyChan
     while (count + allowed < list->n_items && list->items[count + allowed]->is_allowed)
         allowed++;
     if (count + allowed < list->n_items)
-        return xmpp_iq_require_level(iq, READ_PRIVACY_LEVEL);
+        return xmpp_iq_require_level(iq, LEVEL_PRIVACY_LISTS);
     *ret_block =
         (struct session_block_change){.add = add, .add_count = count, .remove_all = true};
     return true;
@@ -118,7 +119,7 @@ static void privacy_set(struct xmpp_iq *iq, unsigned kind, Store__PrivacyList *l
     change.kind = (Store__PrivacyChange__Kind)kind;
     change.list = list;
     if (!privacy_check(iq, list) ||
-        (!read_node_has_level(xmpp_iq_view(iq), READ_PRIVACY_LEVEL) &&
+        (!read_node_has_level(xmpp_iq_view(iq), LEVEL_PRIVACY_LISTS) &&
          !privacy_as_blocks(iq, &change, &block)))
         return;
     xmpp_iq_ticket(iq, &ticket);

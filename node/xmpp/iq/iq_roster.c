@@ -13,6 +13,7 @@
 #include "node/xmpp/core/xmpp_render.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xmpp/im/roster_stanza.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -133,7 +134,7 @@ static void roster_removed(struct session *s, struct span ticket, int rc,
     Store__UserRow *row = NULL;
     uint64_t version = 0;
 
-    if (rc < 0 || strcmp(result->reason, "not-allowed") != 0 ||
+    if (rc < 0 || refusal_of(result) != REFUSAL_NOT_ALLOWED ||
         read_roster_supplied(view, session_user(s), contact, &arena, &supplied) < 0) {
         xmpp_iq_done(s, request, rc, result);
         return;

@@ -22,6 +22,7 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/entity_query.h"
 #include "proto/xmpp/ext/upload_stanza.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read.h"
 
 #define UPLOAD_DAY_US (UINT64_C(86400) * 1000000)
@@ -100,7 +101,7 @@ static void upload_granted(struct session *s, struct span ticket, int rc,
     const struct span put = span_of(url, size);
     const struct span get = span_first(put, span_index(put, '?'));
     const struct span rest = span_of(c.pos, cursor_left(&c));
-    if (rc == 0 && span_is(span_text(result->reason), "over-quota"))
+    if (rc == 0 && refusal_of(result) == REFUSAL_OVER_QUOTA)
         xmpp_iq_refuse_with(s, rest,
                             upload_stanza_retry(&arena, (result->stamp_us / UPLOAD_DAY_US + 1) *
                                                             UPLOAD_DAY_US));

@@ -21,6 +21,8 @@
 #include "proto/xmpp/im/message_class.h"
 #include "proto/xmpp/muc/muc_message.h"
 #include "proto/xmpp/muc/muc_presence.h"
+#include "replication/apply/refusal.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 
 /* ---- Errors ------------------------------------------------------------------------------ */
@@ -64,9 +66,9 @@ static void muc_entered_existing(struct session *s, struct span ticket, int rc,
     Store__Result missing = STORE__RESULT__INIT;
 
     missing.outcome = STORE__RESULT__OUTCOME__REFUSED;
-    missing.reason = UNCONST("no-such-room");
+    missing.reason = UNCONST(refusal_text(REFUSAL_NO_SUCH_ROOM));
     muc_entered(s, ticket, rc,
-                rc == 0 && strcmp(result->reason, "not-allowed") == 0 ? &missing : result);
+                rc == 0 && refusal_of(result) == REFUSAL_NOT_ALLOWED ? &missing : result);
 }
 
 static void muc_enter(struct xmpp_iq *in)
@@ -162,7 +164,8 @@ static void muc_post(struct xmpp_iq *in, enum packet_kind kind, bool is_subject)
 
     message_class_of(in->stanza, &class);
     /* An older node would render the carbon as a message from the room. */
-    const bool is_copied = class.is_carbon_sent && read_node_has_level(xmpp_iq_view(in), 2);
+    const bool is_copied =
+        class.is_carbon_sent && read_node_has_level(xmpp_iq_view(in), LEVEL_ROOM_CARBONS);
     muc_body(in, &body);
     muc_send(in,
              (struct packet){.kind = kind,

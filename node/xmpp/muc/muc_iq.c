@@ -32,7 +32,9 @@
 #include "proto/xmpp/muc/muc_moderate.h"
 #include "proto/xmpp/muc/muc_presence.h"
 #include "proto/xmpp/muc/muc_register.h"
+#include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
 
@@ -165,7 +167,7 @@ void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change)
 
     for (size_t i = 0; i < change->n_steps; i++) /* an older node ignores a domain's row */
         if (change->steps[i]->affiliation && !strchr(change->steps[i]->address, '@') &&
-            !xmpp_iq_require_level(iq, 2))
+            !xmpp_iq_require_level(iq, LEVEL_ROOM_DOMAINS))
             return;
     change->room = muc_iq_text(iq->arena, address_bare(&iq->to));
     if (!iq->xmpp) {
@@ -487,37 +489,38 @@ void muc_iq_handle(struct xmpp_iq *iq)
 enum stanza_error_condition muc_iq_condition(int rc, const Store__Result *result)
 {
     static const struct {
-        const char *reason;
+        enum refusal reason;
         enum stanza_error_condition condition;
     } refusals[] = {
-        {"no-such-room", STANZA_ERROR_ITEM_NOT_FOUND},
-        {"locked", STANZA_ERROR_ITEM_NOT_FOUND}, /* XEP-0045, 7.2.10 */
-        {"gone", STANZA_ERROR_GONE},
-        {"is-domain", STANZA_ERROR_NOT_ACCEPTABLE},
-        {"not-occupant", STANZA_ERROR_NOT_ACCEPTABLE},
-        {"no-such-occupant", STANZA_ERROR_ITEM_NOT_FOUND},
-        {"no-such-message", STANZA_ERROR_ITEM_NOT_FOUND},
-        {"nick-conflict", STANZA_ERROR_CONFLICT},
-        {"banned", STANZA_ERROR_FORBIDDEN},
-        {"members-only", STANZA_ERROR_REGISTRATION_REQUIRED},
-        {"not-member", STANZA_ERROR_REGISTRATION_REQUIRED},
-        {"password", STANZA_ERROR_NOT_AUTHORIZED},
-        {"full", STANZA_ERROR_SERVICE_UNAVAILABLE},
-        {"host-unreachable", STANZA_ERROR_REMOTE_SERVER_TIMEOUT},
-        {"queue-full", STANZA_ERROR_RESOURCE_CONSTRAINT},
-        {"no-voice", STANZA_ERROR_FORBIDDEN},
-        {"self", STANZA_ERROR_CONFLICT},
-        {"last-owner", STANZA_ERROR_CONFLICT},
-        {"too-many-rooms", STANZA_ERROR_RESOURCE_CONSTRAINT},
-        {"too-many-members", STANZA_ERROR_RESOURCE_CONSTRAINT},
+        {REFUSAL_NO_SUCH_ROOM, STANZA_ERROR_ITEM_NOT_FOUND},
+        {REFUSAL_LOCKED, STANZA_ERROR_ITEM_NOT_FOUND}, /* XEP-0045, 7.2.10 */
+        {REFUSAL_GONE, STANZA_ERROR_GONE},
+        {REFUSAL_IS_DOMAIN, STANZA_ERROR_NOT_ACCEPTABLE},
+        {REFUSAL_NOT_OCCUPANT, STANZA_ERROR_NOT_ACCEPTABLE},
+        {REFUSAL_NO_SUCH_OCCUPANT, STANZA_ERROR_ITEM_NOT_FOUND},
+        {REFUSAL_NO_SUCH_MESSAGE, STANZA_ERROR_ITEM_NOT_FOUND},
+        {REFUSAL_NICK_CONFLICT, STANZA_ERROR_CONFLICT},
+        {REFUSAL_BANNED, STANZA_ERROR_FORBIDDEN},
+        {REFUSAL_MEMBERS_ONLY, STANZA_ERROR_REGISTRATION_REQUIRED},
+        {REFUSAL_NOT_MEMBER, STANZA_ERROR_REGISTRATION_REQUIRED},
+        {REFUSAL_PASSWORD, STANZA_ERROR_NOT_AUTHORIZED},
+        {REFUSAL_FULL, STANZA_ERROR_SERVICE_UNAVAILABLE},
+        {REFUSAL_HOST_UNREACHABLE, STANZA_ERROR_REMOTE_SERVER_TIMEOUT},
+        {REFUSAL_QUEUE_FULL, STANZA_ERROR_RESOURCE_CONSTRAINT},
+        {REFUSAL_NO_VOICE, STANZA_ERROR_FORBIDDEN},
+        {REFUSAL_SELF, STANZA_ERROR_CONFLICT},
+        {REFUSAL_LAST_OWNER, STANZA_ERROR_CONFLICT},
+        {REFUSAL_TOO_MANY_ROOMS, STANZA_ERROR_RESOURCE_CONSTRAINT},
+        {REFUSAL_TOO_MANY_MEMBERS, STANZA_ERROR_RESOURCE_CONSTRAINT},
     };
 
     if (rc < 0)
         return STANZA_ERROR_RESOURCE_CONSTRAINT;
     if (result->outcome != STORE__RESULT__OUTCOME__REFUSED)
         return STANZA_ERROR_INTERNAL_SERVER_ERROR;
+    const enum refusal reason = refusal_of(result);
     for (size_t i = 0; i < COUNT_OF(refusals); i++)
-        if (strcmp(result->reason, refusals[i].reason) == 0)
+        if (refusals[i].reason == reason)
             return refusals[i].condition;
     return STANZA_ERROR_NOT_ALLOWED;
 }

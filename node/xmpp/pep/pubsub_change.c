@@ -11,31 +11,34 @@
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/pep/iq_pubsub.h"
 #include "node/xmpp/pep/pep_batch.h"
+#include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_item.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_item.h"
 
 enum { PUBSUB_ID_SIZE = 16 }; /* characters of a generated id */
 
-struct xml_node *pubsub_change_error(struct arena *arena, const char *reason)
+struct xml_node *pubsub_change_error(struct arena *arena, enum refusal reason)
 {
     static const struct {
-        const char *reason;
+        enum refusal reason;
         struct pubsub_stanza_refusal refusal;
     } refusals[] = {
-        {"precondition", {STANZA_ERROR_CONFLICT, "precondition-not-met", NULL}},
-        {"too-many-nodes", {STANZA_ERROR_RESOURCE_CONSTRAINT, "max-nodes-exceeded", NULL}},
-        {"over-quota", {STANZA_ERROR_RESOURCE_CONSTRAINT, NULL, NULL}},
-        {"forbidden", {STANZA_ERROR_FORBIDDEN, NULL, NULL}},
-        {"closed-node", {STANZA_ERROR_NOT_ALLOWED, "closed-node", NULL}},
-        {"not-subscribed", {STANZA_ERROR_UNEXPECTED_REQUEST, "not-subscribed", NULL}},
-        {"too-many-subscriptions",
+        {REFUSAL_PRECONDITION, {STANZA_ERROR_CONFLICT, "precondition-not-met", NULL}},
+        {REFUSAL_TOO_MANY_NODES,
+         {STANZA_ERROR_RESOURCE_CONSTRAINT, "max-nodes-exceeded", NULL}},
+        {REFUSAL_OVER_QUOTA, {STANZA_ERROR_RESOURCE_CONSTRAINT, NULL, NULL}},
+        {REFUSAL_FORBIDDEN, {STANZA_ERROR_FORBIDDEN, NULL, NULL}},
+        {REFUSAL_CLOSED_NODE, {STANZA_ERROR_NOT_ALLOWED, "closed-node", NULL}},
+        {REFUSAL_NOT_SUBSCRIBED, {STANZA_ERROR_UNEXPECTED_REQUEST, "not-subscribed", NULL}},
+        {REFUSAL_TOO_MANY_SUBSCRIPTIONS,
          {STANZA_ERROR_POLICY_VIOLATION, "too-many-subscriptions", NULL}},
-        {"too-many-affiliations", {STANZA_ERROR_POLICY_VIOLATION, NULL, NULL}},
-        {"last-owner", {STANZA_ERROR_NOT_ACCEPTABLE, NULL, NULL}},
+        {REFUSAL_TOO_MANY_AFFILIATIONS, {STANZA_ERROR_POLICY_VIOLATION, NULL, NULL}},
+        {REFUSAL_LAST_OWNER, {STANZA_ERROR_NOT_ACCEPTABLE, NULL, NULL}},
     };
 
     for (size_t i = 0; i < COUNT_OF(refusals); i++)
-        if (strcmp(reason, refusals[i].reason) == 0)
+        if (refusals[i].reason == reason)
             return pubsub_stanza_error(arena, &refusals[i].refusal);
     return stanza_error_node(arena, STANZA_ERROR_INTERNAL_SERVER_ERROR, NULL);
 }
@@ -49,7 +52,7 @@ void pubsub_change_refuse(struct session *s, struct span ticket, const Store__Re
     else if (result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND)
         xmpp_iq_refuse(s, ticket, STANZA_ERROR_ITEM_NOT_FOUND);
     else
-        xmpp_iq_refuse_with(s, ticket, pubsub_change_error(&arena, result->reason));
+        xmpp_iq_refuse_with(s, ticket, pubsub_change_error(&arena, refusal_of(result)));
 }
 
 /* Ticket format: the node name and the item id, each preceded by its 4-byte size, then the
@@ -169,12 +172,13 @@ void pubsub_change_request(struct xmpp_iq *iq, const struct pubsub_stanza *reque
         (!service && request->options.has_other_publishers)) {
         /* XEP-0060, 7.1.5 and 8.2.5 */
         xmpp_iq_fail_with(iq, is_publish
-                                  ? pubsub_change_error(iq->arena, "precondition")
+                                  ? pubsub_change_error(iq->arena, REFUSAL_PRECONDITION)
                                   : stanza_error_node(iq->arena, STANZA_ERROR_NOT_ACCEPTABLE,
                                                       "an option is not supported"));
         return;
     }
-    if (request->options.omits_payloads && !xmpp_iq_require_level(iq, 2))
+    if (request->options.omits_payloads &&
+        !xmpp_iq_require_level(iq, LEVEL_PEP_WITHOUT_PAYLOADS))
         return;
     if (is_publish && request->item_count == 0) {
         pubsub_change_notify(iq, request, &steps, request->options.fields ? options : NULL);

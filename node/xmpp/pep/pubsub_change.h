@@ -6,6 +6,7 @@
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "proto/xmpp/ext/pubsub_stanza.h"
+#include "replication/apply/refusal.h"
 
 struct pep_batch;
 struct session;
@@ -27,7 +28,7 @@ void pubsub_change_ticket(const struct xmpp_iq *iq, struct span node, struct spa
 struct span pubsub_change_ticket_read(struct span ticket, struct span ret_texts[2]);
 
 /* Build the `<error/>` for a refusal reason of the applier; reply to a change that failed. */
-struct xml_node *pubsub_change_error(struct arena *arena, const char *reason);
+struct xml_node *pubsub_change_error(struct arena *arena, enum refusal reason);
 void pubsub_change_refuse(struct session *s, struct span ticket, const Store__Result *result);
 
 /* A random id for an item or a node. */

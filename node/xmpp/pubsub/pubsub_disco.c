@@ -10,6 +10,7 @@
 #include "proto/xmpp/core/rsm.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/core/xmpp_time.h"
+#include "replication/apply/refusal.h"
 #include "replication/apply/user/pubsub_privilege.h"
 #include "replication/read/read_item.h"
 
@@ -128,7 +129,7 @@ static void pubsub_disco_items(struct xmpp_iq *iq, struct span name,
                                const Store__ItemNodeRow *node)
 {
     struct pubsub_disco_page p = {.iq = iq, .query = disco_items(iq->arena, name)};
-    const char *refusal = pubsub_privilege_read_refusal(node, iq->requester);
+    const enum refusal refusal = pubsub_privilege_read_refusal(node, iq->requester);
 
     if (refusal)
         xmpp_iq_fail_with(iq, pubsub_change_error(iq->arena, refusal));

@@ -13,8 +13,10 @@
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/pubsub_admin.h"
+#include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/pubsub_privilege.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_item.h"
 
 _Static_assert((int)PUBSUB_ADMIN_MODEL_OPEN == (int)STORE__PUBSUB_PUBLISH_MODEL__PUBLISH_OPEN,
@@ -53,7 +55,7 @@ static void pubsub_service_read(struct xmpp_iq *iq, const struct pubsub_stanza *
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
         return;
     }
-    const char *refusal = pubsub_privilege_read_refusal(node, iq->requester);
+    const enum refusal refusal = pubsub_privilege_read_refusal(node, iq->requester);
     const struct pubsub_stanza_options options = iq_pubsub_options_of(iq->arena, node->options);
     if (request->kind == PUBSUB_STANZA_ITEMS && refusal)
         xmpp_iq_fail_with(iq, pubsub_change_error(iq->arena, refusal));
@@ -146,7 +148,7 @@ static void pubsub_service_request(struct xmpp_iq *iq, const struct xml_node *pa
     struct pubsub_stanza request = {0};
     struct pubsub_admin list = {0};
 
-    if (is_set && !xmpp_iq_require_level(iq, 1))
+    if (is_set && !xmpp_iq_require_level(iq, LEVEL_PUBSUB))
         return;
     /* XEP-0060, 8.1.1: instant node. */
     if (create && span_is_none(xml_node_attr(create, "node")))

@@ -225,7 +225,7 @@ static Store__ArchiveRow *archive_row(struct apply *a, struct span user,
 {
     keyspace_user_number(&a->key, a->group, user, index);
     read_history_place(&a->key, read_history_placed_us(m));
-    Store__ArchiveRow *row = apply_get(a, KEYSPACE_ARCHIVE, &store__archive_row__descriptor);
+    Store__ArchiveRow *row = APPLY_GET(a, KEYSPACE_ARCHIVE, store__archive_row);
     return row && apply_policy_of(a, apply_address_now(a, user, index)) ==
                        STORE__ARCHIVE_POLICY__KIND__STANDARD
                ? row
@@ -239,7 +239,7 @@ static void archive_left(struct apply *a, struct span user, uint64_t index, bool
     if (apply_message_release(a, index))
         return;
     apply_message_unarchived(a, apply_address_now(a, user, index), index);
-    keyspace_cluster(&a->key, a->group, 'f');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_FEED_TRIM);
     if (index >= apply_get_number(a, KEYSPACE_CLUSTER))
         apply_feed_of(a, user, index, is_sent);
 }
@@ -247,7 +247,7 @@ static void archive_left(struct apply *a, struct span user, uint64_t index, bool
 static Store__ArchivePolicy__Kind archive_room_policy(struct apply *a, struct span name)
 {
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM, name);
-    const Store__RoomRow *row = apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
+    const Store__RoomRow *row = APPLY_GET(a, KEYSPACE_ROOMS, store__room_row);
     return row && row->archive ? row->archive->kind : STORE__ARCHIVE_POLICY__KIND__STANDARD;
 }
 
@@ -269,8 +269,7 @@ static size_t archive_trim_rows(struct apply *a, struct apply_list rows, uint64_
     for (size_t i = 0; i < rows.count; i++) {
         const struct span key = rows.rows[i].key, stored_as = keyspace_text_at(key, 0);
         const uint64_t index = keyspace_tail_u64(key, sizeof(uint64_t));
-        const Store__ArchiveRow *row =
-            apply_unpack(a, &store__archive_row__descriptor, rows.rows[i].value);
+        const Store__ArchiveRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__archive_row);
         if (!row || row->stamp_us >= before_us)
             return i;
         apply_archive_remove(a, stored_as, span_text(row->with), index);
@@ -302,14 +301,14 @@ static void archive_trim_user(struct apply *a, const Store__ArchiveTrim *c, size
 
     if (apply_policy_holds(a, user) ||
         archive_room_policy(a, user) == STORE__ARCHIVE_POLICY__KIND__HOLD) {
-        apply_refuse(a, "held");
+        apply_refuse(a, REFUSAL_HELD);
         return;
     }
     struct archive_times times = {UINT64_MAX, 0};
     size_t count = apply_archive_trim_placed(a, user, c->before_us, max);
     count +=
         archive_trim_rows(a, apply_address_archive(a, user, max - count), c->before_us, &times);
-    apply_history_deleted(a, READ_HISTORY_TRIMMED, user, times.first_us, times.last_us);
+    apply_history_deleted(a, KEYSPACE_DELETION_TRIMMED, user, times.first_us, times.last_us);
     a->result->has_more = count == max;
 }
 
@@ -344,15 +343,14 @@ static size_t archive_trim_all_placed(struct apply *a, uint64_t before_us, size_
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
 
-    read_history_key(&upper, a->group, READ_HISTORY_ARCHIVED, before_us);
-    read_history_key(&a->key, a->group, READ_HISTORY_ARCHIVED, 0);
+    read_history_key(&upper, a->group, KEYSPACE_HISTORY_ARCHIVED, before_us);
+    read_history_key(&a->key, a->group, KEYSPACE_HISTORY_ARCHIVED, 0);
     const struct apply_list rows =
         apply_list_to_delete(a, KEYSPACE_ARCHIVE_WITH, strbuf_span(&upper), max);
     for (size_t i = 0; i < rows.count; i++) {
         const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(uint64_t));
         keyspace_number(&a->key, a->group, index);
-        const Store__MessageRow *m =
-            apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+        const Store__MessageRow *m = APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
         if (m)
             archive_trim_message(a, m, index);
         apply_delete_key(a, KEYSPACE_ARCHIVE_WITH, rows.rows[i].key);
@@ -368,7 +366,7 @@ static void archive_trim_all(struct apply *a, const Store__ArchiveTrim *c, size_
     struct archive_times times = {UINT64_MAX, 0};
 
     max -= archive_trim_all_placed(a, c->before_us, max);
-    keyspace_cluster(&a->key, a->group, 't');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_ARCHIVE_TRIM);
     const uint64_t former = apply_get_number(a, KEYSPACE_CLUSTER);
     uint64_t reached = former;
     keyspace_number(&upper, a->group, a->index);
@@ -378,8 +376,7 @@ static void archive_trim_all(struct apply *a, const Store__ArchiveTrim *c, size_
     size_t i = 0;
     for (; i < rows.count; i++) {
         const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(uint64_t));
-        const Store__MessageRow *m =
-            apply_unpack(a, &store__message_row__descriptor, rows.rows[i].value);
+        const Store__MessageRow *m = APPLY_UNPACK(a, rows.rows[i].value, store__message_row);
         if (!m || m->stamp_us >= c->before_us)
             break;
         archive_trim_message(a, m, index);
@@ -387,9 +384,10 @@ static void archive_trim_all(struct apply *a, const Store__ArchiveTrim *c, size_
             archive_note_time(&times, m->stamp_us);
         reached = index;
     }
-    apply_history_deleted(a, READ_HISTORY_TRIMMED, SPAN(""), times.first_us, times.last_us);
+    apply_history_deleted(a, KEYSPACE_DELETION_TRIMMED, SPAN(""), times.first_us,
+                          times.last_us);
     if (reached != former) {
-        keyspace_cluster(&a->key, a->group, 't');
+        keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_ARCHIVE_TRIM);
         apply_put_number(a, KEYSPACE_CLUSTER, reached);
     }
     a->result->has_more = i == max;

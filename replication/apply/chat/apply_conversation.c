@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/user/apply_item.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_conversation.h"
@@ -26,7 +27,7 @@ void apply_conversation_sent(struct apply *a, const Store__MessagePut *c)
 {
     const struct span from = apply_bare(span_text(c->from)), to = apply_bare(span_text(c->to));
 
-    if ((c->kind & READ_COMPLIANCE_NO_CONTENT) || !apply_has_level(a, READ_CONVERSATION_LEVEL))
+    if ((c->kind & READ_COMPLIANCE_NO_CONTENT) || !apply_has_level(a, LEVEL_CONVERSATIONS))
         return;
     conversation_put_hint(a, from, to, a->stamp_us,
                           read_conversation_is_written(span_of(c->body.data, c->body.len)));
@@ -38,7 +39,7 @@ void apply_conversation_imported(struct apply *a, struct span one, struct span o
 {
     const struct span users[] = {one, other};
 
-    for (int i = 0; i < 2 && apply_has_level(a, READ_CONVERSATION_LEVEL); i++) {
+    for (int i = 0; i < 2 && apply_has_level(a, LEVEL_CONVERSATIONS); i++) {
         struct read_conversation_hint hint = {.is_read = true};
         keyspace_mention(&a->key, a->group, users[i], KEYSPACE_MENTION_ARCHIVE, users[1 - i]);
         /* A row without a hint stands for messages of an unknown time. */
@@ -60,10 +61,10 @@ static void conversation_drop_item(struct apply *a, struct span user, struct spa
         return;
     apply_delete(a, KEYSPACE_ITEMS);
     keyspace_item_number(&a->key, a->group, user, node, number);
-    const Store__ItemRow *item = apply_get(a, KEYSPACE_ITEMS, &store__item_row__descriptor);
+    const Store__ItemRow *item = APPLY_GET(a, KEYSPACE_ITEMS, store__item_row);
     apply_delete(a, KEYSPACE_ITEMS);
     keyspace_item_node(&a->key, a->group, user, KEYSPACE_ITEM_NODE, node);
-    Store__ItemNodeRow *row = apply_get(a, KEYSPACE_ITEMS, &store__item_node_row__descriptor);
+    Store__ItemNodeRow *row = APPLY_GET(a, KEYSPACE_ITEMS, store__item_node_row);
     if (!item || !row)
         return;
     row->count--;
@@ -88,7 +89,7 @@ static void conversation_move_item(struct apply *a, struct span user, struct spa
             a, user, node,
             (struct read_address_period){id, 0, former >> APPLY_ITEM_NUMBER_SHIFT});
     keyspace_item_number(&a->key, a->group, user, node, former);
-    Store__ItemRow *row = apply_get(a, KEYSPACE_ITEMS, &store__item_row__descriptor);
+    Store__ItemRow *row = APPLY_GET(a, KEYSPACE_ITEMS, store__item_row);
     keyspace_item_id(&a->key, a->group, user, node, id);
     if (!row || apply_has(a, KEYSPACE_ITEMS))
         return;
@@ -126,7 +127,7 @@ bool apply_conversation_prepare(struct apply *a, struct span user, const Store__
     struct span with = span_text(step->item);
 
     if ((!is_position && !span_is(node, READ_CONVERSATION_OPTIONS)) ||
-        !apply_has_level(a, READ_CONVERSATION_LEVEL))
+        !apply_has_level(a, LEVEL_CONVERSATIONS))
         return true;
     if (is_position && !conversation_advances(a, user, step))
         return false;
@@ -158,7 +159,7 @@ static const Store__AddressRow *conversation_address(struct apply *a, struct spa
 void apply_conversation_erased(struct apply *a, struct span user,
                                struct read_address_period erased)
 {
-    if (!apply_has_level(a, READ_CONVERSATION_LEVEL))
+    if (!apply_has_level(a, LEVEL_CONVERSATIONS))
         return;
     const Store__AddressRow *row = conversation_address(a, user);
     conversation_retract(a, user, erased);
@@ -186,7 +187,7 @@ void apply_conversation_erased_renamed(struct apply *a, struct read_address_peri
 /* After a rename, the conversation may go on under another address. */
 void apply_conversation_emptied(struct apply *a, struct span user, struct span with)
 {
-    if (apply_has_level(a, READ_CONVERSATION_LEVEL) && !read_conversation_is_of_room(with) &&
+    if (apply_has_level(a, LEVEL_CONVERSATIONS) && !read_conversation_is_of_room(with) &&
         !conversation_address(a, user)->since && !conversation_address(a, with)->since)
         conversation_retract(a, user, (struct read_address_period){with, 0, a->index});
 }

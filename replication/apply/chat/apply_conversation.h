@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Keeps the hints and the horizon of the conversation list (read_conversation.h). All of these
- * do nothing before READ_CONVERSATION_LEVEL. */
+ * do nothing before LEVEL_CONVERSATIONS. */
 #pragma once
 
 #include <stdint.h>

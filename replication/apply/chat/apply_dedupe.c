@@ -8,6 +8,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/log/crc32c.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_spool.h"
 
 enum {
@@ -41,8 +42,7 @@ static Store__DedupeRow *dedupe_former(struct apply *a, struct span sender,
                        span_text(c->origin_id));
     for (;; bucket--) {
         keyspace_set_bucket(&a->key, bucket);
-        Store__DedupeRow *row =
-            apply_get(a, KEYSPACE_ORIGIN_IDS, &store__dedupe_row__descriptor);
+        Store__DedupeRow *row = APPLY_GET(a, KEYSPACE_ORIGIN_IDS, store__dedupe_row);
         if (row || bucket <= oldest_us / KEYSPACE_BUCKET_US)
             return row;
     }
@@ -170,8 +170,7 @@ static void dedupe_remember_sent(struct apply *a, const Store__SessionRow *sessi
                                  uint64_t index)
 {
     keyspace_number(&a->key, a->group, index);
-    const Store__MessageRow *m =
-        apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+    const Store__MessageRow *m = APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
 
     if (m && dedupe_is_id(m->origin_id) &&
         span_equal(span_of(m->session_id.data, m->session_id.len),
@@ -194,7 +193,7 @@ void apply_dedupe_resume_failed(struct apply *a, const Store__SessionRow *sessio
             apply_list_last(a, KEYSPACE_ARCHIVE, strbuf_span(&upper), DEDUPE_STEP);
         for (size_t i = 0; i < rows.count; i++) {
             const Store__ArchiveRow *row =
-                apply_unpack(a, &store__archive_row__descriptor, rows.rows[i].value);
+                APPLY_UNPACK(a, rows.rows[i].value, store__archive_row);
             if (!row || row->stamp_us < oldest_us)
                 return;
             before = keyspace_tail_u64(rows.rows[i].key, sizeof(uint64_t));
@@ -223,7 +222,7 @@ void apply_dedupe_remember_spooled(struct apply *a, Store__SessionRow *session,
 
     /* An incomplete list would let a resent message pass. */
     session->n_spooled_ids = 0;
-    if (apply_has_level(a, 3) && (!has_earlier || count > 0) &&
+    if (apply_has_level(a, LEVEL_SPOOLED_IDS) && (!has_earlier || count > 0) &&
         count < APPLY_DEDUPE_SPOOLED_MAX) {
         uint32_t *ids = arena_zeroed(a->arena, (count + 1) * sizeof(*ids));
         for (size_t i = 0; i < count; i++)

@@ -14,6 +14,7 @@
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_mirror.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_conversation.h"
 #include "replication/read/read_peer_room.h"
@@ -42,7 +43,7 @@ static void groupchat_set_subject(struct apply *a, const struct groupchat *g)
     apply_room_row_put(a, &g->room);
 }
 
-static const char *groupchat_post(struct apply *a, const struct groupchat *g)
+static enum refusal groupchat_post(struct apply *a, const struct groupchat *g)
 {
     const Store__MessagePut *c = g->command;
     const Store__RoomConfig *config = g->room.row->config;
@@ -50,25 +51,25 @@ static const char *groupchat_post(struct apply *a, const struct groupchat *g)
     Store__RoomMessage groupchat = STORE__ROOM_MESSAGE__INIT;
 
     if (c->is_subject && !room_privilege_may_set_subject(g->right, config))
-        return "not-allowed";
+        return REFUSAL_NOT_ALLOWED;
     /* XEP-0045, 7.13: a visitor may still send a voice request to the moderators. */
     if (is_for_all && g->right.role < ROOM_PRIVILEGE_PARTICIPANT)
-        return "no-voice";
+        return REFUSAL_NO_VOICE;
     if (is_for_all && !c->is_subject && (c->kind & READ_COMPLIANCE_NO_CONTENT) &&
         !read_room_relays_states(g->room.row, g->right.role))
-        return NULL;
+        return REFUSAL_NONE;
     groupchat.nick = g->sender->nick;
     groupchat.only_role = c->only_role;
     groupchat.is_subject = c->is_subject;
     Store__MessagePut put = *c;
-    if (config->is_open && apply_has_level(a, READ_CONVERSATION_LEVEL))
+    if (config->is_open && apply_has_level(a, LEVEL_CONVERSATIONS))
         put.kind |= READ_CONVERSATION_SENDER_SHOWN;
     apply_message_put_in_room(a, &put, g->room.name, &groupchat,
                               is_for_all && c->class_ == STORE__MESSAGE_CLASS__KEEP &&
                                   read_room_archives(g->room.row, c->is_unarchived));
     if (c->is_subject)
         groupchat_set_subject(a, g);
-    return NULL;
+    return REFUSAL_NONE;
 }
 
 /* ---- Private messages -------------------------------------------------------------------- */
@@ -76,8 +77,8 @@ static const char *groupchat_post(struct apply *a, const struct groupchat *g)
 /* Checks both block lists. The sender's list is matched only against the recipient's occupant
  * JID: matching the real JID would reveal which nick a blocked user has. The recipient's list
  * is matched against the sender's real JID and occupant JID. */
-static const char *groupchat_block(struct apply *a, const struct groupchat *g,
-                                   const Store__RoomOccupantRow *to)
+static enum refusal groupchat_block(struct apply *a, const struct groupchat *g,
+                                    const Store__RoomOccupantRow *to)
 {
     const struct span user = span_text(to->address);
     const struct span from = span_text(g->command->from);
@@ -85,14 +86,14 @@ static const char *groupchat_block(struct apply *a, const struct groupchat *g,
 
     strbuf_printf(&sender, "%.*s/%s", SPAN_ARG(g->room.name), g->sender->nick);
     if (apply_is_blocked(a, from, READ_PRIVACY_OTHER, span_text(g->command->to)))
-        return "blocked-by-sender";
+        return REFUSAL_BLOCKED_BY_SENDER;
     return apply_is_blocked(a, user, READ_PRIVACY_MESSAGE, from) ||
                    apply_is_blocked(a, user, READ_PRIVACY_MESSAGE, strbuf_span(&sender))
-               ? "blocked"
-               : NULL;
+               ? REFUSAL_BLOCKED
+               : REFUSAL_NONE;
 }
 
-static const char *groupchat_send_private(struct apply *a, const struct groupchat *g)
+static enum refusal groupchat_send_private(struct apply *a, const struct groupchat *g)
 {
     const struct span to = span_text(g->command->to);
     const char *nick = to.ptr + g->room.name.size + 1;
@@ -100,23 +101,23 @@ static const char *groupchat_send_private(struct apply *a, const struct groupcha
     Store__RoomMessage groupchat = STORE__ROOM_MESSAGE__INIT;
 
     if (others.count == 0)
-        return "no-such-occupant";
-    const char *block = groupchat_block(a, g, others.rows[0]);
+        return REFUSAL_NO_SUCH_OCCUPANT;
+    const enum refusal block = groupchat_block(a, g, others.rows[0]);
     if (block)
         return block;
     if (!room_privilege_may_send_private(g->right, room_privilege_of(others.rows[0]),
                                          g->room.row->config))
-        return "not-allowed";
+        return REFUSAL_NOT_ALLOWED;
     const uint64_t peer = others.rows[0]->peer;
-    if (peer && apply_has_level(a, READ_PEER_ROOM_LEVEL) &&
+    if (peer && apply_has_level(a, LEVEL_PEER_ROOMS) &&
         !apply_outbox_has_space(a, peer, g->command))
-        return "queue-full";
+        return REFUSAL_QUEUE_FULL;
     groupchat.nick = g->sender->nick;
     groupchat.only_user = apply_text(a, apply_bare(span_text(others.rows[0]->address)));
-    if (!peer && apply_has_level(a, READ_ROOM_LEVEL) &&
+    if (!peer && apply_has_level(a, LEVEL_LARGE_ROOMS) &&
         apply_message_is_inbox_full(a, span_text(groupchat.only_user), g->command->inbox_max))
-        return "over-quota";
-    const char *refusal = apply_retraction_refusal(a, g->command, &groupchat);
+        return REFUSAL_OVER_QUOTA;
+    enum refusal refusal = apply_retraction_refusal(a, g->command, &groupchat);
     if (!refusal)
         apply_message_put_in_room(a, g->command, g->room.name, &groupchat, false);
     return refusal;
@@ -145,7 +146,7 @@ void apply_groupchat_keep_private(struct apply *a, const Store__MessagePut *c,
     const struct span sender = apply_bare(span_text(c->from));
     Store__InboxRow inbox = STORE__INBOX_ROW__INIT;
 
-    if (!apply_has_level(a, READ_ROOM_LEVEL) || !groupchat_may_store(c))
+    if (!apply_has_level(a, LEVEL_LARGE_ROOMS) || !groupchat_may_store(c))
         return;
     const bool has_sender = !a->peer && groupchat_is_archived(a, c, sender);
     if (has_sender)
@@ -167,7 +168,7 @@ void apply_groupchat_keep_sent(struct apply *a, const Store__MessagePut *c)
     Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
 
     if (!span_is(apply_bare(to), c->room) || span_is(to, c->room) ||
-        !apply_has_level(a, READ_ROOM_LEVEL) || !groupchat_may_store(c) ||
+        !apply_has_level(a, LEVEL_LARGE_ROOMS) || !groupchat_may_store(c) ||
         !groupchat_is_archived(a, c, sender))
         return;
     about.only_user = apply_text(a, sender); /* the host finds the recipient */
@@ -190,7 +191,7 @@ void apply_groupchat_keep_sent(struct apply *a, const Store__MessagePut *c)
 bool apply_groupchat_private_users(struct apply *a, const Store__MessageRow *m,
                                    struct span ret_users[2])
 {
-    if (!read_room_is_private(m) || !apply_has_level(a, READ_ROOM_LEVEL))
+    if (!read_room_is_private(m) || !apply_has_level(a, LEVEL_LARGE_ROOMS))
         return false;
     ret_users[0] = apply_bare(span_text(m->from));
     ret_users[1] = span_text(m->room->only_user);
@@ -202,8 +203,7 @@ void apply_groupchat_release(struct apply *a, uint64_t index)
     struct span users[2];
 
     keyspace_number(&a->key, a->group, index);
-    const Store__MessageRow *m =
-        apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+    const Store__MessageRow *m = APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
     if (!m || !apply_groupchat_private_users(a, m, users)) {
         apply_message_erase(a, index);
         return;
@@ -216,7 +216,7 @@ void apply_groupchat_release(struct apply *a, uint64_t index)
 /* ---- Mediated messages ------------------------------------------------------------------- */
 
 /* An invitation to a members-only room makes the invitee a member. */
-static const char *groupchat_invite(struct apply *a, struct groupchat *g, struct span invitee)
+static enum refusal groupchat_invite(struct apply *a, struct groupchat *g, struct span invitee)
 {
     const Store__RoomConfig *config = g->room.row->config;
     const Store__RoomAffiliation affiliation =
@@ -224,34 +224,34 @@ static const char *groupchat_invite(struct apply *a, struct groupchat *g, struct
     Store__RoomMemberRow member = STORE__ROOM_MEMBER_ROW__INIT;
 
     if (!room_privilege_may_invite(g->right, config))
-        return "not-allowed";
+        return REFUSAL_NOT_ALLOWED;
     if (affiliation == ROOM_PRIVILEGE_OUTCAST)
-        return "banned";
+        return REFUSAL_BANNED;
     if (!config->is_members_only || affiliation != ROOM_PRIVILEGE_NONE)
-        return NULL;
+        return REFUSAL_NONE;
     if (apply_room_row_is_domain(a, invitee))
-        return "not-allowed";
+        return REFUSAL_NOT_ALLOWED;
     if (g->room.row->member_count >= APPLY_ROOM_MEMBERS_MAX)
-        return "too-many-members";
+        return REFUSAL_TOO_MANY_MEMBERS;
     member.affiliation = ROOM_PRIVILEGE_MEMBER;
     member.stamp_us = a->stamp_us;
     apply_room_row_put_member(a, &g->room, invitee, &member);
     apply_room_row_put(a, &g->room);
-    return NULL;
+    return REFUSAL_NONE;
 }
 
-static const char *groupchat_pass_on(struct apply *a, struct groupchat *g)
+static enum refusal groupchat_pass_on(struct apply *a, struct groupchat *g)
 {
     const struct span to = apply_bare(span_text(g->command->to));
     Store__MessagePut put = *g->command;
 
     if (!apply_is_local(a, to) && !apply_peer_of(a, to))
-        return "remote-server-not-found";
+        return REFUSAL_REMOTE_SERVER_NOT_FOUND;
     if (apply_is_blocked(a, to, READ_PRIVACY_MESSAGE, span_text(put.from)))
-        return "blocked";
+        return REFUSAL_BLOCKED;
     put.from = apply_text(a, g->room.name);
     put.n_early = 0;
-    const char *refusal = apply_message_refusal(a, &put);
+    enum refusal refusal = apply_message_refusal(a, &put);
     if (!refusal && g->sender)
         refusal = groupchat_invite(a, g, to);
     if (!refusal)
@@ -261,31 +261,31 @@ static const char *groupchat_pass_on(struct apply *a, struct groupchat *g)
 
 /* A non-occupant may send through the room only to an occupant, for example to decline an
  * invitation. It gets no error, which would reveal whether the recipient is in the room. */
-static const char *groupchat_answer(struct apply *a, struct groupchat *g)
+static enum refusal groupchat_answer(struct apply *a, struct groupchat *g)
 {
     if (apply_occupant_of_user(a, g->room.name, apply_bare(span_text(g->command->to))).count >
         0)
         (void)groupchat_pass_on(a, g);
-    return NULL;
+    return REFUSAL_NONE;
 }
 
 /* ---- MessagePut -------------------------------------------------------------------------- */
 
-/* Returns the reason for a refusal, or NULL. */
-static const char *groupchat_put(struct apply *a, const Store__MessagePut *c)
+/* Returns the reason for a refusal, or none. */
+static enum refusal groupchat_put(struct apply *a, const Store__MessagePut *c)
 {
     struct groupchat g = {.command = c};
     const struct span to = span_text(c->to);
 
     if (!apply_room_row_find(a, span_text(c->room), &g.room))
-        return "no-such-room";
+        return REFUSAL_NO_SUCH_ROOM;
     g.sender = apply_room_row_occupant(a, g.room.name, a->session->session_id);
     if (g.sender)
         g.right = room_privilege_of(g.sender);
     if (!span_equal(apply_bare(to), g.room.name))
         return g.sender ? groupchat_pass_on(a, &g) : groupchat_answer(a, &g);
     if (!g.sender)
-        return "not-occupant";
+        return REFUSAL_NOT_OCCUPANT;
     return to.size == g.room.name.size ? groupchat_post(a, &g) : groupchat_send_private(a, &g);
 }
 
@@ -303,7 +303,7 @@ static void groupchat_put_past(struct apply *a, const Store__MessagePut *c)
         return;
     }
     if (!apply_room_row_find(a, name, &g.room) || g.room.row->host_peer) {
-        apply_refuse(a, "no-such-room");
+        apply_refuse(a, REFUSAL_NO_SUCH_ROOM);
         return;
     }
     sender.nick = groupchat.nick = apply_text(a, span_from(to, name.size + 1));
@@ -316,7 +316,7 @@ static void groupchat_put_past(struct apply *a, const Store__MessagePut *c)
 
 void apply_groupchat_put(struct apply *a, const Store__MessagePut *c)
 {
-    if (!a->session && c->past_of[0] && apply_has_level(a, 2)) {
+    if (!a->session && c->past_of[0] && apply_has_level(a, LEVEL_MIGRATION)) {
         if (apply_message_is_new(a, c))
             groupchat_put_past(a, c);
         return;
@@ -327,7 +327,7 @@ void apply_groupchat_put(struct apply *a, const Store__MessagePut *c)
     }
     if (!apply_message_is_new(a, c) || apply_room_mirror_send(a, c))
         return;
-    const char *refusal = groupchat_put(a, c);
+    enum refusal refusal = groupchat_put(a, c);
     if (refusal)
         apply_message_bounce(a, c, refusal);
 }

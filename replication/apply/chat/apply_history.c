@@ -2,6 +2,7 @@
 #include "replication/apply/chat/apply_history.h"
 
 #include "base/util/cleanup.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_archive.h"
 #include "replication/state/statedb_scan.h"
 
@@ -13,8 +14,7 @@ bool apply_history_find(struct apply *a, enum keyspace_cf cf)
         return true;
     const struct span live = arena_copy(a->arena, strbuf_span(&a->key));
     keyspace_number(&a->key, a->group, keyspace_tail_u64(live, sizeof(uint64_t)));
-    const Store__MessageRow *m =
-        apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+    const Store__MessageRow *m = APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
     strbuf_clear(&a->key);
     strbuf_add(&a->key, live);
     if (!m || !m->is_placed)
@@ -137,8 +137,7 @@ void apply_history_release(struct apply *a, uint64_t index, bool is_sent)
     Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
 
     keyspace_number(&a->key, a->group, index);
-    const Store__MessageRow *m =
-        apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+    const Store__MessageRow *m = APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
     if (!m)
         return;
     put.from = m->from;
@@ -148,8 +147,7 @@ void apply_history_release(struct apply *a, uint64_t index, bool is_sent)
     const uint64_t fingerprint = read_history_fingerprint(&put);
     for (uint64_t ordinal = 0;; ordinal++) {
         read_history_import_key(&a->key, a->group, m->stamp_us, fingerprint, ordinal);
-        Store__ImportedRow *row =
-            apply_get(a, KEYSPACE_ARCHIVE_WITH, &store__imported_row__descriptor);
+        Store__ImportedRow *row = APPLY_GET(a, KEYSPACE_ARCHIVE_WITH, store__imported_row);
         if (!row)
             return;
         uint64_t *side = is_sent ? &row->sender : &row->recipient;
@@ -161,12 +159,12 @@ void apply_history_release(struct apply *a, uint64_t index, bool is_sent)
     }
 }
 
-void apply_history_deleted(struct apply *a, enum read_history_deletion kind,
-                           struct span address, uint64_t first_us, uint64_t last_us)
+void apply_history_deleted(struct apply *a, enum keyspace_deletion kind, struct span address,
+                           uint64_t first_us, uint64_t last_us)
 {
     CLEANUP(strbuf_done) struct strbuf times = {0};
 
-    if (first_us > last_us || !apply_has_level(a, READ_HISTORY_LEVEL))
+    if (first_us > last_us || !apply_has_level(a, LEVEL_IMPORTED_HISTORY))
         return;
     read_history_deleted_key(&a->key, a->group, kind, address);
     if (apply_has(a, KEYSPACE_MENTIONS)) {

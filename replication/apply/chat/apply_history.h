@@ -34,5 +34,5 @@ struct apply_list apply_history_latest(struct apply *a, struct span room, uint64
 void apply_history_release(struct apply *a, uint64_t index, bool is_sent);
 
 /* Notes that messages of this time span were deleted, so that no import brings them back. */
-void apply_history_deleted(struct apply *a, enum read_history_deletion kind,
-                           struct span address, uint64_t first_us, uint64_t last_us);
+void apply_history_deleted(struct apply *a, enum keyspace_deletion kind, struct span address,
+                           uint64_t first_us, uint64_t last_us);

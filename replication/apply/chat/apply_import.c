@@ -5,6 +5,7 @@
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/peer/apply_move_row.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read_history.h"
 
 /* Returns where the message is still missing, and notes that it is stored there now. */
@@ -16,7 +17,7 @@ static Store__Imported imported_claim(struct apply *a, const Store__MessagePut *
 
     do {
         read_history_import_key(&a->key, a->group, c->original_us, fingerprint, to.ordinal++);
-        row = apply_get(a, KEYSPACE_ARCHIVE_WITH, &store__imported_row__descriptor);
+        row = APPLY_GET(a, KEYSPACE_ARCHIVE_WITH, store__imported_row);
     } while (row && to.is_restored &&
              ((to.for_sender && row->sender) || (to.for_recipient && row->recipient)));
     first.is_outbound = to.is_outbound;
@@ -31,7 +32,7 @@ static Store__Imported imported_claim(struct apply *a, const Store__MessagePut *
     return to;
 }
 
-static void imported_list(struct apply *a, enum read_history_list list)
+static void imported_list(struct apply *a, enum keyspace_history list)
 {
     read_history_key(&a->key, a->group, list, a->placed_us);
     strbuf_add_u64be(&a->key, a->index);
@@ -44,7 +45,7 @@ static void imported_archive(struct apply *a, const Store__MessagePut *c,
     Store__RoomMessage groupchat = STORE__ROOM_MESSAGE__INIT;
     Store__MessagePut put = *c;
 
-    imported_list(a, READ_HISTORY_ARCHIVED);
+    imported_list(a, KEYSPACE_HISTORY_ARCHIVED);
     if (!c->room[0]) {
         apply_message_put_past(a, c, to->for_sender, to->for_recipient);
         return;
@@ -64,7 +65,7 @@ void apply_import_store(struct apply *a, const Store__MessagePut *c)
         imported_archive(a, c, &to);
     if (to.for_record) {
         apply_compliance_imported(a, c);
-        imported_list(a, READ_HISTORY_RECORDED);
+        imported_list(a, KEYSPACE_HISTORY_RECORDED);
     }
     if (!to.for_sender && !to.for_recipient && !to.for_record)
         apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
@@ -84,7 +85,7 @@ static bool imported_is_moving(struct apply *a, struct span user)
 /* An import that creates the account undoes its erasure, so that a merge can finish it. */
 static void imported_restore(struct apply *a, const Store__MessagePut *c)
 {
-    read_history_deleted_key(&a->key, a->group, READ_HISTORY_ERASED,
+    read_history_deleted_key(&a->key, a->group, KEYSPACE_DELETION_ERASED,
                              apply_bare(span_text(c->imported->for_sender ? c->from : c->to)));
     if (apply_has(a, KEYSPACE_MENTIONS))
         apply_delete(a, KEYSPACE_MENTIONS);
@@ -104,13 +105,13 @@ void apply_import_put(struct apply *a, const Store__MessagePut *c)
                     : to->for_recipient && span_equal(sender, recipient)))
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
     else if (c->room[0] && (!apply_room_row_find(a, recipient, &room) || room.row->host_peer))
-        apply_refuse(a, "no-such-room");
+        apply_refuse(a, REFUSAL_NO_SUCH_ROOM);
     else if ((to->for_sender && !apply_has_user(a, sender)) ||
              (to->for_recipient && !c->room[0] && !apply_has_user(a, recipient)))
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
     else if ((to->for_sender && imported_is_moving(a, sender)) ||
              (to->for_recipient && imported_is_moving(a, recipient)))
-        apply_refuse(a, "user-is-moving");
+        apply_refuse(a, REFUSAL_USER_IS_MOVING);
     else
         apply_import_store(a, c);
     if (to->is_restored && a->result->outcome == STORE__RESULT__OUTCOME__DONE)

@@ -54,7 +54,7 @@ static void mark_load(struct apply *a, struct apply_mark_row *current, struct sp
                       uint64_t first)
 {
     keyspace_mark(&a->key, a->group, id, first);
-    const Store__MarkRow *row = apply_get(a, KEYSPACE_MARKS, &store__mark_row__descriptor);
+    const Store__MarkRow *row = APPLY_GET(a, KEYSPACE_MARKS, store__mark_row);
 
     store__mark_row__init(&current->row);
     if (row)
@@ -169,7 +169,7 @@ static void mark_take_scanned(struct apply *a, Store__SessionRow *session, uint6
         apply_list_range(a, KEYSPACE_MARKS, strbuf_span(&upper), SIZE_MAX);
 
     for (size_t i = 0; i < rows.count; i++) {
-        Store__MarkRow *row = apply_unpack(a, &store__mark_row__descriptor, rows.rows[i].value);
+        Store__MarkRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__mark_row);
         if (!row)
             return;
         mark_take_row(a, session, row, keyspace_tail_u64(rows.rows[i].key, sizeof(uint64_t)), h,
@@ -190,7 +190,7 @@ void apply_mark_take(struct apply *a, Store__SessionRow *session, uint64_t h, bo
     }
     for (uint64_t at = first; at <= last; at += KEYSPACE_MARKS_CHUNK) {
         keyspace_mark(&a->key, a->group, mark_session_id(session), at);
-        Store__MarkRow *row = apply_get(a, KEYSPACE_MARKS, &store__mark_row__descriptor);
+        Store__MarkRow *row = APPLY_GET(a, KEYSPACE_MARKS, store__mark_row);
         if (row)
             mark_take_row(a, session, row, at, h, is_in_order);
         if (last - at < KEYSPACE_MARKS_CHUNK)
@@ -205,8 +205,7 @@ size_t apply_mark_count(struct apply *a, struct span id)
     keyspace_session(&a->key, a->group, id);
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MARKS, SIZE_MAX);
     for (size_t i = 0; i < rows.count; i++) {
-        const Store__MarkRow *row =
-            apply_unpack(a, &store__mark_row__descriptor, rows.rows[i].value);
+        const Store__MarkRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__mark_row);
         for (size_t k = 0; row && k < mark_count(row); k++)
             count += row->messages[k] > 0;
         count += row && row->message > 0;

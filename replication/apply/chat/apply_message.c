@@ -17,6 +17,7 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_move.h"
 
 enum { MESSAGE_EARLY_MAX = 32 }; /* early copies per message; more than a user has sessions */
@@ -42,7 +43,7 @@ static struct span message_holder(struct apply *a, struct span recipient)
 static Store__MessageRow *message_find(struct apply *a, uint64_t index)
 {
     keyspace_number(&a->key, a->group, index);
-    return apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
 }
 
 /* ---- Inbox ------------------------------------------------------------------------------ */
@@ -70,7 +71,7 @@ void apply_message_wait(struct apply *a, struct span user, const Store__InboxRow
 static Store__InboxRow *message_inbox_find(struct apply *a, struct span user, uint64_t index)
 {
     keyspace_user_number(&a->key, a->group, user, index);
-    return apply_get(a, KEYSPACE_INBOX, &store__inbox_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_INBOX, store__inbox_row);
 }
 
 /* Returns the removed row, or NULL. */
@@ -177,8 +178,7 @@ void apply_message_drop_of_session(struct apply *a, struct span user, struct spa
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_INBOX, SIZE_MAX);
 
     for (size_t i = 0; i < rows.count; i++) {
-        const Store__InboxRow *row =
-            apply_unpack(a, &store__inbox_row__descriptor, rows.rows[i].value);
+        const Store__InboxRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__inbox_row);
         if (!row)
             return;
         if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE &&
@@ -254,41 +254,42 @@ bool apply_message_is_inbox_full(struct apply *a, struct span user, uint32_t max
 }
 
 /* Blocking is checked first (M10). */
-const char *apply_message_refusal(struct apply *a, const Store__MessagePut *c)
+enum refusal apply_message_refusal(struct apply *a, const Store__MessagePut *c)
 {
     const struct span from = span_text(c->from), to = span_text(c->to);
     const struct span sender = apply_bare(from), recipient = apply_bare(to);
 
     if (!span_equal(sender, recipient) && apply_is_local(a, from) &&
         apply_is_blocked(a, from, READ_PRIVACY_OTHER, to))
-        return "blocked-by-sender";
+        return REFUSAL_BLOCKED_BY_SENDER;
     const enum routing realm = apply_realm(a, to);
     if (realm == ROUTING_COMPONENT && apply_is_local(a, from))
-        return NULL; /* the component checks whether the recipient exists */
+        return REFUSAL_NONE; /* the component checks whether the recipient exists */
     if (realm == ROUTING_PEER && (c->room[0] || apply_is_local(a, from)))
-        return apply_outbox_has_space(a, apply_peer_of(a, to), c) ? NULL : "queue-full";
+        return apply_outbox_has_space(a, apply_peer_of(a, to), c) ? REFUSAL_NONE
+                                                                  : REFUSAL_QUEUE_FULL;
     if (realm != ROUTING_OURS)
-        return "remote-server-not-found";
+        return REFUSAL_REMOTE_SERVER_NOT_FOUND;
     if (!apply_has_user(a, recipient))
-        return "no-such-user";
+        return REFUSAL_NO_SUCH_USER;
     if (!span_equal(sender, recipient) && apply_is_blocked(a, to, READ_PRIVACY_MESSAGE, from))
-        return "blocked";
+        return REFUSAL_BLOCKED;
     if (apply_counters(a, recipient)->is_not_moved && !span_equal(sender, recipient))
-        return "not-moved";
+        return REFUSAL_NOT_MOVED;
     if (apply_message_is_inbox_full(a, recipient, c->inbox_max))
-        return "over-quota";
+        return REFUSAL_OVER_QUOTA;
     if (c->is_online_only && !apply_session_exists(a, recipient))
-        return "offline";
-    return NULL;
+        return REFUSAL_OFFLINE;
+    return REFUSAL_NONE;
 }
 
-const char *apply_message_route(struct apply *a, const Store__MessagePut **c)
+enum refusal apply_message_route(struct apply *a, const Store__MessagePut **c)
 {
-    const char *refusal = apply_message_refusal(a, *c);
+    enum refusal refusal = apply_message_refusal(a, *c);
 
     if (!refusal)
         return apply_retraction_refusal(a, *c, NULL);
-    if (strcmp(refusal, "no-such-user") != 0)
+    if (refusal != REFUSAL_NO_SUCH_USER)
         return refusal;
     Store__MessagePut *forwarded = arena_zeroed(a->arena, sizeof(*forwarded));
     *forwarded = **c;
@@ -298,19 +299,19 @@ const char *apply_message_route(struct apply *a, const Store__MessagePut **c)
     return refusal ? refusal : apply_retraction_refusal(a, forwarded, NULL);
 }
 
-void apply_message_bounce(struct apply *a, const Store__MessagePut *c, const char *reason)
+void apply_message_bounce(struct apply *a, const Store__MessagePut *c, enum refusal refusal)
 {
     const struct span sender = apply_bare(span_text(c->from));
 
-    apply_refuse(a, reason);
+    apply_refuse(a, refusal);
     if (a->peer)
-        apply_outbox_bounce(a, a->peer, c, reason);
+        apply_outbox_bounce(a, a->peer, c, refusal_text(refusal));
     if (!a->session || a->peer) /* no local session needs a bounce row */
         return;
 
     Store__InboxRow row = STORE__INBOX_ROW__INIT;
     row.kind = STORE__INBOX_ROW__KIND__BOUNCE;
-    row.reason = apply_text(a, span_text(reason));
+    row.reason = apply_text(a, span_text(refusal_text(refusal)));
     row.session_id = a->session->session_id;
     row.is_uncounted = true; /* or bounces could fill the sender's quota */
     message_row_put(a, c, true, &(struct message_early){.count = 0}, NULL);
@@ -399,7 +400,8 @@ void apply_message_return(struct apply *a, const Store__MessagePut *c, const cha
     row.class_ = STORE__MESSAGE_CLASS__QUEUE;
     row.id = c->id;
     row.stamp_us = a->stamp_us;
-    row.refusal = apply_text(a, span_text(reason[0] ? reason : "service-unavailable"));
+    row.refusal = apply_text(
+        a, span_text(reason[0] ? reason : refusal_text(REFUSAL_SERVICE_UNAVAILABLE)));
     keyspace_number(&a->key, a->group, a->index);
     apply_put_new(a, KEYSPACE_MESSAGES, &row.base);
     apply_message_wait(a, sender, &inbox);
@@ -424,7 +426,7 @@ static void message_put_past(struct apply *a, const Store__MessagePut *c)
     const struct span sender = apply_bare(span_text(c->from));
     const struct span recipient = apply_bare(span_text(c->to));
     const bool is_both = span_is(owner, APPLY_MESSAGE_PAST_OF_BOTH) &&
-                         !span_equal(sender, recipient) && apply_has_level(a, 2);
+                         !span_equal(sender, recipient) && apply_has_level(a, LEVEL_MIGRATION);
     const bool has_sender = is_both || span_equal(owner, sender);
     const bool has_recipient = is_both || (!has_sender && span_equal(owner, recipient));
 
@@ -500,7 +502,7 @@ void apply_message_put(struct apply *a, const Store__MessagePut *c)
 {
     if (!apply_message_is_new(a, c))
         return;
-    const char *refusal = c->past_of[0] ? NULL : apply_message_route(a, &c);
+    enum refusal refusal = c->past_of[0] ? REFUSAL_NONE : apply_message_route(a, &c);
     const uint64_t now_us = a->stamp_us;
     if (c->original_us && c->original_us < now_us && !refusal && !a->session)
         a->stamp_us = c->original_us;
@@ -523,7 +525,7 @@ void apply_message_put_addressed(struct apply *a, const Store__MessagePut *c)
     Store__SessionRow *session = apply_session_of_address(a, span_text(c->to));
     const enum read_privacy_kind kind = read_privacy_kind_of(c->kind);
     if (!session || apply_is_blocked(a, span_text(c->to), kind, span_text(c->from))) {
-        apply_refuse(a, session ? "blocked" : "no-such-session");
+        apply_refuse(a, session ? REFUSAL_BLOCKED : REFUSAL_NO_SUCH_SESSION);
         return;
     }
     row.kind = STORE__INBOX_ROW__KIND__ADDRESSED;
@@ -578,7 +580,7 @@ void apply_message_forget_own(struct apply *a, struct span user)
     for (size_t i = 0; i < archived.count; i++) {
         const uint64_t index = keyspace_tail_u64(archived.rows[i].key, sizeof(index));
         const Store__ArchiveRow *row =
-            apply_unpack(a, &store__archive_row__descriptor, archived.rows[i].value);
+            APPLY_UNPACK(a, archived.rows[i].value, store__archive_row);
         if (row)
             apply_archive_remove(a, keyspace_text_at(archived.rows[i].key, 0),
                                  span_text(row->with), index);

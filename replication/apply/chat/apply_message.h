@@ -11,6 +11,7 @@
 
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/apply/refusal.h"
 
 struct apply;
 
@@ -22,14 +23,14 @@ void apply_message_put(struct apply *a, const Store__MessagePut *c);
 /* The steps of apply_message_put(). Returns false and sets the outcome if the command is
  * invalid or a duplicate. */
 bool apply_message_is_new(struct apply *a, const Store__MessagePut *c);
-/* Why the message may not be delivered, or NULL. */
-const char *apply_message_refusal(struct apply *a, const Store__MessagePut *c);
+/* Why the message may not be delivered, or none. */
+enum refusal apply_message_refusal(struct apply *a, const Store__MessagePut *c);
 /* The same, after replacing *c if its recipient's former address forwards it. */
-const char *apply_message_route(struct apply *a, const Store__MessagePut **c);
+enum refusal apply_message_route(struct apply *a, const Store__MessagePut **c);
 void apply_message_store(struct apply *a, const Store__MessagePut *c);
 /* The same without the sender's side. */
 void apply_message_store_received(struct apply *a, const Store__MessagePut *c);
-void apply_message_bounce(struct apply *a, const Store__MessagePut *c, const char *reason);
+void apply_message_bounce(struct apply *a, const Store__MessagePut *c, enum refusal refusal);
 
 /* A peer cluster did not accept a local user's message: stores a bounce in the user's inbox. */
 void apply_message_return(struct apply *a, const Store__MessagePut *c, const char *reason);

@@ -8,6 +8,7 @@
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/peer/apply_room_mirror.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_room.h"
 
 bool apply_occupant_is_room(struct apply *a, struct span room)
@@ -201,7 +202,7 @@ void apply_occupant_leave(struct apply *a, const Store__RoomLeave *c)
     if (apply_room_row_find(a, span_text(c->room), &room))
         row = apply_room_row_occupant(a, room.name, a->session->session_id);
     if (!row) {
-        apply_refuse(a, "not-occupant");
+        apply_refuse(a, REFUSAL_NOT_OCCUPANT);
         return;
     }
     occupant_out(a, &room, row, STORE__ROOM_EVENT__CAUSE__LEFT, c->body);
@@ -261,25 +262,25 @@ static bool occupant_is_in_too_many(struct apply *a, const Store__RoomEnter *c)
            apply_room_row_entered(a, a->session->session_id)->n_rooms >= c->entered_max;
 }
 
-/* The reason why the session may not enter, or NULL. Checks in the order of XEP-0045, 7.2. */
-static const char *occupant_refusal(struct apply *a, const struct occupant_entry *e)
+/* The reason why the session may not enter, or none. Checks in the order of XEP-0045, 7.2. */
+static enum refusal occupant_refusal(struct apply *a, const struct occupant_entry *e)
 {
     const Store__RoomConfig *config = e->room.row->config;
     const bool is_owner = e->affiliation == ROOM_PRIVILEGE_OWNER;
 
     if (e->room.row->is_locked && !is_owner)
-        return "locked";
+        return REFUSAL_LOCKED;
     if (e->affiliation == ROOM_PRIVILEGE_OUTCAST)
-        return "banned";
+        return REFUSAL_BANNED;
     if (e->role == ROOM_PRIVILEGE_OUTSIDE)
-        return "members-only";
+        return REFUSAL_MEMBERS_ONLY;
     if (config->password[0] && !is_owner && strcmp(config->password, e->command->password) != 0)
-        return "password";
+        return REFUSAL_PASSWORD;
     if (occupant_is_full(a, e))
-        return "full";
+        return REFUSAL_FULL;
     if (occupant_is_in_too_many(a, e->command))
-        return "too-many-rooms";
-    return NULL;
+        return REFUSAL_TOO_MANY_ROOMS;
+    return REFUSAL_NONE;
 }
 
 static bool occupant_has_made_too_many(struct apply *a, const struct occupant_entry *e)
@@ -298,21 +299,22 @@ static bool occupant_find_room(struct apply *a, struct occupant_entry *e)
         return true;
     const Store__RoomTombstone *tombstone = apply_room_row_tombstone(a, name);
     if (tombstone && tombstone->until_us >= a->stamp_us) {
-        apply_refuse(a, "gone");
+        apply_refuse(a, REFUSAL_GONE);
         return false;
     }
     if (!e->command->may_create) {
-        apply_refuse(a, "not-allowed");
+        apply_refuse(a, REFUSAL_NOT_ALLOWED);
         return false;
     }
     if (occupant_is_in_too_many(a, e->command) || occupant_has_made_too_many(a, e) ||
         !apply_room_row_create(a, name, e->command->secret, e->command->rooms_max, &e->room)) {
-        apply_refuse(a, "too-many-rooms");
+        apply_refuse(a, REFUSAL_TOO_MANY_ROOMS);
         return false;
     }
     e->is_created = true;
-    const int rc =
-        apply_has_level(a, 2) ? read_room_defaults(a->view, a->arena, e->room.row->config) : 0;
+    const int rc = apply_has_level(a, LEVEL_ROOM_DEFAULTS)
+                       ? read_room_defaults(a->view, a->arena, e->room.row->config)
+                       : 0;
     if (rc < 0)
         a->rc = rc;
     if (e->command->made_max)
@@ -328,7 +330,7 @@ static bool occupant_find_room(struct apply *a, struct occupant_entry *e)
 static void occupant_set_body(struct apply *a, Store__RoomOccupantRow *row,
                               const Store__RoomEnter *c)
 {
-    const bool has_level = apply_has_level(a, READ_ROOM_LEVEL);
+    const bool has_level = apply_has_level(a, LEVEL_LARGE_ROOMS);
     row->body = c->body;
     row->n = has_level ? a->session->durable_n : 0;
     row->epoch = has_level ? a->session->epoch : 0;
@@ -384,7 +386,7 @@ static void occupant_show(struct apply *a, struct occupant_entry *e)
         event.is_shared = apply_room_row_by_nick(a, e->room.name, event.former_nick).count > 0;
     }
     if (event.cause == STORE__ROOM_EVENT__CAUSE__PRESENCE && a->peer &&
-        occupant_has_body(row, e->command) && apply_has_level(a, READ_ROOM_LEVEL) &&
+        occupant_has_body(row, e->command) && apply_has_level(a, LEVEL_LARGE_ROOMS) &&
         apply_room_row_by_nick(a, e->room.name, row->nick).count == 1)
         return;
     occupant_set_body(a, row, e->command);
@@ -432,7 +434,7 @@ void apply_occupant_enter(struct apply *a, const Store__RoomEnter *c)
     }
     if (c->is_update &&
         !apply_room_row_occupant(a, span_text(c->room), a->session->session_id)) {
-        apply_refuse(a, "not-occupant");
+        apply_refuse(a, REFUSAL_NOT_OCCUPANT);
         return;
     }
     e.user = span_text(a->session->user);
@@ -441,9 +443,9 @@ void apply_occupant_enter(struct apply *a, const Store__RoomEnter *c)
     e.affiliation = apply_room_row_affiliation(a, e.room.name, e.user);
     e.role = room_privilege_role(e.affiliation, e.room.row->config);
     e.row = apply_room_row_occupant(a, e.room.name, a->session->session_id);
-    const char *refusal = e.row ? NULL : occupant_refusal(a, &e);
+    enum refusal refusal = e.row ? REFUSAL_NONE : occupant_refusal(a, &e);
     if (!refusal && !occupant_is_nick_free(a, &e))
-        refusal = "nick-conflict";
+        refusal = REFUSAL_NICK_CONFLICT;
     if (refusal) {
         apply_refuse(a, refusal);
         return;

@@ -64,8 +64,7 @@ static bool prefs_rename_in(struct apply *a, char **names, size_t count, struct 
 void apply_prefs_rename(struct apply *a, struct span user, struct span from, struct span to)
 {
     keyspace_text(&a->key, a->group, user);
-    Store__ArchivePrefs *prefs =
-        apply_get(a, KEYSPACE_PREFS, &store__archive_prefs__descriptor);
+    Store__ArchivePrefs *prefs = APPLY_GET(a, KEYSPACE_PREFS, store__archive_prefs);
     if (!prefs)
         return;
     const bool is_always = prefs_rename_in(a, prefs->always, prefs->n_always, from, to);
@@ -94,8 +93,7 @@ bool apply_prefs_archives(struct apply *a, struct span user, struct span with, b
         return true;
 
     keyspace_text(&a->key, a->group, user);
-    const Store__ArchivePrefs *prefs =
-        apply_get(a, KEYSPACE_PREFS, &store__archive_prefs__descriptor);
+    const Store__ArchivePrefs *prefs = APPLY_GET(a, KEYSPACE_PREFS, store__archive_prefs);
     if (!prefs) {
         prefs_note(a, user, STORE__COUNTERS_ROW__PREFS__NONE);
         return true;

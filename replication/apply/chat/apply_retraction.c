@@ -8,6 +8,7 @@
 #include "replication/apply/chat/apply_prefs.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_history.h"
 #include "replication/read/read_room.h"
@@ -36,13 +37,13 @@ static bool retraction_has(struct span payload, const char *text)
 static Store__MessageRow *retraction_row(struct apply *a, uint64_t index)
 {
     keyspace_number(&a->key, a->group, index);
-    return apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
 }
 
 static const Store__RoomRow *retraction_room(struct apply *a, struct span room)
 {
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM, room);
-    return apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_ROOMS, store__room_row);
 }
 
 static bool retraction_is_held(struct apply *a, const Store__MessageRow *m, uint64_t index)
@@ -50,7 +51,7 @@ static bool retraction_is_held(struct apply *a, const Store__MessageRow *m, uint
     const struct span from = apply_bare(span_text(m->from)), to = apply_bare(span_text(m->to));
     const Store__RoomRow *room = m->room ? retraction_room(a, to) : NULL;
 
-    if (read_room_is_private(m) && apply_has_level(a, READ_ROOM_LEVEL) &&
+    if (read_room_is_private(m) && apply_has_level(a, LEVEL_LARGE_ROOMS) &&
         apply_policy_holds(a, apply_address_now(a, span_text(m->room->only_user), index)))
         return true;
     return apply_policy_holds(a, apply_address_now(a, from, index)) ||
@@ -61,7 +62,7 @@ static bool retraction_is_held(struct apply *a, const Store__MessageRow *m, uint
 void apply_retraction_replace(struct apply *a, Store__MessageRow *m, uint64_t index,
                               struct span tombstone)
 {
-    if (!m->is_retracted && apply_has_level(a, 2)) {
+    if (!m->is_retracted && apply_has_level(a, LEVEL_RETRACTIONS)) {
         m->is_retracted = true;
         if (retraction_is_held(a, m, index))
             m->original = m->body;
@@ -192,14 +193,15 @@ static struct span retraction_id(struct apply *a, const Store__MessagePut *c)
     const struct span payload = span_of(c->body.data, c->body.len);
     struct message_content content;
 
-    if (!retraction_has(payload, "urn:xmpp:message-retract:") || !apply_has_level(a, 2))
+    if (!retraction_has(payload, "urn:xmpp:message-retract:") ||
+        !apply_has_level(a, LEVEL_RETRACTIONS))
         return SPAN("");
     message_content_read(payload, a->arena, &content);
     return content.retracts;
 }
 
-const char *apply_retraction_refusal(struct apply *a, const Store__MessagePut *c,
-                                     const Store__RoomMessage *groupchat)
+enum refusal apply_retraction_refusal(struct apply *a, const Store__MessagePut *c,
+                                      const Store__RoomMessage *groupchat)
 {
     struct retraction r = {
         .a = a, .command = c, .groupchat = groupchat, .id = retraction_id(a, c)};
@@ -208,8 +210,8 @@ const char *apply_retraction_refusal(struct apply *a, const Store__MessagePut *c
                                   groupchat ? from : to};
     bool is_complete = true;
 
-    if (r.id.size == 0 || c->original_us || !apply_has_level(a, READ_HISTORY_LEVEL))
-        return NULL;
+    if (r.id.size == 0 || c->original_us || !apply_has_level(a, LEVEL_IMPORTED_HISTORY))
+        return REFUSAL_NONE;
     /* Where nothing is archived now, the message was probably not archived either. */
     bool is_archived = false;
     for (size_t i = 0; i < 2 && c->class_ == STORE__MESSAGE_CLASS__KEEP; i++)
@@ -226,10 +228,10 @@ const char *apply_retraction_refusal(struct apply *a, const Store__MessagePut *c
         for (size_t k = 0; k < r.count; k++) {
             const Store__MessageRow *m = retraction_row(a, r.found[k]);
             if (m && (m->is_retracted || retraction_is_allowed(&r, m, r.found[k])))
-                return NULL;
+                return REFUSAL_NONE;
         }
     }
-    return is_complete ? NULL : "too-old";
+    return is_complete ? REFUSAL_NONE : REFUSAL_TOO_OLD;
 }
 
 void apply_retraction_moved(struct apply *a, const Store__MessagePut *c, struct span user,
@@ -248,7 +250,7 @@ void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struc
         .a = a, .command = c, .groupchat = groupchat, .id = retraction_id(a, c)};
 
     const bool is_private = groupchat && groupchat->only_user[0];
-    if (r.id.size == 0 || (is_private && !apply_has_level(a, READ_ROOM_LEVEL)))
+    if (r.id.size == 0 || (is_private && !apply_has_level(a, LEVEL_LARGE_ROOMS)))
         return;
     const struct span from = apply_bare(span_text(c->from)), to = apply_bare(span_text(c->to));
     if (is_private)

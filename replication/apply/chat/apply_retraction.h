@@ -5,6 +5,7 @@
 
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/apply/refusal.h"
 
 struct apply;
 
@@ -17,10 +18,10 @@ enum { APPLY_RETRACTION_LOOKS_MAX = 200, APPLY_RETRACTION_BYTES_MAX = 512 * 1024
 void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struct span room,
                               const Store__RoomMessage *groupchat);
 
-/* From level 3, the reason to refuse a retraction whose message is beyond that search, or NULL.
+/* From level 3, the reason to refuse a retraction whose message is beyond that search, or none.
  * groupchat: of a private message in a room, else NULL. */
-const char *apply_retraction_refusal(struct apply *a, const Store__MessagePut *c,
-                                     const Store__RoomMessage *groupchat);
+enum refusal apply_retraction_refusal(struct apply *a, const Store__MessagePut *c,
+                                      const Store__RoomMessage *groupchat);
 
 /* Stores the message of that index with the tombstone as its body. */
 void apply_retraction_replace(struct apply *a, Store__MessageRow *m, uint64_t index,

@@ -11,6 +11,7 @@
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_room_host.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_room.h"
 
 /* A RoomChange being applied. */
@@ -106,8 +107,8 @@ static bool room_is_member_by_team(struct apply *a, const struct room_change *ch
            apply_room_row_has_team_of(a, ch->room.name, user);
 }
 
-static const char *room_check_affiliate(struct apply *a, struct room_change *ch,
-                                        const Store__RoomStep *s)
+static enum refusal room_check_affiliate(struct apply *a, struct room_change *ch,
+                                         const Store__RoomStep *s)
 {
     const struct span address = span_text(s->address);
     const Store__RoomMemberRow *row = apply_room_row_member(a, ch->room.name, address);
@@ -115,53 +116,53 @@ static const char *room_check_affiliate(struct apply *a, struct room_change *ch,
 
     if (apply_room_row_is_domain(a, address) &&
         (!read_room_is_for_domains(s->affiliation) || s->nick[0]))
-        return "is-domain";
+        return REFUSAL_IS_DOMAIN;
     if (!room_privilege_may_affiliate(ch->by, former, s->affiliation))
-        return "not-allowed";
+        return REFUSAL_NOT_ALLOWED;
     if (s->affiliation == ROOM_PRIVILEGE_NONE && room_is_member_by_team(a, ch, address))
-        return "member-by-team";
+        return REFUSAL_MEMBER_BY_TEAM;
     if (s->affiliation == ROOM_PRIVILEGE_OUTCAST && span_equal(address, ch->user))
-        return "self";
+        return REFUSAL_SELF;
     if (s->nick[0] && apply_room_row_is_reserved(a, ch->room.name, s->nick, address))
-        return "nick-conflict";
+        return REFUSAL_NICK_CONFLICT;
     ch->owner_count += (uint32_t)(s->affiliation == ROOM_PRIVILEGE_OWNER) -
                        (uint32_t)(former == ROOM_PRIVILEGE_OWNER);
     ch->member_count += (uint32_t)(s->affiliation != ROOM_PRIVILEGE_NONE) -
                         (uint32_t)(former != ROOM_PRIVILEGE_NONE);
-    return NULL;
+    return REFUSAL_NONE;
 }
 
-static const char *room_check_role(struct apply *a, const struct room_change *ch,
-                                   const Store__RoomStep *s)
+static enum refusal room_check_role(struct apply *a, const struct room_change *ch,
+                                    const Store__RoomStep *s)
 {
     const struct apply_room_row_list of = apply_room_row_by_nick(a, ch->room.name, s->nick);
 
     if (of.count == 0)
-        return "no-such-occupant";
+        return REFUSAL_NO_SUCH_OCCUPANT;
     return room_privilege_may_set_role(ch->by, room_privilege_of(of.rows[0]), s->role)
-               ? NULL
-               : "not-allowed";
+               ? REFUSAL_NONE
+               : REFUSAL_NOT_ALLOWED;
 }
 
-static const char *room_check_register(struct apply *a, struct room_change *ch,
-                                       const Store__RoomStep *s)
+static enum refusal room_check_register(struct apply *a, struct room_change *ch,
+                                        const Store__RoomStep *s)
 {
     const struct apply_room_row_list of = apply_room_row_by_nick(a, ch->room.name, s->nick);
 
     if (span_is_none(ch->user) || apply_room_row_is_domain(a, ch->user))
-        return "not-allowed";
+        return REFUSAL_NOT_ALLOWED;
     if (ch->by.affiliation == ROOM_PRIVILEGE_OUTCAST)
-        return "banned";
+        return REFUSAL_BANNED;
     if (ch->by.affiliation == ROOM_PRIVILEGE_NONE && ch->room.row->config->is_members_only)
-        return "members-only";
+        return REFUSAL_MEMBERS_ONLY;
     /* A registration would outlast the user's membership of the team. */
     if (ch->room.row->config->is_members_only && room_is_member_by_team(a, ch, ch->user))
-        return "member-by-team";
+        return REFUSAL_MEMBER_BY_TEAM;
     if (apply_room_row_is_reserved(a, ch->room.name, s->nick, ch->user) ||
         (of.count > 0 && !span_equal(apply_bare(span_text(of.rows[0]->address)), ch->user)))
-        return "nick-conflict";
+        return REFUSAL_NICK_CONFLICT;
     ch->member_count += !apply_room_row_member(a, ch->room.name, ch->user);
-    return NULL;
+    return REFUSAL_NONE;
 }
 
 static Store__MessageRow *room_message(struct apply *a, const struct room_change *ch,
@@ -170,13 +171,13 @@ static Store__MessageRow *room_message(struct apply *a, const struct room_change
     if (!apply_room_row_has_message(a, ch->room.name, index))
         return NULL;
     keyspace_number(&a->key, a->group, index);
-    Store__MessageRow *m = apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+    Store__MessageRow *m = APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
     return m && m->room ? m : NULL;
 }
 
-/* The reason why the step is refused, or NULL. */
-static const char *room_check_step(struct apply *a, struct room_change *ch,
-                                   const Store__RoomStep *s)
+/* The reason why the step is refused, or none. */
+static enum refusal room_check_step(struct apply *a, struct room_change *ch,
+                                    const Store__RoomStep *s)
 {
     switch (s->kind) {
     case STORE__ROOM_STEP__KIND__AFFILIATE:
@@ -187,18 +188,18 @@ static const char *room_check_step(struct apply *a, struct room_change *ch,
         return room_check_register(a, ch, s);
     case STORE__ROOM_STEP__KIND__UNREGISTER:
         if (ch->by.affiliation < ROOM_PRIVILEGE_MEMBER || span_is_none(ch->user))
-            return "not-member";
-        return room_is_member_by_team(a, ch, ch->user) ? "member-by-team" : NULL;
+            return REFUSAL_NOT_MEMBER;
+        return room_is_member_by_team(a, ch, ch->user) ? REFUSAL_MEMBER_BY_TEAM : REFUSAL_NONE;
     case STORE__ROOM_STEP__KIND__RETRACT:
         if (ch->by.role != ROOM_PRIVILEGE_MODERATOR)
-            return "not-allowed";
+            return REFUSAL_NOT_ALLOWED;
         if (read_room_is_held(ch->room.row))
-            return "held";
-        return room_message(a, ch, s->message) ? NULL : "no-such-message";
+            return REFUSAL_HELD;
+        return room_message(a, ch, s->message) ? REFUSAL_NONE : REFUSAL_NO_SUCH_MESSAGE;
     case _STORE__ROOM_STEP__KIND_IS_INT_SIZE:
         break;
     }
-    return NULL;
+    return REFUSAL_NONE;
 }
 
 /* Only a persistent room keeps its archive when the hold ends. */
@@ -207,27 +208,27 @@ static bool room_suits_hold(const Store__RoomConfig *config)
     return config->is_persistent && !config->is_passing;
 }
 
-static const char *room_check(struct apply *a, struct room_change *ch)
+static enum refusal room_check(struct apply *a, struct room_change *ch)
 {
     const Store__RoomChange *c = ch->command;
     const uint32_t members = ch->member_count, owners = ch->owner_count;
 
     if ((c->config || c->vcard || c->is_destroyed) &&
         ch->by.affiliation != ROOM_PRIVILEGE_OWNER)
-        return "not-allowed";
+        return REFUSAL_NOT_ALLOWED;
     if (read_room_is_held(ch->room.row) &&
         (c->is_destroyed || (c->config && !room_suits_hold(c->config))))
-        return "held";
+        return REFUSAL_HELD;
     if (room_is_reserved_twice(c))
-        return "nick-conflict";
+        return REFUSAL_NICK_CONFLICT;
     for (size_t i = 0; i < c->n_steps; i++) {
-        const char *refusal = room_check_step(a, ch, c->steps[i]);
+        enum refusal refusal = room_check_step(a, ch, c->steps[i]);
         if (refusal)
             return refusal;
     }
     if (ch->member_count > members && ch->member_count > APPLY_ROOM_MEMBERS_MAX)
-        return "too-many-members";
-    return owners > 0 && ch->owner_count == 0 && a->session ? "last-owner" : NULL;
+        return REFUSAL_TOO_MANY_MEMBERS;
+    return owners > 0 && ch->owner_count == 0 && a->session ? REFUSAL_LAST_OWNER : REFUSAL_NONE;
 }
 
 /* ---- Steps ------------------------------------------------------------------------------ */
@@ -268,7 +269,7 @@ static void room_affiliate(struct apply *a, struct room_change *ch, struct span 
     member.reason = reason;
     const bool stays = former && MIN(former->affiliation, affiliation) >= ROOM_PRIVILEGE_MEMBER;
     member.stamp_us =
-        stays && apply_has_level(a, READ_ROOM_LEVEL) ? former->stamp_us : a->stamp_us;
+        stays && apply_has_level(a, LEVEL_LARGE_ROOMS) ? former->stamp_us : a->stamp_us;
     apply_room_row_put_member(a, &ch->room, address, &member);
     if (affiliation == (former ? former->affiliation : ROOM_PRIVILEGE_NONE))
         return;
@@ -399,7 +400,8 @@ static void room_configure(struct apply *a, struct room_change *ch, Store__RoomC
     row->config = config;
     row->config_index = a->index;
     row->is_locked = false;
-    if (room_is_same_config(former, row->config) && apply_has_level(a, 2))
+    if (room_is_same_config(former, row->config) &&
+        apply_has_level(a, LEVEL_ROOM_CONFIG_CHANGES))
         return; /* XEP-0045, 10.2.1: only a change is announced */
     event.config = former;
     apply_occupant_notify(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_CONFIGURED, &event);
@@ -476,7 +478,7 @@ static void room_destroy(struct apply *a, struct room_change *ch)
     tombstone.alternate = ch->command->alternate;
     if (strlen(ch->command->reason) <= APPLY_ROOM_TOMBSTONE_REASON_MAX)
         tombstone.reason = ch->command->reason;
-    if (ch->room.row->config->is_persistent && apply_has_level(a, 2) &&
+    if (ch->room.row->config->is_persistent && apply_has_level(a, LEVEL_ROOM_TOMBSTONES) &&
         apply_room_row_tombstone_count(a) < APPLY_ROOM_TOMBSTONES_MAX)
         ch->room.row->tombstone = &tombstone;
     apply_room_team_destroyed(a, &ch->room);
@@ -511,12 +513,12 @@ static bool room_find(struct apply *a, struct room_change *ch)
     const Store__RoomChange *c = ch->command;
     const bool exists = apply_room_row_find(a, span_text(c->room), &ch->room);
     static const Store__RoomRow empty = STORE__ROOM_ROW__INIT;
-    const char *refusal = apply_room_team_refusal(a, exists ? ch->room.row : &empty, c);
+    enum refusal refusal = apply_room_team_refusal(a, exists ? ch->room.row : &empty, c);
 
     if (c->is_created && exists)
         apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
     else if (!c->is_created && !exists)
-        apply_refuse(a, "no-such-room");
+        apply_refuse(a, REFUSAL_NO_SUCH_ROOM);
     else if (refusal)
         apply_refuse(a, refusal);
     else if (exists && c->config_index && c->config_index != ch->room.row->config_index)
@@ -535,7 +537,7 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
         return;
     }
     if (apply_peer_of(a, span_text(c->room))) {
-        apply_refuse(a, "homed-at-peer");
+        apply_refuse(a, REFUSAL_HOMED_AT_PEER);
         return;
     }
     if (!room_find(a, &ch))
@@ -545,7 +547,7 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
     room_find_requester(a, &ch);
     ch.owner_count = ch.room.row->owner_count;
     ch.member_count = ch.room.row->member_count;
-    const char *refusal = room_check(a, &ch);
+    enum refusal refusal = room_check(a, &ch);
     if (refusal) {
         apply_refuse(a, refusal);
         return;

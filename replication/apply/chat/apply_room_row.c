@@ -10,6 +10,7 @@
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_room_host.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_room.h"
 
 /* Messages deleted in the first step, and from level 2 on in each later one. */
@@ -27,7 +28,7 @@ static struct span room_row_id(ProtobufCBinaryData session_id)
 static Store__RoomRow *room_row_get(struct apply *a, struct span name)
 {
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM, name);
-    return apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_ROOMS, store__room_row);
 }
 
 const Store__RoomTombstone *apply_room_row_tombstone(struct apply *a, struct span name)
@@ -54,14 +55,14 @@ void apply_room_row_put(struct apply *a, const struct apply_room_row *room)
 
 static uint64_t room_row_count(struct apply *a)
 {
-    keyspace_cluster(&a->key, a->group, 'r');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_ROOM_COUNT);
     return apply_get_number(a, KEYSPACE_CLUSTER);
 }
 
 /* Deletes one step of a deleted room's messages. apply_room_row_trim() deletes the rest. */
 static void room_row_sweep(struct apply *a, struct span name, uint64_t gone)
 {
-    const bool is_later = gone < a->index && apply_has_level(a, 2);
+    const bool is_later = gone < a->index && apply_has_level(a, LEVEL_ROOM_SWEEP_STEPS);
     const bool is_clean = apply_archive_sweep_room(
         a, name, gone, is_later ? ROOM_ROW_SWEEP_LATER : ROOM_ROW_SWEEP_MAX);
 
@@ -216,7 +217,7 @@ void apply_room_row_delete(struct apply *a, const struct apply_room_row *room)
 
 void apply_room_row_trim(struct apply *a)
 {
-    keyspace_cluster(&a->key, a->group, 'd');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_ROOM_GONE);
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_CLUSTER, 1);
 
     if (rows.count > 0)
@@ -240,12 +241,12 @@ Store__RoomMemberRow *apply_room_row_member(struct apply *a, struct span room,
                                             struct span address)
 {
     keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_MEMBER, room, address);
-    return apply_get(a, KEYSPACE_ROOMS, &store__room_member_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_ROOMS, store__room_member_row);
 }
 
 bool apply_room_row_is_domain(struct apply *a, struct span address)
 {
-    return span_index(address, '@') == address.size && apply_has_level(a, 2);
+    return span_index(address, '@') == address.size && apply_has_level(a, LEVEL_ROOM_DOMAINS);
 }
 
 bool apply_room_row_has_team_of(struct apply *a, struct span room, struct span user)
@@ -304,7 +305,8 @@ Store__RoomAffiliation apply_room_row_affiliation(struct apply *a, struct span r
     if (apply_room_row_has_team_of(a, room, address))
         return ROOM_PRIVILEGE_MEMBER;
     row = apply_room_row_member(a, room, routing_domain(address));
-    return row && read_room_is_for_domains(row->affiliation) && apply_has_level(a, 2)
+    return row && read_room_is_for_domains(row->affiliation) &&
+                   apply_has_level(a, LEVEL_ROOM_DOMAINS)
                ? row->affiliation
                : ROOM_PRIVILEGE_NONE;
 }
@@ -357,7 +359,7 @@ void apply_room_row_put_member(struct apply *a, struct apply_room_row *room,
 bool apply_room_row_is_reserved(struct apply *a, struct span room, const char *nick,
                                 struct span address)
 {
-    if (span_is(apply_default_domain(a), nick) && apply_has_level(a, 2))
+    if (span_is(apply_default_domain(a), nick) && apply_has_level(a, LEVEL_SERVER_MESSAGES))
         return true;
     keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_RESERVED, room, span_text(nick));
     return apply_has(a, KEYSPACE_ROOMS) && !span_equal(strbuf_span(&a->value), address);
@@ -395,15 +397,14 @@ Store__RoomOccupantRow *apply_room_row_occupant(struct apply *a, struct span roo
                                                 ProtobufCBinaryData session_id)
 {
     keyspace_room_occupant(&a->key, a->group, room, room_row_id(session_id));
-    return apply_get(a, KEYSPACE_ROOMS, &store__room_occupant_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_ROOMS, store__room_occupant_row);
 }
 
 /* Also sets a->key to the row's key. */
 static Store__RoomSessionRow *room_row_session(struct apply *a, ProtobufCBinaryData session_id)
 {
     keyspace_room_session(&a->key, a->group, room_row_id(session_id));
-    Store__RoomSessionRow *row =
-        apply_get(a, KEYSPACE_ROOMS, &store__room_session_row__descriptor);
+    Store__RoomSessionRow *row = APPLY_GET(a, KEYSPACE_ROOMS, store__room_session_row);
     if (row)
         return row;
     row = arena_zeroed(a->arena, sizeof(*row));
@@ -421,7 +422,7 @@ const Store__RoomSessionRow *apply_room_row_entered(struct apply *a,
 static Store__RoomNickRow *room_row_nick(struct apply *a, struct span room, const char *nick)
 {
     keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_NICK, room, span_text(nick));
-    Store__RoomNickRow *row = apply_get(a, KEYSPACE_ROOMS, &store__room_nick_row__descriptor);
+    Store__RoomNickRow *row = APPLY_GET(a, KEYSPACE_ROOMS, store__room_nick_row);
     if (row)
         return row;
     row = arena_zeroed(a->arena, sizeof(*row));
@@ -454,7 +455,7 @@ struct apply_room_row_list apply_room_row_occupants(struct apply *a, struct span
     list.rows = arena_zeroed(a->arena, (rows.count + 1) * sizeof(void *));
     for (size_t i = 0; i < rows.count; i++) {
         Store__RoomOccupantRow *occupant =
-            apply_unpack(a, &store__room_occupant_row__descriptor, rows.rows[i].value);
+            APPLY_UNPACK(a, rows.rows[i].value, store__room_occupant_row);
         if (occupant)
             list.rows[list.count++] = occupant;
     }
@@ -509,7 +510,7 @@ bool apply_room_row_has_person(struct apply *a, struct span room, struct span us
 static void room_row_count_person(struct apply *a, const struct apply_room_row *room,
                                   const Store__RoomOccupantRow *row, bool is_entering)
 {
-    if (room->row->host_peer || !apply_has_level(a, READ_ROOM_LEVEL))
+    if (room->row->host_peer || !apply_has_level(a, LEVEL_LARGE_ROOMS))
         return;
     keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_PERSON, room->name,
                        apply_bare(span_text(row->address)));

@@ -5,6 +5,7 @@
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/user/apply_team.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_conversation.h"
 
 static struct apply_list room_team_rooms(struct apply *a, const char *team, size_t max)
@@ -59,7 +60,7 @@ static void room_team_notify(struct apply *a, char *team, struct span room,
         row.removed = c->leaving;
         row.n_removed = c->n_leaving;
     }
-    if ((!c || c->n_joining + c->n_leaving > 0) && apply_has_level(a, READ_CONVERSATION_LEVEL))
+    if ((!c || c->n_joining + c->n_leaving > 0) && apply_has_level(a, LEVEL_CONVERSATIONS))
         apply_feed(a, &row);
 }
 
@@ -73,28 +74,28 @@ static bool room_team_is_among(const char *team, char *const *teams, size_t coun
     return false;
 }
 
-const char *apply_room_team_refusal(struct apply *a, const Store__RoomRow *row,
-                                    const Store__RoomChange *c)
+enum refusal apply_room_team_refusal(struct apply *a, const Store__RoomRow *row,
+                                     const Store__RoomChange *c)
 {
     size_t count = 0;
 
     if (c->n_added_teams > APPLY_ROOM_TEAM_TEAMS_MAX ||
         c->n_removed_teams > APPLY_ROOM_TEAM_TEAMS_MAX)
-        return "too-many-teams";
+        return REFUSAL_TOO_MANY_TEAMS;
     for (size_t i = 0; i < row->n_teams; i++)
         count += !room_team_is_among(row->teams[i], c->removed_teams, c->n_removed_teams);
     for (size_t i = 0; i < c->n_added_teams; i++) {
         const char *team = c->added_teams[i];
         if (!apply_team(a, team))
-            return "no-such-team";
+            return REFUSAL_NO_SUCH_TEAM;
         if (room_team_is_among(team, row->teams, row->n_teams))
             continue;
         if (room_team_rooms(a, team, APPLY_ROOM_TEAM_ROOMS_MAX).count ==
             APPLY_ROOM_TEAM_ROOMS_MAX)
-            return "too-many-rooms";
+            return REFUSAL_TOO_MANY_ROOMS;
         count++;
     }
-    return count > APPLY_ROOM_TEAM_TEAMS_MAX ? "too-many-teams" : NULL;
+    return count > APPLY_ROOM_TEAM_TEAMS_MAX ? REFUSAL_TOO_MANY_TEAMS : REFUSAL_NONE;
 }
 
 void apply_room_team_set(struct apply *a, struct apply_room_row *room,

@@ -5,15 +5,16 @@
 
 #include "presenced/store/v1/store.pb-c.h"
 #include "replication/apply/chat/apply_room_row.h"
+#include "replication/apply/refusal.h"
 
 enum {
     APPLY_ROOM_TEAM_TEAMS_MAX = 100,  /* per room */
     APPLY_ROOM_TEAM_ROOMS_MAX = 1000, /* per team; removing the team changes them all at once */
 };
 
-/* Why the command's teams cannot be added to the room, or NULL (apply_room.h). */
-const char *apply_room_team_refusal(struct apply *a, const Store__RoomRow *row,
-                                    const Store__RoomChange *c);
+/* Why the command's teams cannot be added to the room, or none (apply_room.h). */
+enum refusal apply_room_team_refusal(struct apply *a, const Store__RoomRow *row,
+                                     const Store__RoomChange *c);
 
 /* Adds and removes the command's teams. The caller writes the room's row. */
 void apply_room_team_set(struct apply *a, struct apply_room_row *room,

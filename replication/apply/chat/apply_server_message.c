@@ -7,26 +7,26 @@
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/read/read_room.h"
 
-static const char *server_message_to_room(struct apply *a, Store__MessagePut *put)
+static enum refusal server_message_to_room(struct apply *a, Store__MessagePut *put)
 {
     Store__RoomMessage about = STORE__ROOM_MESSAGE__INIT;
     struct apply_room_row room;
 
     if (!apply_room_row_find(a, span_text(put->to), &room))
-        return "no-such-room";
+        return REFUSAL_NO_SUCH_ROOM;
     put->from = put->to;
     about.nick =
         apply_text(a, apply_default_domain(a)); /* some clients drop a message without */
     apply_message_put_in_room(a, put, room.name, &about,
                               read_room_archives(room.row, put->is_unarchived));
-    return NULL;
+    return REFUSAL_NONE;
 }
 
-static const char *server_message_to_user(struct apply *a, Store__MessagePut *put)
+static enum refusal server_message_to_user(struct apply *a, Store__MessagePut *put)
 {
     put->from = apply_text(a, apply_default_domain(a));
-    const char *refusal =
-        apply_has_user(a, span_text(put->to)) ? apply_message_refusal(a, put) : "no-such-user";
+    enum refusal refusal = apply_has_user(a, span_text(put->to)) ? apply_message_refusal(a, put)
+                                                                 : REFUSAL_NO_SUCH_USER;
 
     if (!refusal)
         apply_message_store_received(a, put);
@@ -46,9 +46,9 @@ void apply_server_message_put(struct apply *a, const Store__MessagePut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
         return;
     }
-    const char *refusal = apply_peer_of(a, span_text(c->to)) ? "homed-at-peer"
-                          : c->room[0]                       ? server_message_to_room(a, &put)
-                                                             : server_message_to_user(a, &put);
+    enum refusal refusal = apply_peer_of(a, span_text(c->to)) ? REFUSAL_HOMED_AT_PEER
+                           : c->room[0]                       ? server_message_to_room(a, &put)
+                                                              : server_message_to_user(a, &put);
     if (refusal)
         apply_refuse(a, refusal);
     else

@@ -9,6 +9,7 @@
 #include "replication/apply/chat/apply_mark.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 
 enum {
@@ -33,7 +34,7 @@ Store__SessionRow *apply_session_find(struct apply *a, struct span id)
     if (id.size != KEYSPACE_SESSION_SIZE)
         return NULL;
     keyspace_session(&a->key, a->group, id);
-    Store__SessionRow *row = apply_get(a, KEYSPACE_SESSIONS, &store__session_row__descriptor);
+    Store__SessionRow *row = APPLY_GET(a, KEYSPACE_SESSIONS, store__session_row);
     return row && row->session_id.len == KEYSPACE_SESSION_SIZE ? row : NULL;
 }
 
@@ -70,7 +71,7 @@ void apply_session_note_refusal(struct apply *a)
     if (outcome == STORE__RESULT__OUTCOME__DONE || outcome == STORE__RESULT__OUTCOME__DUPLICATE)
         return;
     Store__SessionRow *row = apply_session_find(a, session_row_id(a->session));
-    if (!row || !row->is_resumable || !apply_has_level(a, 1))
+    if (!row || !row->is_resumable || !apply_has_level(a, LEVEL_SESSION_REFUSALS))
         return;
 
     Store__RefusedChange newest = STORE__REFUSED_CHANGE__INIT;
@@ -316,9 +317,9 @@ static bool session_row_may_claim(struct apply *a, const Store__SessionClaim *c)
     }
     const Store__UserRow *user = apply_user(a, span_text(c->user));
     if (!user)
-        apply_refuse(a, "no-such-user");
+        apply_refuse(a, REFUSAL_NO_SUCH_USER);
     else if (user->is_disabled || user->is_im_disabled)
-        apply_refuse(a, "disabled");
+        apply_refuse(a, REFUSAL_DISABLED);
     return user && !user->is_disabled && !user->is_im_disabled;
 }
 
@@ -386,7 +387,7 @@ static void session_row_bind(struct apply *a, const Store__SessionClaim *c)
     Store__SessionRow **rows = NULL;
     const size_t count = session_row_list(a, span_text(c->user), &rows);
     if (session_row_is_late(c, rows, count)) {
-        apply_refuse(a, "newer-session");
+        apply_refuse(a, REFUSAL_NEWER_SESSION);
         return;
     }
     session_row_make_space(a, c, rows, count);
@@ -545,7 +546,8 @@ static void session_row_progress(struct apply *a, Store__SessionRow *row,
 static void session_row_final_count(struct apply *a, const Store__SessionProgress *p)
 {
     Store__SessionRow *row = apply_session_find(a, session_row_bytes(p->session_id));
-    if (!row || row->epoch != p->epoch || p->safe <= row->safe || !apply_has_level(a, 2))
+    if (!row || row->epoch != p->epoch || p->safe <= row->safe ||
+        !apply_has_level(a, LEVEL_SAFE_COUNTS))
         return;
     row->safe = p->safe;
     apply_session_put(a, row);

@@ -9,6 +9,7 @@
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_spool.h"
 
 /* Accepts the next message of the node's spool, and no other. */
@@ -61,7 +62,7 @@ static uint64_t spooled_original(struct apply *a, const Store__MessagePut *c,
 static void spooled_backdate(struct apply *a, uint64_t index, uint64_t accepted_us)
 {
     keyspace_number(&a->key, a->group, index);
-    Store__MessageRow *m = apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+    Store__MessageRow *m = APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
 
     if (m && accepted_us < m->stamp_us) {
         m->stamp_us = accepted_us;
@@ -102,14 +103,14 @@ static const Store__MessagePut *spooled_follow_renames(struct apply *a,
 }
 
 /* A message that the recipient already has needs no space in the inbox. */
-static const char *spooled_refusal(struct apply *a, const Store__MessagePut **c)
+static enum refusal spooled_refusal(struct apply *a, const Store__MessagePut **c)
 {
-    const char *refusal = apply_message_route(a, c);
+    enum refusal refusal = apply_message_route(a, c);
     const bool is_about_inbox =
-        refusal && (strcmp(refusal, "over-quota") == 0 || strcmp(refusal, "offline") == 0 ||
-                    strcmp(refusal, "not-moved") == 0);
+        refusal && (refusal == REFUSAL_OVER_QUOTA || refusal == REFUSAL_OFFLINE ||
+                    refusal == REFUSAL_NOT_MOVED);
 
-    return is_about_inbox && (*c)->spooled->is_delivered ? NULL : refusal;
+    return is_about_inbox && (*c)->spooled->is_delivered ? REFUSAL_NONE : refusal;
 }
 
 void apply_spool_put(struct apply *a, const Store__MessagePut *c)
@@ -136,7 +137,8 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
     struct spooled_gone gone;
     c = spooled_follow_renames(a, c, &gone);
     if (original) {
-        if (apply_has_level(a, 3)) /* its proposal may have waited for the quorum */
+        if (apply_has_level(
+                a, LEVEL_SPOOLED_IDS)) /* its proposal may have waited for the quorum */
             spooled_backdate(a, original, spooled->accepted_us);
         if (spooled->is_delivered)
             apply_message_delivered(a, apply_bare(span_text(c->to)), original);
@@ -144,14 +146,14 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
         return;
     }
     apply_dedupe_remember_spooled(a, session, c);
-    const char *refusal = gone.recipient ? "no-such-user" : spooled_refusal(a, &c);
+    enum refusal refusal = gone.recipient ? REFUSAL_NO_SUCH_USER : spooled_refusal(a, &c);
     if (refusal) {
         apply_compliance_message(a, c); /* an early copy may have been delivered */
         apply_refuse(a, refusal);
         Store__MessagePut sent = *c;
         sent.to = gone.recipient ? addressed : c->to; /* the sender knows no other address */
         if (!gone.sender)
-            apply_message_return(a, &sent, refusal);
+            apply_message_return(a, &sent, refusal_text(refusal));
         return;
     }
     a->origin_hash = read_spool_origin_hash(c);
@@ -160,7 +162,7 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
     else
         apply_message_store(a, c);
     a->origin_hash = 0;
-    if (spooled->may_be_resent && !gone.sender && apply_has_level(a, 3))
+    if (spooled->may_be_resent && !gone.sender && apply_has_level(a, LEVEL_SPOOLED_IDS))
         apply_dedupe_remember_resent(a, c);
     if (spooled->is_delivered)
         apply_message_delivered(a, apply_bare(span_text(c->to)), a->index);

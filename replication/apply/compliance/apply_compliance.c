@@ -119,7 +119,7 @@ static void record_set_room(struct record *r, struct span name)
 
     r->row.room = apply_text(a, name);
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM, name);
-    const Store__RoomRow *room = apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
+    const Store__RoomRow *room = APPLY_GET(a, KEYSPACE_ROOMS, store__room_row);
     r->row.is_room_persistent = room && room->config && room->config->is_persistent;
     r->is_wanted = r->is_wanted || (room && read_room_is_held(room));
     /* The room sends invitations and a moderator's notices on behalf of a session. */

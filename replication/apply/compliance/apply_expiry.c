@@ -30,7 +30,7 @@ static bool expiry_is_kept(struct apply *a, const Store__ComplianceState *state,
     if (row->is_imported)
         name = read_history_room_now(a->view, name, apply_default_domain(a), a->arena);
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM, name);
-    const Store__RoomRow *room = apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
+    const Store__RoomRow *room = APPLY_GET(a, KEYSPACE_ROOMS, store__room_row);
     return room && read_room_is_held(room);
 }
 
@@ -42,8 +42,8 @@ static void expiry_trim_imported(struct apply *a, const Store__ComplianceTrim *c
     bool has_deleted = false;
 
     (void)apply_holds_state(a, &state);
-    read_history_key(&upper, a->group, READ_HISTORY_RECORDED, c->before_us);
-    read_history_key(&a->key, a->group, READ_HISTORY_RECORDED, c->after + 1);
+    read_history_key(&upper, a->group, KEYSPACE_HISTORY_RECORDED, c->before_us);
+    read_history_key(&a->key, a->group, KEYSPACE_HISTORY_RECORDED, c->after + 1);
     const struct apply_list rows =
         apply_list_range(a, KEYSPACE_ARCHIVE_WITH, strbuf_span(&upper),
                          c->after + 1 < c->before_us ? EXPIRY_ROWS_MAX : 0);
@@ -51,7 +51,7 @@ static void expiry_trim_imported(struct apply *a, const Store__ComplianceTrim *c
         const uint64_t position = keyspace_tail_u64(rows.rows[i].key, sizeof(uint64_t));
         keyspace_number(&a->key, a->group, position);
         const Store__ComplianceRow *row =
-            apply_get(a, KEYSPACE_COMPLIANCE, &store__compliance_row__descriptor);
+            APPLY_GET(a, KEYSPACE_COMPLIANCE, store__compliance_row);
         if (!row || !expiry_is_kept(a, &state, row, position)) {
             keyspace_number(&a->key, a->group, position);
             apply_delete(a, KEYSPACE_COMPLIANCE);
@@ -84,7 +84,7 @@ void apply_expiry_trim(struct apply *a, const Store__ComplianceTrim *c)
     for (size_t i = 0; i < rows.count && lookups < EXPIRY_LOOKUPS_MAX; i++) {
         const uint64_t position = keyspace_head_u64(rows.rows[i].key);
         const Store__ComplianceRow *row =
-            apply_unpack(a, &store__compliance_row__descriptor, rows.rows[i].value);
+            APPLY_UNPACK(a, rows.rows[i].value, store__compliance_row);
         if (!row || row->stamp_us >= c->before_us)
             return;
         a->result->number = position;

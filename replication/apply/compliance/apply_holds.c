@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "replication/apply/apply.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 
 bool apply_holds_state(struct apply *a, Store__ComplianceState *ret_state)
@@ -28,7 +29,7 @@ void apply_holds_put(struct apply *a, const Store__ComplianceState *state)
 static bool holds_begin_change(struct apply *a, Store__ComplianceState *ret_state)
 {
     (void)apply_holds_state(a, ret_state);
-    return ret_state->first_index || apply_has_level(a, READ_COMPLIANCE_LEVEL);
+    return ret_state->first_index || apply_has_level(a, LEVEL_COMPLIANCE);
 }
 
 static bool holds_is_hold(const Store__ArchivePolicy *policy)
@@ -54,8 +55,7 @@ void apply_holds_changed(struct apply *a, const Store__ArchivePolicy *former,
 static bool holds_records_all(struct apply *a)
 {
     keyspace_text(&a->key, a->group, SPAN(READ_COMPLIANCE_SETTING));
-    const Store__SettingRow *row =
-        apply_get(a, KEYSPACE_SETTINGS, &store__setting_row__descriptor);
+    const Store__SettingRow *row = APPLY_GET(a, KEYSPACE_SETTINGS, store__setting_row);
     return row && strcmp(row->value, "true") == 0;
 }
 
@@ -79,7 +79,7 @@ static void holds_count_users_and_rooms(struct apply *a, Store__ComplianceState 
         const struct span name = span_from(keyspace_text_at(rows.rows[i].key, 1), 1);
         state->hold_count += holds_is_hold(apply_counters(a, name)->policy);
         keyspace_room(&a->key, a->group, KEYSPACE_ROOM, name);
-        const Store__RoomRow *room = apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
+        const Store__RoomRow *room = APPLY_GET(a, KEYSPACE_ROOMS, store__room_row);
         state->room_hold_count += room && holds_is_hold(room->archive);
     }
 }
@@ -92,11 +92,10 @@ void apply_holds_count(struct apply *a)
     state.records_all = holds_records_all(a);
     state.hold_count = state.room_hold_count = 0;
     holds_count_users_and_rooms(a, &state);
-    keyspace_cluster(&a->key, a->group, 'p');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_TEAM);
     const struct apply_list teams = apply_list_prefix(a, KEYSPACE_CLUSTER, SIZE_MAX);
     for (size_t i = 0; i < teams.count; i++) {
-        const Store__TeamRow *team =
-            apply_unpack(a, &store__team_row__descriptor, teams.rows[i].value);
+        const Store__TeamRow *team = APPLY_UNPACK(a, teams.rows[i].value, store__team_row);
         state.hold_count += team && holds_is_hold(team->archive);
     }
     apply_holds_put(a, &state);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Maintains the ComplianceState row, from which one lookup tells a message whether anybody is
- * recorded. Nothing is written below READ_COMPLIANCE_LEVEL; when the cluster reaches it, the
+ * recorded. Nothing is written below LEVEL_COMPLIANCE; when the cluster reaches it, the
  * existing holds are counted. */
 #pragma once
 
@@ -19,5 +19,5 @@ void apply_holds_changed(struct apply *a, const Store__ArchivePolicy *former,
                          const Store__ArchivePolicy *policy, bool is_room);
 /* Call after READ_COMPLIANCE_SETTING has changed. */
 void apply_holds_setting_changed(struct apply *a);
-/* Call when the last node has reached READ_COMPLIANCE_LEVEL. */
+/* Call when the last node has reached LEVEL_COMPLIANCE. */
 void apply_holds_count(struct apply *a);

@@ -12,7 +12,7 @@
 static Store__ComplianceFileRow *kept_file_find(struct apply *a, const char *id)
 {
     read_compliance_file_key(&a->key, a->group, span_text(id));
-    return apply_get(a, KEYSPACE_MENTIONS, &store__compliance_file_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_MENTIONS, store__compliance_file_row);
 }
 
 void apply_kept_file_describe(struct apply *a, Store__ComplianceFile *file)

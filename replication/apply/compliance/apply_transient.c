@@ -13,12 +13,12 @@ void apply_transient_put(struct apply *a, const Store__MessagePut *c)
     if (!apply_message_is_new(a, c))
         return;
     if ((a->peer || apply_is_local(a, recipient)) && !apply_has_user(a, recipient)) {
-        apply_refuse(a, "no-such-user");
+        apply_refuse(a, REFUSAL_NO_SUCH_USER);
         return;
     }
     if (!span_equal(apply_bare(from), recipient) &&
         apply_is_blocked(a, span_text(c->to), READ_PRIVACY_MESSAGE, from)) {
-        apply_refuse(a, "blocked");
+        apply_refuse(a, REFUSAL_BLOCKED);
         return;
     }
     apply_compliance_message(a, c);

@@ -35,8 +35,8 @@ enum {
 static uint64_t compare_hash_room(struct apply *a, struct apply_compare_range *range,
                                   struct apply_found found, void *is_owned)
 {
-    const struct apply_room_row room = {
-        span_text(found.key.ptr), apply_unpack(a, &store__room_row__descriptor, found.value)};
+    const struct apply_room_row room = {span_text(found.key.ptr),
+                                        APPLY_UNPACK(a, found.value, store__room_row)};
 
     if (!room.row || (room.row->host_peer == 0) != *(const bool *)is_owned)
         return 0;

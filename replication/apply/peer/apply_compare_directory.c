@@ -22,9 +22,9 @@ static uint64_t entries_hash_user(struct apply *a, struct apply_compare_range *r
                                   struct apply_found row, void *policy)
 {
     (void)range;
-    return apply_own_entry_user_version(
-        a, span_text(row.key.ptr), apply_unpack(a, &store__user_row__descriptor, row.value),
-        *(const uint64_t *)policy);
+    return apply_own_entry_user_version(a, span_text(row.key.ptr),
+                                        APPLY_UNPACK(a, row.value, store__user_row),
+                                        *(const uint64_t *)policy);
 }
 
 void apply_compare_directory_list_users(struct apply *a, struct apply_compare_range *range)
@@ -40,8 +40,7 @@ static uint64_t entries_hash_room(struct apply *a, struct apply_compare_range *r
                                   struct apply_found row, void *arg)
 {
     (void)range, (void)arg;
-    return apply_own_entry_room_version(
-        apply_unpack(a, &store__room_row__descriptor, row.value));
+    return apply_own_entry_room_version(APPLY_UNPACK(a, row.value, store__room_row));
 }
 
 void apply_compare_directory_list_rooms(struct apply *a, struct apply_compare_range *range)
@@ -53,9 +52,8 @@ void apply_compare_directory_list_rooms(struct apply *a, struct apply_compare_ra
 static uint64_t entries_hash_held(struct apply *a, struct apply_compare_range *range,
                                   struct apply_found row, void *arg)
 {
-    const char *version =
-        read_peer_attribute(apply_unpack(a, &peering__directory_entry__descriptor, row.value),
-                            APPLY_OWN_ENTRY_VERSION);
+    const char *version = read_peer_attribute(
+        APPLY_UNPACK(a, row.value, peering__directory_entry), APPLY_OWN_ENTRY_VERSION);
     (void)range, (void)arg;
 
     return (version ? strtoull(version, NULL, 16) : 0) | 1;

@@ -2,23 +2,23 @@
 #include "replication/apply/peer/apply_compare_state.h"
 
 #include "base/util/utf8.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_peer.h"
 
 enum { COMPARE_STATE_NAME_MAX = 200 }; /* bytes of an example */
 
 static bool compare_state_is_kept(struct apply *a, uint64_t peer)
 {
-    read_peer_key(&a->key, READ_PEER_ROW, peer, SPAN_NONE);
+    read_peer_key(&a->key, KEYSPACE_PEER_ROW, peer, SPAN_NONE);
     return peer != ROUTING_FEDERATION && apply_has(a, KEYSPACE_MENTIONS) &&
-           apply_has_level(a, APPLY_COMPARE_STATE_LEVEL);
+           apply_has_level(a, LEVEL_PEER_COMPARISON);
 }
 
 Store__PeerComparisonRow *apply_compare_state_get(struct apply *a, uint64_t peer)
 {
-    const ProtobufCMessageDescriptor *type = &store__peer_comparison_row__descriptor;
 
-    read_peer_key(&a->key, READ_PEER_COMPARISON, peer, SPAN_NONE);
-    Store__PeerComparisonRow *row = apply_get(a, KEYSPACE_MENTIONS, type);
+    read_peer_key(&a->key, KEYSPACE_PEER_COMPARISON, peer, SPAN_NONE);
+    Store__PeerComparisonRow *row = APPLY_GET(a, KEYSPACE_MENTIONS, store__peer_comparison_row);
     if (!row) {
         row = arena_zeroed(a->arena, sizeof(*row));
         store__peer_comparison_row__init(row);
@@ -35,7 +35,7 @@ void apply_compare_state_put(struct apply *a, uint64_t peer,
 {
     if (!compare_state_is_kept(a, peer))
         return;
-    read_peer_key(&a->key, READ_PEER_COMPARISON, peer, SPAN_NONE);
+    read_peer_key(&a->key, KEYSPACE_PEER_COMPARISON, peer, SPAN_NONE);
     apply_put(a, KEYSPACE_MENTIONS, &row->base);
 }
 

@@ -6,7 +6,7 @@
 
 #include "replication/apply/apply.h"
 
-enum { APPLY_COMPARE_STATE_LEVEL = 3, APPLY_COMPARE_STATE_EXAMPLES = 5 };
+enum { APPLY_COMPARE_STATE_EXAMPLES = 5 };
 
 /* Never NULL. The functions below change the stored row, not this copy. */
 Store__PeerComparisonRow *apply_compare_state_get(struct apply *a, uint64_t peer);

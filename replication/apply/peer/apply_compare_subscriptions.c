@@ -59,7 +59,7 @@ static uint64_t grants_hash_granted(struct apply *a, struct apply_compare_range 
 
     return pair.subscriber.size > 0 &&
                    grants_is_shared(a, range->peer, pair.grantor, pair.subscriber)
-               ? grants_of_grantor(apply_unpack(a, &store__roster_row__descriptor, row.value))
+               ? grants_of_grantor(APPLY_UNPACK(a, row.value, store__roster_row))
                : GRANTS_NONE;
 }
 
@@ -96,8 +96,7 @@ size_t apply_compare_subscriptions_repair(struct apply *a, uint64_t peer,
     item->key = held->key;
     item->held = held->hash;
     keyspace_pair(&a->key, a->group, pair.grantor, pair.subscriber);
-    item->hash =
-        grants_of_grantor(apply_get(a, KEYSPACE_ROSTER, &store__roster_row__descriptor));
+    item->hash = grants_of_grantor(APPLY_GET(a, KEYSPACE_ROSTER, store__roster_row));
     repair->compared[repair->n_compared++] = item;
     return item->key.len + GRANTS_ITEM_SIZE;
 }
@@ -130,7 +129,7 @@ static bool grants_list_subscribers(struct apply *a, struct apply_compare_range 
         const Store__RosterRow *row = NULL;
         if (grants_is_shared(a, range->peer, subscriber, grantor)) {
             keyspace_pair(&a->key, a->group, subscriber, grantor);
-            row = apply_get(a, KEYSPACE_ROSTER, &store__roster_row__descriptor);
+            row = APPLY_GET(a, KEYSPACE_ROSTER, store__roster_row);
         }
         strbuf_clear(&text);
         strbuf_add(&text, user);

@@ -8,6 +8,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_history.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_room.h"
 
 enum { FEDERATED_HISTORY_DEFAULT = 20, FEDERATED_HISTORY_MAX = 50 }; /* messages */
@@ -72,15 +73,14 @@ static size_t federated_find_history(struct apply *a, const struct apply_room_ro
 
     if (asked && asked->has_messages_max)
         max = MIN(asked->messages_max, FEDERATED_HISTORY_MAX);
-    const bool needs_content = apply_has_level(a, READ_ROOM_LEVEL);
+    const bool needs_content = apply_has_level(a, LEVEL_LARGE_ROOMS);
     const struct apply_list rows =
         apply_history_latest(a, room->name, room->row->created_index, a->index,
                              max && needs_content ? max + READ_ROOM_HISTORY_LOOKS : max);
     for (size_t i = 0; i < rows.count && count < max; i++) {
         const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(index));
         keyspace_number(&a->key, a->group, index);
-        const Store__MessageRow *m =
-            apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+        const Store__MessageRow *m = APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
         if (!m || !m->room || m->room->is_subject || m->room->is_retracted ||
             m->room->only_user[0] || (needs_content && !read_room_is_history(m)))
             continue;

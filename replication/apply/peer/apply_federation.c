@@ -8,18 +8,16 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/peer/apply_room_mirror.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_peer.h"
-
-enum { FEDERATION_RESENT_LEVEL = 3 };
 
 /* Keeps the first secret, so that dialback keys in flight stay valid. */
 static void federation_store_row(struct apply *a, const Store__FederationRow *given)
 {
     Store__FederationRow row = *given;
 
-    read_peer_key(&a->key, READ_PEER_FEDERATION, 0, SPAN_NONE);
-    const Store__FederationRow *former =
-        apply_get(a, KEYSPACE_MENTIONS, &store__federation_row__descriptor);
+    read_peer_key(&a->key, KEYSPACE_PEER_FEDERATION, 0, SPAN_NONE);
+    const Store__FederationRow *former = APPLY_GET(a, KEYSPACE_MENTIONS, store__federation_row);
     if (former && former->secret.len > 0)
         row.secret = former->secret;
     apply_put(a, KEYSPACE_MENTIONS, &row.base);
@@ -38,9 +36,9 @@ static void federation_switch(struct apply *a, uint32_t queue_max)
     apply_outbox_queue_put(a, ROUTING_FEDERATION, queue);
 
     list->has_federation = queue_max > 0;
-    read_peer_key(&a->key, READ_PEER_LIST, 0, SPAN_NONE);
+    read_peer_key(&a->key, KEYSPACE_PEER_LIST, 0, SPAN_NONE);
     apply_put(a, KEYSPACE_MENTIONS, &list->base);
-    read_peer_key(&a->key, READ_PEER_HOME, 0, SPAN(ROUTING_ANY_DOMAIN));
+    read_peer_key(&a->key, KEYSPACE_PEER_HOME, 0, SPAN(ROUTING_ANY_DOMAIN));
     if (list->has_federation)
         apply_put_number(a, KEYSPACE_MENTIONS, ROUTING_FEDERATION);
     else
@@ -107,7 +105,7 @@ static bool federation_is_resent(struct apply *a, uint64_t digest, uint64_t arri
 
 static void federation_receive(struct apply *a, const Store__PeerChange *c)
 {
-    const bool has_digest = c->position && apply_has_level(a, FEDERATION_RESENT_LEVEL);
+    const bool has_digest = c->position && apply_has_level(a, LEVEL_FEDERATION_DIGESTS);
 
     if (has_digest && federation_is_resent(a, c->position, c->previous))
         return;

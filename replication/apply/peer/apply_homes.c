@@ -9,6 +9,7 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_own_entry.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
@@ -61,13 +62,13 @@ static bool homes_is_claimed_by(struct apply *a, uint64_t peer, struct span addr
 
 static uint64_t homes_of(struct apply *a, struct span address)
 {
-    read_peer_key(&a->key, READ_PEER_HOME, 0, address);
+    read_peer_key(&a->key, KEYSPACE_PEER_HOME, 0, address);
     return apply_get_number(a, KEYSPACE_MENTIONS);
 }
 
 bool apply_homes_is_duplicate(struct apply *a, struct span address)
 {
-    read_peer_key(&a->key, READ_PEER_DUPLICATE, 0, address);
+    read_peer_key(&a->key, KEYSPACE_PEER_DUPLICATE, 0, address);
     return apply_has(a, KEYSPACE_MENTIONS);
 }
 
@@ -103,7 +104,7 @@ bool apply_homes_is_at_peer(struct apply *a, struct span user)
 
 static void homes_note_holder(struct apply *a, struct span address)
 {
-    if (!apply_has_level(a, READ_IDENTITY_LEVEL))
+    if (!apply_has_level(a, LEVEL_ACCOUNT_IDS))
         return;
     struct apply_rehomed *change = arena_zeroed(a->arena, sizeof(*change));
     change->address = span_text(apply_text(a, address));
@@ -115,7 +116,7 @@ void apply_homes_im_changed(struct apply *a, struct span user, bool is_enabled)
 {
     if (is_enabled)
         homes_note_holder(a, user);
-    else if (apply_has_level(a, READ_IDENTITY_LEVEL) && !homes_of(a, user))
+    else if (apply_has_level(a, LEVEL_ACCOUNT_IDS) && !homes_of(a, user))
         apply_address_lost(a, user, 0, apply_address_account(a, user));
 }
 
@@ -148,7 +149,7 @@ static void homes_moved(struct apply *a, struct span address, uint64_t home,
 
 static void homes_set_duplicate(struct apply *a, struct span address, bool was, bool is)
 {
-    read_peer_key(&a->key, READ_PEER_DUPLICATE, 0, address);
+    read_peer_key(&a->key, KEYSPACE_PEER_DUPLICATE, 0, address);
     if (is)
         apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
     else if (was && !is)
@@ -177,14 +178,14 @@ static void homes_settle_claim(struct apply *a, struct span address, uint64_t ch
         if (!is_local && (!home || id == former))
             home = id;
     }
-    read_peer_key(&a->key, READ_PEER_HOME, 0, address);
+    read_peer_key(&a->key, KEYSPACE_PEER_HOME, 0, address);
     if (home && home != former)
         apply_put_number(a, KEYSPACE_MENTIONS, home);
     else if (!home && former)
         apply_delete(a, KEYSPACE_MENTIONS);
     if (former && claims == 0 && !is_domain)
         apply_address_lost(a, address, former, "");
-    if (home != former && !is_domain && apply_has_level(a, READ_IDENTITY_LEVEL)) {
+    if (home != former && !is_domain && apply_has_level(a, LEVEL_ACCOUNT_IDS)) {
         const char *id = apply_homes_account(ended ? ended : homes_user_at(a, former, address));
         if (id[0] && !ended)
             apply_address_lost(a, address, former, id);
@@ -204,7 +205,7 @@ static void homes_settle(struct apply *a, struct span address, uint64_t changed)
 static void homes_account_left(struct apply *a, uint64_t peer, struct span address,
                                const char *id)
 {
-    read_peer_key(&a->key, READ_PEER_ACCOUNT, peer, span_text(id));
+    read_peer_key(&a->key, KEYSPACE_PEER_ACCOUNT, peer, span_text(id));
     const bool is_listed = apply_has(a, KEYSPACE_MENTIONS);
     const char *now = apply_text(a, is_listed ? strbuf_span(&a->value) : address);
 
@@ -227,7 +228,7 @@ static void homes_account_left(struct apply *a, uint64_t peer, struct span addre
 static void homes_account_arrived(struct apply *a, uint64_t peer, struct span address,
                                   const char *id)
 {
-    read_peer_key(&a->key, READ_PEER_ACCOUNT, peer, span_text(id));
+    read_peer_key(&a->key, KEYSPACE_PEER_ACCOUNT, peer, span_text(id));
     const struct span former = apply_has(a, KEYSPACE_MENTIONS)
                                    ? span_text(apply_text(a, strbuf_span(&a->value)))
                                    : address;
@@ -247,7 +248,7 @@ static void homes_follow_account(struct apply *a, uint64_t peer,
     const char *now = entry->is_removed ? "" : apply_homes_account(entry);
 
     if (entry->kind != HOMES_USER || strcmp(before, now) == 0 ||
-        !apply_has_level(a, READ_IDENTITY_LEVEL))
+        !apply_has_level(a, LEVEL_ACCOUNT_IDS))
         return;
     if (before[0])
         homes_account_left(a, peer, span_text(entry->address), before);
@@ -255,7 +256,7 @@ static void homes_follow_account(struct apply *a, uint64_t peer,
         homes_account_arrived(a, peer, span_text(entry->address), now);
 }
 
-static void homes_index_texts(struct apply *a, enum read_peer_tag index, char *const *texts,
+static void homes_index_texts(struct apply *a, enum keyspace_peer index, char *const *texts,
                               size_t count, struct span tail, bool is_added)
 {
     for (size_t i = 0; i < count; i++) {
@@ -263,7 +264,7 @@ static void homes_index_texts(struct apply *a, enum read_peer_tag index, char *c
         strbuf_add(&a->key, tail);
         if (is_added)
             apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
-        else if (index == READ_PEER_KEY || apply_has(a, KEYSPACE_MENTIONS))
+        else if (index == KEYSPACE_PEER_KEY || apply_has(a, KEYSPACE_MENTIONS))
             apply_delete(a, KEYSPACE_MENTIONS);
     }
 }
@@ -275,11 +276,11 @@ static void homes_index(struct apply *a, uint64_t peer, const Peering__Directory
 
     strbuf_add(&tail, span_of(entry->address, strlen(entry->address) + 1));
     strbuf_add_u64be(&tail, peer);
-    homes_index_texts(a, READ_PEER_KEY, entry->keys, entry->n_keys, strbuf_span(&tail),
+    homes_index_texts(a, KEYSPACE_PEER_KEY, entry->keys, entry->n_keys, strbuf_span(&tail),
                       is_added);
     /* Only release 0.2.0 reads the words, so from level 3 on they are only deleted. */
-    if (entry->person && (!is_added || !apply_has_level(a, 3)))
-        homes_index_texts(a, READ_PEER_WORD, entry->person->words, entry->person->n_words,
+    if (entry->person && (!is_added || !apply_has_level(a, LEVEL_PEER_WORDS_UNUSED)))
+        homes_index_texts(a, KEYSPACE_PEER_WORD, entry->person->words, entry->person->n_words,
                           strbuf_span(&tail), is_added);
 }
 
@@ -320,7 +321,7 @@ void apply_homes_claim(struct apply *a, Store__PeerRow *peer,
 
     read_peer_entry_key(&a->key, peer->id, entry->kind, address);
     const Peering__DirectoryEntry *former =
-        apply_get(a, KEYSPACE_MENTIONS, &peering__directory_entry__descriptor);
+        APPLY_GET(a, KEYSPACE_MENTIONS, peering__directory_entry);
     if (!former && (entry->is_removed || *count >= HOMES_ENTRIES_MAX))
         return;
     if (former && entry->kind == HOMES_USER && !homes_may_withdraw(a, peer->id, former, entry))
@@ -343,8 +344,7 @@ void apply_homes_claim(struct apply *a, Store__PeerRow *peer,
 
 static void homes_drop(struct apply *a, Store__PeerRow *peer, struct span stored)
 {
-    Peering__DirectoryEntry *entry =
-        apply_unpack(a, &peering__directory_entry__descriptor, stored);
+    Peering__DirectoryEntry *entry = APPLY_UNPACK(a, stored, peering__directory_entry);
     if (!entry)
         return;
     entry->is_removed = true;
@@ -408,7 +408,7 @@ void apply_homes_domains(struct apply *a, const Store__PeerRow *peer,
 
 bool apply_homes_purge(struct apply *a, Store__PeerRow *peer)
 {
-    read_peer_key(&a->key, READ_PEER_ENTRY, peer->id, SPAN_NONE);
+    read_peer_key(&a->key, KEYSPACE_PEER_ENTRY, peer->id, SPAN_NONE);
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, HOMES_PURGE_STEP);
 
     for (size_t i = 0; i < rows.count; i++)
@@ -480,7 +480,7 @@ static void homes_announce_with_reason(struct apply *a, Peering__DirectoryEntry 
 
 void apply_homes_user_deleted(struct apply *a, struct span user)
 {
-    if (apply_peers(a)->n_ids == 0 || !apply_has_level(a, 2)) {
+    if (apply_peers(a)->n_ids == 0 || !apply_has_level(a, LEVEL_RENAMES)) {
         apply_homes_user_changed(a, user);
         return;
     }
@@ -525,8 +525,8 @@ static bool homes_may_lack_users(struct apply *a, const Store__PeerRow *peer)
 
 void apply_homes_introduce(struct apply *a, uint64_t peer, struct span user)
 {
-    read_peer_key(&a->key, READ_PEER_ROW, peer, SPAN_NONE);
-    const Store__PeerRow *row = apply_get(a, KEYSPACE_MENTIONS, &store__peer_row__descriptor);
+    read_peer_key(&a->key, KEYSPACE_PEER_ROW, peer, SPAN_NONE);
+    const Store__PeerRow *row = APPLY_GET(a, KEYSPACE_MENTIONS, store__peer_row);
     const Store__UserRow *account =
         row && homes_may_lack_users(a, row) ? apply_user(a, user) : NULL;
 
@@ -571,10 +571,9 @@ void apply_homes_scan(struct apply *a, Store__PeerRow *peer, uint32_t bulk_size)
         const struct span address = span_text(row->key.ptr + offset);
         page.entries[page.n_entries] =
             peer->scan_kind == HOMES_USER
-                ? apply_own_entry_user(
-                      a, address, apply_unpack(a, &store__user_row__descriptor, row->value))
-                : apply_own_entry_room(
-                      a, address, apply_unpack(a, &store__room_row__descriptor, row->value));
+                ? apply_own_entry_user(a, address, APPLY_UNPACK(a, row->value, store__user_row))
+                : apply_own_entry_room(a, address,
+                                       APPLY_UNPACK(a, row->value, store__room_row));
         size += peering__directory_entry__get_packed_size(page.entries[page.n_entries]);
     }
     page.is_range = true;

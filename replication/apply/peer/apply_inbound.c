@@ -12,8 +12,10 @@
 #include "replication/apply/peer/apply_peer_users.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/peer/apply_room_mirror.h"
+#include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_roster.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_move.h"
 #include "replication/read/read_peer_room.h"
 
@@ -29,7 +31,7 @@ static bool inbound_is_home_to(struct apply *a, const char *address)
         (read_peer_home(a->view, bare) || (local && !local->is_im_disabled)) &&
         !apply_move_is_from(a, a->peer, bare))
         apply_compare_state_fault(a, a->peer, "an item in the name of another cluster's user");
-    apply_refuse(a, APPLY_INBOUND_NOT_HOME);
+    apply_refuse(a, REFUSAL_NOT_HOME);
     return false;
 }
 
@@ -42,13 +44,13 @@ static void inbound_stanza(struct apply *a, const Peering__Stanza *stanza,
     put.is_online_only = limits->is_online_only;
     put.is_unarchived = limits->is_unarchived;
     if (!inbound_is_home_to(a, stanza->from))
-        apply_outbox_bounce(a, a->peer, &put, "forbidden");
+        apply_outbox_bounce(a, a->peer, &put, refusal_text(REFUSAL_FORBIDDEN));
     else if (limits->is_transient)
         apply_transient_put(a, &put);
     else if (limits->is_addressed)
         apply_message_put_addressed(a, &put);
     else if (limits->is_messages_off)
-        apply_message_bounce(a, &put, "service-unavailable");
+        apply_message_bounce(a, &put, REFUSAL_SERVICE_UNAVAILABLE);
     else
         apply_message_put(a, &put);
 }
@@ -63,9 +65,9 @@ static void inbound_bounce(struct apply *a, const Peering__Bounce *bounce)
     if (apply_realm(a, span_text(put.to)) == ROUTING_OURS &&
         apply_has_user(a, apply_bare(span_text(put.to))) &&
         !apply_move_is_from(a, a->peer, apply_bare(span_text(put.to))) &&
-        !(apply_has_level(a, APPLY_MOVE_ROW_LEVEL) &&
+        !(apply_has_level(a, LEVEL_PEER_MOVES) &&
           apply_move_is_from(a, a->peer, apply_bare(span_text(put.from)))))
-        apply_refuse(a, APPLY_INBOUND_NOT_HOME);
+        apply_refuse(a, REFUSAL_NOT_HOME);
     else
         apply_message_return(a, &put, bounce->reason);
 }
@@ -97,7 +99,7 @@ static void inbound_room_request(struct apply *a, const Peering__RoomRequest *re
     const Store__RoomOccupantRow *leaving =
         request->kind == PEERING__ROOM_REQUEST__KIND__LEAVE && !request->stanza &&
                 request->session_id.len == KEYSPACE_SESSION_SIZE &&
-                apply_has_level(a, READ_PEER_ROOM_LEVEL)
+                apply_has_level(a, LEVEL_PEER_ROOMS)
             ? apply_room_row_occupant(a, span_text(request->room), request->session_id)
             : NULL;
 
@@ -106,9 +108,9 @@ static void inbound_room_request(struct apply *a, const Peering__RoomRequest *re
     } else if ((leaving && leaving->peer == a->peer) || inbound_is_home_to(a, request->from)) {
         apply_room_host_request(a, request, limits);
     } else if (request->stanza && a->peer != ROUTING_FEDERATION &&
-               apply_has_level(a, READ_PEER_ROOM_LEVEL)) {
+               apply_has_level(a, LEVEL_PEER_ROOMS)) {
         const Store__MessagePut put = apply_outbox_put(request->stanza);
-        apply_outbox_bounce(a, a->peer, &put, "forbidden");
+        apply_outbox_bounce(a, a->peer, &put, refusal_text(REFUSAL_FORBIDDEN));
     }
 }
 
@@ -139,10 +141,10 @@ static bool inbound_follow_addressee(struct apply *a, const Peering__Item *item,
 
     if (!to || apply_address_follow(a, account, to))
         return true;
-    apply_refuse(a, "no-such-user");
+    apply_refuse(a, REFUSAL_NO_SUCH_USER);
     if (item->body_case == PEERING__ITEM__BODY_STANZA) {
         const Store__MessagePut put = apply_outbox_put(item->stanza);
-        apply_message_bounce(a, &put, "no-such-user");
+        apply_message_bounce(a, &put, REFUSAL_NO_SUCH_USER);
     }
     return false;
 }
@@ -204,7 +206,7 @@ void apply_inbound_receive(struct apply *a, const Store__PeerChange *c)
     queue->received = c->position;
     apply_outbox_queue_put(a, c->peer_id, queue);
     a->peer = c->peer_id;
-    if (c->item && apply_has_level(a, READ_PEER_ROOM_LEVEL))
+    if (c->item && apply_has_level(a, LEVEL_PEER_ROOMS))
         a->sent_us = apply_inbound_sent_us(c->item, a->stamp_us);
     if (c->item && c->limits)
         apply_inbound_item(a, c->item, c->limits);
@@ -213,5 +215,5 @@ void apply_inbound_receive(struct apply *a, const Store__PeerChange *c)
     /* Other outcomes describe the stream, so an item's own is always a refusal. */
     if (a->result->outcome != STORE__RESULT__OUTCOME__DONE &&
         a->result->outcome != STORE__RESULT__OUTCOME__REFUSED)
-        apply_refuse(a, "invalid");
+        apply_refuse(a, REFUSAL_INVALID);
 }

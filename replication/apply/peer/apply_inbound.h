@@ -10,8 +10,6 @@
 
 struct apply;
 
-#define APPLY_INBOUND_NOT_HOME "not-home"
-
 enum { APPLY_INBOUND_LATE_S = 2, APPLY_INBOUND_WAIT_MAX_S = 31 * 86400 };
 
 /* When a durable message or subscription was sent, if it has waited between those bounds; else

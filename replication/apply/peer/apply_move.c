@@ -12,11 +12,13 @@
 #include "replication/apply/peer/apply_move_send.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_peer_accounts.h"
+#include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_move.h"
 
@@ -29,17 +31,17 @@ enum {
     MOVE_LOGOUT_MS = 150, /* for the unavailable presence, which only the home may send */
 };
 
-static const char *move_refusal(struct apply *a, struct span user)
+static enum refusal move_refusal(struct apply *a, struct span user)
 {
     const Store__UserRow *row = apply_user(a, user);
 
     if (!row || row->is_im_disabled)
-        return "no-such-user";
+        return REFUSAL_NO_SUCH_USER;
     if (apply_homes_is_duplicate(a, user))
-        return "duplicate";
+        return REFUSAL_DUPLICATE;
     if (apply_counters(a, user)->is_not_moved)
-        return "not-moved";
-    return apply_policy_holds(a, user) ? "held" : NULL;
+        return REFUSAL_NOT_MOVED;
+    return apply_policy_holds(a, user) ? REFUSAL_HELD : REFUSAL_NONE;
 }
 
 /* Makes the peer the user's home, or undoes that. */
@@ -131,7 +133,7 @@ static void move_offer(struct apply *a, const Store__PeerRow *peer, char *user)
     const Store__PeerMoveRow *former = apply_move_row_get(a, span_text(user));
     const bool is_moving = former && read_move_is_pending(former) &&
                            (former->state != MOVE_STATE(SENT) || former->started_us);
-    const char *refusal = is_moving ? "moving" : move_refusal(a, span_text(user));
+    enum refusal refusal = is_moving ? REFUSAL_MOVING : move_refusal(a, span_text(user));
     Store__PeerMoveRow row = STORE__PEER_MOVE_ROW__INIT;
 
     if (refusal) {
@@ -139,7 +141,7 @@ static void move_offer(struct apply *a, const Store__PeerRow *peer, char *user)
         return;
     }
     row.peer_id = peer->id;
-    if (apply_has_level(a, APPLY_MOVE_ROW_LEVEL))
+    if (apply_has_level(a, LEVEL_PEER_MOVES))
         move_begin(a, user, &row);
     else /* the hand-over would be too late for the unavailable presence */
         apply_users_end_sessions(a, user);
@@ -178,14 +180,14 @@ static void move_copy(struct apply_move_send *m)
     struct apply *a = m->apply;
     const struct span user = span_text(m->user);
     const bool has_level = m->row->started_us != 0;
-    const char *refusal =
+    enum refusal refusal =
         has_level && strcmp(apply_address_account(a, user), m->row->account_id) != 0
-            ? "no-such-user"
+            ? REFUSAL_NO_SUCH_USER
             : move_refusal(a, user);
     const Store__UserRow *account = apply_user(a, user);
 
     if (refusal || !account) {
-        move_give_up(a, m->user, m->row, refusal);
+        move_give_up(a, m->user, m->row, refusal_text(refusal));
     } else if (m->row->move_id && !apply_move_send_messages(m)) {
         apply_move_row_put(a, user, m->row);
     } else if (has_level && m->row->logouts < MOVE_LOGOUTS_MAX &&
@@ -204,18 +206,18 @@ static void move_continue(struct apply_move_send *m, const Store__PeerRow *peer)
     Store__PeerMoveRow *row = m->row;
 
     if (!row || row->peer_id != peer->id || !row->started_us || !read_move_is_pending(row)) {
-        read_peer_key(&m->apply->key, READ_PEER_PENDING_MOVE, peer->id, span_text(m->user));
+        read_peer_key(&m->apply->key, KEYSPACE_PEER_PENDING_MOVE, peer->id, span_text(m->user));
         apply_delete(m->apply, KEYSPACE_MENTIONS);
     } else if (row->is_incoming && row->move_id && !read_peer_is_current(peer)) {
-        apply_move_in_abandon(m->apply, m->user, row, "interrupted");
+        apply_move_in_abandon(m->apply, m->user, row, refusal_text(REFUSAL_INTERRUPTED));
     } else if (row->is_incoming) {
         apply_move_in_accept(m->apply, m->user, row);
     } else if (row->move_id && !read_peer_is_current(peer)) {
-        move_take_back(m->apply, m->user, row, "interrupted");
+        move_take_back(m->apply, m->user, row, refusal_text(REFUSAL_INTERRUPTED));
     } else if (row->state == MOVE_STATE(COPYING)) {
         move_copy(m);
     } else if (row->item_key.len > 0 && !move_kept_account(m->apply, m->user, row)) {
-        move_give_up(m->apply, m->user, row, "no-such-user");
+        move_give_up(m->apply, m->user, row, refusal_text(REFUSAL_NO_SUCH_USER));
     } else if (row->move_id) {
         if (row->state == MOVE_STATE(OFFERED))
             apply_move_send_offer(m);
@@ -241,8 +243,7 @@ static void move_mirror_roster(struct apply *a, char *user)
         Store__RosterRow own = STORE__ROSTER_ROW__INIT;
         Store__RosterPut put = STORE__ROSTER_PUT__INIT;
         keyspace_pair(&a->key, a->group, contact, span_text(user));
-        const Store__RosterRow *theirs =
-            apply_get(a, KEYSPACE_ROSTER, &store__roster_row__descriptor);
+        const Store__RosterRow *theirs = APPLY_GET(a, KEYSPACE_ROSTER, store__roster_row);
         if (!theirs || (!theirs->is_to && !theirs->is_from))
             continue;
         own.is_listed = true;
@@ -282,7 +283,7 @@ static void move_recover(struct apply *a, char *user, Store__PeerMoveRow *row)
         (other && (!other->is_im_disabled ||
                    strcmp(apply_address_account(a, span_text(user)), row->account_id) != 0)) ||
         apply_object_user_clashes(a, user, part->directory_entry)) {
-        apply_refuse(a, "not-recoverable");
+        apply_refuse(a, REFUSAL_NOT_RECOVERABLE);
         return;
     }
     apply_peer_accounts_reserve(a, row->account_id, span_text(user));
@@ -293,7 +294,7 @@ static void move_recover(struct apply *a, char *user, Store__PeerMoveRow *row)
     move_restore_blocks(a, user, row);
     move_mirror_roster(a, user);
     move_compare_all(a);
-    move_take_back(a, user, row, "recovered");
+    move_take_back(a, user, row, refusal_text(REFUSAL_RECOVERED));
     apply_outcome(a, STORE__RESULT__OUTCOME__DONE);
 }
 
@@ -305,14 +306,14 @@ static void move_cancel(struct apply *a, char *user, Store__PeerMoveRow *row, bo
     if (row && row->account && read_move_is_lost(a->view, span_text(user), row))
         move_recover(a, user, row);
     else if (!row || !read_move_is_pending(row))
-        apply_refuse(a, "not-moving");
+        apply_refuse(a, REFUSAL_NOT_MOVING);
     else if (!is_forced && (row->state == MOVE_STATE(SENT) ||
                             (is_incoming && (row->has_account || !row->move_id))))
-        apply_refuse(a, "handed-over");
+        apply_refuse(a, REFUSAL_HANDED_OVER);
     else if (is_incoming)
-        apply_move_in_abandon(a, user, row, "cancelled");
+        apply_move_in_abandon(a, user, row, refusal_text(REFUSAL_CANCELLED));
     else
-        move_give_up(a, user, row, "cancelled");
+        move_give_up(a, user, row, refusal_text(REFUSAL_CANCELLED));
 }
 
 void apply_move_change(struct apply *a, const Store__PeerRow *peer, const Store__PeerChange *c)
@@ -329,7 +330,7 @@ void apply_move_change(struct apply *a, const Store__PeerRow *peer, const Store_
         move_continue(&m, peer);
     else if (c->move_action == STORE__PEER_CHANGE__MOVE_ACTION__FORGET && m.row &&
              read_move_is_pending(m.row))
-        apply_refuse(a, "moving");
+        apply_refuse(a, REFUSAL_MOVING);
     else if (c->move_action == STORE__PEER_CHANGE__MOVE_ACTION__FORGET)
         apply_move_row_delete(a, span_text(c->name));
     else
@@ -341,7 +342,7 @@ void apply_move_change(struct apply *a, const Store__PeerRow *peer, const Store_
 
 static void move_accepted(struct apply *a, char *user, Store__PeerMoveRow *row)
 {
-    if (!apply_has_level(a, APPLY_MOVE_ROW_LEVEL)) {
+    if (!apply_has_level(a, LEVEL_PEER_MOVES)) {
         move_copy(&(struct apply_move_send){.apply = a, .user = user, .row = row});
         return;
     }
@@ -376,7 +377,7 @@ static void move_answered(struct apply *a, Store__PeerMoveRow *row,
         apply_move_row_delete(a, span_text(part->user)); /* the user left there on purpose */
     else if (part->kind == MOVE_PART(ACCEPT) && row->move_id && !is_pending)
         apply_move_row_signal(a, a->peer, part->user, row->move_id, MOVE_PART(DECLINE),
-                              "interrupted");
+                              refusal_text(REFUSAL_INTERRUPTED));
 }
 
 void apply_move_receive(struct apply *a, const Peering__MovePart *part)
@@ -395,7 +396,7 @@ void apply_move_receive(struct apply *a, const Peering__MovePart *part)
         apply_move_in_abandon(a, part->user, row, part->reason);
     else if (part->kind == MOVE_PART(ACCEPT))
         apply_move_row_signal(a, a->peer, part->user, part->move_id, MOVE_PART(DECLINE),
-                              "cancelled");
+                              refusal_text(REFUSAL_CANCELLED));
 }
 
 /* ---- Other changes of a user who moves or has moved -------------------------------------- */
@@ -444,7 +445,7 @@ void apply_move_follow_withdrawn(struct apply *a)
         if (!row || row->peer_id != user->peer || !apply_outbox_peer(a, user->peer))
             continue;
         if (row->state == MOVE_STATE(INCOMING) && row->move_id && !row->has_account)
-            apply_move_in_abandon(a, user->address, row, "interrupted");
+            apply_move_in_abandon(a, user->address, row, refusal_text(REFUSAL_INTERRUPTED));
         else if (row->account && (!row->move_id || !user->account[0] ||
                                   strcmp(user->account, row->account_id) == 0))
             move_follow_departure(a, row, user);
@@ -453,20 +454,19 @@ void apply_move_follow_withdrawn(struct apply *a)
 
 void apply_move_forget_peer(struct apply *a, uint64_t peer)
 {
-    read_peer_key(&a->key, READ_PEER_MOVE, 0, SPAN_NONE);
+    read_peer_key(&a->key, KEYSPACE_PEER_MOVE, 0, SPAN_NONE);
     const size_t offset = a->key.size;
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
 
     for (size_t i = 0; i < rows.count; i++) {
         const char *user = rows.rows[i].key.ptr + offset;
-        Store__PeerMoveRow *row =
-            apply_unpack(a, &store__peer_move_row__descriptor, rows.rows[i].value);
+        Store__PeerMoveRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__peer_move_row);
         if (!row || row->peer_id != peer || (row->account && !read_move_is_pending(row)))
             continue;
         if (row->is_incoming && read_move_is_pending(row))
-            apply_move_in_abandon(a, user, row, "cancelled");
+            apply_move_in_abandon(a, user, row, refusal_text(REFUSAL_CANCELLED));
         else if (row->started_us && read_move_is_pending(row))
-            move_take_back(a, user, row, "cancelled");
+            move_take_back(a, user, row, refusal_text(REFUSAL_CANCELLED));
         apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
     }
 }

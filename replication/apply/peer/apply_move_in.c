@@ -16,12 +16,14 @@
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_peer_accounts.h"
+#include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_purge.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_object.h"
 
@@ -44,8 +46,7 @@ static void arrival_keep_waiting(struct apply *a, struct span user,
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_INBOX, SIZE_MAX);
     for (size_t i = 0; i < rows.count; i++) {
         const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(index));
-        const Store__InboxRow *waiting =
-            apply_unpack(a, &store__inbox_row__descriptor, rows.rows[i].value);
+        const Store__InboxRow *waiting = APPLY_UNPACK(a, rows.rows[i].value, store__inbox_row);
         if (!waiting || !waiting->moved_message || index <= row->index)
             continue;
         while (at < count && kept[at] < waiting->moved_message)
@@ -133,7 +134,7 @@ static bool arrival_enable_entry(struct apply *a, const Peering__MovePart *part,
 void apply_move_in_account(struct apply *a, const Peering__MovePart *part)
 {
     const struct span user = span_text(part->user);
-    const bool has_level = apply_has_level(a, APPLY_MOVE_ROW_LEVEL);
+    const bool has_level = apply_has_level(a, LEVEL_PEER_MOVES);
     char *id = part->directory_entry ? part->directory_entry->uuid : part->reason;
     const bool has_entry =
         (part->directory_entry && arrival_entry(a, part, part->directory_entry)) ||
@@ -186,8 +187,8 @@ void apply_move_in_privacy(struct apply *a, char *user, const Store__PrivacyList
     uint8_t *packed = arena_zeroed(a->arena, store__privacy_lists__get_packed_size(given));
 
     change.kind = STORE__PRIVACY_CHANGE__KIND__MERGE;
-    change.merged = apply_unpack(a, &store__privacy_lists__descriptor,
-                                 span_of(packed, store__privacy_lists__pack(given, packed)));
+    change.merged = APPLY_UNPACK(a, span_of(packed, store__privacy_lists__pack(given, packed)),
+                                 store__privacy_lists);
     for (size_t i = 0; change.merged && i < change.merged->n_lists; i++) {
         Store__PrivacyList *list = change.merged->lists[i];
         size_t kept = 0;
@@ -215,7 +216,7 @@ static void arrival_contact(struct apply *a, const Peering__MovePart *part)
     Store__BlockSet block = STORE__BLOCK_SET__INIT;
     char *contact = part->contact;
     const char *id =
-        apply_has_level(a, READ_IDENTITY_LEVEL) && read_identity_is_valid(part->reason)
+        apply_has_level(a, LEVEL_ACCOUNT_IDS) && read_identity_is_valid(part->reason)
             ? part->reason
             : "";
 
@@ -340,7 +341,7 @@ static void arrival_part(struct apply *a, Store__PeerMoveRow *row,
     /* After a gap, one of the two clusters has been restored. */
     if (row->move_id && (part->number != row->number + 1 ||
                          (!row->has_account && !is_message && (is_end || !part->account)))) {
-        apply_move_in_abandon(a, part->user, row, "interrupted");
+        apply_move_in_abandon(a, part->user, row, refusal_text(REFUSAL_INTERRUPTED));
         return;
     }
     if (row->is_incoming) {
@@ -355,8 +356,8 @@ static void arrival_part(struct apply *a, Store__PeerMoveRow *row,
                               "");
     } else if (part->account && !arrival_account(a, row, part)) {
         if (row->move_id)
-            apply_move_in_abandon(a, part->user, row, "interrupted");
-        apply_refuse(a, APPLY_INBOUND_NOT_HOME);
+            apply_move_in_abandon(a, part->user, row, refusal_text(REFUSAL_INTERRUPTED));
+        apply_refuse(a, REFUSAL_NOT_HOME);
     } else if (is_message && row->move_id) {
         arrival_message(a, part);
     } else if (!part->account && apply_has_user(a, user) && apply_is_local(a, user)) {
@@ -373,13 +374,14 @@ static const char *arrival_refusal(struct apply *a, const Store__PeerMoveRow *fo
         former->state == APPLY_MOVE_ROW_STATE(DECLINED))
         return former->reason;
     if (!apply_serves(a, span_text(offer->user)))
-        return "wrong-domain";
+        return refusal_text(REFUSAL_WRONG_DOMAIN);
     if (apply_peer_of(a, span_text(offer->user)) != a->peer)
-        return "duplicate";
+        return refusal_text(REFUSAL_DUPLICATE);
     if (former && former->started_us && former->state == APPLY_MOVE_ROW_STATE(SENT))
-        return "moving";
-    return apply_object_user_clashes(a, offer->user, offer->directory_entry) ? "name-taken"
-                                                                             : NULL;
+        return refusal_text(REFUSAL_MOVING);
+    return apply_object_user_clashes(a, offer->user, offer->directory_entry)
+               ? refusal_text(REFUSAL_NAME_TAKEN)
+               : NULL;
 }
 
 void apply_move_in_accept(struct apply *a, const char *user, Store__PeerMoveRow *row)
@@ -403,7 +405,7 @@ static void arrival_consider(struct apply *a, const Store__PeerMoveRow *former,
     if (former)
         arrival_discard(a, span_text(offer->user), former);
     row.peer_id = a->peer;
-    if (apply_has_level(a, APPLY_MOVE_ROW_LEVEL)) {
+    if (apply_has_level(a, LEVEL_PEER_MOVES)) {
         row.is_incoming = true;
         row.move_id = offer->move_id;
         row.started_us = a->stamp_us;
@@ -429,7 +431,7 @@ static void arrival_answer_stray(struct apply *a, const Store__PeerMoveRow *row,
     else if (is_end || part->account ||
              (part->stanza && part->number % ARRIVAL_REMINDER_PARTS == 1))
         arrival_decline(a, a->peer, part->user, part->move_id,
-                        is_done ? "duplicate" : "interrupted");
+                        refusal_text(is_done ? REFUSAL_DUPLICATE : REFUSAL_INTERRUPTED));
 }
 
 void apply_move_in_receive(struct apply *a, Store__PeerMoveRow *row,
@@ -445,5 +447,5 @@ void apply_move_in_receive(struct apply *a, Store__PeerMoveRow *row,
     else if (part->move_id)
         arrival_answer_stray(a, row, part);
     else if (!is_of_peer)
-        apply_refuse(a, APPLY_INBOUND_NOT_HOME);
+        apply_refuse(a, REFUSAL_NOT_HOME);
 }

@@ -39,7 +39,7 @@ static void move_push_set(struct strbuf *data, uint64_t field, uint64_t number)
 void apply_move_push_add(struct apply *a, const Store__UserRow *account,
                          Peering__MovePart *part)
 {
-    read_object_key_begin(&a->key, a->group, READ_OBJECT_ROW);
+    read_object_key_begin(&a->key, a->group, KEYSPACE_OBJECT_ROW);
     strbuf_add_u32be(&a->key, READ_OBJECT_PUSH_DEVICE);
     strbuf_printf(&a->key, "%s/", part->user);
     const struct apply_list found =
@@ -47,8 +47,7 @@ void apply_move_push_add(struct apply *a, const Store__UserRow *account,
 
     part->push_devices = arena_zeroed(a->arena, (found.count + 1) * sizeof(void *));
     for (size_t i = 0; i < found.count; i++) {
-        Store__ObjectRow *row =
-            apply_unpack(a, &store__object_row__descriptor, found.rows[i].value);
+        Store__ObjectRow *row = APPLY_UNPACK(a, found.rows[i].value, store__object_row);
         const uint64_t credentials =
             row ? move_push_number(row, MOVE_PUSH_CREDENTIALS_INDEX) : 0;
         if (row && move_push_number(row, MOVE_PUSH_USER_CREATED_US) == account->created_us &&

@@ -7,19 +7,19 @@
 
 Store__PeerMoveRow *apply_move_row_get(struct apply *a, struct span user)
 {
-    read_peer_key(&a->key, READ_PEER_MOVE, 0, user);
-    return apply_get(a, KEYSPACE_MENTIONS, &store__peer_move_row__descriptor);
+    read_peer_key(&a->key, KEYSPACE_PEER_MOVE, 0, user);
+    return APPLY_GET(a, KEYSPACE_MENTIONS, store__peer_move_row);
 }
 
 void apply_move_row_put(struct apply *a, struct span user, const Store__PeerMoveRow *row)
 {
-    read_peer_key(&a->key, READ_PEER_MOVE, 0, user);
+    read_peer_key(&a->key, KEYSPACE_PEER_MOVE, 0, user);
     apply_put(a, KEYSPACE_MENTIONS, &row->base);
 }
 
 void apply_move_row_delete(struct apply *a, struct span user)
 {
-    read_peer_key(&a->key, READ_PEER_MOVE, 0, user);
+    read_peer_key(&a->key, KEYSPACE_PEER_MOVE, 0, user);
     apply_delete(a, KEYSPACE_MENTIONS);
 }
 
@@ -31,7 +31,7 @@ void apply_move_row_set(struct apply *a, const char *user, Store__PeerMoveRow *r
     apply_move_row_put(a, span_text(user), row);
     if (!row->started_us)
         return;
-    read_peer_key(&a->key, READ_PEER_PENDING_MOVE, row->peer_id, span_text(user));
+    read_peer_key(&a->key, KEYSPACE_PEER_PENDING_MOVE, row->peer_id, span_text(user));
     if (read_move_is_pending(row))
         apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
     else
@@ -64,7 +64,7 @@ void apply_move_row_renamed(struct apply *a, struct span from, struct span to)
  * move. */
 void apply_move_row_erased(struct apply *a, struct span user)
 {
-    read_peer_key(&a->key, READ_PEER_PENDING_MOVE, 0, SPAN_NONE);
+    read_peer_key(&a->key, KEYSPACE_PEER_PENDING_MOVE, 0, SPAN_NONE);
     const size_t offset = a->key.size + sizeof(uint64_t);
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
 
@@ -103,7 +103,7 @@ void apply_move_row_await(struct apply *a, Store__PeerMoveRow *row)
 
 Store__ObjectRow *apply_move_row_entry(struct apply *a, const char *user)
 {
-    read_object_key_begin(&a->key, a->group, READ_OBJECT_ROW);
+    read_object_key_begin(&a->key, a->group, KEYSPACE_OBJECT_ROW);
     read_object_key_add(&a->key, READ_OBJECT_USER, span_text(user));
-    return apply_get(a, KEYSPACE_MENTIONS, &store__object_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_MENTIONS, store__object_row);
 }

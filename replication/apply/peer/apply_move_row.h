@@ -7,8 +7,6 @@
 #define APPLY_MOVE_ROW_PART(name)  PEERING__MOVE_PART__KIND__##name
 #define APPLY_MOVE_ROW_STATE(name) STORE__PEER_MOVE_ROW__STATE__##name
 
-enum { APPLY_MOVE_ROW_LEVEL = 3 }; /* from which a row has more than state, peer and reason */
-
 Store__PeerMoveRow *apply_move_row_get(struct apply *a, struct span user); /* or NULL */
 void apply_move_row_put(struct apply *a, struct span user, const Store__PeerMoveRow *row);
 void apply_move_row_delete(struct apply *a, struct span user);

@@ -12,6 +12,7 @@
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_member_rows.h"
 #include "replication/apply/user/apply_purge.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
@@ -58,7 +59,7 @@ void apply_move_send_offer(struct apply_move_send *m)
     Store__ObjectRow keys = STORE__OBJECT_ROW__INIT;
     const Store__ObjectRow *entry = apply_move_row_entry(m->apply, m->user);
 
-    if (entry && read_node_has_level(m->apply->view, 2)) {
+    if (entry && read_node_has_level(m->apply->view, LEVEL_UNIQUE_NAMES)) {
         keys.keys = entry->keys;
         keys.n_keys = entry->n_keys;
         part.directory_entry = &keys;
@@ -90,14 +91,14 @@ static uint64_t sending_index_at(struct apply_list rows, size_t at)
 
 static bool sending_is_for_session(struct apply *a, struct span inbox_row)
 {
-    const Store__InboxRow *row = apply_unpack(a, &store__inbox_row__descriptor, inbox_row);
+    const Store__InboxRow *row = APPLY_UNPACK(a, inbox_row, store__inbox_row);
     return row && row->kind == STORE__INBOX_ROW__KIND__ADDRESSED;
 }
 
 static const Store__MessageRow *sending_message_row(struct apply *a, uint64_t index)
 {
     keyspace_number(&a->key, a->group, index);
-    return apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
 }
 
 static void sending_message(struct apply_move_send *m, uint64_t index, bool is_waiting,
@@ -247,8 +248,7 @@ static void sending_contacts(struct apply_move_send *m, enum keyspace_cf cf)
         if (!part.contact[0]) /* the user's directory groups */
             continue;
         if (cf == KEYSPACE_ROSTER)
-            part.roster =
-                apply_unpack(m->apply, &store__roster_row__descriptor, rows.rows[i].value);
+            part.roster = APPLY_UNPACK(m->apply, rows.rows[i].value, store__roster_row);
         if (m->row->started_us)
             part.reason = UNCONST(apply_peer_accounts_meant(m->apply, span_text(part.contact)));
         if (is_recorded) {
@@ -348,14 +348,12 @@ static void sending_item(struct apply_move_send *m, const struct apply_found *fo
     const struct span tagged = keyspace_text_at(found->key, 1);
     Peering__MovePart part = sending_part(m, APPLY_MOVE_ROW_PART(ITEM));
     Store__ItemStep step = STORE__ITEM_STEP__INIT;
-    const Store__ItemNodeRow *node =
-        tagged.ptr[0] == KEYSPACE_ITEM_NODE
-            ? apply_unpack(a, &store__item_node_row__descriptor, found->value)
-            : NULL;
-    const Store__ItemRow *item =
-        tagged.ptr[0] == KEYSPACE_ITEM_NUMBER
-            ? apply_unpack(a, &store__item_row__descriptor, found->value)
-            : NULL;
+    const Store__ItemNodeRow *node = tagged.ptr[0] == KEYSPACE_ITEM_NODE
+                                         ? APPLY_UNPACK(a, found->value, store__item_node_row)
+                                         : NULL;
+    const Store__ItemRow *item = tagged.ptr[0] == KEYSPACE_ITEM_NUMBER
+                                     ? APPLY_UNPACK(a, found->value, store__item_row)
+                                     : NULL;
 
     step.node = apply_text(a, span_from(tagged, 1));
     step.is_silent = true;

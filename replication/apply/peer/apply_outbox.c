@@ -4,42 +4,43 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/peer/apply_compare_state.h"
+#include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_move.h"
 #include "replication/read/read_peer_room.h"
 
-enum { OUTBOX_BULK_LEVEL = 3 };
 enum { OUTBOX_STEP = 4096, OUTBOX_EXPIRY_STEP = 64, OUTBOX_ENVELOPE_MAX = 16 << 10 };
 
 Store__PeerRow *apply_outbox_peer(struct apply *a, uint64_t peer)
 {
-    read_peer_key(&a->key, READ_PEER_ROW, peer, SPAN_NONE);
-    Store__PeerRow *row = apply_get(a, KEYSPACE_MENTIONS, &store__peer_row__descriptor);
+    read_peer_key(&a->key, KEYSPACE_PEER_ROW, peer, SPAN_NONE);
+    Store__PeerRow *row = APPLY_GET(a, KEYSPACE_MENTIONS, store__peer_row);
     return row && !row->is_removing ? row : NULL;
 }
 
 void apply_outbox_peer_put(struct apply *a, const Store__PeerRow *row)
 {
-    read_peer_key(&a->key, READ_PEER_ROW, row->id, SPAN_NONE);
+    read_peer_key(&a->key, KEYSPACE_PEER_ROW, row->id, SPAN_NONE);
     apply_put(a, KEYSPACE_MENTIONS, &row->base);
 }
 
 Store__PeerQueueRow *apply_outbox_queue(struct apply *a, uint64_t peer)
 {
-    read_peer_key(&a->key, READ_PEER_QUEUE, peer, SPAN_NONE);
-    return apply_get(a, KEYSPACE_MENTIONS, &store__peer_queue_row__descriptor);
+    read_peer_key(&a->key, KEYSPACE_PEER_QUEUE, peer, SPAN_NONE);
+    return APPLY_GET(a, KEYSPACE_MENTIONS, store__peer_queue_row);
 }
 
 void apply_outbox_queue_put(struct apply *a, uint64_t peer, const Store__PeerQueueRow *row)
 {
-    read_peer_key(&a->key, READ_PEER_QUEUE, peer, SPAN_NONE);
+    read_peer_key(&a->key, KEYSPACE_PEER_QUEUE, peer, SPAN_NONE);
     apply_put(a, KEYSPACE_MENTIONS, &row->base);
 }
 
 static void outbox_key(struct strbuf *key, uint64_t peer, uint64_t position)
 {
-    read_peer_key(key, READ_PEER_OUTBOX, peer, SPAN_NONE);
+    read_peer_key(key, KEYSPACE_PEER_OUTBOX, peer, SPAN_NONE);
     strbuf_add_u64be(key, position);
 }
 
@@ -161,8 +162,7 @@ static Store__PeerOutboxRow outbox_row_of(struct apply *a, uint64_t peer, Peerin
 
     row.item = item;
     row.message = message;
-    if (peer == ROUTING_FEDERATION || (!to && !sent) ||
-        !apply_has_level(a, READ_IDENTITY_LEVEL))
+    if (peer == ROUTING_FEDERATION || (!to && !sent) || !apply_has_level(a, LEVEL_ACCOUNT_IDS))
         return row;
     if (to)
         row.to_account = read_identity_of_entry(
@@ -220,7 +220,7 @@ bool apply_outbox_add_bulk(struct apply *a, uint64_t peer, const void *body)
     Peering__Item item = outbox_item_of(body);
     Store__PeerOutboxRow row = outbox_row_of(a, peer, &item, 0);
 
-    row.is_bulk = apply_has_level(a, OUTBOX_BULK_LEVEL);
+    row.is_bulk = apply_has_level(a, LEVEL_PEER_BULK);
     return outbox_append(a, peer, row, false);
 }
 
@@ -238,7 +238,7 @@ bool apply_outbox_is_open(struct apply *a, uint64_t peer)
 
 uint64_t apply_outbox_sent_us(struct apply *a, const Store__MessagePut *c)
 {
-    if (!apply_has_level(a, READ_PEER_ROOM_LEVEL))
+    if (!apply_has_level(a, LEVEL_PEER_ROOMS))
         return 0;
     if (c->spooled && c->spooled->accepted_us < a->stamp_us)
         return c->spooled->accepted_us;
@@ -275,7 +275,7 @@ void apply_outbox_bounce(struct apply *a, uint64_t peer, const Store__MessagePut
     bounce.reason = apply_text(a, span_text(reason));
     /* The peer has its acknowledgement, so no comparison could make up for a dropped error. */
     const Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
-    if (peer != ROUTING_FEDERATION && apply_has_level(a, OUTBOX_BULK_LEVEL) && queue &&
+    if (peer != ROUTING_FEDERATION && apply_has_level(a, LEVEL_PEER_BULK) && queue &&
         queue->bulk_size < APPLY_OUTBOX_SIZE_MAX)
         (void)apply_outbox_add_bulk(a, peer, &bounce);
     else
@@ -308,8 +308,7 @@ const Peering__Item *apply_outbox_take(struct apply *a, uint64_t peer, uint64_t 
     Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
 
     outbox_key(&a->key, peer, position);
-    const Store__PeerOutboxRow *row =
-        apply_get(a, KEYSPACE_MENTIONS, &store__peer_outbox_row__descriptor);
+    const Store__PeerOutboxRow *row = APPLY_GET(a, KEYSPACE_MENTIONS, store__peer_outbox_row);
     if (!queue || !row)
         return NULL;
     apply_delete(a, KEYSPACE_MENTIONS);
@@ -346,7 +345,7 @@ void apply_outbox_requeue(struct apply *a, uint64_t peer, uint64_t after, uint64
         count = rows.count;
         for (size_t i = 0; i < count; i++) {
             const Store__PeerOutboxRow *row =
-                apply_unpack(a, &store__peer_outbox_row__descriptor, rows.rows[i].value);
+                APPLY_UNPACK(a, rows.rows[i].value, store__peer_outbox_row);
             if (!row || (row->item->position > used && !has_moved))
                 return;
             after = row->item->position;
@@ -381,7 +380,7 @@ static bool outbox_return_private(struct apply *a, uint64_t peer, Store__PeerQue
         item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE ? item->room_update->stanza : NULL;
 
     if (!stanza || !stanza->occupant || !stanza->occupant->only_user[0] ||
-        !apply_has_level(a, READ_PEER_ROOM_LEVEL))
+        !apply_has_level(a, LEVEL_PEER_ROOMS))
         return false;
     const Store__MessagePut put = apply_outbox_put(stanza);
     const uint64_t home = apply_peer_of(a, span_text(put.from));
@@ -404,11 +403,12 @@ static bool outbox_expire(struct apply *a, uint64_t peer, Store__PeerQueueRow *q
 {
     const uint64_t after = MAX(queue->expired, queue->trimmed);
     const struct apply_list rows = outbox_list(a, peer, after, last, OUTBOX_EXPIRY_STEP);
-    const char *reason = is_all ? "remote-server-not-found" : "remote-server-timeout";
+    const char *reason =
+        refusal_text(is_all ? REFUSAL_REMOTE_SERVER_NOT_FOUND : REFUSAL_REMOTE_SERVER_TIMEOUT);
 
     for (size_t i = 0; i < rows.count; i++) {
         const Store__PeerOutboxRow *row =
-            apply_unpack(a, &store__peer_outbox_row__descriptor, rows.rows[i].value);
+            APPLY_UNPACK(a, rows.rows[i].value, store__peer_outbox_row);
         if (!row)
             return false;
         queue->expired = row->item->position;
@@ -441,7 +441,7 @@ void apply_outbox_trim(struct apply *a, const Store__PeerChange *c)
         outbox_list(a, c->peer_id, queue->trimmed, last, OUTBOX_STEP);
     for (size_t i = 0; i < rows.count; i++) {
         const Store__PeerOutboxRow *row =
-            apply_unpack(a, &store__peer_outbox_row__descriptor, rows.rows[i].value);
+            APPLY_UNPACK(a, rows.rows[i].value, store__peer_outbox_row);
         if (!row)
             return;
         outbox_remove(a, queue, &rows.rows[i], row);

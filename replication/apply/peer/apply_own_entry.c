@@ -6,6 +6,7 @@
 #include "base/util/cleanup.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_object.h"
 #include "replication/read/read_peer.h"
@@ -36,8 +37,7 @@ uint64_t apply_own_entry_policy_version(struct apply *a)
 
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         keyspace_text(&a->key, a->group, span_text(names[i]));
-        const Store__SettingRow *row =
-            apply_get(a, KEYSPACE_SETTINGS, &store__setting_row__descriptor);
+        const Store__SettingRow *row = APPLY_GET(a, KEYSPACE_SETTINGS, store__setting_row);
         strbuf_printf(&values, "%s\n", row ? row->value : "");
     }
     return read_peer_hash(strbuf_span(&values));
@@ -55,7 +55,7 @@ uint64_t apply_own_entry_user_version(struct apply *a, struct span user,
     strbuf_add_u64be(&content, row->created_us);
     if (row->person)
         rpc_message_pack(&row->person->base, &content);
-    read_object_key_begin(&a->key, a->group, READ_OBJECT_ROW);
+    read_object_key_begin(&a->key, a->group, KEYSPACE_OBJECT_ROW);
     read_object_key_add(&a->key, READ_OBJECT_USER, user);
     if (apply_has(a, KEYSPACE_MENTIONS))
         strbuf_add(&content, strbuf_span(&a->value));
@@ -118,7 +118,7 @@ Peering__DirectoryEntry *apply_own_entry_room(struct apply *a, struct span name,
     store__person__init(entry->person);
     if (!entry->is_hidden)
         entry->person->name = row->config->name;
-    if (apply_has_level(a, READ_IDENTITY_LEVEL))
+    if (apply_has_level(a, LEVEL_ACCOUNT_IDS))
         own_entry_add_version(a, entry, apply_own_entry_room_version(row));
     return entry;
 }
@@ -128,8 +128,7 @@ Peering__DirectoryEntry *apply_own_entry_at(struct apply *a, Peering__DirectoryE
 {
     if (kind == PEERING__DIRECTORY_ENTRY__KIND__ROOM) {
         keyspace_room(&a->key, a->group, KEYSPACE_ROOM, address);
-        return apply_own_entry_room(a, address,
-                                    apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor));
+        return apply_own_entry_room(a, address, APPLY_GET(a, KEYSPACE_ROOMS, store__room_row));
     }
     const Store__UserRow *row = apply_user(a, address);
     Peering__DirectoryEntry *entry = apply_own_entry_user(a, address, row);

@@ -9,6 +9,8 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_peer_accounts.h"
 #include "replication/apply/peer/apply_room_mirror.h"
+#include "replication/apply/refusal.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 
@@ -16,13 +18,13 @@
 
 static Store__PeeringRow *peering_row_get(struct apply *a)
 {
-    read_peer_key(&a->key, READ_PEER_IDENTITY, 0, SPAN_NONE);
-    return apply_get(a, KEYSPACE_MENTIONS, &store__peering_row__descriptor);
+    read_peer_key(&a->key, KEYSPACE_PEER_IDENTITY, 0, SPAN_NONE);
+    return APPLY_GET(a, KEYSPACE_MENTIONS, store__peering_row);
 }
 
 static void peering_row_put(struct apply *a, const Store__PeeringRow *row)
 {
-    read_peer_key(&a->key, READ_PEER_IDENTITY, 0, SPAN_NONE);
+    read_peer_key(&a->key, KEYSPACE_PEER_IDENTITY, 0, SPAN_NONE);
     apply_put(a, KEYSPACE_MENTIONS, &row->base);
 }
 
@@ -55,7 +57,7 @@ static void peer_step_identity(struct apply *a, const Store__PeerChange *c)
     } else if (!row) {
         peering_row_put(a, c->identity);
     } else if (c->identity->next_certificate[0] && row->next_certificate[0]) {
-        apply_refuse(a, "replacing");
+        apply_refuse(a, REFUSAL_REPLACING);
     } else if (c->identity->next_certificate[0]) {
         row->next_certificate = c->identity->next_certificate;
         row->next_key = c->identity->next_key;
@@ -78,7 +80,7 @@ static void peer_step_token(struct apply *a, const Store__PeerChange *c)
         if (row->tokens[i]->expires_us > a->stamp_us)
             tokens[count++] = row->tokens[i];
     if (count >= APPLY_PEER_TOKENS_MAX) {
-        apply_refuse(a, "too-many-tokens");
+        apply_refuse(a, REFUSAL_TOO_MANY_TOKENS);
         return;
     }
     tokens[count++] = c->token;
@@ -110,8 +112,8 @@ static void peer_step_endpoint(struct apply *a, const Store__PeerChange *c)
 
 static Store__PeerRow *peer_row_find(struct apply *a, uint64_t id)
 {
-    read_peer_key(&a->key, READ_PEER_ROW, id, SPAN_NONE);
-    return apply_get(a, KEYSPACE_MENTIONS, &store__peer_row__descriptor);
+    read_peer_key(&a->key, KEYSPACE_PEER_ROW, id, SPAN_NONE);
+    return APPLY_GET(a, KEYSPACE_MENTIONS, store__peer_row);
 }
 
 static void peer_list_change(struct apply *a, uint64_t id, bool is_added)
@@ -127,7 +129,7 @@ static void peer_list_change(struct apply *a, uint64_t id, bool is_added)
         ids[count++] = id;
     list->ids = ids;
     list->n_ids = count;
-    read_peer_key(&a->key, READ_PEER_LIST, 0, SPAN_NONE);
+    read_peer_key(&a->key, KEYSPACE_PEER_LIST, 0, SPAN_NONE);
     if (count > 0 || list->has_federation)
         apply_put(a, KEYSPACE_MENTIONS, &list->base);
     else
@@ -149,19 +151,19 @@ static Store__PeerToken *peer_find_token(struct apply *a, const Store__PeeringRo
     return NULL;
 }
 
-static const char *peer_add_refusal(struct apply *a, const Store__PeerChange *c,
-                                    const char *name)
+static enum refusal peer_add_refusal(struct apply *a, const Store__PeerChange *c,
+                                     const char *name)
 {
     const Store__PeerListRow *list = apply_peers(a);
 
     for (size_t i = 0; i < list->n_ids; i++) {
         const Store__PeerRow *other = peer_row_find(a, list->ids[i]);
         if (other && other->id == c->peer_id && other->is_removing)
-            return "removing";
+            return REFUSAL_REMOVING;
         if (other && other->id != c->peer_id && strcmp(other->name, name) == 0)
-            return "name-taken";
+            return REFUSAL_NAME_TAKEN;
     }
-    return list->n_ids >= READ_PEER_COUNT_MAX ? "too-many-peers" : NULL;
+    return list->n_ids >= READ_PEER_COUNT_MAX ? REFUSAL_TOO_MANY_PEERS : REFUSAL_NONE;
 }
 
 /* Adding a known peer again keeps its queue. It may have removed us, so a sync follows. */
@@ -177,7 +179,8 @@ static void peer_step_add(struct apply *a, const Store__PeerChange *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    const char *refusal = c->token && !token ? "token-unknown" : peer_add_refusal(a, c, name);
+    enum refusal refusal =
+        c->token && !token ? REFUSAL_TOKEN_UNKNOWN : peer_add_refusal(a, c, name);
     if (refusal) {
         apply_refuse(a, refusal);
         return;
@@ -223,9 +226,9 @@ static void peer_step_remove(struct apply *a, Store__PeerRow *row)
     if (a->result->has_more)
         return;
     apply_delete(a, KEYSPACE_MENTIONS);
-    read_peer_key(&a->key, READ_PEER_QUEUE, row->id, SPAN_NONE);
+    read_peer_key(&a->key, KEYSPACE_PEER_QUEUE, row->id, SPAN_NONE);
     apply_delete(a, KEYSPACE_MENTIONS);
-    read_peer_key(&a->key, READ_PEER_COMPARISON, row->id, SPAN_NONE);
+    read_peer_key(&a->key, KEYSPACE_PEER_COMPARISON, row->id, SPAN_NONE);
     if (apply_has(a, KEYSPACE_MENTIONS))
         apply_delete(a, KEYSPACE_MENTIONS);
     peer_list_change(a, row->id, false);
@@ -294,11 +297,12 @@ static void peer_step_sync(struct apply *a, Store__PeerRow *row, const Store__Pe
         apply_compare_resume(a, row->id, c->acknowledged);
         return;
     }
-    if (queue && c->position > queue->last && read_node_has_level(a->view, 2)) {
+    if (queue && c->position > queue->last &&
+        read_node_has_level(a->view, LEVEL_PEER_RESTORE)) {
         queue->last = c->position;
         apply_outbox_queue_put(a, row->id, queue);
     }
-    if (c->position > c->previous && read_node_has_level(a->view, 2))
+    if (c->position > c->previous && read_node_has_level(a->view, LEVEL_PEER_RESTORE))
         apply_outbox_requeue(a, row->id, c->previous, c->position);
     peer_begin_sync(a, row);
     apply_outbox_peer_put(a, row);

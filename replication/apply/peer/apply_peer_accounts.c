@@ -33,7 +33,7 @@ static struct accounts_holder accounts_holder_of(struct apply *a, struct span ad
 }
 
 /* The address in an index row, or SPAN_NONE. */
-static struct span accounts_look_up(struct apply *a, enum read_peer_tag index, uint64_t peer,
+static struct span accounts_look_up(struct apply *a, enum keyspace_peer index, uint64_t peer,
                                     const char *id)
 {
     read_peer_key(&a->key, index, peer, span_text(id));
@@ -43,7 +43,7 @@ static struct span accounts_look_up(struct apply *a, enum read_peer_tag index, u
 
 static struct span accounts_address_at(struct apply *a, uint64_t peer, const char *id)
 {
-    const struct span address = accounts_look_up(a, READ_PEER_ACCOUNT, peer, id);
+    const struct span address = accounts_look_up(a, KEYSPACE_PEER_ACCOUNT, peer, id);
     return !span_is_none(address) && read_peer_home(a->view, address) == peer ? address
                                                                               : SPAN_NONE;
 }
@@ -96,7 +96,7 @@ static void accounts_rename(struct apply *a, struct span from, struct span to)
 
 void apply_peer_accounts_give_up(struct apply *a, uint64_t peer, struct span address)
 {
-    read_peer_key(&a->key, READ_PEER_UNCLAIMED, peer, address);
+    read_peer_key(&a->key, KEYSPACE_PEER_UNCLAIMED, peer, address);
     apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
 }
 
@@ -194,7 +194,7 @@ void apply_peer_accounts_renamed(struct apply *a, struct span from, struct span 
 static void accounts_reunite(struct apply *a, const char *id)
 {
     const struct span from =
-        id && id[0] ? accounts_look_up(a, READ_PEER_LOST_ACCOUNT, 0, id) : SPAN_NONE;
+        id && id[0] ? accounts_look_up(a, KEYSPACE_PEER_LOST_ACCOUNT, 0, id) : SPAN_NONE;
 
     if (span_is_none(from))
         return;
@@ -224,7 +224,7 @@ void apply_peer_accounts_reserve(struct apply *a, const char *id, struct span ad
 
 bool apply_peer_accounts_sweep(struct apply *a, uint64_t peer)
 {
-    read_peer_key(&a->key, READ_PEER_UNCLAIMED, peer, SPAN_NONE);
+    read_peer_key(&a->key, KEYSPACE_PEER_UNCLAIMED, peer, SPAN_NONE);
     const size_t offset = a->key.size;
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, ACCOUNTS_SWEEP_STEP);
 

@@ -12,6 +12,7 @@
 #include "replication/apply/user/apply_rename.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
 
@@ -96,7 +97,7 @@ static void follow_missed(struct apply *a, const Peering__DirectoryEntry *entry)
 void apply_peer_users_receive(struct apply *a, const Peering__DirectoryPage *page)
 {
     bool *was_home = arena_zeroed(a->arena, page->n_entries + 1);
-    const bool is_followed = apply_has_level(a, 2);
+    const bool is_followed = apply_has_level(a, LEVEL_RENAMES);
 
     for (size_t i = 0; is_followed && i < page->n_entries; i++) {
         const struct span address = span_text(page->entries[i]->address);
@@ -105,7 +106,7 @@ void apply_peer_users_receive(struct apply *a, const Peering__DirectoryPage *pag
         /* The next claim may have the same ID, if both are derived from the address. */
         if (!was_home[i] && read_peer_home(a->view, address) == a->peer &&
             read_peer_attribute(page->entries[i], APPLY_OWN_ENTRY_DELETED) &&
-            page->entries[i]->is_removed && apply_has_level(a, READ_IDENTITY_LEVEL))
+            page->entries[i]->is_removed && apply_has_level(a, LEVEL_ACCOUNT_IDS))
             apply_users_forget_remote(a, address);
         if (follow_has_new_name(a, page->entries[i]))
             apply_roster_name_changed(a, address);
@@ -120,7 +121,7 @@ void apply_peer_users_receive(struct apply *a, const Peering__DirectoryPage *pag
             continue;
         if (!is_home)
             follow_departure(a, entry);
-        else if (!apply_has_level(a, READ_IDENTITY_LEVEL))
+        else if (!apply_has_level(a, LEVEL_ACCOUNT_IDS))
             follow_arrival(a, span_text(entry->address));
     }
 }

@@ -4,6 +4,7 @@
 #include <openssl/sha.h>
 
 #include "proto/rpc/rpc_message.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
@@ -12,7 +13,7 @@ bool apply_room_compare_is_used(struct apply *a, uint64_t peer)
 {
     const Store__PeerRow *row = read_peer(a->view, peer, a->arena);
     return row && !row->is_removing && read_peer_is_current(row) &&
-           apply_has_level(a, READ_PEER_ROOM_LEVEL);
+           apply_has_level(a, LEVEL_PEER_ROOMS);
 }
 
 /* ---- Sequence numbers ------------------------------------------------------------------- */
@@ -20,7 +21,7 @@ bool apply_room_compare_is_used(struct apply *a, uint64_t peer)
 /* Also sets a->key to the row's key. */
 static uint64_t room_compare_sequence(struct apply *a, uint64_t peer, struct span name)
 {
-    read_peer_key(&a->key, READ_PEER_ROOM_SEQUENCE, peer, name);
+    read_peer_key(&a->key, KEYSPACE_PEER_ROOM_SEQUENCE, peer, name);
     return apply_get_number(a, KEYSPACE_MENTIONS);
 }
 

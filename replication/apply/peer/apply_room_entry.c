@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/peer/apply_room_entry.h"
 
+#include "replication/raft/level.h"
 #include "replication/read/read_peer_room.h"
 
 /* Also sets a->key to the row's key. */
@@ -8,9 +9,9 @@ static Store__PeerRoomEntryRow *room_entry_find(struct apply *a, uint64_t peer,
                                                 struct span room,
                                                 ProtobufCBinaryData session_id)
 {
-    read_peer_key(&a->key, READ_PEER_ROOM_ENTRY, peer, room);
+    read_peer_key(&a->key, KEYSPACE_PEER_ROOM_ENTRY, peer, room);
     strbuf_add(&a->key, span_of(session_id.data, session_id.len));
-    return apply_get(a, KEYSPACE_MENTIONS, &store__peer_room_entry_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_MENTIONS, store__peer_room_entry_row);
 }
 
 void apply_room_entry_asked(struct apply *a, uint64_t peer, const Peering__RoomRequest *request,
@@ -19,7 +20,7 @@ void apply_room_entry_asked(struct apply *a, uint64_t peer, const Peering__RoomR
     Store__PeerRoomEntryRow first = STORE__PEER_ROOM_ENTRY_ROW__INIT;
     Store__RoomOccupantRow occupant = STORE__ROOM_OCCUPANT_ROW__INIT;
 
-    if (!apply_has_level(a, READ_PEER_ROOM_LEVEL))
+    if (!apply_has_level(a, LEVEL_PEER_ROOMS))
         return;
     Store__PeerRoomEntryRow *row =
         room_entry_find(a, peer, span_text(request->room), request->session_id);
@@ -71,12 +72,12 @@ static void room_entry_notify(struct apply *a, const Store__PeerRoomEntryRow *ro
 void apply_room_entry_fail(struct apply *a, uint64_t peer, struct span room, uint64_t until_us,
                            size_t max, apply_room_entry_fn failed)
 {
-    read_peer_key(&a->key, READ_PEER_ROOM_ENTRY, peer, room);
+    read_peer_key(&a->key, KEYSPACE_PEER_ROOM_ENTRY, peer, room);
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, max);
 
     for (size_t i = 0; i < rows.count; i++) {
         const Store__PeerRoomEntryRow *row =
-            apply_unpack(a, &store__peer_room_entry_row__descriptor, rows.rows[i].value);
+            APPLY_UNPACK(a, rows.rows[i].value, store__peer_room_entry_row);
         /* A time in the future is from before the cluster's time was set back. */
         if (!row || (row->stamp_us > until_us && row->stamp_us <= a->stamp_us))
             continue;

@@ -13,6 +13,8 @@
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_compare.h"
+#include "replication/apply/refusal.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
 
@@ -67,7 +69,7 @@ static void room_host_enter(struct apply *a, const Peering__RoomRequest *request
 }
 
 static void room_host_send(struct apply *a, const Peering__RoomRequest *request,
-                           const Store__PeerLimits *limits, const char *refusal)
+                           const Store__PeerLimits *limits, enum refusal refusal)
 {
     Store__MessagePut put = apply_outbox_put(request->stanza);
     Store__Origin origin = STORE__ORIGIN__INIT;
@@ -82,7 +84,7 @@ static void room_host_send(struct apply *a, const Peering__RoomRequest *request,
         put.only_role = request->stanza->occupant->only_role;
     }
     if (refusal || limits->is_messages_off)
-        apply_message_bounce(a, &put, refusal ? refusal : "service-unavailable");
+        apply_message_bounce(a, &put, refusal ? refusal : REFUSAL_SERVICE_UNAVAILABLE);
     else
         apply_groupchat_put(a, &put);
 }
@@ -100,7 +102,7 @@ static bool room_host_is_queue_full(struct apply *a)
 {
     const Store__PeerQueueRow *queue = apply_outbox_queue(a, a->peer);
 
-    return a->peer != ROUTING_FEDERATION && apply_has_level(a, READ_PEER_ROOM_LEVEL) && queue &&
+    return a->peer != ROUTING_FEDERATION && apply_has_level(a, LEVEL_PEER_ROOMS) && queue &&
            (queue->bulk_size >= APPLY_OUTBOX_SIZE_MAX || !apply_outbox_is_open(a, a->peer));
 }
 
@@ -110,7 +112,7 @@ void apply_room_host_evict(struct apply *a, struct apply_room_row *room, uint64_
     Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
 
     event.cause = STORE__ROOM_EVENT__CAUSE__ENDED;
-    event.is_fault = apply_has_level(a, READ_PEER_ROOM_LEVEL);
+    event.is_fault = apply_has_level(a, LEVEL_PEER_ROOMS);
     for (size_t i = 0; i < occupants.count; i++) {
         Store__RoomOccupantRow *row = occupants.rows[i];
         if (row->peer == peer)
@@ -136,8 +138,9 @@ void apply_room_host_request(struct apply *a, const Peering__RoomRequest *reques
 {
     const struct span room = span_text(request->room);
     const struct span id = span_of(request->session_id.data, request->session_id.len);
-    const char *refusal =
-        limits->is_rooms_off || !room_host_is_ours(a, room) ? "no-such-room" : NULL;
+    enum refusal refusal = limits->is_rooms_off || !room_host_is_ours(a, room)
+                               ? REFUSAL_NO_SUCH_ROOM
+                               : REFUSAL_NONE;
     Store__RoomLeave leave = STORE__ROOM_LEAVE__INIT;
 
     if (id.size != KEYSPACE_SESSION_SIZE || !apply_is_bare(room)) {
@@ -146,7 +149,7 @@ void apply_room_host_request(struct apply *a, const Peering__RoomRequest *reques
     }
     const Store__RoomOccupantRow *known = apply_room_row_occupant(a, room, request->session_id);
     if (apply_session_find(a, id) || (known && strcmp(known->address, request->from) != 0)) {
-        apply_refuse(a, APPLY_INBOUND_NOT_HOME);
+        apply_refuse(a, REFUSAL_NOT_HOME);
         return;
     }
     room_host_use_remote_session(a, request->from, request->session_id);
@@ -159,7 +162,7 @@ void apply_room_host_request(struct apply *a, const Peering__RoomRequest *reques
     else if (request->kind != PEERING__ROOM_REQUEST__KIND__ENTER)
         apply_occupant_leave(a, &leave);
     else if ((request->is_joining || !known) && room_host_is_queue_full(a))
-        apply_refuse(a, "queue-full");
+        apply_refuse(a, REFUSAL_QUEUE_FULL);
     else
         room_host_enter(a, request, limits);
 }
@@ -203,7 +206,7 @@ static Peering__RoomUpdate room_host_update(struct apply *a, struct span room,
 static void room_host_queue_always(struct apply *a, uint64_t peer,
                                    const Peering__RoomUpdate *update)
 {
-    if (apply_has_level(a, READ_PEER_ROOM_LEVEL))
+    if (apply_has_level(a, LEVEL_PEER_ROOMS))
         (void)apply_outbox_add_bulk(a, peer, update);
     else
         (void)apply_outbox_add(a, peer, update);
@@ -245,13 +248,13 @@ static void room_host_send_history(struct apply *a, const struct apply_room_row 
 
     const struct apply_list rows = apply_history_latest(
         a, room->name, room->row->created_index, a->index + 1,
-        apply_has_level(a, READ_ROOM_LEVEL) ? ROOM_HOST_HISTORY_MAX : ROOM_HOST_HISTORY);
+        apply_has_level(a, LEVEL_LARGE_ROOMS) ? ROOM_HOST_HISTORY_MAX : ROOM_HOST_HISTORY);
     const Store__MessageRow *messages[ROOM_HOST_HISTORY_MAX];
     size_t count = 0;
     for (size_t found = 0; count < rows.count && found < ROOM_HOST_HISTORY; count++) {
         keyspace_number(&a->key, a->group,
                         keyspace_tail_u64(rows.rows[count].key, sizeof(uint64_t)));
-        messages[count] = apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+        messages[count] = APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
         found += messages[count] && read_room_is_history(messages[count]);
     }
     for (size_t i = count; i-- > 0;) {

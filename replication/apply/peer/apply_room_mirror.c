@@ -14,6 +14,8 @@
 #include "replication/apply/peer/apply_room_compare.h"
 #include "replication/apply/peer/apply_room_entry.h"
 #include "replication/apply/peer/apply_room_host.h"
+#include "replication/apply/refusal.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_peer_room.h"
 
 enum { MIRROR_EXPIRY_STEP = 4096 }; /* entries */
@@ -28,7 +30,7 @@ static void mirror_dismiss(struct apply *a, struct apply_room_row *room,
 
     event.cause = cause;
     event.is_fault =
-        cause == STORE__ROOM_EVENT__CAUSE__ENDED && apply_has_level(a, READ_PEER_ROOM_LEVEL);
+        cause == STORE__ROOM_EVENT__CAUSE__ENDED && apply_has_level(a, LEVEL_PEER_ROOMS);
     apply_occupant_change(a, room, row, row->affiliation, STORE__ROOM_ROLE__ROLE_NONE, &event);
 }
 
@@ -131,7 +133,7 @@ bool apply_room_mirror_enter(struct apply *a, const Store__RoomEnter *c)
     request.history = c->history;
     apply_homes_introduce(a, host, span_text(a->session->user));
     if (!peer || (!peer->is_up && !is_occupant)) {
-        apply_refuse(a, "host-unreachable");
+        apply_refuse(a, REFUSAL_HOST_UNREACHABLE);
         return true;
     }
     /* After a restore the host may count the mirror as open, and would not send the room. */
@@ -140,7 +142,7 @@ bool apply_room_mirror_enter(struct apply *a, const Store__RoomEnter *c)
          !mirror_is_in_use(a, host, span_text(c->room))))
         mirror_reset(a, host, span_text(c->room));
     if (!apply_outbox_add(a, host, &request))
-        apply_refuse(a, "host-unreachable");
+        apply_refuse(a, REFUSAL_HOST_UNREACHABLE);
     else if (is_entry)
         apply_room_entry_asked(a, host, &request, apply_outbox_queue(a, host)->last);
     return true;
@@ -202,7 +204,7 @@ bool apply_room_mirror_leave(struct apply *a, struct span room,
     Peering__RoomRequest request =
         mirror_request(a, PEERING__ROOM_REQUEST__KIND__LEAVE, room, session);
     request.body = body;
-    if (!apply_outbox_add(a, host, &request) && apply_has_level(a, READ_PEER_ROOM_LEVEL) &&
+    if (!apply_outbox_add(a, host, &request) && apply_has_level(a, LEVEL_PEER_ROOMS) &&
         apply_room_row_occupant(a, room, session->session_id))
         mirror_leave_now(a, host, &request, STORE__ROOM_EVENT__CAUSE__LEFT);
     return true;
@@ -224,7 +226,7 @@ bool apply_room_mirror_send(struct apply *a, const Store__MessagePut *c)
     stanza.stamp_us = apply_outbox_sent_us(a, c);
     request.stanza = &stanza;
     if (!apply_outbox_add(a, host, &request)) {
-        apply_message_bounce(a, c, "queue-full");
+        apply_message_bounce(a, c, REFUSAL_QUEUE_FULL);
         return true;
     }
     apply_dedupe_remember(a, c);
@@ -269,7 +271,7 @@ static void mirror_message(struct apply *a, struct apply_room_row *room,
         put.past_of = update->room;
         a->stamp_us = update->stanza->stamp_us;
         a->sent_us = update->sent_us < now_us ? update->sent_us : 0;
-        if (a->stamp_us > now_us && apply_has_level(a, READ_PEER_ROOM_LEVEL))
+        if (a->stamp_us > now_us && apply_has_level(a, LEVEL_PEER_ROOMS))
             a->stamp_us = now_us; /* retention stops at the first newer message */
     }
     apply_message_put_in_room(a, &put, room->name, about,
@@ -304,7 +306,7 @@ static bool mirror_checks_session(struct apply *a, struct span room,
         !apply_is_local(a, user))
         return true;
     /* A user of a cluster that is not our peer may be in our domain. */
-    if (!session && !apply_has_user(a, user) && apply_has_level(a, READ_PEER_ROOM_LEVEL))
+    if (!session && !apply_has_user(a, user) && apply_has_level(a, LEVEL_PEER_ROOMS))
         return true;
     gone.session_id = occupant->session_id;
     gone.user = apply_text(a, user);
@@ -323,7 +325,7 @@ static bool mirror_is_unwanted(struct apply *a, const Peering__RoomUpdate *updat
     const struct span room = span_text(update->room);
     const Store__RoomOccupantRow *occupant = update->event->occupant;
 
-    if (!apply_has_level(a, READ_PEER_ROOM_LEVEL))
+    if (!apply_has_level(a, LEVEL_PEER_ROOMS))
         return false;
     const bool is_live = apply_room_compare_is_live(a, occupant);
     if (update->event->cause != STORE__ROOM_EVENT__CAUSE__ENTERED)
@@ -428,11 +430,11 @@ void apply_room_mirror_update(struct apply *a, const Peering__RoomUpdate *update
     if (is_room && update->digest)
         mirror_verify(a, name, update->digest); /* also if another cluster has the name now */
     else if (!is_room || mirror_host(a, name) != a->peer)
-        apply_refuse(a, APPLY_INBOUND_NOT_HOME);
+        apply_refuse(a, REFUSAL_NOT_HOME);
     else if (update->kind == PEERING__ROOM_UPDATE__KIND__OPEN)
         mirror_open(a, update);
     else if (!apply_room_row_find(a, name, &room))
-        apply_refuse(a, "no-such-room");
+        apply_refuse(a, REFUSAL_NO_SUCH_ROOM);
     else if (update->kind == PEERING__ROOM_UPDATE__KIND__CLOSE)
         mirror_close(a, &room);
     else
@@ -447,9 +449,8 @@ void apply_room_mirror_forget_peer(struct apply *a, uint64_t peer)
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_ROOMS, SIZE_MAX);
 
     for (size_t i = 0; i < rows.count; i++) {
-        struct apply_room_row room = {
-            span_text(rows.rows[i].key.ptr + offset),
-            apply_unpack(a, &store__room_row__descriptor, rows.rows[i].value)};
+        struct apply_room_row room = {span_text(rows.rows[i].key.ptr + offset),
+                                      APPLY_UNPACK(a, rows.rows[i].value, store__room_row)};
         if (room.row && room.row->host_peer == peer)
             mirror_close(a, &room);
         else if (room.row && room.row->n_mirrors > 0)

@@ -74,7 +74,7 @@ void apply_account_user(struct apply *a, const Store__UserUpdate *c)
         return;
     }
     if (c->role && !c->role->role[0] && row->is_team_role) {
-        apply_refuse(a, "team-role");
+        apply_refuse(a, REFUSAL_TEAM_ROLE);
         return;
     }
     if (c->role) {
@@ -104,7 +104,7 @@ void apply_account_announce(struct apply *a, const Store__Announce *c)
         Store__AnnouncementRow row = STORE__ANNOUNCEMENT_ROW__INIT;
         keyspace_announcement(&a->key, a->group, c->kind);
         const Store__AnnouncementRow *former =
-            apply_get(a, KEYSPACE_CLUSTER, &store__announcement_row__descriptor);
+            APPLY_GET(a, KEYSPACE_CLUSTER, store__announcement_row);
         row.announce = UNCONST(c);
         /* A quiet edit keeps the timestamp, so users who have seen the text do not get it
          * again. */

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 #include "replication/apply/chat/apply_history.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
 
@@ -49,7 +50,7 @@ char *apply_address_account(struct apply *a, struct span address)
 {
     char *id = UNCONST("");
 
-    if (apply_has_level(a, READ_IDENTITY_LEVEL))
+    if (apply_has_level(a, LEVEL_ACCOUNT_IDS))
         (void)holder_checked(a, read_identity(a->view, address, a->arena, &id));
     return id;
 }
@@ -118,7 +119,7 @@ static void holder_put(struct apply *a, struct span address, const Store__Addres
 /* Undoes apply_address_lost(). The caller stores the row. */
 static void holder_clear_lost(struct apply *a, struct span address, Store__AddressRow *row)
 {
-    read_peer_key(&a->key, READ_PEER_LOST_ACCOUNT, 0, span_text(row->lost_account));
+    read_peer_key(&a->key, KEYSPACE_PEER_LOST_ACCOUNT, 0, span_text(row->lost_account));
     if (row->lost_account[0] && apply_has(a, KEYSPACE_MENTIONS) &&
         span_equal(strbuf_span(&a->value), address))
         apply_delete(a, KEYSPACE_MENTIONS);
@@ -280,7 +281,7 @@ void apply_address_retire(struct apply *a, struct span address)
 {
     Store__AddressRow *row = apply_address_row(a, address);
 
-    if (row->n_former == 0 || !apply_has_level(a, READ_IDENTITY_LEVEL))
+    if (row->n_former == 0 || !apply_has_level(a, LEVEL_ACCOUNT_IDS))
         return;
     const struct span to = holder_retired_address(a, address);
     Store__AddressRow *retired = apply_address_row(a, to);
@@ -354,13 +355,13 @@ bool apply_address_is_mentioned(struct apply *a, struct span address)
 void apply_address_lost(struct apply *a, struct span address, uint64_t peer,
                         const char *account)
 {
-    if (!apply_address_is_mentioned(a, address) || !apply_has_level(a, 2))
+    if (!apply_address_is_mentioned(a, address) || !apply_has_level(a, LEVEL_RENAMES))
         return;
     Store__AddressRow *row = apply_address_row(a, address);
     if (account[0]) {
         holder_clear_lost(a, address, row);
         row->lost_account = UNCONST(account);
-        read_peer_key(&a->key, READ_PEER_LOST_ACCOUNT, 0, span_text(account));
+        read_peer_key(&a->key, KEYSPACE_PEER_LOST_ACCOUNT, 0, span_text(account));
         apply_put_bytes(a, KEYSPACE_MENTIONS, address);
     }
     row->lost_peer = peer;

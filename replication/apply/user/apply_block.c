@@ -220,18 +220,18 @@ static bool block_is_over_quota(const Store__PrivacyLists *former,
 static void block_set_lists(struct apply *a, const Store__BlockSet *c, struct span user)
 {
     Store__PrivacyLists *former = block_read_lists(a, user), *lists = block_read_lists(a, user);
-    const char *refusal = NULL;
+    enum refusal refusal = REFUSAL_NONE;
 
     if (c->privacy) /* a copy, because its items may get other orders */
-        refusal = apply_privacy_change(a, user, lists, apply_counters(a, user)->has_privacy,
-                                       apply_unpack(a, &store__privacy_change__descriptor,
-                                                    block_packed(a, &c->privacy->base)));
+        refusal = apply_privacy_change(
+            a, user, lists, apply_counters(a, user)->has_privacy,
+            APPLY_UNPACK(a, block_packed(a, &c->privacy->base), store__privacy_change));
     else
         apply_privacy_block(a, lists, c);
     apply_privacy_prune(lists);
     if (!refusal && c->items_max != UINT32_MAX && /* a move */
         block_is_over_quota(former, lists, c->items_max ? c->items_max : BLOCK_ITEMS_MAX))
-        refusal = "over-quota";
+        refusal = REFUSAL_OVER_QUOTA;
     if (refusal)
         apply_refuse(a, refusal);
     else
@@ -294,7 +294,7 @@ void apply_block_set(struct apply *a, const Store__BlockSet *c)
         return;
     }
     if (block_names_self(c)) {
-        apply_refuse(a, "self");
+        apply_refuse(a, REFUSAL_SELF);
         return;
     }
     if (c->privacy || apply_counters(a, user)->has_privacy) {
@@ -303,7 +303,7 @@ void apply_block_set(struct apply *a, const Store__BlockSet *c)
     }
     if (c->n_add > 0 &&
         block_count_after(a, c, user) > (c->items_max ? c->items_max : BLOCK_ITEMS_MAX)) {
-        apply_refuse(a, "over-quota");
+        apply_refuse(a, REFUSAL_OVER_QUOTA);
         return;
     }
 
@@ -367,7 +367,7 @@ void apply_block_rename_in_lists(struct apply *a, struct span from, struct span 
 Store__PrivacyLists *apply_block_lists(struct apply *a, struct span user)
 {
     block_key(a, user, SPAN(""));
-    const Store__BlockRow *row = apply_get(a, KEYSPACE_BLOCKS, &store__block_row__descriptor);
+    const Store__BlockRow *row = APPLY_GET(a, KEYSPACE_BLOCKS, store__block_row);
     if (row && row->privacy)
         row->privacy->n_active = 0;
     return row ? row->privacy : NULL;

@@ -44,9 +44,8 @@ static bool group_has_viewers(const Store__ContactGroupRow *row)
 
 static struct group group_load(struct apply *a, uint64_t id)
 {
-    read_contact_group_key(&a->key, READ_CONTACT_GROUP_ROW, id, SPAN_NONE);
-    Store__ContactGroupRow *row =
-        apply_get(a, KEYSPACE_MENTIONS, &store__contact_group_row__descriptor);
+    read_contact_group_key(&a->key, KEYSPACE_CONTACT_GROUP_ROW, id, SPAN_NONE);
+    Store__ContactGroupRow *row = APPLY_GET(a, KEYSPACE_MENTIONS, store__contact_group_row);
 
     return (struct group){
         .a = a, .id = id, .row = row, .had_viewers = row && group_has_viewers(row)};
@@ -75,11 +74,11 @@ static void group_save(struct group *g)
         feed.contact_group = &event;
         apply_feed(a, &feed);
     }
-    read_contact_group_key(&a->key, READ_CONTACT_GROUP_ROW, g->id, SPAN_NONE);
+    read_contact_group_key(&a->key, KEYSPACE_CONTACT_GROUP_ROW, g->id, SPAN_NONE);
     apply_put(a, KEYSPACE_MENTIONS, &g->row->base);
 }
 
-static struct apply_list group_list(const struct group *g, enum read_contact_group_table table,
+static struct apply_list group_list(const struct group *g, enum keyspace_contact_group table,
                                     size_t max)
 {
     read_contact_group_key(&g->a->key, table, g->id, SPAN_NONE);
@@ -92,7 +91,7 @@ static Store__UserContactGroupsRow *group_of_user(struct apply *a, struct span u
 {
     keyspace_pair(&a->key, a->group, user, SPAN(""));
     Store__UserContactGroupsRow *row =
-        apply_get(a, KEYSPACE_ROSTER, &store__user_contact_groups_row__descriptor);
+        APPLY_GET(a, KEYSPACE_ROSTER, store__user_contact_groups_row);
 
     if (!row) {
         row = arena_zeroed(a->arena, sizeof(*row));
@@ -121,10 +120,10 @@ static void group_put_user(struct apply *a, struct span user,
 }
 
 /* Adds the user to the members or watchers, or removes the user. The state must differ. */
-static void group_set_row(struct group *g, enum read_contact_group_table table,
-                          struct span user, Store__UserContactGroupsRow *groups, bool is_in)
+static void group_set_row(struct group *g, enum keyspace_contact_group table, struct span user,
+                          Store__UserContactGroupsRow *groups, bool is_in)
 {
-    const bool is_member = table == READ_CONTACT_GROUP_MEMBERS;
+    const bool is_member = table == KEYSPACE_CONTACT_GROUP_MEMBERS;
     uint64_t **ids = is_member ? &groups->member_of : &groups->added;
     size_t *count = is_member ? &groups->n_member_of : &groups->n_added;
     uint64_t *kept = arena_zeroed(g->a->arena, (*count + 1) * sizeof(uint64_t));
@@ -158,9 +157,9 @@ static void group_place(struct group *g, struct span user, Store__UserContactGro
     if (is_member == was_member && is_watcher == was_watcher)
         return;
     if (is_member != was_member)
-        group_set_row(g, READ_CONTACT_GROUP_MEMBERS, user, groups, is_member);
+        group_set_row(g, KEYSPACE_CONTACT_GROUP_MEMBERS, user, groups, is_member);
     if (is_watcher != was_watcher)
-        group_set_row(g, READ_CONTACT_GROUP_WATCHERS, user, groups, is_watcher);
+        group_set_row(g, KEYSPACE_CONTACT_GROUP_WATCHERS, user, groups, is_watcher);
     group_put_user(g->a, user, groups);
     if (is_member != was_member)
         group_note(g->a, &g->members, user);
@@ -181,7 +180,7 @@ static void group_join(struct group *g, const Store__ContactGroupMember *member)
         group_place(g, user, groups, true, read_contact_group_is_watcher(groups, g->id));
     else
         return;
-    read_contact_group_key(&a->key, READ_CONTACT_GROUP_MEMBERS, g->id, user);
+    read_contact_group_key(&a->key, KEYSPACE_CONTACT_GROUP_MEMBERS, g->id, user);
     apply_put_bytes(a, KEYSPACE_MENTIONS, span_text(member->name));
 }
 
@@ -207,7 +206,7 @@ static bool group_is_good(const Store__ContactGroupChange *c)
 /* Only for a group that has or had presence, so there are at most GROUP_PRESENCE_MAX. */
 static void group_renew_members(struct group *g, const Store__ContactGroupOptions *former)
 {
-    const struct apply_list members = group_list(g, READ_CONTACT_GROUP_MEMBERS, SIZE_MAX);
+    const struct apply_list members = group_list(g, KEYSPACE_CONTACT_GROUP_MEMBERS, SIZE_MAX);
 
     for (size_t i = 0; i < members.count; i++) {
         const struct span user = read_contact_group_key_user(members.rows[i].key);
@@ -272,9 +271,9 @@ static void group_remove_step(struct group *g)
 {
     struct apply *a = g->a;
     const bool has_watchers = g->row->watcher_count > 0;
-    const struct apply_list users =
-        group_list(g, has_watchers ? READ_CONTACT_GROUP_WATCHERS : READ_CONTACT_GROUP_MEMBERS,
-                   READ_CONTACT_GROUP_STEP_MAX);
+    const struct apply_list users = group_list(
+        g, has_watchers ? KEYSPACE_CONTACT_GROUP_WATCHERS : KEYSPACE_CONTACT_GROUP_MEMBERS,
+        READ_CONTACT_GROUP_STEP_MAX);
 
     for (size_t i = 0; i < users.count; i++) {
         const struct span user = read_contact_group_key_user(users.rows[i].key);
@@ -286,7 +285,7 @@ static void group_remove_step(struct group *g)
     a->result->has_more = g->row->member_count + g->row->watcher_count > 0;
     if (a->result->has_more)
         return;
-    read_contact_group_key(&a->key, READ_CONTACT_GROUP_ROW, g->id, SPAN_NONE);
+    read_contact_group_key(&a->key, KEYSPACE_CONTACT_GROUP_ROW, g->id, SPAN_NONE);
     apply_delete(a, KEYSPACE_MENTIONS);
     read_contact_group_name_key(&a->key, span_text(g->row->options->name), g->id);
     apply_delete(a, KEYSPACE_MENTIONS);
@@ -333,7 +332,7 @@ static void group_renew_listing_members(struct group *g, struct span watcher)
     if (!g->row->options->has_presence || g->row->member_count > GROUP_PRESENCE_MAX)
         return;
     const struct apply_list members =
-        group_list(g, READ_CONTACT_GROUP_MEMBERS, GROUP_PRESENCE_MAX);
+        group_list(g, KEYSPACE_CONTACT_GROUP_MEMBERS, GROUP_PRESENCE_MAX);
     for (size_t i = 0; i < members.count; i++) {
         const struct span member = read_contact_group_key_user(members.rows[i].key);
         const struct roster_side item = roster_side_load(a, member, watcher);
@@ -363,7 +362,7 @@ void apply_contact_group_add(struct apply *a, struct span user, uint64_t id, uin
         return;
     if (groups->n_added >= READ_CONTACT_GROUP_ADDED_MAX ||
         roster_side_is_full(a, user, items_max)) {
-        apply_refuse(a, "over-quota");
+        apply_refuse(a, REFUSAL_OVER_QUOTA);
         return;
     }
     group_renew_listing_members(&g, user);
@@ -378,7 +377,7 @@ void apply_contact_group_remove(struct apply *a, struct span user, uint64_t id)
     const bool is_member = read_contact_group_is_member(groups, id);
 
     if (g.row && is_member && g.row->options->is_shared) {
-        apply_refuse(a, "not-allowed");
+        apply_refuse(a, REFUSAL_NOT_ALLOWED);
     } else if (!g.row || !read_contact_group_is_watcher(groups, id)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
     } else {
@@ -404,11 +403,12 @@ void apply_contact_group_forget(struct apply *a, struct span user)
     }
 }
 
-static void group_rename_in(struct apply *a, enum read_contact_group_table table, uint64_t id,
+static void group_rename_in(struct apply *a, enum keyspace_contact_group table, uint64_t id,
                             struct span from, struct span to)
 {
     struct group g = group_load(a, id);
-    struct group_names *list = table == READ_CONTACT_GROUP_MEMBERS ? &g.members : &g.viewers;
+    struct group_names *list =
+        table == KEYSPACE_CONTACT_GROUP_MEMBERS ? &g.members : &g.viewers;
 
     read_contact_group_key(&a->key, table, id, from);
     if (!g.row || !apply_has(a, KEYSPACE_MENTIONS))
@@ -434,9 +434,9 @@ void apply_contact_group_rename(struct apply *a, struct span from, struct span t
     apply_delete(a, KEYSPACE_ROSTER);
     group_put_user(a, to, groups);
     for (size_t i = 0; i < groups->n_member_of; i++)
-        group_rename_in(a, READ_CONTACT_GROUP_MEMBERS, groups->member_of[i], from, to);
+        group_rename_in(a, KEYSPACE_CONTACT_GROUP_MEMBERS, groups->member_of[i], from, to);
     for (size_t i = 0; i < groups->n_added; i++)
-        group_rename_in(a, READ_CONTACT_GROUP_WATCHERS, groups->added[i], from, to);
+        group_rename_in(a, KEYSPACE_CONTACT_GROUP_WATCHERS, groups->added[i], from, to);
 }
 
 void apply_contact_group_name_changed(struct apply *a, struct span user)

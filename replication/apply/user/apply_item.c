@@ -7,13 +7,14 @@
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_pubsub.h"
+#include "replication/raft/level.h"
 
 /* ---- Rows ------------------------------------------------------------------------------- */
 
 Store__ItemNodeRow *apply_item_node(struct apply *a, struct span user, const char *node)
 {
     keyspace_item_node(&a->key, a->group, user, KEYSPACE_ITEM_NODE, span_text(node));
-    return apply_get(a, KEYSPACE_ITEMS, &store__item_node_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_ITEMS, store__item_node_row);
 }
 
 void apply_item_node_put(struct apply *a, struct span user, const char *node,
@@ -34,7 +35,7 @@ static const Store__ItemRow *item_row(struct apply *a, struct span user, const c
                                       uint64_t number)
 {
     keyspace_item_number(&a->key, a->group, user, span_text(node), number);
-    return apply_get(a, KEYSPACE_ITEMS, &store__item_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_ITEMS, store__item_row);
 }
 
 const Store__ItemRow *apply_item_find(struct apply *a, struct span user, const char *node,
@@ -67,7 +68,7 @@ static bool item_same_groups(const Store__ItemOptions *one, const Store__ItemOpt
 static void item_set_options(struct apply *a, Store__ItemOptions *o,
                              const Store__ItemOptions *from)
 {
-    if ((from->fields & APPLY_ITEM_PAYLOADS) && apply_has_level(a, 2))
+    if ((from->fields & APPLY_ITEM_PAYLOADS) && apply_has_level(a, LEVEL_PEP_WITHOUT_PAYLOADS))
         o->fields = from->fields & APPLY_ITEM_OMITS_PAYLOADS;
     if (from->fields & APPLY_ITEM_ACCESS)
         o->access = from->access;
@@ -170,7 +171,7 @@ static bool item_check_publish(struct apply *a, const Store__ItemsChange *c,
     if (!node)
         return true;
     if (!item_fits(a, node->options, step->options)) {
-        apply_refuse(a, "precondition");
+        apply_refuse(a, REFUSAL_PRECONDITION);
         return false;
     }
     if (is_another || item_capacity(c, node->options) > 1)
@@ -220,12 +221,12 @@ static bool item_check(struct apply *a, const Store__ItemsChange *c, struct span
     }
     const Store__CountersRow *counters = apply_counters(a, payer);
     if (sum.nodes && c->nodes_max && counters->item_node_count + sum.nodes > c->nodes_max) {
-        apply_refuse(a, "too-many-nodes");
+        apply_refuse(a, REFUSAL_TOO_MANY_NODES);
         return false;
     }
     if (sum.size > sum.freed && c->size_max &&
         counters->item_size + sum.size > c->size_max + sum.freed) {
-        apply_refuse(a, "over-quota");
+        apply_refuse(a, REFUSAL_OVER_QUOTA);
         return false;
     }
     return true;
@@ -312,8 +313,7 @@ static void item_make_space(struct apply *a, const struct item_change *change)
     const struct apply_list oldest =
         apply_list_prefix(a, KEYSPACE_ITEMS, change->node->count - capacity);
     for (size_t i = 0; i < oldest.count; i++) {
-        const Store__ItemRow *row =
-            apply_unpack(a, &store__item_row__descriptor, oldest.rows[i].value);
+        const Store__ItemRow *row = APPLY_UNPACK(a, oldest.rows[i].value, store__item_row);
         if (row)
             item_drop(a, change, keyspace_tail_u64(oldest.rows[i].key, sizeof(uint64_t)), row);
     }
@@ -521,7 +521,8 @@ static bool item_has_space_for(struct apply *a, const Store__ItemOptions *o, str
 
     if (o->n_subscribers >= APPLY_ITEM_SUBSCRIBERS_MAX)
         return false;
-    if (!apply_has_level(a, 2) || apply_peer_of(a, user) != ROUTING_FEDERATION)
+    if (!apply_has_level(a, LEVEL_FEDERATED_PEP) ||
+        apply_peer_of(a, user) != ROUTING_FEDERATION)
         return true;
     for (size_t i = 0; i < o->n_subscribers; i++) {
         const struct span other = span_text(o->subscribers[i]);
@@ -552,7 +553,7 @@ void apply_item_subscribe(struct apply *a, const Store__ItemSubscribe *c)
     }
     item_unsubscribe(node->options, c->user);
     if (!c->is_cancelled && !item_has_space_for(a, node->options, user)) {
-        apply_refuse(a, "over-quota");
+        apply_refuse(a, REFUSAL_OVER_QUOTA);
         return;
     }
     if (!c->is_cancelled)

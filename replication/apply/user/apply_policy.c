@@ -54,8 +54,7 @@ static void policy_store(struct apply *a, struct span user, Store__ArchivePolicy
         if (policy_is(policy, STORE__ARCHIVE_POLICY__KIND__HOLD))
             return;
         policy_key(a, user);
-        Store__ArchivePolicy *replaced =
-            apply_get(a, KEYSPACE_MENTIONS, &store__archive_policy__descriptor);
+        Store__ArchivePolicy *replaced = APPLY_GET(a, KEYSPACE_MENTIONS, store__archive_policy);
         if (replaced && policy_is(policy, STORE__ARCHIVE_POLICY__KIND__STANDARD))
             policy = replaced;
     }

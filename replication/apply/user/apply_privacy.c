@@ -202,12 +202,12 @@ static bool edit_visit_session(const Store__SessionRow *row, void *arg)
     return true;
 }
 
-const char *apply_privacy_change(struct apply *a, struct span user, Store__PrivacyLists *lists,
-                                 bool is_stored, const Store__PrivacyChange *change)
+enum refusal apply_privacy_change(struct apply *a, struct span user, Store__PrivacyLists *lists,
+                                  bool is_stored, const Store__PrivacyChange *change)
 {
     if (change->kind == STORE__PRIVACY_CHANGE__KIND__MERGE) {
         edit_merge(a, lists, is_stored, change->merged);
-        return NULL;
+        return REFUSAL_NONE;
     }
     char *name = change->list->name;
     /* A block list that was set as a privacy list before level 3 has lost its name. */
@@ -218,20 +218,20 @@ const char *apply_privacy_change(struct apply *a, struct span user, Store__Priva
     struct edit_sessions s = {a, lists, .named = read_privacy_find(lists, name)};
 
     if (name[0] && !s.named && change->list->n_items == 0)
-        return "item-not-found";
+        return REFUSAL_ITEM_NOT_FOUND;
     (void)apply_checked(a, read_sessions_of(a->view, user, edit_visit_session, &s));
     if (change->kind == STORE__PRIVACY_CHANGE__KIND__PUT) {
         if (change->list->n_items == 0 && (s.uses_named || (is_default && s.uses_default)))
-            return "conflict";
+            return REFUSAL_CONFLICT;
         edit_put(a, lists, change->list);
     } else if (change->kind == STORE__PRIVACY_CHANGE__KIND__DEFAULT) {
         if (!is_default && lists->default_list[0] && s.uses_default)
-            return "conflict";
+            return REFUSAL_CONFLICT;
         lists->default_list = name;
     } else if (a->session) {
         edit_activate(a, &s.kept, a->session, name);
         lists->active = s.kept.active;
         lists->n_active = s.kept.n_active;
     }
-    return NULL;
+    return REFUSAL_NONE;
 }

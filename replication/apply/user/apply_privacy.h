@@ -5,14 +5,15 @@
 
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/apply/refusal.h"
 
 struct apply;
 
 bool apply_privacy_is_valid(const Store__PrivacyChange *change);
 
-/* Returns NULL, or the reason for a refusal. is_stored: as read_privacy() said. */
-const char *apply_privacy_change(struct apply *a, struct span user, Store__PrivacyLists *lists,
-                                 bool is_stored, const Store__PrivacyChange *change);
+/* Returns the refusal, if any. is_stored: as read_privacy() said. */
+enum refusal apply_privacy_change(struct apply *a, struct span user, Store__PrivacyLists *lists,
+                                  bool is_stored, const Store__PrivacyChange *change);
 
 /* XEP-0191, 5: blocks come first in the default list, which is created if there is none. */
 void apply_privacy_block(struct apply *a, Store__PrivacyLists *lists, const Store__BlockSet *c);

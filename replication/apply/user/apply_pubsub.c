@@ -89,44 +89,44 @@ static void pubsub_prune(struct apply *a, const struct pubsub_node *node, struct
     }
 }
 
-static const char *pubsub_set_subscription(struct apply *a, Store__ItemNodeRow *row,
-                                           const Store__PubsubSubscription *s, bool is_managed)
+static enum refusal pubsub_set_subscription(struct apply *a, Store__ItemNodeRow *row,
+                                            const Store__PubsubSubscription *s, bool is_managed)
 {
     const struct span user = apply_bare(span_text(s->address));
     Store__ItemOptions *o = row->options;
     const bool was_subscribed = pubsub_cancel(o, s->address);
 
     if (s->is_cancelled)
-        return was_subscribed || is_managed ? NULL : "not-subscribed";
-    const char *refusal = pubsub_privilege_read_refusal(row, user);
+        return was_subscribed || is_managed ? REFUSAL_NONE : REFUSAL_NOT_SUBSCRIBED;
+    enum refusal refusal = pubsub_privilege_read_refusal(row, user);
     if (refusal)
         return refusal;
     if (o->n_subscribers >= APPLY_PUBSUB_LIST_MAX ||
         pubsub_privilege_subscriptions(row, user) >= APPLY_PUBSUB_OWN_SUBSCRIPTIONS_MAX)
-        return "too-many-subscriptions";
+        return REFUSAL_TOO_MANY_SUBSCRIPTIONS;
     if (!was_subscribed)
         o->subscribers = pubsub_list_grown(a, (void *)o->subscribers, o->n_subscribers);
     o->subscribers[o->n_subscribers++] = s->address;
-    return NULL;
+    return REFUSAL_NONE;
 }
 
-static const char *pubsub_set_subscriptions(struct apply *a, const struct pubsub_node *node,
-                                            const Store__PubsubChange *c, struct span user)
+static enum refusal pubsub_set_subscriptions(struct apply *a, const struct pubsub_node *node,
+                                             const Store__PubsubChange *c, struct span user)
 {
     if (c->is_managed && pubsub_privilege_of(node->row, user) != PUBSUB_PRIVILEGE(OWNER))
-        return "forbidden";
+        return REFUSAL_FORBIDDEN;
     for (size_t i = 0; i < c->n_subscriptions; i++) {
         const Store__PubsubSubscription *s = c->subscriptions[i];
-        const char *refusal =
+        enum refusal refusal =
             c->is_managed || span_equal(apply_bare(span_text(s->address)), user)
                 ? pubsub_set_subscription(a, node->row, s, c->is_managed)
-                : "forbidden";
+                : REFUSAL_FORBIDDEN;
         if (refusal)
             return refusal;
     }
     for (size_t i = 0; i < c->n_subscriptions; i++)
         pubsub_node_index(a, node, c->subscriptions[i]->address);
-    return NULL;
+    return REFUSAL_NONE;
 }
 
 /* ---- Affiliations ----------------------------------------------------------------------- */
@@ -160,22 +160,22 @@ static char *pubsub_first_owner(struct apply *a, const Store__ItemNodeRow *row)
     return NULL;
 }
 
-static const char *pubsub_set_affiliations(struct apply *a, const struct pubsub_node *node,
-                                           const Store__PubsubChange *c, struct span user)
+static enum refusal pubsub_set_affiliations(struct apply *a, const struct pubsub_node *node,
+                                            const Store__PubsubChange *c, struct span user)
 {
     if (pubsub_privilege_of(node->row, user) != PUBSUB_PRIVILEGE(OWNER))
-        return "forbidden";
+        return REFUSAL_FORBIDDEN;
     for (size_t i = 0; i < c->n_affiliations; i++)
         pubsub_affiliate(a, node->row, c->affiliations[i]->address,
                          c->affiliations[i]->affiliation);
     if (node->row->n_members > APPLY_PUBSUB_LIST_MAX)
-        return "too-many-affiliations";
+        return REFUSAL_TOO_MANY_AFFILIATIONS;
     if (!pubsub_first_owner(a, node->row))
-        return "last-owner";
+        return REFUSAL_LAST_OWNER;
     pubsub_prune(a, node, SPAN_NONE);
     for (size_t i = 0; i < c->n_affiliations; i++)
         pubsub_node_index(a, node, c->affiliations[i]->address);
-    return NULL;
+    return REFUSAL_NONE;
 }
 
 /* ---- Items and configuration ------------------------------------------------------------ */
@@ -215,23 +215,23 @@ static bool pubsub_may_step(struct apply *a, const struct pubsub_node *node,
            (!item || pubsub_is_publisher(a, node, item, user));
 }
 
-static const char *pubsub_steps_refusal(struct apply *a, const struct pubsub_node *node,
-                                        const Store__ItemsChange *c)
+static enum refusal pubsub_steps_refusal(struct apply *a, const struct pubsub_node *node,
+                                         const Store__ItemsChange *c)
 {
     const Store__PubsubChange *p = c->pubsub;
 
     if (!node->row)
         return p->nodes_max && apply_counters(a, span_text(node->service))->item_node_count >=
                                    p->nodes_max
-                   ? "too-many-nodes"
-                   : NULL;
+                   ? REFUSAL_TOO_MANY_NODES
+                   : REFUSAL_NONE;
     for (size_t i = 0; i < c->n_steps; i++)
         if (!pubsub_may_step(a, node, c->steps[i], span_text(c->user)))
-            return "forbidden";
+            return REFUSAL_FORBIDDEN;
     return c->steps[0]->kind == STORE__ITEM_STEP__KIND__PUBLISH && p->has_publish_model &&
                    p->publish_model != node->row->publish_model
-               ? "precondition"
-               : NULL;
+               ? REFUSAL_PRECONDITION
+               : REFUSAL_NONE;
 }
 
 /* Applies the steps, and reads the node's row again. False if they were refused. */
@@ -309,9 +309,9 @@ void apply_pubsub_change(struct apply *a, const Store__ItemsChange *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
-    const char *refusal = c->n_steps          ? pubsub_steps_refusal(a, &node, c)
-                          : p->n_affiliations ? pubsub_set_affiliations(a, &node, p, user)
-                                              : pubsub_set_subscriptions(a, &node, p, user);
+    enum refusal refusal = c->n_steps          ? pubsub_steps_refusal(a, &node, c)
+                           : p->n_affiliations ? pubsub_set_affiliations(a, &node, p, user)
+                                               : pubsub_set_subscriptions(a, &node, p, user);
     if (refusal)
         apply_refuse(a, refusal);
     else if (c->n_steps)

@@ -10,6 +10,7 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_purge.h"
 
@@ -170,8 +171,7 @@ static void purge_own(struct apply *a, struct purge *p)
     struct span previous = SPAN("");
 
     for (size_t i = 0; i < rows.count; i++) {
-        const Store__ArchiveRow *row =
-            apply_unpack(a, &store__archive_row__descriptor, rows.rows[i].value);
+        const Store__ArchiveRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__archive_row);
         if (!row)
             return;
         const struct span contact = span_text(row->with);
@@ -299,7 +299,7 @@ static bool purge_is_held_by(struct apply *a, struct read_address_period period,
  * too, or the messages would appear as those of the address's next holder. */
 static bool purge_meets_hold(struct apply *a, struct read_address_periods periods)
 {
-    size_t left = apply_has_level(a, READ_IDENTITY_LEVEL) ? PURGE_ROWS_MAX : 0;
+    size_t left = apply_has_level(a, LEVEL_ACCOUNT_IDS) ? PURGE_ROWS_MAX : 0;
 
     for (size_t i = 0; left > 0 && i < periods.count; i++) {
         keyspace_text(&a->key, a->group, periods.list[i].address);
@@ -428,8 +428,7 @@ static void purge_inbox(struct apply *a, struct span user)
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_INBOX, SIZE_MAX);
 
     for (size_t i = 0; i < rows.count; i++) {
-        const Store__InboxRow *row =
-            apply_unpack(a, &store__inbox_row__descriptor, rows.rows[i].value);
+        const Store__InboxRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__inbox_row);
         apply_delete_key(a, KEYSPACE_INBOX, rows.rows[i].key);
         if (row && !row->is_archived)
             (void)apply_message_release(a, purge_index_of(&rows.rows[i]));
@@ -444,7 +443,8 @@ bool apply_purge_meets_hold(struct apply *a, struct span user)
 void apply_purge_note_erased(struct apply *a, struct read_address_periods periods)
 {
     for (size_t i = 0; i < periods.count; i++)
-        apply_history_deleted(a, READ_HISTORY_ERASED, periods.list[i].address, 0, a->stamp_us);
+        apply_history_deleted(a, KEYSPACE_DELETION_ERASED, periods.list[i].address, 0,
+                              a->stamp_us);
 }
 
 void apply_purge_begin(struct apply *a, struct span user, uint32_t rows_max, bool keeps_history)

@@ -47,7 +47,7 @@ static void rename_policy(struct apply *a, struct span from, struct span to)
 {
     keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, from);
     const Store__ArchivePolicy *replaced =
-        apply_get(a, KEYSPACE_MENTIONS, &store__archive_policy__descriptor);
+        APPLY_GET(a, KEYSPACE_MENTIONS, store__archive_policy);
 
     rename_mention(a, SPAN(""), KEYSPACE_MENTION_POLICY, from, to);
     if (!replaced || replaced->kind == STORE__ARCHIVE_POLICY__KIND__STANDARD)

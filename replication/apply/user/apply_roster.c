@@ -11,6 +11,7 @@
 #include "replication/apply/user/apply_waiting.h"
 #include "replication/apply/user/roster_side.h"
 #include "replication/apply/user/roster_table.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_roster.h"
 
 enum {
@@ -76,7 +77,7 @@ void apply_roster_set(struct apply *a, const Store__RosterSet *c)
     if (s.supplied.is_listed)
         roster_edit_member(a, &s);
     if (!roster_side_has_space(a, &s, c->items_max)) {
-        apply_refuse(a, "over-quota");
+        apply_refuse(a, REFUSAL_OVER_QUOTA);
         return;
     }
     roster_side_save(a, &s);
@@ -106,7 +107,7 @@ void apply_roster_put(struct apply *a, const Store__RosterPut *c)
         s.row.name = name;
     }
     if (!roster_side_has_space(a, &s, c->items_max)) {
-        apply_refuse(a, "over-quota");
+        apply_refuse(a, REFUSAL_OVER_QUOTA);
         return;
     }
     roster_side_save(a, &s);
@@ -244,23 +245,24 @@ static bool roster_is_good_subscribe(const Store__Subscribe *c)
            c->kind <= STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY;
 }
 
-/* The reason code why the stanza may not be sent, or NULL. */
-static const char *roster_refusal(struct apply *a, const Store__Subscribe *c)
+/* The reason code why the stanza may not be sent, or none. */
+static enum refusal roster_refusal(struct apply *a, const Store__Subscribe *c)
 {
     const struct span from = span_text(c->from), to = span_text(c->to);
 
     if (span_equal(from, to))
-        return "self";
+        return REFUSAL_SELF;
     if (apply_is_local(a, from) && !apply_has_user(a, from))
-        return "no-such-user";
+        return REFUSAL_NO_SUCH_USER;
     if (apply_realm(a, from) == ROUTING_ELSEWHERE || apply_realm(a, to) == ROUTING_ELSEWHERE ||
         (!apply_is_local(a, from) && !apply_is_local(a, to)))
-        return "remote-server-not-found";
+        return REFUSAL_REMOTE_SERVER_NOT_FOUND;
     if ((c->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK ||
          c->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT) &&
         apply_is_blocked(a, from, READ_PRIVACY_OTHER, to))
-        return "blocked-by-sender"; /* XEP-0191, 3.3: the sender's own block comes first */
-    return NULL;
+        return REFUSAL_BLOCKED_BY_SENDER; /* XEP-0191, 3.3: the sender's own block comes first
+                                           */
+    return REFUSAL_NONE;
 }
 
 void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
@@ -274,7 +276,7 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    const char *refusal = roster_refusal(a, c);
+    enum refusal refusal = roster_refusal(a, c);
     if (refusal) {
         apply_refuse(a, refusal);
         return;
@@ -285,7 +287,7 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
         return; /* a directory group supplies the subscription, which must end with it */
     const bool is_routed = roster_send(&mine, c->kind);
     if (!roster_side_has_space(a, &mine, c->items_max)) {
-        apply_refuse(a, "over-quota");
+        apply_refuse(a, REFUSAL_OVER_QUOTA);
         return;
     }
     struct roster_side theirs = roster_side_load(a, to, from);
@@ -303,14 +305,14 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
         if (is_ask && (c->is_approved || theirs.supplied.is_approved))
             roster_approve(a, &theirs, c->items_max);
         if (!roster_deliver(a, &mine, &theirs, c->kind, c->body)) {
-            apply_refuse(a, "over-quota");
+            apply_refuse(a, REFUSAL_OVER_QUOTA);
             return;
         }
     }
     roster_side_save(a, &mine);
     roster_side_save(a, &theirs);
     if (is_ask && !exists && mine.row.is_pending_out && c->is_approved && !a->session &&
-        apply_has_level(a, 2))
+        apply_has_level(a, LEVEL_WAITING_CONTACTS))
         apply_waiting_set(a, from, to, c->items_max ? c->items_max : ROSTER_ITEMS_MAX);
 }
 
@@ -375,7 +377,7 @@ void apply_roster_remove(struct apply *a, const Store__RosterRemove *c)
     }
     struct roster_side mine = roster_side_load(a, user, contact);
     if (mine.supplied.is_listed && !mine.row.is_listed) {
-        apply_refuse(a, "not-allowed");
+        apply_refuse(a, REFUSAL_NOT_ALLOWED);
         return;
     }
     if (!mine.exists || !mine.row.is_listed) {
@@ -468,7 +470,7 @@ void apply_roster_rename_contact(struct apply *a, struct span from, struct span 
 
 void apply_roster_name_changed(struct apply *a, struct span contact)
 {
-    if (!apply_has_level(a, 2))
+    if (!apply_has_level(a, LEVEL_ROSTER_NAMES))
         return;
     apply_contact_group_name_changed(a, contact);
     keyspace_text(&a->key, a->group, contact);
@@ -508,8 +510,7 @@ void apply_roster_rename_own(struct apply *a, struct span from, struct span to)
     const struct apply_list list = roster_list(a, from);
 
     for (size_t i = 0; i < list.count; i++) {
-        const Store__RosterRow *row =
-            apply_unpack(a, &store__roster_row__descriptor, list.rows[i].value);
+        const Store__RosterRow *row = APPLY_UNPACK(a, list.rows[i].value, store__roster_row);
         if (!row)
             return;
         struct roster_side s = {.user = from,

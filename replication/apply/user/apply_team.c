@@ -7,13 +7,14 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/user/apply_policy.h"
+#include "replication/raft/level.h"
 
 enum { TEAM_USERS_MAX = 1000 }; /* users per change, which takes a few milliseconds */
 
 Store__TeamRow *apply_team(struct apply *a, const char *name)
 {
     keyspace_team(&a->key, a->group, span_text(name));
-    return apply_get(a, KEYSPACE_CLUSTER, &store__team_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_CLUSTER, store__team_row);
 }
 
 void apply_team_put(struct apply *a, const char *name, const Store__TeamRow *row)
@@ -99,7 +100,7 @@ static void team_leave(struct apply *a, const char *team, struct span user, Stor
 {
     if (!team_drop(a, team, user, row))
         return;
-    if (team_is_held(row) && apply_has_level(a, APPLY_TEAM_LINK_LEVEL))
+    if (team_is_held(row) && apply_has_level(a, LEVEL_TEAM_LINKS))
         apply_policy_hold(a, user);
     if (row->role[0])
         apply_team_set_user_role(a, user);
@@ -124,15 +125,17 @@ static bool team_is_name(struct apply *a, struct span name)
     for (size_t i = 0; i < name.size; i++)
         if ((unsigned char)name.ptr[i] < ' ')
             return false;
-    return name.size > 0 && name.size <= (apply_has_level(a, 2) ? APPLY_TEAM_NAME_MAX
+    return name.size > 0 &&
+           name.size <= (apply_has_level(a, LEVEL_LARGER_TEAMS) ? APPLY_TEAM_NAME_MAX
                                                                 : APPLY_TEAM_LEVEL_1_NAME_MAX);
 }
 
 /* Whether all named users exist, and the joining ones are below the team limit. */
 static bool team_can_change(struct apply *a, const Store__TeamChange *c)
 {
-    const size_t teams_max =
-        apply_has_level(a, 2) ? APPLY_TEAM_TEAMS_MAX : APPLY_TEAM_LEVEL_1_TEAMS_MAX;
+    const size_t teams_max = apply_has_level(a, LEVEL_LARGER_TEAMS)
+                                 ? APPLY_TEAM_TEAMS_MAX
+                                 : APPLY_TEAM_LEVEL_1_TEAMS_MAX;
 
     for (size_t i = 0; i < c->n_joining + c->n_leaving; i++) {
         const bool is_joining = i < c->n_joining;
@@ -145,7 +148,7 @@ static bool team_can_change(struct apply *a, const Store__TeamChange *c)
         const Store__CountersRow *counters = apply_counters(a, span_text(user));
         if (is_joining && counters->n_teams >= teams_max &&
             team_place(counters, c->team) == counters->n_teams) {
-            apply_refuse(a, "too-many-teams");
+            apply_refuse(a, REFUSAL_TOO_MANY_TEAMS);
             return false;
         }
     }
@@ -240,7 +243,7 @@ static bool team_link(struct apply *a, Store__TeamRow *row, Store__TeamLink *lin
     }
     team_unlink(row, link);
     if (row->n_links == APPLY_TEAM_LINKS_MAX) {
-        apply_refuse(a, "too-many-groups");
+        apply_refuse(a, REFUSAL_TOO_MANY_GROUPS);
         return false;
     }
     Store__TeamLink **links = arena_zeroed(a->arena, (row->n_links + 1) * sizeof(void *));
@@ -268,7 +271,7 @@ static Store__TeamRow *team_merge_target(struct apply *a, const Store__TeamChang
         return NULL;
     }
     if (!has_begun && (row->merged_into[0] || (target && target->merged_into[0]))) {
-        apply_refuse(a, "being-merged");
+        apply_refuse(a, REFUSAL_BEING_MERGED);
         return NULL;
     }
     const bool is_created = !target;

@@ -2,7 +2,7 @@
 /* Teams: sets of users who share a policy. A user's teams are listed in the counters row, which
  * every message reads anyway; the team's attributes are in its own row.
  *
- * From APPLY_TEAM_LINK_LEVEL on, a team names the LDAP groups that fill it and can give its
+ * From LEVEL_TEAM_LINKS on, a team names the LDAP groups that fill it and can give its
  * users a role, and a user who leaves a team on hold gets a hold of their own. A rename is a
  * merge into a new team, in steps; between them both teams have the rooms, the policy and the
  * role. */
@@ -15,7 +15,6 @@ enum {
     APPLY_TEAM_NAME_MAX = 512,  /* bytes, so that any 128 characters fit */
     APPLY_TEAM_TEAMS_MAX = 256, /* per user; each of the user's messages reads them */
     APPLY_TEAM_LINKS_MAX = 32,
-    APPLY_TEAM_LINK_LEVEL = 3,
     /* Until all nodes support command level 2. */
     APPLY_TEAM_LEVEL_1_NAME_MAX = 64,
     APPLY_TEAM_LEVEL_1_TEAMS_MAX = 16,

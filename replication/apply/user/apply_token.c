@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
+#include "replication/raft/level.h"
 
 enum {
     TOKEN_TRIM_ROWS = 512,              /* rows per scan */
@@ -20,7 +21,7 @@ static Store__TokenRow *tokenrow_find(struct apply *a, const char *user,
                                       ProtobufCBinaryData agent)
 {
     keyspace_token(&a->key, a->group, span_text(user), span_of(agent.data, agent.len));
-    return apply_get(a, KEYSPACE_TOKENS, &store__token_row__descriptor);
+    return APPLY_GET(a, KEYSPACE_TOKENS, store__token_row);
 }
 
 static bool token_is_good(const struct apply *a, const Store__Token *t)
@@ -50,8 +51,7 @@ static void token_make_space(struct apply *a, struct span user, size_t max)
     size_t left = 0;
 
     for (size_t i = 0; i < rows.count; i++) {
-        const Store__TokenRow *row =
-            apply_unpack(a, &store__token_row__descriptor, rows.rows[i].value);
+        const Store__TokenRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__token_row);
         if (!row)
             return;
         if (tokenrow_is_good(a, row)) {
@@ -74,7 +74,7 @@ static void token_make_space(struct apply *a, struct span user, size_t max)
 /* Creates the trim position with the first token, which enables apply_token_trim(). */
 static void token_begin_trimming(struct apply *a)
 {
-    keyspace_cluster(&a->key, a->group, 'x');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_TOKEN_SCAN);
     if (!apply_has(a, KEYSPACE_CLUSTER))
         apply_put_number(a, KEYSPACE_CLUSTER, a->stamp_us);
 }
@@ -93,7 +93,7 @@ static void tokenrow_put(struct apply *a, const Store__TokenPut *c)
         return;
     }
     if (user->is_disabled || user->credentials_index != c->credentials_index) {
-        apply_refuse(a, user->is_disabled ? "disabled" : "credentials-changed");
+        apply_refuse(a, user->is_disabled ? REFUSAL_DISABLED : REFUSAL_CREDENTIALS_CHANGED);
         return;
     }
 
@@ -131,9 +131,9 @@ static void tokenrow_use(struct apply *a, const Store__TokenUse *c)
     if (!used || used->index != c->index) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
     } else if (!token_is_good(a, used)) {
-        apply_refuse(a, "expired");
+        apply_refuse(a, REFUSAL_EXPIRED);
     } else if (c->count && c->count <= used->count) {
-        apply_refuse(a, "replayed");
+        apply_refuse(a, REFUSAL_REPLAYED);
     } else if (c->is_invalidated) {
         /* Also deletes a fresh token that the client may not have received. */
         apply_delete(a, KEYSPACE_TOKENS);
@@ -167,7 +167,8 @@ static void tokenrow_revoke(struct apply *a, const Store__TokensRevoke *c)
         return;
     }
     apply_token_forget(a, user);
-    Store__UserRow *row = apply_has_level(a, 2) ? apply_user(a, user) : NULL;
+    Store__UserRow *row =
+        apply_has_level(a, LEVEL_REVOCATION_INDEX) ? apply_user(a, user) : NULL;
     if (row) {
         row->revoked_index = a->index;
         apply_user_put(a, user, row);
@@ -187,7 +188,7 @@ void apply_token_command(struct apply *a, const Store__Command *c)
 /* Sets a->key to where the last scan ended. Returns false if no scan is due. */
 static bool token_trim_begins(struct apply *a)
 {
-    keyspace_cluster(&a->key, a->group, 'x');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_TOKEN_SCAN);
     if (!apply_has(a, KEYSPACE_CLUSTER))
         return false;
     const struct span mark = arena_copy(a->arena, strbuf_span(&a->value));
@@ -214,8 +215,7 @@ void apply_token_trim(struct apply *a)
     const struct apply_list rows =
         apply_list_range(a, KEYSPACE_TOKENS, strbuf_span(&upper), TOKEN_TRIM_ROWS);
     for (size_t i = 0; i < rows.count; i++) {
-        const Store__TokenRow *row =
-            apply_unpack(a, &store__token_row__descriptor, rows.rows[i].value);
+        const Store__TokenRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__token_row);
         if (!row)
             return;
         if (!tokenrow_is_good(a, row))
@@ -224,6 +224,6 @@ void apply_token_trim(struct apply *a)
     strbuf_add_u64be(&mark, a->stamp_us);
     if (rows.count == TOKEN_TRIM_ROWS) /* otherwise the next scan starts over */
         strbuf_add(&mark, rows.rows[rows.count - 1].key);
-    keyspace_cluster(&a->key, a->group, 'x');
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_TOKEN_SCAN);
     apply_put_bytes(a, KEYSPACE_CLUSTER, strbuf_span(&mark));
 }

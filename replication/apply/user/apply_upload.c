@@ -30,8 +30,7 @@ static void upload_trim_rows(struct apply *a, const Store__UploadGrant *c)
     const struct apply_list rows =
         apply_list_range(a, KEYSPACE_MENTIONS, strbuf_span(&upper), UPLOAD_TRIM_ROWS);
     for (size_t i = 0; i < rows.count; i++) {
-        const Store__UploadRow *row =
-            apply_unpack(a, &store__upload_row__descriptor, rows.rows[i].value);
+        const Store__UploadRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__upload_row);
         if (row && row->stamp_us + keep_us < now_us)
             apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
     }
@@ -87,7 +86,7 @@ void apply_upload_grant(struct apply *a, const Store__UploadGrant *c)
     Store__CountersRow *counters = apply_counters(a, user);
     const uint64_t former = counters->upload_day == day ? counters->upload_size : 0;
     if (former > c->day_max || size > c->day_max - former) {
-        apply_refuse(a, "over-quota");
+        apply_refuse(a, REFUSAL_OVER_QUOTA);
         return;
     }
     counters->upload_day = day;

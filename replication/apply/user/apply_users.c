@@ -23,6 +23,7 @@
 #include "replication/apply/user/apply_team.h"
 #include "replication/apply/user/apply_token.h"
 #include "replication/apply/user/apply_upload.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_move.h"
 #include "replication/read/read_object.h"
@@ -91,7 +92,7 @@ void apply_users_take_address(struct apply *a, struct span user)
     const bool is_same_account =
         a->peer != 0 || (former[0] && strcmp(former, apply_address_account(a, user)) == 0);
 
-    if (apply_has_level(a, APPLY_MOVE_ROW_LEVEL))
+    if (apply_has_level(a, LEVEL_PEER_MOVES))
         apply_purge_finish_archive(a, user);
     if (apply_address_taken(a, user) && !is_same_account)
         apply_users_forget_remote(a, user);
@@ -103,7 +104,7 @@ static void directory_identify(struct apply *a, struct span user, Store__UserRow
 {
     CLEANUP(strbuf_done) struct strbuf seed = {0};
 
-    if (!apply_has_level(a, READ_IDENTITY_LEVEL))
+    if (!apply_has_level(a, LEVEL_ACCOUNT_IDS))
         return;
     row->created_index = a->peer || apply_peer_of(a, user) ? 0 : a->index;
     if (apply_checked(a, read_object_exists(a->view, READ_OBJECT_USER, user)) != 0)
@@ -198,19 +199,19 @@ static Store__Result__Outcome directory_put(struct apply *a, const Store__UserPu
     if (!directory_is_good_put(c) || (a->session && !span_is(user, a->session->user)))
         return STORE__RESULT__OUTCOME__MALFORMED;
     if (!apply_serves(a, user)) {
-        apply_refuse(a, "wrong-domain");
+        apply_refuse(a, REFUSAL_WRONG_DOMAIN);
         return STORE__RESULT__OUTCOME__REFUSED;
     }
     Store__UserRow *row = apply_user(a, user);
     if (row && row->is_im_disabled && read_move_is_sent(a->view, user)) {
-        apply_refuse(a, "homed-at-peer");
+        apply_refuse(a, REFUSAL_HOMED_AT_PEER);
         return STORE__RESULT__OUTCOME__REFUSED;
     }
     if (c->mode == STORE__USER_PUT__MODE__CREATE) {
         if (row || apply_object_user_clashes(a, c->user, NULL))
             return STORE__RESULT__OUTCOME__EXISTS;
         if (apply_peer_of(a, user)) {
-            apply_refuse(a, "homed-at-peer");
+            apply_refuse(a, REFUSAL_HOMED_AT_PEER);
             return STORE__RESULT__OUTCOME__REFUSED;
         }
         directory_create(a, c);
@@ -431,7 +432,7 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c)
         return;
     }
     if (apply_policy_holds(a, user) || read_move_is_sent(a->view, user)) {
-        apply_refuse(a, apply_policy_holds(a, user) ? "held" : "homed-at-peer");
+        apply_refuse(a, apply_policy_holds(a, user) ? REFUSAL_HELD : REFUSAL_HOMED_AT_PEER);
         return;
     }
     directory_erase(a, c->user, former,

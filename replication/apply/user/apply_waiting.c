@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/user/apply_waiting.h"
 
+#include "replication/raft/level.h"
+
 static uint32_t waiting_limit(struct span value)
 {
     return value.size == sizeof(uint64_t) ? (uint32_t)keyspace_tail_u64(value, value.size) : 0;
@@ -27,7 +29,7 @@ size_t apply_waiting_take(struct apply *a, struct span contact, struct apply_wai
 {
     size_t count = 0;
 
-    if (!apply_has_level(a, 2))
+    if (!apply_has_level(a, LEVEL_WAITING_CONTACTS))
         return 0;
     keyspace_text(&a->key, a->group, contact);
     strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROSTER);

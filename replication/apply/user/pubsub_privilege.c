@@ -20,15 +20,16 @@ size_t pubsub_privilege_subscriptions(const Store__ItemNodeRow *node, struct spa
     return count;
 }
 
-const char *pubsub_privilege_read_refusal(const Store__ItemNodeRow *node, struct span user)
+enum refusal pubsub_privilege_read_refusal(const Store__ItemNodeRow *node, struct span user)
 {
     const Store__PubsubAffiliation affiliation = pubsub_privilege_of(node, user);
 
     if (affiliation >= PUBSUB_PRIVILEGE(MEMBER))
-        return NULL;
+        return REFUSAL_NONE;
     if (affiliation != PUBSUB_PRIVILEGE(NONE))
-        return "forbidden";
-    return node->options->access == STORE__ITEM_ACCESS__ACCESS_OPEN ? NULL : "closed-node";
+        return REFUSAL_FORBIDDEN;
+    return node->options->access == STORE__ITEM_ACCESS__ACCESS_OPEN ? REFUSAL_NONE
+                                                                    : REFUSAL_CLOSED_NODE;
 }
 
 bool pubsub_privilege_may_publish(const Store__ItemNodeRow *node, struct span user)

@@ -2,6 +2,7 @@
 #include "replication/apply/user/roster_side.h"
 
 #include "replication/apply/apply.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_roster.h"
 
 struct roster_side roster_side_load(struct apply *a, struct span user, struct span contact)
@@ -12,7 +13,7 @@ struct roster_side roster_side_load(struct apply *a, struct span user, struct sp
 
     keyspace_pair(&a->key, a->group, user, contact);
     if (!s.is_outside)
-        row = apply_get(a, KEYSPACE_ROSTER, &store__roster_row__descriptor);
+        row = APPLY_GET(a, KEYSPACE_ROSTER, store__roster_row);
     store__roster_row__init(&s.row);
     if (row)
         s.row = *row;
@@ -75,8 +76,8 @@ static Store__PrivacyEvent *roster_privacy_event(struct apply *a, const struct r
     uint8_t *packed =
         arena_zeroed(a->arena, item ? store__roster_row__get_packed_size(item) : 1);
     event->former_item =
-        apply_unpack(a, &store__roster_row__descriptor,
-                     span_of(packed, item ? store__roster_row__pack(item, packed) : 0));
+        APPLY_UNPACK(a, span_of(packed, item ? store__roster_row__pack(item, packed) : 0),
+                     store__roster_row);
     store__roster_row__free_unpacked(item, NULL);
     return event;
 }
@@ -95,7 +96,8 @@ static void roster_feed(struct apply *a, const struct roster_side *s, Store__Fee
 
 bool roster_side_is_kept(struct apply *a, const Store__RosterRow *row)
 {
-    return row->is_listed || row->is_pending_in || (row->name[0] && apply_has_level(a, 2));
+    return row->is_listed || row->is_pending_in ||
+           (row->name[0] && apply_has_level(a, LEVEL_ROSTER_NAMES));
 }
 
 void roster_side_save(struct apply *a, struct roster_side *s)

@@ -7,7 +7,7 @@
 
 static Store__SourceRow *stored(struct store *s, const char *contact, struct arena *arena)
 {
-    return read_source(store_view(s), READ_SOURCE_CONTACT, STORE_ALICE, contact, 2, arena);
+    return read_source(store_view(s), KEYSPACE_SOURCE_CONTACT, STORE_ALICE, contact, 2, arena);
 }
 
 static void a_row_is_stored_only_with_its_change(void **state)

@@ -130,12 +130,45 @@ static void every_family_has_a_name_of_its_own(void **state)
     }
 }
 
+struct tag {
+    const char *name;
+    char byte;
+};
+
+#define TAG(name, byte) {#name, (byte)},
+#define TAGS(lists)     ((const struct tag[]){lists{0}})
+
+static void no_two_kinds_of_row_share_a_prefix(void **state)
+{
+    (void)state;
+    /* Each list has the tags that can follow the same bytes of a key. */
+    const struct tag *const places[] = {
+        TAGS(KEYSPACE_MENTION_TAGS(TAG) KEYSPACE_OBJECT_TAGS(TAG)
+                 KEYSPACE_CONTACT_GROUP_TAGS(TAG)),
+        TAGS(KEYSPACE_CLUSTER_TAGS(TAG)),
+        TAGS(KEYSPACE_PEER_TAGS(TAG)),
+        TAGS(KEYSPACE_SOURCE_TAGS(TAG)),
+        TAGS(KEYSPACE_DELETION_TAGS(TAG)),
+        TAGS(KEYSPACE_HISTORY_TAGS(TAG)),
+        TAGS(KEYSPACE_ITEM_TAGS(TAG)),
+        TAGS(KEYSPACE_ROOM_TAGS(TAG)),
+        TAGS(KEYSPACE_PROBE_TAGS(TAG)),
+    };
+
+    for (size_t i = 0; i < COUNT_OF(places); i++)
+        for (const struct tag *a = places[i]; a->name; a++)
+            for (const struct tag *b = a + 1; b->name; b++)
+                if (a->byte == b->byte)
+                    fail_msg("%s and %s have the tag '%c'", a->name, b->name, a->byte);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(numbers_sort_as_bytes),
         cmocka_unit_test(one_name_is_no_prefix_of_another),
         cmocka_unit_test(end_of_a_prefix_carries),
+        cmocka_unit_test(no_two_kinds_of_row_share_a_prefix),
         cmocka_unit_test(both_sides_make_one_key),
         cmocka_unit_test(fields_can_be_read_back),
         cmocka_unit_test(origin_id_keys_hash_the_recipient),

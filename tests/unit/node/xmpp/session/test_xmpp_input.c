@@ -3,6 +3,7 @@
  * error and which a stream error. */
 #include "node/xmpp/session/xmpp_input.h"
 
+#include "replication/raft/level.h"
 #include "replication/read/read_privacy.h"
 #include "tests/support/xmppworld.h"
 
@@ -208,7 +209,7 @@ static void set_privacy(const char *payload, const char *condition)
         fail_msg("%s: wanted %s in %s", payload, condition ? condition : "a result", received);
 }
 
-/* Until all nodes have READ_PRIVACY_LEVEL, the only list is the block list, and it cannot be
+/* Until all nodes have LEVEL_PRIVACY_LISTS, the only list is the block list, and it cannot be
  * declined (XEP-0016, 2.5). */
 static void declining_the_default_list_during_an_upgrade(void **state)
 {
@@ -218,7 +219,7 @@ static void declining_the_default_list_during_an_upgrade(void **state)
     up.node_id = 2;
     up.node_name = UNCONST("n2");
     up.epoch = 1;
-    up.level = READ_PRIVACY_LEVEL - 1;
+    up.level = LEVEL_PRIVACY_LISTS - 1;
     imworld_commit(&world, STORE_COMMAND(NODE_UP, node_up, &up));
     assert_int_equal(world.outcome, STORE__RESULT__OUTCOME__DONE);
 

@@ -131,7 +131,7 @@ static void purge(void)
         if (one->parties[i % 2] != m.accounts[user] || one->at.stamp_us >= c.before_us)
             continue;
         if (one->is_in[i % 2] && !one->at.placed_us)
-            assert_int_equal(read_history_is_deleted(store_view(s), READ_HISTORY_TRIMMED,
+            assert_int_equal(read_history_is_deleted(store_view(s), KEYSPACE_DELETION_TRIMMED,
                                                      span_text(c.user), one->at.stamp_us),
                              1);
         one->is_in[i % 2] = false;
@@ -177,7 +177,7 @@ static void remove_user(size_t user, bool keeps_history)
         (void)store_apply(s, STORE_COMMAND(USER_REMOVE, user_remove, &c));
     }
     assert_true(keeps_history ||
-                read_history_is_deleted(store_view(s), READ_HISTORY_ERASED,
+                read_history_is_deleted(store_view(s), KEYSPACE_DELETION_ERASED,
                                         span_text(m.addresses[user]), s->stamp_us) == 1);
     for (size_t i = 0; i < 2 * m.count; i++) {
         struct message *one = &m.messages[i / 2];

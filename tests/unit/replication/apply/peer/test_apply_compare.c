@@ -246,7 +246,7 @@ static void a_rename_is_followed_after_an_upgrade(void **state)
 
     add_user(&west, KIM);
     grant_all(KIM);
-    read_peer_key(&key, READ_PEER_ACCOUNT, PEER, span_text(holder(&west, KIM)));
+    read_peer_key(&key, KEYSPACE_PEER_ACCOUNT, PEER, span_text(holder(&west, KIM)));
     statedb_delete(east.s.batch, KEYSPACE_MENTIONS, strbuf_span(&key));
     rename_user(&west, KIM, LEE);
     exchange_all();

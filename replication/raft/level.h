@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The command level from which each feature may be used.
+ *
+ * Ask read_node_has_level() or apply_has_level() whether every node supports it. A released
+ * value never changes, because old logs are replayed. COMMAND_LEVEL (command.h) is the highest
+ * level, and command_level.c has the levels of the commands' fields. */
+#pragma once
+
+enum {
+    LEVEL_OBJECTS = 1, /* configuration objects */
+    LEVEL_FEDERATION = 1,
+    LEVEL_SPOOL = 1,
+    LEVEL_PUBSUB = 1, /* the pubsub service */
+    LEVEL_ROOM_VCARDS = 1,
+    LEVEL_STEPWISE_REMOVAL = 1, /* of users */
+    LEVEL_OMITTED_DENIALS = 1,  /* of subscription requests to unknown users */
+    LEVEL_SESSION_REFUSALS = 1, /* a resumable session's row has its last refusals */
+
+    LEVEL_RENAMES = 2,
+    LEVEL_UNIQUE_NAMES = 2, /* no name of a user is another user's address */
+    LEVEL_KEPT_HISTORY = 2, /* a removal keeps the colleagues' history */
+    LEVEL_CONTACT_GROUPS = 2,
+    LEVEL_LARGER_TEAMS = 2,
+    LEVEL_ROSTER_NAMES = 2,     /* contacts' names come from the directory */
+    LEVEL_WAITING_CONTACTS = 2, /* approved subscriptions wait for an account */
+    LEVEL_REVOCATION_INDEX = 2,
+    LEVEL_BULK_OPTIONS = 2, /* dry runs, and jobs that update or delete listed users */
+    LEVEL_LDAP_PHOTOS = 2,
+    LEVEL_MIGRATION = 2, /* of rooms and history */
+    LEVEL_COMPLIANCE = 2,
+    LEVEL_RETRACTIONS = 2,
+    LEVEL_SAFE_COUNTS = 2, /* from mirrors; reserved send marks */
+    LEVEL_ROOM_DEFAULTS = 2,
+    LEVEL_ROOM_CONFIG_CHANGES = 2, /* concurrent and empty changes are detected */
+    LEVEL_ROOM_TOMBSTONES = 2,
+    LEVEL_ROOM_SWEEP_STEPS = 2, /* smaller steps in deleting a room's messages */
+    LEVEL_ROOM_DOMAINS = 2,     /* affiliations of domains */
+    LEVEL_ROOM_CARBONS = 2,
+    LEVEL_SERVER_MESSAGES = 2,
+    LEVEL_FEDERATED_ROOMS = 2, /* their stanzas are queued for one session */
+    LEVEL_FEDERATED_PEP = 2,
+    LEVEL_PEP_WITHOUT_PAYLOADS = 2,
+    LEVEL_PEER_RESTORE = 2, /* a restored cluster's queue for a peer */
+
+    LEVEL_TIME = 3,        /* the record of the log's time */
+    LEVEL_ACCOUNT_IDS = 3, /* the store records and compares them */
+    LEVEL_REJOIN = 3,      /* under a new node ID */
+    LEVEL_JOIN_BY_SECRET = 3,
+    LEVEL_NODE_SITES = 3, /* a node's site and host name */
+    LEVEL_TEAM_LINKS = 3,
+    LEVEL_PRIVACY_LISTS = 3,
+    LEVEL_CONVERSATIONS = 3,
+    LEVEL_IMPORTED_HISTORY = 3,
+    LEVEL_MIGRATION_SOURCES = 3,
+    LEVEL_LARGE_ROOMS = 3, /* hidden occupants, limits by users, archived private messages */
+    LEVEL_TRANSIENT_MARKS = 3, /* send marks and room statuses outside the log */
+    LEVEL_SPOOLED_IDS = 3,
+    LEVEL_SPOOLED_TRANSIENT = 3,  /* transient messages in the spool */
+    LEVEL_FEDERATION_DIGESTS = 3, /* resent federated messages are recognized */
+    LEVEL_PEER_AUTHORITIES = 3,
+    LEVEL_PEER_COMPARISON = 3,
+    LEVEL_PEER_BULK = 3,         /* bulk data is paced by its size */
+    LEVEL_PEER_MOVES = 3,        /* a move's row has more than state, peer and reason */
+    LEVEL_PEER_ROOMS = 3,        /* sequences and pending entries of shared rooms */
+    LEVEL_PEER_WORDS_UNUSED = 3, /* peers' search words are no longer written */
+    LEVEL_S3_BACKUPS = 3,
+    LEVEL_PGFEED_HOST_LISTS = 3,
+};
