@@ -30,7 +30,7 @@
 #include "admin/system/authority_module.h"
 #include "admin/system/capacity_alarm.h"
 #include "admin/system/check_monitor.h"
-#include "admin/system/check_security.h"
+#include "admin/system/check_values.h"
 #include "admin/system/diag_module.h"
 #include "admin/system/disk_monitor.h"
 #include "admin/system/restore_module.h"
@@ -100,7 +100,7 @@ static const struct services_module *const modules[] = {
     &admin_check_module,
     &admin_probe_module,
     &audit_trail_module,
-    &check_security_module,
+    &check_values_module,
     &access_credential_module,
     &access_login_module,
     &directory_module,

@@ -185,10 +185,11 @@ configure_login() { # NODE
     put "$1" appuser axl --role axl --password-stdin
 }
 
-# Search results and rooms show the presence of users who are not contacts.
-show_colleagues() { # NODE
-    run_on "$1" setting set presence.temporary true
-    run_on "$1" setting set roster.auto_accept true
+# Applies the recommended values once, so that a later run keeps the user's changes.
+recommend() { # NODE
+    [ ! -f "$state/$1/recommended" ] || return 0
+    run_on "$1" setting recommend
+    touch "$state/$1/recommended"
 }
 
 # Makes the users members of a room, and has them write there and to each other, once.
@@ -196,7 +197,7 @@ seed_messages() { # ADDRESS...
     local room=lounge@conference.$domain one
     [ ! -f "$state/n1/seeded-$1" ] || return 0
     ctl_on n1 room show "$room" >/dev/null 2>&1 ||
-        run_on n1 room add "$room" "$1" --name Lounge --non-anonymous
+        run_on n1 room add "$room" "$1" --name Lounge
     for one; do
         [ "$one" = "alice@$domain" ] || run_on n1 room affiliate "$room" "$one" member
     done
@@ -241,6 +242,7 @@ step_telephony() {
     fi
     wait_until ctl_on t1 cluster status
     prepare_checks t1
+    recommend t1
     configure_login t1
     put t1 template phone-users --home-cluster --im-enabled=false --service-profile central-imp
     sync_users t1 phone-users
@@ -280,6 +282,7 @@ step_ils() {
     fi
     wait_until ctl_on t2 cluster status
     prepare_checks t2
+    recommend t2
     configure_login t2
     run_on t2 setting set dns.servers "$(dns_server)"
     put t2 user heidi --im-enabled=false --directory-uri "heidi@$domain" --password-stdin
@@ -315,7 +318,7 @@ step_peer() {
     prepare_checks p1
     run_on p1 setting set check.ignored_hosts "$domain"
     ctl_on p1 user show grace >/dev/null 2>&1 || run_on p1 user add grace --password-stdin <<<"$password"
-    show_colleagues p1
+    recommend p1
     run_on p1 user update grace --first-name Grace --last-name Example
     if ! ctl_on p1 peer show central >/dev/null 2>&1; then
         ctl_on n1 peer token p1 2>>"$step_log" >"$state/token" || run_on n1 peer token p1

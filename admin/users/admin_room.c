@@ -398,6 +398,10 @@ static void admin_room_create(struct rpc_call *call, const Admin__CreateRoomRequ
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
     }
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, services_context_view(call));
+    if (request->n_teams > 0 && settings.has_closed_team_rooms)
+        config.is_members_only = true;
     config.is_persistent = true;
     change.config = &config;
     if (!room_take_options(call, &change, request->options, request->fields, request->n_fields,

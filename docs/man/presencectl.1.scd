@@ -22,6 +22,7 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	node. Then create a cluster and its first administrator, or join one; it asks for the
 	password or the join token. It can be repeated after a failure. With --secure, the node has
 	no SIP without TLS, and a new cluster gets a password policy and other safe settings.
+	With --recommended, a new cluster gets the values of *setting recommend*.
 	Behind NAT, --listen gives the address to bind. With --running, the node has been started
 	by other means, as in a container: it needs no root, writes no file, and leaves a cluster
 	that has users as it is.
@@ -288,6 +289,10 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	Show or change cluster settings. Changes apply at once. *component.*_DOMAIN_ admits an
 	external component; its secret is prompted for, or read with --password-stdin. That option also
 	sets *calls.secret*.
+
+*setting recommend* [--dry-run]
+	Apply the recommended values, with which colleagues see each other's presence and names, and
+	print each change. *check recommended* notes the differences, and changes no exit status.
 
 *log set* _LEVEL_ | _MODULE_=_LEVEL_
 	Set this node's log level until it restarts.

@@ -45,6 +45,8 @@ static inline const struct check_family *check_family_at(size_t n)
         {"passwords", "The password policy", true, CHECK_FAMILY_REMOTE_S},
         {"security", "Values that are weaker than those of setup --secure", false,
          CHECK_FAMILY_REMOTE_S},
+        {"recommended", "Values that differ from those of setup --recommended", true,
+         CHECK_FAMILY_REMOTE_S},
         {"auth", "SASL mechanisms that lock users out; OAuth", true, CHECK_FAMILY_SCAN_S},
         {"ldap", "LDAP servers, syncs and their schedules", false, CHECK_FAMILY_REMOTE_S},
         {"sso", "The identity provider", false, CHECK_FAMILY_REMOTE_S},

@@ -1,12 +1,13 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""`setup --secure`, the notes of `check` about weak values, HSTS, and the bounds on callers that
-have no login or only a sender token."""
+"""`setup --secure` and `--recommended`, the notes of `check` about their values, HSTS, and the
+bounds on callers that have no login or only a sender token."""
 
 import contextlib
 import functools
 import os
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -14,7 +15,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import Skip, case, expect, wait_for
 from provisioning import ctl_json, web_session
-from server import ADMIN_PORT, DOMAIN, Server
+from server import ADMIN_PORT, DOMAIN, ROOT, Server
 from wire import signed_in
 
 NOTES = {"passwords.length", "passwords.admin_length", "passwords.name", "security.directory",
@@ -171,6 +172,37 @@ def check_notes_each_weak_value_with_its_fix():
     node().ctl("check", "passwords", "--strict")
     for command in settings:
         node().ctl(*command[:-1], "--default")
+
+
+@case
+def the_manuals_recommended_values_are_noted_and_applied():
+    page = (ROOT / "docs/start/install.md").read_text().partition("### Recommended values")[2]
+    table = dict(re.findall(r"^\| `(\S+)` \| `(\S+)` \|", page.partition("\n#")[0], re.MULTILINE))
+    with contextlib.closing(Server()) as old:
+        def noted():
+            found = ctl_json(old, "check", "recommended", "--strict")["findings"]
+            return dict(re.search(r"set (\S+) (\S+);", f["fix"]).groups()
+                        for f in found if f["isNote"])
+
+        def recommend(*options):
+            changes = ctl_json(old, "setting", "recommend", *options)["changes"]
+            return {change["name"]: change["to"] for change in changes}
+
+        def room(*command):
+            options = ctl_json(old, "room", *command)["options"]
+            return {name for name in ("nonAnonymous", "membersOnly") if options.get(name)}
+
+        old.start().add_users("alice")
+        old.ctl("team", "join", "sales", "alice")
+        expect(table and recommend("--dry-run") == table == noted(), table, noted())
+        expect(not room("add", "before", "alice", "--team", "sales"))
+        expect(recommend() == table)
+        expect(not noted() and not recommend(), noted())
+        expect(not room("show", "before"))
+        expect(room("add", "plain", "alice") == {"nonAnonymous"})
+        expect(room("add", "team", "alice", "--team", "sales") == {"nonAnonymous", "membersOnly"})
+        expect(room("add", "open", "alice", "--team", "sales", "--members-only=false")
+               == {"nonAnonymous"})
 
 
 @case

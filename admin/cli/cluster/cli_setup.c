@@ -15,7 +15,7 @@
 #include "proto/auth/address.h"
 #include "proto/auth/saslprep.h"
 #include "proto/rpc/rpc_status.h"
-#include "proto/rpc/secure_values.h"
+#include "proto/rpc/setup_values.h"
 
 #define SETUP_LABEL "abcdefghijklmnopqrstuvwxyz0123456789-"
 
@@ -176,7 +176,7 @@ static bool setup_has_short_password(const struct setup *s)
     for (size_t i = 0; i < prepared.size; i++)
         length += ((unsigned char)prepared.bytes[i] & 0xc0U) != 0x80U;
     explicit_bzero(&prepared, sizeof(prepared));
-    return length < strtoul(SECURE_VALUES_ADMIN_LENGTH, NULL, 10);
+    return length < strtoul(SETUP_VALUES_ADMIN_LENGTH, NULL, 10);
 }
 
 /* An earlier run may have created the user. */
@@ -195,7 +195,7 @@ static int setup_add_user(struct setup *s)
     }
     if (s->node.is_secure && setup_has_short_password(s)) {
         cli_output_error("repeat this command with another password",
-                         "the password must have at least " SECURE_VALUES_ADMIN_LENGTH
+                         "the password must have at least " SETUP_VALUES_ADMIN_LENGTH
                          " characters");
         return CLI_EXIT_REFUSED;
     }
@@ -240,12 +240,13 @@ static int setup_set(const struct setup *s, const char *name, const char *value)
 }
 
 /* A repeated setup keeps what an administrator has set since the first. */
-static int setup_secure(const struct setup *s)
+static int setup_apply_values(const struct setup *s,
+                              const struct setup_value *(*value_at)(size_t n))
 {
-    const struct secure_value *row = NULL;
+    const struct setup_value *row = NULL;
     int exit_code = CLI_EXIT_OK;
 
-    for (size_t n = 0; exit_code == CLI_EXIT_OK && (row = secure_values_at(n)); n++)
+    for (size_t n = 0; exit_code == CLI_EXIT_OK && (row = value_at(n)); n++)
         if (!setup_is_set(s, row->setting))
             exit_code = setup_set(s, row->setting, row->value);
     return exit_code;
@@ -287,6 +288,21 @@ static int setup_find_users(const struct setup *s, bool *ret_has_users)
     return CLI_EXIT_OK;
 }
 
+/* A later release has more values, which a repeated setup must not give a cluster in use. */
+static int setup_recommend(const struct setup *s)
+{
+    bool has_users = false;
+    const int exit_code = setup_find_users(s, &has_users);
+
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    if (!has_users)
+        return setup_apply_values(s, setup_values_recommended);
+    (void)printf("the cluster has users, so --recommended changes nothing; "
+                 "see presencectl setting recommend\n");
+    return CLI_EXIT_OK;
+}
+
 static int setup_enter_cluster(struct setup *s)
 {
     struct cli_command *command = s->command;
@@ -323,7 +339,9 @@ static int setup_enter_cluster(struct setup *s)
             exit_code = setup_place_uploads(s);
     }
     if (exit_code == CLI_EXIT_OK && !s->join && s->node.is_secure)
-        exit_code = setup_secure(s);
+        exit_code = setup_apply_values(s, setup_values_secure);
+    if (exit_code == CLI_EXIT_OK && !s->join && cli_command_flag(command, "recommended"))
+        exit_code = setup_recommend(s);
     return exit_code != CLI_EXIT_OK || s->join ? exit_code : setup_add_admin(s);
 }
 
@@ -433,6 +451,7 @@ static const struct cli_flag setup_flags[] = {
     {"for-restore", NULL, "Leave the node empty, for cluster restore.", NULL},
     {"running", NULL, "The node runs already; set up its cluster unless that has users.", NULL},
     {"secure", NULL, "No SIP without TLS; a new cluster also gets the safe settings.", NULL},
+    {"recommended", NULL, "A new cluster gets the recommended settings.", NULL},
     {"name", "NAME", "The node's name; default: the first label of HOST.", NULL},
     {"site", "SITE", "The node's data centre or availability zone.", NULL},
     {"witness", NULL, "The node votes but serves no clients.", NULL},

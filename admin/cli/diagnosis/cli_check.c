@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/check_family.h"
+#include "proto/rpc/setup_values.h"
 
 #define PASS ADMIN__FINDING__STATE__PASS
 #define WARN ADMIN__FINDING__STATE__WARN
@@ -15,7 +16,7 @@
 static const struct cli_flag cli_check_flags[] = {
     {"local", NULL, "Check only the node that answers.", NULL},
     {"only", "NODE", "Check only this node.", NULL},
-    {"strict", NULL, "Also fail on notes, which are about weak values.", NULL},
+    {"strict", NULL, "Also fail on notes about weak values.", NULL},
     {0},
 };
 
@@ -82,7 +83,8 @@ static int cli_check_run(struct cli_command *command)
     size_t counts[4] = {0}, note_count = 0;
     for (size_t i = 0; i < answer->n_findings; i++) {
         counts[(unsigned)answer->findings[i]->state & 3]++;
-        note_count += answer->findings[i]->is_note != 0;
+        note_count += answer->findings[i]->is_note &&
+                      strcmp(answer->findings[i]->family, SETUP_VALUES_RECOMMENDED_FAMILY) != 0;
     }
     if (!cli_command_print(command, answer)) {
         check_print(command, answer);

@@ -7,6 +7,7 @@ presenced_formation_secret: ""
 presenced_admin: admin
 presenced_admin_password: ""
 presenced_secure: true
+presenced_recommended: true
 
 presenced_package_file: ""
 presenced_repository_url: ""

@@ -21,6 +21,11 @@
   ansible.builtin.command: "{{ presenced_ctl }} cluster wait --timeout {{ presenced_timeout }}"
   changed_when: false
 
+- name: Read the options of setup, because releases before 0.5.0 lack --recommended
+  ansible.builtin.command: presencectl setup --help
+  register: presenced_setup_help
+  changed_when: false
+
 - name: Add the first administrator to a cluster without users
   vars:
     presenced_full: >-
@@ -30,6 +35,7 @@
     cmd: >-
       {{ hostvars[presenced_full[0]].presenced_setup }} --domain {{ presenced_domain | quote }}
       --admin {{ presenced_admin | quote }} --password-stdin {{ '--secure' if presenced_secure | bool else '' }}
+      {{ '--recommended' if presenced_recommended | bool and '--recommended' in presenced_setup_help.stdout else '' }}
     stdin: "{{ presenced_admin_password }}"
   delegate_to: "{{ presenced_full | first | default(inventory_hostname) }}"
   register: presenced_result

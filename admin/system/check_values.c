@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "admin/system/check_security.h"
+#include "admin/system/check_values.h"
 
 #include <stdlib.h>
 
@@ -8,10 +8,10 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
-#include "proto/rpc/secure_values.h"
+#include "proto/rpc/setup_values.h"
 #include "replication/replica.h"
 
-static bool security_is_weak(const struct secure_value *row,
+static bool security_is_weak(const struct setup_value *row,
                              const struct cluster_settings *settings)
 {
     CLEANUP(strbuf_done) struct strbuf value = {0};
@@ -30,9 +30,9 @@ static bool security_is_weak(const struct secure_value *row,
 static void security_note_settings(struct check_report *report, struct span prefix,
                                    const struct cluster_settings *settings)
 {
-    const struct secure_value *row = NULL;
+    const struct setup_value *row = NULL;
 
-    for (size_t n = 0; (row = secure_values_at(n)); n++) {
+    for (size_t n = 0; (row = setup_values_secure(n)); n++) {
         CLEANUP(strbuf_done) struct strbuf fix = {0};
         if (!span_has_prefix(span_text(row->check), prefix) || !security_is_weak(row, settings))
             continue;
@@ -73,7 +73,32 @@ static void security_check_rest(struct check_report *report)
                          "no value is weaker than those of setup --secure");
 }
 
-static const struct check_report_family security_checks[] = {
-    {"passwords", security_check_passwords, false}, {"security", security_check_rest, false}};
+static void values_check_recommended(struct check_report *report)
+{
+    const bool has_im = report->services->node->kind != NODE_CONFIG_TELEPHONY;
+    const size_t count = report->count;
+    const struct setup_value *row = NULL;
+    struct cluster_settings settings;
 
-const struct services_module check_security_module = {SERVICES_CHECKS(security_checks)};
+    cluster_settings_get(&settings, replica_view(report->services->replica));
+    for (size_t n = 0; (row = setup_values_recommended(n)); n++) {
+        CLEANUP(strbuf_done) struct strbuf value = {0}, fix = {0};
+        settings_get_text(settings_find(&cluster_settings_table, span_text(row->setting)),
+                          &settings, &value);
+        if (span_is(strbuf_span(&value), row->value) || (row->is_for_im && !has_im))
+            continue;
+        strbuf_printf(&fix, "presencectl setting set %s %s; setting recommend applies all",
+                      row->setting, row->value);
+        check_report_note(report, row->check, fix.data, row->risk);
+    }
+    if (report->count == count)
+        check_report_add(report, "recommended.values", CHECK_REPORT_PASS, NULL,
+                         "the cluster has the recommended values");
+}
+
+static const struct check_report_family values_checks[] = {
+    {"passwords", security_check_passwords, false},
+    {"security", security_check_rest, false},
+    {SETUP_VALUES_RECOMMENDED_FAMILY, values_check_recommended, false}};
+
+const struct services_module check_values_module = {SERVICES_CHECKS(values_checks)};

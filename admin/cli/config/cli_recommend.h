@@ -1,0 +1,7 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `setting recommend`: gives an existing cluster the recommended values (setup_values.h). */
+#pragma once
+
+#include "admin/cli/core/cli_command.h"
+
+extern const struct cli_verb_table cli_recommend_verbs;

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The settings that `presencectl setup` gives a new cluster, and about which `check` has notes.
+ * A setting's own default stays as it was released, so that an upgrade changes no behaviour.
+ * A better value gets a row here, and one in docs/start/install.md.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/util/macros.h"
+
+#define SETUP_VALUES_ADMIN_LENGTH "15"
+/* The family of checks whose notes `check --strict` accepts. */
+#define SETUP_VALUES_RECOMMENDED_FAMILY "recommended"
+
+struct setup_value {
+    const char *setting, *value;
+    const char *check; /* the ID of the finding */
+    const char *risk;  /* of a weaker or different value */
+    bool is_limit;     /* only 0, which is no limit, is weaker */
+    bool is_for_im;    /* a telephony cluster gets no note */
+};
+
+/* The nth value of --secure; NULL after the last. Each is a switch, a limit, or a number that
+ * is a minimum. */
+static inline const struct setup_value *setup_values_secure(size_t n)
+{
+    static const struct setup_value all[] = {
+        {.setting = "password.length_min",
+         "8",
+         "passwords.length",
+         "a user's password may have fewer than 8 characters"},
+        {.setting = "password.admin_length_min",
+         SETUP_VALUES_ADMIN_LENGTH,
+         "passwords.admin_length",
+         "an administrator's password may have fewer than " SETUP_VALUES_ADMIN_LENGTH
+         " characters"},
+        {.setting = "password.reject_name",
+         "true",
+         "passwords.name",
+         "a password may contain the user's name"},
+        {.setting = "uds.require_authentication",
+         "true",
+         "security.directory",
+         "UDS lists users and their numbers without a login"},
+        {.setting = "admin.new_destination_needs_secret",
+         "true",
+         "security.destinations",
+         "an administrator can have a stored secret sent to a new server"},
+        {.setting = "messages.sender_per_minute",
+         "600",
+         "security.senders",
+         "a sender token can fill inboxes without a limit",
+         .is_limit = true},
+        {.setting = "directory.lock_synced_fields",
+         "true",
+         "security.synced_fields",
+         "an operator can change the fields that come from LDAP"},
+        {.setting = "directory.override_vcard",
+         "true",
+         "security.vcard",
+         "a user's vCard can replace the name and mail address of the directory"},
+        {.setting = "oauth.follow_ldap_password",
+         "true",
+         "security.refresh",
+         "a refresh token outlasts a change of the user's LDAP password"},
+    };
+    return n < COUNT_OF(all) ? &all[n] : NULL;
+}
+
+/* The nth value of --recommended, spelled as `setting get` prints it; NULL after the last. */
+static inline const struct setup_value *setup_values_recommended(size_t n)
+{
+    static const struct setup_value all[] = {
+        {.setting = "presence.temporary",
+         "true",
+         "recommended.presence",
+         "search results and rooms lack the presence of colleagues who are not contacts",
+         .is_for_im = true},
+        {.setting = "roster.auto_accept",
+         "true",
+         "recommended.approval",
+         "a colleague appears offline until the colleague approves a request",
+         .is_for_im = true},
+        {.setting = "rooms.default_non_anonymous",
+         "true",
+         "recommended.room_names",
+         "a new room shows nicknames, often user IDs, in place of names",
+         .is_for_im = true},
+        {.setting = "rooms.team_members_only",
+         "true",
+         "recommended.team_rooms",
+         "a room that `room add` creates for a team is open to everybody",
+         .is_for_im = true},
+        {.setting = "directory.override_vcard",
+         "true",
+         "recommended.names",
+         "colleagues see the name in a user's vCard, not that of the directory",
+         .is_for_im = true},
+    };
+    return n < COUNT_OF(all) ? &all[n] : NULL;
+}
