@@ -8,7 +8,6 @@
 
 #include "admin/access/audit_summary.h"
 #include "admin/access/syslog_client.h"
-#include "base/event/pool.h"
 #include "base/net/dial.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
@@ -19,6 +18,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_task.h"
 #include "cluster/services/object/audit_row.h"
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/kinds_access.h"
@@ -38,9 +38,8 @@ typedef Admin__AuditSyslog syslog_config;
 
 /* One batch is under way at a time. While fd is open, the pool's thread has ssl and why. */
 struct audit_syslog {
-    struct pool_job job;
     struct services_context *services;
-    struct pool *pool; /* from the first batch on */
+    struct services_task task;
     struct wheel_timer timer, deadline;
     struct dial *dial;
     int fd;
@@ -111,16 +110,15 @@ static void syslog_deleted(int rc, const Store__Result *result, void *arg)
                                                             : SYSLOG_POLL_MS);
 }
 
-static void syslog_work(struct pool_job *job)
+static void syslog_work(struct services_task *task)
 {
-    struct audit_syslog *s = CONTAINER_OF(job, struct audit_syslog, job);
+    struct audit_syslog *s = CONTAINER_OF(task, struct audit_syslog, task);
     s->is_delivered = syslog_client_send(s->ssl, s->fd, strbuf_span(&s->frames), &s->why);
 }
 
-static void syslog_worked(struct message *message, void *owner)
+static void syslog_worked(struct services_task *task)
 {
-    struct audit_syslog *s = CONTAINER_OF(message, struct audit_syslog, job.done);
-    (void)owner;
+    struct audit_syslog *s = CONTAINER_OF(task, struct audit_syslog, task);
     wheel_cancel(loop_wheel(s->services->loop), &s->deadline);
     (void)close(s->fd);
     s->fd = -1;
@@ -135,14 +133,6 @@ static void syslog_worked(struct message *message, void *owner)
         services_propose_for(s->services, object_batch_command(&s->deletions), syslog_deleted,
                              s);
     }
-    services_context_release(s->services);
-}
-
-/* A job holds the loop open. */
-static void syslog_discarded(struct message *message)
-{
-    (void)message;
-    abort();
 }
 
 static void syslog_interrupt(struct wheel_timer *timer, void *arg)
@@ -166,16 +156,12 @@ static void syslog_connected(int result, void *arg)
     }
     s->fd = result;
     s->is_late = false;
-    s->job = (struct pool_job){.done = {.deliver = syslog_worked, .discard = syslog_discarded},
-                               .work = syslog_work,
-                               .home = loop};
-    if ((!s->pool && pool_new(1, 1, &s->pool) < 0) || pool_submit(s->pool, &s->job) < 0) {
+    if (services_task_start(&s->task, s->services, syslog_work, syslog_worked) < 0) {
         (void)close(s->fd);
         s->fd = -1;
         syslog_fail(s, "no thread is available");
         return;
     }
-    services_context_hold(s->services);
     loop_timer_after(loop, &s->deadline, SYSLOG_DEADLINE_MS);
 }
 
@@ -309,7 +295,7 @@ static void syslog_close(void *state)
 static void syslog_free(void *state)
 {
     struct audit_syslog *s = state;
-    pool_free(s->pool);
+    services_task_done(&s->task);
     s->is_closed = true;
     syslog_rest(s, 0);
     strbuf_done(&s->why);

@@ -3,7 +3,6 @@
 
 #include "admin/core/admin_fanout.h"
 #include "base/event/loop.h"
-#include "base/event/pool.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/container_of.h"
@@ -12,6 +11,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_task.h"
 #include "cluster/transfer/file_scrub.h"
 #include "presenced/admin/v1/diag.rpc.h"
 #include "replication/replica.h"
@@ -28,11 +28,10 @@ enum {
 
 struct scrub_service {
     struct services_context *services;
-    struct scrub *scrub;       /* the pool's while is_working */
+    struct scrub *scrub;       /* the task's while it runs */
     struct file_scrub uploads; /* likewise; a pass reads them first */
-    struct pool *pool;         /* one thread, from the first step on */
-    struct pool_job job;
-    bool is_working, is_starting, is_asked, is_closed;
+    struct services_task task;
+    bool is_starting, is_asked, is_closed;
     uint64_t step_ms, step_size; /* when the last step began, and the bytes that it read */
     struct scrub_status status;
     struct wheel_timer timer;
@@ -112,9 +111,9 @@ static void scrub_api_start(struct rpc_call *call, const Admin__ScrubRequest *re
 
 /* ---- The module -------------------------------------------------------------------------- */
 
-static void scrub_work(struct pool_job *job)
+static void scrub_work(struct services_task *task)
 {
-    struct scrub_service *s = CONTAINER_OF(job, struct scrub_service, job);
+    struct scrub_service *s = CONTAINER_OF(task, struct scrub_service, task);
     if (s->is_starting) {
         file_scrub_start(&s->uploads);
         scrub_start(s->scrub);
@@ -122,23 +121,16 @@ static void scrub_work(struct pool_job *job)
     s->step_size = s->uploads.is_running ? file_scrub_step(&s->uploads) : scrub_step(s->scrub);
 }
 
-static void scrub_worked(struct message *self, void *owner)
+static void scrub_worked(struct services_task *task)
 {
-    struct scrub_service *s = CONTAINER_OF(self, struct scrub_service, job.done);
-    (void)owner;
-    s->is_working = s->is_starting = false;
+    struct scrub_service *s = CONTAINER_OF(task, struct scrub_service, task);
+    s->is_starting = false;
     s->status = scrub_get_status(s->scrub);
     s->status.size += s->uploads.size;
     s->status.verified_size += s->uploads.verified_size;
     metric_add(s->read_bytes, (int64_t)s->step_size);
     if (!s->is_closed)
         loop_timer_after(s->services->loop, &s->timer, 0);
-    services_context_release(s->services);
-}
-
-static void scrub_job_kept(struct message *self)
-{
-    (void)self; /* embedded in the service */
 }
 
 /* Starts the next step if it is due. Returns the time until the next look. */
@@ -156,17 +148,10 @@ static uint64_t scrub_advance(struct scrub_service *s)
     const uint64_t due_ms = s->step_ms + s->step_size * 1000 / settings.scrub_rate;
     if (!s->is_asked && now_ms < due_ms)
         return MIN(due_ms - now_ms, (uint64_t)SCRUB_POLL_MS);
-    if (!s->pool && pool_new(1, 1, &s->pool) < 0)
-        return SCRUB_POLL_MS;
-    s->job = (struct pool_job){.done = {.deliver = scrub_worked, .discard = scrub_job_kept},
-                               .work = scrub_work,
-                               .home = s->services->loop};
     s->is_starting = s->is_asked;
     s->step_ms = now_ms;
-    s->is_working = pool_submit(s->pool, &s->job) == 0;
-    s->is_asked &= !s->is_working;
-    if (s->is_working)
-        services_context_hold(s->services);
+    if (services_task_start(&s->task, s->services, scrub_work, scrub_worked) == 0)
+        s->is_asked = false;
     return SCRUB_POLL_MS;
 }
 
@@ -180,7 +165,7 @@ static void scrub_poll(struct wheel_timer *timer, void *arg)
     metric_set(s->remaining, (double)(s->status.size - s->status.verified_size));
     metric_set(s->finished, (double)s->status.finished_us / 1e6);
     loop_timer_after(s->services->loop, timer,
-                     s->is_working ? SCRUB_POLL_MS : scrub_advance(s));
+                     s->task.is_running ? SCRUB_POLL_MS : scrub_advance(s));
 }
 
 static void *scrub_service_open(struct services_context *services)
@@ -213,7 +198,7 @@ static void scrub_service_close(void *state)
 static void scrub_service_free(void *state)
 {
     struct scrub_service *s = state;
-    pool_free(s->pool);
+    services_task_done(&s->task);
     file_scrub_done(&s->uploads);
     scrub_close(s->scrub);
     free(s);

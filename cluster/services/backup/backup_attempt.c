@@ -8,7 +8,6 @@
 #include "base/sys/file_cipher.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "cluster/services/backup/backup_database.h"
 #include "cluster/services/backup/backup_plan.h"
@@ -161,9 +160,8 @@ static int attempt_verify(struct backup_work *w)
     return repository_verify_backup(&w->repository, summary, &options);
 }
 
-void backup_attempt_run(struct pool_job *job)
+void backup_attempt_run(struct backup_work *w)
 {
-    struct backup_work *w = CONTAINER_OF(job, struct backup_work, job);
     w->rc = attempt_step(attempt_open(w));
     if (w->rc == 0)
         w->rc = w->state->run->is_verification ? attempt_verify(w) : attempt_backup(w);

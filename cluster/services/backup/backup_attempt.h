@@ -9,5 +9,5 @@
 
 #include "cluster/services/backup/backup_work.h"
 
-/* The work of a pool job that is a struct backup_work. Sets its results. */
-void backup_attempt_run(struct pool_job *job);
+/* Blocks until the attempt has ended, and sets the work's results. */
+void backup_attempt_run(struct backup_work *w);

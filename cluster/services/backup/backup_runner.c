@@ -15,6 +15,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_task.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 #include "replication/state/statedb_damage.h"
@@ -26,7 +27,7 @@ struct runner_slot {
     struct runner_slot *next;
     struct backup_runner *runner;
     char *name;
-    struct pool *pool; /* one thread, from the first attempt on */
+    struct services_task task;
     struct backup_work *work;
     uint64_t seen_version, seen_ms; /* the state has been waiting unchanged since then */
     bool is_proposing, is_claiming;
@@ -80,17 +81,14 @@ static void runner_free_work(struct backup_work *w)
     free(w);
 }
 
-static void runner_work_returned(struct message *self, void *owner)
+static void runner_attempt(struct services_task *task)
 {
-    struct backup_work *w = CONTAINER_OF(self, struct backup_work, job.done);
-    (void)owner;
-    w->has_returned = true;
-    services_context_release(w->services);
+    backup_attempt_run(CONTAINER_OF(task, struct runner_slot, task)->work);
 }
 
-static void runner_work_kept(struct message *self)
+static void runner_work_returned(struct services_task *task)
 {
-    (void)self; /* owned by the slot */
+    CONTAINER_OF(task, struct runner_slot, task)->work->has_returned = true;
 }
 
 static void runner_start(struct runner_slot *slot)
@@ -98,14 +96,10 @@ static void runner_start(struct runner_slot *slot)
     struct services_context *services = slot->runner->services;
     struct backup_work *w = mem_zeroed(1, sizeof(*w));
     const struct runner_view v = runner_look(slot, &w->arena);
-    if (!runner_is_claimed_here(&v) || (!slot->pool && pool_new(1, 1, &slot->pool) < 0)) {
+    if (!runner_is_claimed_here(&v)) {
         runner_free_work(w);
         return;
     }
-    w->job = (struct pool_job){
-        .done = {.deliver = runner_work_returned, .discard = runner_work_kept},
-        .work = backup_attempt_run,
-        .home = services->loop};
     w->services = services;
     w->schedule = v.schedule;
     w->state = v.state;
@@ -118,12 +112,9 @@ static void runner_start(struct runner_slot *slot)
     log_info("backup: run started", LOG_STR("schedule", slot->name),
              LOG_STR("backup", w->summary.name),
              LOG_BOOL("verification", v.state->run->is_verification));
-    if (pool_submit(slot->pool, &w->job) < 0) {
-        runner_free_work(w);
-        return;
-    }
-    services_context_hold(services);
     slot->work = w;
+    if (services_task_start(&slot->task, services, runner_attempt, runner_work_returned) < 0)
+        runner_free_work(STEAL(slot->work));
 }
 
 /* ---- Writing the state ------------------------------------------------------------------- */
@@ -316,7 +307,7 @@ static void runner_consider(struct runner_slot *slot, const struct runner_view *
 
 static void runner_free_slot(struct runner_slot *slot)
 {
-    pool_free(slot->pool);
+    services_task_done(&slot->task);
     runner_free_work(slot->work);
     free(slot->name);
     free(slot);

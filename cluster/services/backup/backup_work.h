@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One attempt at a run, as shared between the admin loop and the backup thread that does it.
- * The loop sets the inputs, then touches only the cells until the job has returned. Errors
+ * The loop sets the inputs, then touches only the cells until the attempt has returned. Errors
  * have their text in target.error. */
 #pragma once
 
 #include "base/event/atomic_cell.h"
-#include "base/event/pool.h"
 #include "base/sys/token_bucket.h"
 #include "cluster/services/repository/repository_catalog.h"
 #include "cluster/services/repository/repository_index.h"
@@ -21,7 +20,6 @@ enum backup_work_phase {
 };
 
 struct backup_work {
-    struct pool_job job;
     struct arena arena;
 
     /* Inputs, in the arena. */

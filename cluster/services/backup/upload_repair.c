@@ -7,7 +7,6 @@
 
 #include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
-#include "base/event/pool.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/sys/token_bucket.h"
@@ -21,6 +20,7 @@
 #include "cluster/services/backup/upload_checksum.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_task.h"
 #include "cluster/transfer/file_mark.h"
 #include "cluster/transfer/file_remote.h"
 #include "cluster/transfer/file_service.h"
@@ -45,11 +45,10 @@ struct repair_list {
 
 /* While a round runs, the pool's thread owns all but timer and is_closed. */
 struct upload_repair {
-    struct pool_job job;
     struct services_context *services;
     const char *data_dir;
     struct wheel_timer timer;
-    struct pool *pool; /* one thread, from the first round on */
+    struct services_task task;
     struct atomic_cell is_closed;
 
     struct upload_census census;
@@ -312,9 +311,9 @@ static void repair_survey_turn(struct upload_repair *r)
     }
 }
 
-static void repair_round(struct pool_job *job)
+static void repair_round(struct services_task *task)
 {
-    struct upload_repair *r = CONTAINER_OF(job, struct upload_repair, job);
+    struct upload_repair *r = CONTAINER_OF(task, struct upload_repair, task);
     CLEANUP(strbuf_done) struct strbuf path = {0};
     const bool is_complete = r->reachable == r->members;
     strbuf_printf(&path, "%s/uploads", r->data_dir);
@@ -379,19 +378,12 @@ static void repair_later(struct upload_repair *r, uint64_t ms)
         loop_timer_after(loop, &r->timer, ms);
 }
 
-static void repair_returned(struct message *self, void *owner)
+static void repair_returned(struct services_task *task)
 {
-    struct upload_repair *r = CONTAINER_OF(self, struct upload_repair, job.done);
-    (void)owner;
+    struct upload_repair *r = CONTAINER_OF(task, struct upload_repair, task);
     if (r->copied > 0)
         log_info("files: uploads copied to a second node", LOG_U64("count", r->copied));
     repair_later(r, r->has_more ? 0 : REPAIR_POLL_MS);
-    services_context_release(r->services);
-}
-
-static void repair_kept(struct message *self)
-{
-    (void)self; /* the module's state */
 }
 
 static void repair_note_nodes(struct upload_repair *r)
@@ -423,14 +415,9 @@ static void repair_poll(struct wheel_timer *timer, void *arg)
     repair_note_nodes(r);
     r->copied = 0;
     r->has_more = false;
-    r->job = (struct pool_job){.done = {.deliver = repair_returned, .discard = repair_kept},
-                               .work = repair_round,
-                               .home = r->services->loop};
     /* Until the node is ready, its table of nodes may be empty. */
-    if ((status.is_ready || r->reachable != 0) && (r->pool || pool_new(1, 1, &r->pool) == 0) &&
-        pool_submit(r->pool, &r->job) == 0)
-        services_context_hold(r->services);
-    else
+    if ((!status.is_ready && r->reachable == 0) ||
+        services_task_start(&r->task, r->services, repair_round, repair_returned) < 0)
         repair_later(r, REPAIR_POLL_MS);
 }
 
@@ -455,7 +442,7 @@ static void repair_close(void *state)
 
 static void repair_free(void *state)
 {
-    pool_free(((struct upload_repair *)state)->pool);
+    services_task_done(&((struct upload_repair *)state)->task);
     free(state);
 }
 

@@ -2,7 +2,6 @@
 #include "cluster/services/ils/ils_publisher.h"
 
 #include "base/event/loop.h"
-#include "base/event/pool.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
@@ -10,6 +9,7 @@
 #include "cluster/services/config/public_url.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_task.h"
 #include "cluster/services/directory/topology.h"
 #include "cluster/services/ils/ils_directory.h"
 #include "cluster/services/ils/ils_message.h"
@@ -30,9 +30,8 @@ enum {
 };
 
 struct ils_publisher {
-    struct pool_job scan;
     struct services_context *services;
-    struct pool *pool;
+    struct services_task task;
     struct ils_directory directory; /* owned by the scan while it runs */
     int scan_rc;
     uint64_t scan_us, scanned_us;          /* duration and end of the last scan */
@@ -40,14 +39,14 @@ struct ils_publisher {
     uint64_t term;                         /* likewise */
     uint64_t compare_ms;                   /* when this cluster's row is next compared */
     uint64_t keys_version;                 /* at the last comparison */
-    bool is_scanning, is_writing;
+    bool is_writing;
 };
 
 /* ---- Scanning the users ----------------------------------------------------------------- */
 
-static void ils_publisher_scan(struct pool_job *job)
+static void ils_publisher_scan(struct services_task *task)
 {
-    struct ils_publisher *p = CONTAINER_OF(job, struct ils_publisher, scan);
+    struct ils_publisher *p = CONTAINER_OF(task, struct ils_publisher, task);
     const uint64_t began_us = monoclock_us();
 
     p->scan_rc = ils_directory_build(replica_view(p->services->replica), &p->directory);
@@ -55,19 +54,11 @@ static void ils_publisher_scan(struct pool_job *job)
     p->scan_us = p->scanned_us - began_us;
 }
 
-static void ils_publisher_scanned(struct message *message, void *owner)
+static void ils_publisher_scanned(struct services_task *task)
 {
-    struct ils_publisher *p = CONTAINER_OF(message, struct ils_publisher, scan.done);
-    (void)owner;
+    struct ils_publisher *p = CONTAINER_OF(task, struct ils_publisher, task);
 
-    p->is_scanning = false;
     p->compare_ms = 0;
-    services_context_release(p->services);
-}
-
-static void ils_publisher_discard(struct message *message)
-{
-    (void)message; /* embedded in the publisher */
 }
 
 static void ils_publisher_consider_scan(struct ils_publisher *p,
@@ -81,16 +72,9 @@ static void ils_publisher_consider_scan(struct ils_publisher *p,
         monoclock_us() - p->scanned_us <
             p->scan_us * (is_urgent ? ILS_PAUSE_FACTOR : ILS_IDLE_PAUSE_FACTOR))
         return;
-    if (!p->pool && pool_new(1, 1, &p->pool) < 0)
+    if (services_task_start(&p->task, p->services, ils_publisher_scan, ils_publisher_scanned) <
+        0)
         return;
-    p->scan = (struct pool_job){
-        .done = {.deliver = ils_publisher_scanned, .discard = ils_publisher_discard},
-        .work = ils_publisher_scan,
-        .home = p->services->loop};
-    p->is_scanning = pool_submit(p->pool, &p->scan) == 0;
-    if (!p->is_scanning)
-        return;
-    services_context_hold(p->services);
     p->applied_index = status->applied_index;
     p->users_version = version;
     p->term = status->term;
@@ -214,9 +198,9 @@ void ils_publisher_tick(struct ils_publisher *p, const struct ils_network *netwo
     if (orphan)
         ils_store_stage_drop(&batch, orphan);
     else if (network->own && is_due)
-        ils_publisher_stage_own(p, network->own,
-                                !p->is_scanning && p->term == status.term && p->scan_rc == 0,
-                                &batch);
+        ils_publisher_stage_own(
+            p, network->own, !p->task.is_running && p->term == status.term && p->scan_rc == 0,
+            &batch);
     if (batch.count > 0) {
         p->is_writing = true;
         services_propose_for(p->services, object_batch_command(&batch), ils_publisher_written,
@@ -224,7 +208,7 @@ void ils_publisher_tick(struct ils_publisher *p, const struct ils_network *netwo
     } else if (network->own) {
         p->compare_ms = is_due ? now_ms + ILS_COMPARE_MS : p->compare_ms;
         p->keys_version = keys_version;
-        if (!p->is_scanning)
+        if (!p->task.is_running)
             ils_publisher_consider_scan(p, &status);
     }
 }
@@ -238,7 +222,7 @@ struct ils_publisher *ils_publisher_new(struct services_context *services)
 
 void ils_publisher_free(struct ils_publisher *p)
 {
-    pool_free(p->pool);
+    services_task_done(&p->task);
     ils_directory_done(&p->directory);
     free(p);
 }

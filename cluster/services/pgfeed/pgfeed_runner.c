@@ -2,7 +2,6 @@
 #include "cluster/services/pgfeed/pgfeed_runner.h"
 
 #include "base/event/loop.h"
-#include "base/event/pool.h"
 #include "base/net/egress.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
@@ -13,6 +12,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_task.h"
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/pgfeed/pgfeed_send.h"
 #include "cluster/services/pgfeed/pgfeed_state.h"
@@ -22,10 +22,9 @@ enum { RUNNER_PAUSE_MS = 500, RUNNER_PAUSE_MAX_MS = 15000 };
 
 /* One version of a feed. While a round runs, the pool's thread has `send`. */
 struct runner_slot {
-    struct pool_job job;
     struct runner_slot *next;
     struct pgfeed_runner *runner;
-    struct pool *pool;
+    struct services_task task;
     struct arena arena; /* holds send.feed */
     struct pgfeed_send send;
     struct atomic_cell cancel;
@@ -61,36 +60,23 @@ static bool runner_is_current(const struct runner_slot *slot)
 
 /* ---- A round ---------------------------------------------------------------------------- */
 
-static void runner_work(struct pool_job *job)
+static void runner_work(struct services_task *task)
 {
-    pgfeed_send_round(&CONTAINER_OF(job, struct runner_slot, job)->send);
+    pgfeed_send_round(&CONTAINER_OF(task, struct runner_slot, task)->send);
 }
 
-static void runner_worked(struct message *message, void *owner);
-
-/* A job holds the loop open. */
-static void runner_discarded(struct message *message)
-{
-    (void)message;
-    abort();
-}
+static void runner_worked(struct services_task *task);
 
 static void runner_begin_round(struct runner_slot *slot)
 {
     struct services_context *services = slot->runner->services;
 
-    slot->job =
-        (struct pool_job){.done = {.deliver = runner_worked, .discard = runner_discarded},
-                          .work = runner_work,
-                          .home = services->loop};
-    if ((!slot->pool && pool_new(1, 1, &slot->pool) < 0) ||
-        pool_submit(slot->pool, &slot->job) < 0) {
+    if (services_task_start(&slot->task, services, runner_work, runner_worked) < 0) {
         log_warn("feed: no thread is available", LOG_STR("feed", slot->send.feed->name));
         slot->due_ms = loop_now_ms(services->loop) + RUNNER_PAUSE_MAX_MS;
         return;
     }
     slot->is_busy = true;
-    services_context_hold(services);
 }
 
 /* If the state was not stored, the next round finds that it differs. */
@@ -131,16 +117,15 @@ static bool runner_update(const struct pgfeed_send *send, Admin__FeedState *stat
 }
 
 /* The state is read before the feed, so its version fences a change of the feed. */
-static void runner_worked(struct message *message, void *owner)
+static void runner_worked(struct services_task *task)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    struct runner_slot *slot = CONTAINER_OF(message, struct runner_slot, job.done);
+    struct runner_slot *slot = CONTAINER_OF(task, struct runner_slot, task);
     struct services_context *services = slot->runner->services;
     const struct pgfeed_send *send = &slot->send;
     Admin__FeedState *state = pgfeed_state_read(send->view, send->feed, &arena);
 
-    (void)owner;
     metric_add(slot->runner->sent, (int64_t)send->sent_count);
     slot->pause_ms = backoff_next(send->is_failed ? slot->pause_ms : 0, RUNNER_PAUSE_MS,
                                   RUNNER_PAUSE_MAX_MS);
@@ -151,14 +136,13 @@ static void runner_worked(struct message *message, void *owner)
     } else {
         slot->is_busy = false;
     }
-    services_context_release(services);
 }
 
 /* ---- The slots -------------------------------------------------------------------------- */
 
 static void runner_slot_free(struct runner_slot *slot)
 {
-    pool_free(slot->pool);
+    services_task_done(&slot->task);
     pgfeed_conn_done(&slot->send.conn);
     arena_wipe(&slot->arena);
     free(slot);
