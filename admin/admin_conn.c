@@ -45,7 +45,7 @@ struct admin_conn {
     struct http_io endpoint; /* couples the byte stream to `http` */
     struct http_conn *http;
     struct rpc_caller caller;
-    uint8_t customer[CIDR_ADDRESS_SIZE]; /* the IPv4 address or IPv6 network */
+    uint8_t client_network[CIDR_ADDRESS_SIZE]; /* the IPv4 address or IPv6 network */
     struct wheel_timer idle;
     bool is_local;
     bool had_request; /* since the idle timer was set */
@@ -313,21 +313,22 @@ static struct admin_conn *conn_open(struct admin_conn_home *home, struct listene
     return conn;
 }
 
-static size_t conn_count_from(const struct admin_conn_home *home, const uint8_t *customer)
+static size_t conn_count_from(const struct admin_conn_home *home, const uint8_t *client_network)
 {
     size_t count = 0;
     LIST_EACH (conn, &home->conns, entry)
-        count += !conn->is_local && memcmp(conn->customer, customer, CIDR_ADDRESS_SIZE) == 0;
+        count += !conn->is_local &&
+                 memcmp(conn->client_network, client_network, CIDR_ADDRESS_SIZE) == 0;
     return count;
 }
 
 void admin_conn_accepted_tcp(int fd, const struct sockaddr_storage *peer, void *arg)
 {
     struct admin_conn_home *home = arg;
-    uint8_t customer[CIDR_ADDRESS_SIZE];
-    cidr_address(peer, customer);
-    cidr_customer(customer);
-    if (conn_count_from(home, customer) >= CONNECTIONS_PER_ADDRESS_MAX) {
+    uint8_t client_network[CIDR_ADDRESS_SIZE];
+    cidr_address(peer, client_network);
+    cidr_customer(client_network);
+    if (conn_count_from(home, client_network) >= CONNECTIONS_PER_ADDRESS_MAX) {
         (void)close(fd);
         listener_release(home->tcp);
         return;
@@ -335,7 +336,7 @@ void admin_conn_accepted_tcp(int fd, const struct sockaddr_storage *peer, void *
     struct admin_conn *conn = conn_open(home, home->tcp, fd);
     if (!conn)
         return;
-    memcpy(conn->customer, customer, sizeof(customer));
+    memcpy(conn->client_network, client_network, sizeof(client_network));
     (void)uv_ip_name((const struct sockaddr *)peer, conn->caller.address,
                      sizeof(conn->caller.address));
     if (bytestream_start_tls(conn->endpoint.stream, home->tls) == 0)

@@ -21,7 +21,7 @@
 /* ---- Export --------------------------------------------------------------------------- */
 
 /* An export of all users names each by IM address, so that must not be ambiguous here. */
-static const char *portable_user_to_export(struct rpc_call *call, const char *name)
+static const char *xep0227_call_user_to_export(struct rpc_call *call, const char *name)
 {
     Admin__EndUser *user = NULL;
 
@@ -39,7 +39,7 @@ static void admin_xep0227_export(struct rpc_call *call, const Admin__ExportUserR
     const struct admin_hooks *hooks = services_context_of(call)->hooks;
     const char *user = request->is_archive_only && admin_room_is_address(call, request->user)
                            ? admin_room_existing(call, request->user)
-                           : portable_user_to_export(call, request->user);
+                           : xep0227_call_user_to_export(call, request->user);
     if (!user)
         return;
     struct admin_hooks_piece piece = {.user = span_text(user),
@@ -65,7 +65,7 @@ static void admin_xep0227_export(struct rpc_call *call, const Admin__ExportUserR
 
 enum { RESTORE_WINDOW = 128 }; /* commands in flight; they enter the log in order */
 
-struct portable_restore {
+struct xep0227_call_restore {
     struct rpc_call *call;
     struct admin_hooks_restore piece;
     size_t next, pending; /* commands */
@@ -78,12 +78,12 @@ struct portable_restore {
     size_t refused_count;
 };
 
-struct portable_step {
-    struct portable_restore *restore;
+struct xep0227_call_step {
+    struct xep0227_call_restore *restore;
     const Store__Command *command;
 };
 
-static void portable_finish(const struct portable_restore *restore)
+static void xep0227_call_finish(const struct xep0227_call_restore *restore)
 {
     Admin__RestoreUserResponse answer = ADMIN__RESTORE_USER_RESPONSE__INIT;
     if (restore->rc < 0) {
@@ -110,7 +110,7 @@ static void portable_finish(const struct portable_restore *restore)
     rpc_call_finish(restore->call, &answer.base);
 }
 
-static void portable_describe(struct strbuf *out, const Store__Command *command)
+static void xep0227_call_describe(struct strbuf *out, const Store__Command *command)
 {
     switch (command->body_case) {
     case STORE__COMMAND__BODY_ROSTER_PUT:
@@ -133,7 +133,8 @@ static void portable_describe(struct strbuf *out, const Store__Command *command)
     }
 }
 
-static const char *portable_reason(const Store__Command *command, const Store__Result *result)
+static const char *xep0227_call_reason(const Store__Command *command,
+                                       const Store__Result *result)
 {
     if (result->outcome != STORE__RESULT__OUTCOME__MALFORMED)
         return result->reason[0] ? result->reason : "the store refused it";
@@ -142,12 +143,12 @@ static const char *portable_reason(const Store__Command *command, const Store__R
                : "a name or value is empty, too long, or has a forbidden character";
 }
 
-static void portable_continue(struct portable_restore *restore);
+static void xep0227_call_continue(struct xep0227_call_restore *restore);
 
-static void portable_applied(int rc, const Store__Result *result, void *arg)
+static void xep0227_call_applied(int rc, const Store__Result *result, void *arg)
 {
-    const struct portable_step *step = arg;
-    struct portable_restore *restore = step->restore;
+    const struct xep0227_call_step *step = arg;
+    struct xep0227_call_restore *restore = step->restore;
     CLEANUP(strbuf_done) struct strbuf why = {0};
     restore->pending--;
     if (rc < 0) {
@@ -160,36 +161,37 @@ static void portable_applied(int rc, const Store__Result *result, void *arg)
     } else {
         if (!restore->has_account)
             restore->account_outcome = result->outcome;
-        portable_describe(&why, step->command);
-        strbuf_printf(&why, ": %s", portable_reason(step->command, result));
+        xep0227_call_describe(&why, step->command);
+        strbuf_printf(&why, ": %s", xep0227_call_reason(step->command, result));
         restore->refused[restore->refused_count++] =
             arena_text(&restore->call->arena, strbuf_span(&why));
     }
     if (!restore->is_proposing)
-        portable_continue(restore);
+        xep0227_call_continue(restore);
 }
 
 /* Proposes commands up to the window. The command that creates the account must succeed before
  * any other is proposed. */
-static void portable_continue(struct portable_restore *restore)
+static void xep0227_call_continue(struct xep0227_call_restore *restore)
 {
     restore->is_proposing = true;
     while (restore->rc == 0 && restore->next < restore->piece.command_count &&
            restore->pending < RESTORE_WINDOW && (restore->has_account || restore->next == 0)) {
-        struct portable_step *step = arena_zeroed(&restore->call->arena, sizeof(*step));
-        *step = (struct portable_step){restore, restore->piece.commands[restore->next++]};
+        struct xep0227_call_step *step = arena_zeroed(&restore->call->arena, sizeof(*step));
+        *step = (struct xep0227_call_step){restore, restore->piece.commands[restore->next++]};
         restore->pending++;
         services_propose_for(services_context_of(restore->call), step->command,
-                             portable_applied, step);
+                             xep0227_call_applied, step);
     }
     restore->is_proposing = false;
     if (restore->pending == 0)
-        portable_finish(restore);
+        xep0227_call_finish(restore);
 }
 
 /* Sets the piece's user and mode. Returns false after failing the call. */
-static bool portable_find_user(struct rpc_call *call, const Admin__RestoreUserRequest *request,
-                               struct admin_hooks_restore *piece)
+static bool xep0227_call_find_user(struct rpc_call *call,
+                                   const Admin__RestoreUserRequest *request,
+                                   struct admin_hooks_restore *piece)
 {
     struct address address;
     Store__UserRow *row = NULL;
@@ -234,12 +236,12 @@ static void admin_xep0227_restore(struct rpc_call *call,
                                   const Admin__RestoreUserRequest *request)
 {
     const struct services_context *services = services_context_of(call);
-    struct portable_restore *restore = arena_zeroed(&call->arena, sizeof(*restore));
+    struct xep0227_call_restore *restore = arena_zeroed(&call->arena, sizeof(*restore));
     struct admin_hooks_restore *piece = &restore->piece;
     piece->arena = &call->arena;
     piece->view = replica_view(services->replica);
     piece->xml = span_of(request->xml.data, request->xml.len);
-    if (!portable_find_user(call, request, piece))
+    if (!xep0227_call_find_user(call, request, piece))
         return;
     const int read_rc =
         services->hooks->read_piece ? services->hooks->read_piece(piece) : ERR_PROTOCOL;
@@ -259,7 +261,7 @@ static void admin_xep0227_restore(struct rpc_call *call,
         restore->next = piece->command_count;
         restore->taken = (uint32_t)piece->command_count;
     }
-    portable_continue(restore);
+    xep0227_call_continue(restore);
 }
 
 /* ---- The module -------------------------------------------------------------------------- */

@@ -7,7 +7,7 @@
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/ldap.rpc.h"
 
-static int ldapcli_sync(struct cli_command *command)
+static int cli_ldap_sync(struct cli_command *command)
 {
     Admin__LdapSyncRequest request = ADMIN__LDAP_SYNC_REQUEST__INIT;
     request.name = UNCONST(command->args[0]);
@@ -22,12 +22,12 @@ static int ldapcli_sync(struct cli_command *command)
     return cli_job_submit(command, CLI_REQUEST(LdapService_Sync, &request));
 }
 
-static int ldapcli_cancel(struct cli_command *command)
+static int cli_ldap_cancel(struct cli_command *command)
 {
     return cli_job_cancel_by(command, RPC_SIGNATURE(LdapService_CancelSync));
 }
 
-static int ldapcli_status(struct cli_command *command)
+static int cli_ldap_status(struct cli_command *command)
 {
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
@@ -55,7 +55,7 @@ static int ldapcli_status(struct cli_command *command)
     return exit_code;
 }
 
-static const struct cli_flag ldapcli_sync_flags[] = {
+static const struct cli_flag cli_ldap_sync_flags[] = {
     {"confirm-disable", NULL, "Disable missing users even beyond the directory's limit.", NULL},
     {"relink", NULL, "Let a new entry take over the missing user with its user ID.", NULL},
     {"take-over", "USER",
@@ -66,14 +66,15 @@ static const struct cli_flag ldapcli_sync_flags[] = {
     {0},
 };
 
-static const struct cli_verb ldapcli_verbs[] = {
+static const struct cli_verb cli_ldap_verb_rows[] = {
     {"ldap", "preview", "NAME", "Show what a sync of a directory would change.", 0, 1, 1,
-     .run = ldapcli_sync, .flags = ldapcli_sync_flags + 1},
-    {"ldap", "sync", "NAME", "Sync the users of a directory now.", 0, 1, 1, .run = ldapcli_sync,
-     .flags = ldapcli_sync_flags},
+     .run = cli_ldap_sync, .flags = cli_ldap_sync_flags + 1},
+    {"ldap", "sync", "NAME", "Sync the users of a directory now.", 0, 1, 1,
+     .run = cli_ldap_sync, .flags = cli_ldap_sync_flags},
     {"ldap", "status", "NAME", "Show the last and the next sync of a directory.", 0, 1, 1,
-     .run = ldapcli_status},
-    {"ldap", "cancel", "NAME", "Stop the sync of a directory.", 0, 1, 1, .run = ldapcli_cancel},
+     .run = cli_ldap_status},
+    {"ldap", "cancel", "NAME", "Stop the sync of a directory.", 0, 1, 1,
+     .run = cli_ldap_cancel},
 };
 
-const struct cli_verb_table cli_ldap_verbs = CLI_VERBS(ldapcli_verbs);
+const struct cli_verb_table cli_ldap_verbs = CLI_VERBS(cli_ldap_verb_rows);

@@ -27,13 +27,13 @@ void cli_job_counts(const Admin__Job *job, struct strbuf *out)
     strbuf_printf(out, "%u failed", job->failed);
 }
 
-static bool jobcli_is_table(const struct cli_command *command)
+static bool cli_job_is_table(const struct cli_command *command)
 {
     return command->format == CLI_TABLE || command->format == CLI_WIDE;
 }
 
-static Admin__Job *jobcli_call(struct cli_command *command, const struct rpc_signature *method,
-                               const char *name, int *ret_exit)
+static Admin__Job *cli_job_call(struct cli_command *command, const struct rpc_signature *method,
+                                const char *name, int *ret_exit)
 {
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     request.name = UNCONST(name);
@@ -45,7 +45,7 @@ Admin__Job *cli_job_await(struct cli_command *command, const char *id, int *ret_
     const bool shows_progress = isatty(STDERR_FILENO);
     for (;;) {
         CLEANUP(cli_command_release)
-        Admin__Job *job = jobcli_call(command, RPC_SIGNATURE(JobService_Get), id, ret_exit);
+        Admin__Job *job = cli_job_call(command, RPC_SIGNATURE(JobService_Get), id, ret_exit);
         if (shows_progress)
             (void)fputs("\r\033[K", stderr);
         if (!job && *ret_exit == CLI_EXIT_UNREACHABLE)
@@ -61,8 +61,8 @@ Admin__Job *cli_job_await(struct cli_command *command, const char *id, int *ret_
 }
 
 /* Prints a line of the report, or appends it to a JSON array. */
-static void jobcli_print_line(const Admin__Job *job, const Admin__JobReportLine *line,
-                              void *arg)
+static void cli_job_print_line(const Admin__Job *job, const Admin__JobReportLine *line,
+                               void *arg)
 {
     json_t *lines = arg;
     const char *colon = line->subject[0] ? ": " : "";
@@ -94,10 +94,10 @@ int cli_job_read_report(struct cli_command *command, const Admin__Job *job,
     return exit_code;
 }
 
-static int jobcli_print(struct cli_command *command, const Admin__Job *job)
+static int cli_job_print(struct cli_command *command, const Admin__Job *job)
 {
-    json_t *lines = jobcli_is_table(command) ? NULL : json_array();
-    const int exit_code = cli_job_read_report(command, job, jobcli_print_line, lines);
+    json_t *lines = cli_job_is_table(command) ? NULL : json_array();
+    const int exit_code = cli_job_read_report(command, job, cli_job_print_line, lines);
     if (exit_code != CLI_EXIT_OK) {
         json_decref(lines);
         return exit_code;
@@ -120,13 +120,13 @@ static int jobcli_print(struct cli_command *command, const Admin__Job *job)
     return CLI_EXIT_OK;
 }
 
-static int jobcli_wait_and_print(struct cli_command *command, const char *id)
+static int cli_job_wait_and_print(struct cli_command *command, const char *id)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__Job *job = cli_job_await(command, id, &exit_code);
     if (job)
-        exit_code = jobcli_print(command, job);
+        exit_code = cli_job_print(command, job);
     if (job && exit_code == CLI_EXIT_OK &&
         (job->failed || strcmp(job->state, "succeeded") != 0))
         return CLI_EXIT_REFUSED;
@@ -136,7 +136,7 @@ static int jobcli_wait_and_print(struct cli_command *command, const char *id)
 int cli_job_follow(struct cli_command *command, const Admin__Job *job)
 {
     if (!cli_command_flag(command, "no-wait"))
-        return jobcli_wait_and_print(command, job->name);
+        return cli_job_wait_and_print(command, job->name);
     if (!cli_command_print(command, job))
         (void)printf("%s\n", job->name);
     return CLI_EXIT_OK;
@@ -153,17 +153,17 @@ int cli_job_submit(struct cli_command *command, const struct rpc_signature *meth
 
 int cli_job_wait(struct cli_command *command)
 {
-    return jobcli_wait_and_print(command, command->args[0]);
+    return cli_job_wait_and_print(command, command->args[0]);
 }
 
 int cli_job_cancel_by(struct cli_command *command, const struct rpc_signature *method)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__Job *asked = jobcli_call(command, method, command->args[0], &exit_code);
+    Admin__Job *asked = cli_job_call(command, method, command->args[0], &exit_code);
     CLEANUP(cli_command_release)
     Admin__Job *job = asked ? cli_job_await(command, asked->name, &exit_code) : NULL;
-    return job ? jobcli_print(command, job) : exit_code;
+    return job ? cli_job_print(command, job) : exit_code;
 }
 
 int cli_job_cancel(struct cli_command *command)
@@ -176,10 +176,10 @@ int cli_job_show(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__Job *job =
-        jobcli_call(command, RPC_SIGNATURE(JobService_Get), command->args[0], &exit_code);
+        cli_job_call(command, RPC_SIGNATURE(JobService_Get), command->args[0], &exit_code);
     if (!job)
         return exit_code;
-    if (jobcli_is_table(command)) {
+    if (cli_job_is_table(command)) {
         CLEANUP(strbuf_done) struct strbuf columns = {0};
         char buffer[CLI_OUTPUT_CELL];
         cli_output_line("%s of %s, submitted by %s at %s", job->type, job->subject,
@@ -189,10 +189,10 @@ int cli_job_show(struct cli_command *command)
         if (columns.size)
             cli_output_line("ignored columns: %s", columns.data);
     }
-    return jobcli_print(command, job);
+    return cli_job_print(command, job);
 }
 
-static void jobcli_add_rows(struct cli_table *table, const void *page)
+static void cli_job_add_rows(struct cli_table *table, const void *page)
 {
     const Admin__JobList *list = page;
     for (size_t i = 0; i < list->n_objects; i++) {
@@ -215,6 +215,6 @@ int cli_job_list(struct cli_command *command)
     Admin__ListObjectsRequest request = ADMIN__LIST_OBJECTS_REQUEST__INIT;
     const struct cli_pages pages = {
         CLI_PAGES_METHOD(JobService_List, &request), .name = "objects", .headers = headers,
-        .header_count = COUNT_OF(headers), .add_rows = jobcli_add_rows};
+        .header_count = COUNT_OF(headers), .add_rows = cli_job_add_rows};
     return cli_pages_print(command, &pages);
 }

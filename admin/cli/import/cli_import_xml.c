@@ -10,56 +10,53 @@
 #include "proto/xml/xml_splitter.h"
 #include "proto/xml/xml_writer.h"
 
-#define PIE_XINCLUDE "http://www.w3.org/2001/XInclude"
-#define PIE_PUBSUB   "http://jabber.org/protocol/pubsub"
+#define IMPORT_XML_XINCLUDE "http://www.w3.org/2001/XInclude"
+#define IMPORT_XML_PUBSUB   "http://jabber.org/protocol/pubsub"
 
 enum {
-    PIE_FILES_MAX = 3,  /* nested: server, host, user */
-    PIE_LEVELS_MAX = 2, /* containers inside a user */
+    IMPORT_XML_FILES_MAX = 3,  /* nested: server, host, user */
+    IMPORT_XML_LEVELS_MAX = 2, /* containers inside a user */
 };
 
 /* Lists inside a user that can be long. Each entry is sent in its own copy of the containers.
  */
-static const struct pie_list {
+static const struct import_xml_list {
     size_t level;
     const char *name, *ns;
-} pie_lists[] = {
-    {0, "query", "jabber:iq:roster"},
-    {0, "query", "jabber:iq:private"},
-    {0, "blocklist", "urn:xmpp:blocking"},
-    {0, "offline-messages", NULL},
-    {0, "archive", CLI_IMPORT_USER_NS "#mam"},
-    {0, "pubsub", PIE_PUBSUB "#owner"},
-    {0, "pubsub", PIE_PUBSUB},
-    {1, "items", PIE_PUBSUB},
+} import_xml_lists[] = {
+    {0, "query", "jabber:iq:roster"},          {0, "query", "jabber:iq:private"},
+    {0, "blocklist", "urn:xmpp:blocking"},     {0, "offline-messages", NULL},
+    {0, "archive", CLI_IMPORT_USER_NS "#mam"}, {0, "pubsub", IMPORT_XML_PUBSUB "#owner"},
+    {0, "pubsub", IMPORT_XML_PUBSUB},          {1, "items", IMPORT_XML_PUBSUB},
 };
 
-struct pie_run {
+struct import_xml_run {
     struct cli_import_report *report;
     bool is_checking;        /* the first pass */
     struct hashmap included; /* by device and inode */
     size_t user_count;
 };
 
-struct pie_file {
-    struct pie_run *run;
+struct import_xml_file {
+    struct import_xml_run *run;
     const char *path;
     int nesting;
     struct xml_splitter *splitter;
     struct strbuf host;
     bool is_in_user;
     size_t level; /* open containers inside the user */
-    struct strbuf open[PIE_LEVELS_MAX], close[PIE_LEVELS_MAX]; /* their tags */
-    struct strbuf ns;                                          /* of those containers */
+    struct strbuf open[IMPORT_XML_LEVELS_MAX], close[IMPORT_XML_LEVELS_MAX]; /* their tags */
+    struct strbuf ns; /* of those containers */
     struct cli_import_user user;
 };
 
-static void pie_read(struct pie_run *run, const char *path, struct span host, int nesting);
+static void import_xml_read(struct import_xml_run *run, const char *path, struct span host,
+                            int nesting);
 
-static bool pie_open_list(struct pie_file *f, const struct xml_node *n)
+static bool import_xml_open_list(struct import_xml_file *f, const struct xml_node *n)
 {
-    for (size_t i = 0; i < COUNT_OF(pie_lists); i++) {
-        const struct pie_list *list = &pie_lists[i];
+    for (size_t i = 0; i < COUNT_OF(import_xml_lists); i++) {
+        const struct import_xml_list *list = &import_xml_lists[i];
         if (list->level != f->level || !xml_node_is(n, list->name, list->ns))
             continue;
         strbuf_clear(&f->open[f->level]);
@@ -73,11 +70,11 @@ static bool pie_open_list(struct pie_file *f, const struct xml_node *n)
     return false;
 }
 
-static bool pie_opened(struct xml_node *n, size_t depth, void *arg)
+static bool import_xml_opened(struct xml_node *n, size_t depth, void *arg)
 {
-    struct pie_file *f = arg;
+    struct import_xml_file *f = arg;
     if (f->is_in_user)
-        return pie_open_list(f, n);
+        return import_xml_open_list(f, n);
     if (xml_node_is(n, "user", NULL)) {
         f->is_in_user = true;
         f->run->user_count++;
@@ -101,15 +98,15 @@ static bool pie_opened(struct xml_node *n, size_t depth, void *arg)
     return true;
 }
 
-static void pie_stop_if_failed(struct pie_file *f)
+static void import_xml_stop_if_failed(struct import_xml_file *f)
 {
     if (f->run->report->exit_code != CLI_EXIT_OK)
         xml_splitter_fail(f->splitter, "stopped");
 }
 
-static void pie_closed(size_t depth, void *arg)
+static void import_xml_closed(size_t depth, void *arg)
 {
-    struct pie_file *f = arg;
+    struct import_xml_file *f = arg;
     (void)depth;
     if (f->level > 0) {
         f->level--;
@@ -119,12 +116,12 @@ static void pie_closed(size_t depth, void *arg)
         cli_import_user_send(&f->user);
     cli_import_user_done(&f->user);
     f->is_in_user = false;
-    pie_stop_if_failed(f);
+    import_xml_stop_if_failed(f);
 }
 
 /* An included file must be in the same folder or below it. An absolute path refers to the
  * exporting machine, so only its last component is used. */
-static void pie_include(struct pie_file *f, struct span href)
+static void import_xml_include(struct import_xml_file *f, struct span href)
 {
     CLEANUP(strbuf_done) struct strbuf path = {0};
     const char *slash = strrchr(f->path, '/');
@@ -135,17 +132,18 @@ static void pie_include(struct pie_file *f, struct span href)
     const size_t folder_size = path.size;
     strbuf_add(&path, href);
     if (href.size == 0 || strstr(path.data + folder_size, "../") ||
-        f->nesting == PIE_FILES_MAX) {
+        f->nesting == IMPORT_XML_FILES_MAX) {
         xml_splitter_fail(f->splitter, "this include is not allowed: it is empty, leaves the "
                                        "folder, or is nested too deeply");
         return;
     }
-    pie_read(f->run, path.data, strbuf_span(&f->host), f->nesting + 1);
+    import_xml_read(f->run, path.data, strbuf_span(&f->host), f->nesting + 1);
     f->run->report->file = f->path;
-    pie_stop_if_failed(f);
+    import_xml_stop_if_failed(f);
 }
 
-static void pie_refuse(const struct pie_file *f, const struct xml_node *n, const char *why)
+static void import_xml_refuse(const struct import_xml_file *f, const struct xml_node *n,
+                              const char *why)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     strbuf_printf(&text, "<%.*s/>: %s", SPAN_ARG(n->name), why);
@@ -153,7 +151,7 @@ static void pie_refuse(const struct pie_file *f, const struct xml_node *n, const
                              strbuf_span(&f->user.address).ptr, "INVALID_ARGUMENT", text.data);
 }
 
-static void pie_add(struct pie_file *f, const struct xml_node *n, bool is_cut)
+static void import_xml_add(struct import_xml_file *f, const struct xml_node *n, bool is_cut)
 {
     CLEANUP(strbuf_wipe) struct strbuf xml = {0};
     for (size_t i = 0; i < f->level; i++)
@@ -161,31 +159,32 @@ static void pie_add(struct pie_file *f, const struct xml_node *n, bool is_cut)
     xml_writer_node(&xml, n, f->level > 0 ? strbuf_span(&f->ns) : SPAN(CLI_IMPORT_USER_NS));
     for (size_t i = f->level; i > 0; i--)
         strbuf_add(&xml, strbuf_span(&f->close[i - 1]));
-    const bool is_early = f->level > 0 ? xml_node_is(n, "configure", PIE_PUBSUB "#owner")
+    const bool is_early = f->level > 0 ? xml_node_is(n, "configure", IMPORT_XML_PUBSUB "#owner")
                                        : xml_node_is(n, "scram-credentials", NULL) ||
                                              xml_node_is(n, "account", NULL);
     if (is_cut || xml.size > CLI_IMPORT_USER_ELEMENT_MAX)
-        pie_refuse(f, n, "larger than 1 MB, or nested too deeply");
+        import_xml_refuse(f, n, "larger than 1 MB, or nested too deeply");
     else
         cli_import_user_add(&f->user, strbuf_span(&xml), is_early);
-    pie_stop_if_failed(f);
+    import_xml_stop_if_failed(f);
 }
 
-static void pie_element(struct xml_node *n, size_t depth, bool is_cut, void *arg)
+static void import_xml_element(struct xml_node *n, size_t depth, bool is_cut, void *arg)
 {
-    struct pie_file *f = arg;
+    struct import_xml_file *f = arg;
     (void)depth;
-    if (!f->is_in_user && xml_node_is(n, "include", PIE_XINCLUDE))
-        pie_include(f, xml_node_attr(n, "href"));
+    if (!f->is_in_user && xml_node_is(n, "include", IMPORT_XML_XINCLUDE))
+        import_xml_include(f, xml_node_attr(n, "href"));
     else if (f->is_in_user && !f->run->is_checking)
-        pie_add(f, n, is_cut);
+        import_xml_add(f, n, is_cut);
     else if (!f->run->is_checking)
-        pie_refuse(f, n, "unknown element");
+        import_xml_refuse(f, n, "unknown element");
 }
 
-static void pie_parse(struct pie_file *f, FILE *file)
+static void import_xml_parse(struct import_xml_file *f, FILE *file)
 {
-    const struct xml_splitter_events events = {pie_opened, pie_closed, pie_element,
+    const struct xml_splitter_events events = {import_xml_opened, import_xml_closed,
+                                               import_xml_element,
                                                (size_t)2 * CLI_IMPORT_USER_ELEMENT_MAX, f};
     char bytes[65536];
     const char *error = NULL;
@@ -201,13 +200,14 @@ static void pie_parse(struct pie_file *f, FILE *file)
     cli_import_user_done(&f->user);
     strbuf_done(&f->host);
     strbuf_done(&f->ns);
-    for (size_t i = 0; i < PIE_LEVELS_MAX; i++) {
+    for (size_t i = 0; i < IMPORT_XML_LEVELS_MAX; i++) {
         strbuf_done(&f->open[i]);
         strbuf_done(&f->close[i]);
     }
 }
 
-static void pie_read(struct pie_run *run, const char *path, struct span host, int nesting)
+static void import_xml_read(struct import_xml_run *run, const char *path, struct span host,
+                            int nesting)
 {
     struct stat st;
     run->report->file = path;
@@ -217,14 +217,14 @@ static void pie_read(struct pie_run *run, const char *path, struct span host, in
         run->report->exit_code = nesting == 1 ? CLI_EXIT_USAGE : CLI_EXIT_REFUSED;
     } else {
         const uint64_t id[] = {st.st_dev, st.st_ino};
-        struct pie_file f = {.run = run, .path = path, .nesting = nesting};
+        struct import_xml_file f = {.run = run, .path = path, .nesting = nesting};
         if (nesting > 1)
             (void)hashmap_set(&run->included, span_of(id, sizeof(id)), run);
         /* A pipe can be read only once, so it is not checked first. */
         if ((nesting > 1 || !hashmap_find(&run->included, span_of(id, sizeof(id)))) &&
             (S_ISREG(st.st_mode) || !run->is_checking)) {
             strbuf_add(&f.host, host);
-            pie_parse(&f, file);
+            import_xml_parse(&f, file);
         }
     }
     if (file)
@@ -233,12 +233,12 @@ static void pie_read(struct pie_run *run, const char *path, struct span host, in
 
 void cli_import_xml_run(struct cli_import_report *report, char *const *files, size_t count)
 {
-    struct pie_run run = {.report = report};
+    struct import_xml_run run = {.report = report};
     for (int pass = 0; pass < 2; pass++) {
         run.is_checking = pass == 0;
         run.user_count = 0;
         for (size_t i = 0; i < count && report->exit_code == CLI_EXIT_OK; i++)
-            pie_read(&run, files[i], SPAN(""), 1);
+            import_xml_read(&run, files[i], SPAN(""), 1);
     }
     if (run.user_count == 0 && report->exit_code == CLI_EXIT_OK)
         cli_import_report_fail(report, 0, "there is no <user/> element");

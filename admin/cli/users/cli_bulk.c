@@ -27,8 +27,8 @@
     }
 
 /* Reads the --where options; false after printing an error. */
-static bool bulkcli_read_query(const struct cli_command *command, struct arena *arena,
-                               Admin__UserCondition ***ret_where, size_t *ret_count)
+static bool cli_bulk_read_query(const struct cli_command *command, struct arena *arena,
+                                Admin__UserCondition ***ret_where, size_t *ret_count)
 {
     *ret_where = arena_zeroed(arena, command->given_count * sizeof(void *));
     for (size_t i = 0; i < command->given_count; i++) {
@@ -52,7 +52,7 @@ static bool bulkcli_read_query(const struct cli_command *command, struct arena *
     return true;
 }
 
-static const struct cli_flag *bulkcli_update_flags(struct arena *arena)
+static const struct cli_flag *cli_bulk_update_flags(struct arena *arena)
 {
     static const struct cli_flag own[] = {
         BULK_WHERE,
@@ -76,12 +76,12 @@ static const struct cli_flag *bulkcli_update_flags(struct arena *arena)
     return flags;
 }
 
-static int bulkcli_update(struct cli_command *command)
+static int cli_bulk_update(struct cli_command *command)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     Admin__UpdateUsersRequest request = ADMIN__UPDATE_USERS_REQUEST__INIT;
     struct cli_object_input input;
-    if (!bulkcli_read_query(command, &arena, &request.where, &request.n_where) ||
+    if (!cli_bulk_read_query(command, &arena, &request.where, &request.n_where) ||
         cli_object_options_read(command, &kinds_directory_user, false, &arena, &input) != 0)
         return CLI_EXIT_USAGE;
     const bool is_all = cli_command_flag(command, "all") != NULL;
@@ -100,7 +100,7 @@ static int bulkcli_update(struct cli_command *command)
     return cli_job_submit(command, CLI_REQUEST(BulkService_UpdateUsers, &request));
 }
 
-static int bulkcli_delete(struct cli_command *command)
+static int cli_bulk_delete(struct cli_command *command)
 {
     const int exit_code =
         cli_command_flag(command, "dry-run")
@@ -110,8 +110,8 @@ static int bulkcli_delete(struct cli_command *command)
 }
 
 /* The messages of both exports have the same fields. */
-static int bulkcli_write_pages(struct cli_command *command, void *request, FILE *file,
-                               size_t *ret_rows)
+static int cli_bulk_write_pages(struct cli_command *command, void *request, FILE *file,
+                                size_t *ret_rows)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct rpc_signature *method = command->verb->data;
@@ -133,18 +133,18 @@ static int bulkcli_write_pages(struct cli_command *command, void *request, FILE 
     return CLI_EXIT_REFUSED;
 }
 
-static int bulkcli_export(struct cli_command *command)
+static int cli_bulk_export(struct cli_command *command)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct rpc_signature *method = command->verb->data;
     void *request = object_value_new(method->in, &arena);
     const char *path = command->args[0];
     size_t rows = 0;
-    if (!bulkcli_read_query(command, &arena, object_value_at(request, "where"),
-                            object_value_count_at(request, "where")))
+    if (!cli_bulk_read_query(command, &arena, object_value_at(request, "where"),
+                             object_value_count_at(request, "where")))
         return CLI_EXIT_USAGE;
     if (strcmp(path, "-") == 0)
-        return bulkcli_write_pages(command, request, stdout, &rows);
+        return cli_bulk_write_pages(command, request, stdout, &rows);
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
     if (!file) {
@@ -152,7 +152,7 @@ static int bulkcli_export(struct cli_command *command)
         return CLI_EXIT_USAGE;
     }
     (void)fputs("\xef\xbb\xbf", file); /* byte order mark, or Excel assumes a code page */
-    const int exit_code = bulkcli_write_pages(command, request, file, &rows);
+    const int exit_code = cli_bulk_write_pages(command, request, file, &rows);
     (void)fclose(file);
     if (exit_code != CLI_EXIT_OK)
         (void)unlink(path);
@@ -163,7 +163,7 @@ static int bulkcli_export(struct cli_command *command)
     return exit_code;
 }
 
-static const struct cli_flag bulkcli_insert_flags[] = {
+static const struct cli_flag cli_bulk_insert_flags[] = {
     {"template", "NAME", "A feature group template for what the rows leave empty.", NULL},
     {"skip-existing", NULL, "Count an existing user as unchanged, not as failed.", NULL},
     BULK_DRY_RUN,
@@ -172,22 +172,22 @@ static const struct cli_flag bulkcli_insert_flags[] = {
     {0},
 };
 
-static const struct cli_flag bulkcli_file_flags[] = {
+static const struct cli_flag cli_bulk_file_flags[] = {
     CLI_TABLE_FILE_ENCODING,
     CLI_JOB_NO_WAIT,
     {0},
 };
 
-static const struct cli_flag bulkcli_export_flags[] = {BULK_WHERE, {0}};
+static const struct cli_flag cli_bulk_export_flags[] = {BULK_WHERE, {0}};
 
-static const struct cli_flag bulkcli_rebalance_flags[] = {
+static const struct cli_flag cli_bulk_rebalance_flags[] = {
     {"dry-run", NULL, "Only report who would move.", NULL},
     {"include-unassigned", NULL, "Also assign the users who have no home node.", NULL},
     CLI_JOB_NO_WAIT,
     {0},
 };
 
-static int bulkcli_rebalance(struct cli_command *command)
+static int cli_bulk_rebalance(struct cli_command *command)
 {
     Admin__RebalanceRequest request = ADMIN__REBALANCE_REQUEST__INIT;
     if (command->arg_count > 0)
@@ -197,14 +197,14 @@ static int bulkcli_rebalance(struct cli_command *command)
     return cli_job_submit(command, CLI_REQUEST(BulkService_RebalanceUsers, &request));
 }
 
-static const struct cli_flag bulkcli_dry_file_flags[] = {
+static const struct cli_flag cli_bulk_dry_file_flags[] = {
     BULK_DRY_RUN,
     CLI_TABLE_FILE_ENCODING,
     CLI_JOB_NO_WAIT,
     {0},
 };
 
-static const struct cli_flag bulkcli_convert_flags[] = {
+static const struct cli_flag cli_bulk_convert_flags[] = {
     {"scheme", "user-id|directory-uri", "Derive each address by this scheme.", NULL},
     {"from-domain", "DOMAIN", "Only users of this domain.", NULL},
     {"to-domain", "DOMAIN", "The new domain of the addresses.", NULL},
@@ -214,54 +214,56 @@ static const struct cli_flag bulkcli_convert_flags[] = {
     {0},
 };
 
-static char *bulkcli_text(const struct cli_command *command, const char *flag,
-                          struct arena *arena)
+static char *cli_bulk_text(const struct cli_command *command, const char *flag,
+                           struct arena *arena)
 {
     const char *value = cli_command_flag(command, flag);
     return arena_text(arena, span_text(value ? value : ""));
 }
 
-static int bulkcli_convert(struct cli_command *command)
+static int cli_bulk_convert(struct cli_command *command)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     Admin__ConvertAddressesRequest request = ADMIN__CONVERT_ADDRESSES_REQUEST__INIT;
-    if (!bulkcli_read_query(command, &arena, &request.where, &request.n_where))
+    if (!cli_bulk_read_query(command, &arena, &request.where, &request.n_where))
         return CLI_EXIT_USAGE;
-    request.scheme = bulkcli_text(command, "scheme", &arena);
-    request.from_domain = bulkcli_text(command, "from-domain", &arena);
-    request.to_domain = bulkcli_text(command, "to-domain", &arena);
+    request.scheme = cli_bulk_text(command, "scheme", &arena);
+    request.from_domain = cli_bulk_text(command, "from-domain", &arena);
+    request.to_domain = cli_bulk_text(command, "to-domain", &arena);
     request.dry_run = cli_command_flag(command, "dry-run") != NULL;
     return cli_job_submit(command, CLI_REQUEST(BulkService_ConvertAddresses, &request));
 }
 
-static const struct cli_verb bulkcli_verbs[] = {
+static const struct cli_verb cli_bulk_verb_rows[] = {
     {"group", "rebalance", "[NAME] [--dry-run] [--include-unassigned]",
-     "Reassign users to home nodes by the groups' modes.", 0, 0, 1, .run = bulkcli_rebalance,
-     .flags = bulkcli_rebalance_flags},
+     "Reassign users to home nodes by the groups' modes.", 0, 0, 1, .run = cli_bulk_rebalance,
+     .flags = cli_bulk_rebalance_flags},
     {"bulk", "update", "FILE | --where FIELD=PATTERN --FIELD VALUE",
      "Set fields of the users in a CSV file, or of those that a query selects.", 0, 0, 1,
-     .run = bulkcli_update, .make_flags = bulkcli_update_flags},
+     .run = cli_bulk_update, .make_flags = cli_bulk_update_flags},
     {"bulk", "insert", "FILE", "Create users from a Bulk Administration CSV file.", 0, 1, 1,
-     .run = cli_upload_run, .flags = bulkcli_insert_flags, .data = &cli_upload_users},
+     .run = cli_upload_run, .flags = cli_bulk_insert_flags, .data = &cli_upload_users},
     {"bulk", "delete", "FILE [--dry-run] [--yes]", "Remove the users that a file lists.",
-     CLI_OPTION_YES, 1, 1, .run = bulkcli_delete, .flags = bulkcli_dry_file_flags,
+     CLI_OPTION_YES, 1, 1, .run = cli_bulk_delete, .flags = cli_bulk_dry_file_flags,
      .data = &cli_upload_removals},
-    {"bulk", "export", "FILE", "Write users to a new CSV file.", 0, 1, 1, .run = bulkcli_export,
-     .flags = bulkcli_export_flags, .data = RPC_SIGNATURE(BulkService_ExportUsers)},
+    {"bulk", "export", "FILE", "Write users to a new CSV file.", 0, 1, 1,
+     .run = cli_bulk_export, .flags = cli_bulk_export_flags,
+     .data = RPC_SIGNATURE(BulkService_ExportUsers)},
     {"bulk", "rename", "FILE [--dry-run]", "Change the IM addresses that a CSV file lists.", 0,
-     1, 1, .run = cli_upload_run, .flags = bulkcli_dry_file_flags, .data = &cli_upload_renames},
+     1, 1, .run = cli_upload_run, .flags = cli_bulk_dry_file_flags,
+     .data = &cli_upload_renames},
     {"bulk", "convert", "--scheme SCHEME | --to-domain DOMAIN [--dry-run]",
-     "Convert IM addresses to another scheme or domain.", 0, 0, 0, .run = bulkcli_convert,
-     .flags = bulkcli_convert_flags},
+     "Convert IM addresses to another scheme or domain.", 0, 0, 0, .run = cli_bulk_convert,
+     .flags = cli_bulk_convert_flags},
     {"bulk", "sip-credentials", "FILE", "Set the SIP passwords of users from a CSV file.", 0, 1,
-     1, .run = cli_upload_run, .flags = bulkcli_file_flags,
+     1, .run = cli_upload_run, .flags = cli_bulk_file_flags,
      .data = &cli_upload_sip_credentials},
     {"bulk", "import-lines", "FILE", "Add or update lines from a CSV file.", 0, 1, 1,
-     .run = cli_upload_run, .flags = bulkcli_file_flags, .data = &cli_upload_lines},
+     .run = cli_upload_run, .flags = cli_bulk_file_flags, .data = &cli_upload_lines},
     {"bulk", "import-contacts", "FILE", "Add contacts from a CSV file.", 0, 1, 1,
-     .run = cli_upload_run, .flags = bulkcli_dry_file_flags, .data = &cli_upload_contacts},
+     .run = cli_upload_run, .flags = cli_bulk_dry_file_flags, .data = &cli_upload_contacts},
     {"bulk", "export-contacts", "FILE", "Write contact lists to a new CSV file.", 0, 1, 1,
-     .run = bulkcli_export, .flags = bulkcli_export_flags,
+     .run = cli_bulk_export, .flags = cli_bulk_export_flags,
      .data = RPC_SIGNATURE(BulkService_ExportContacts)},
     {"job", "list", "", "List LDAP syncs and bulk jobs.", 0, 0, 0, .run = cli_job_list},
     {"job", "show", "JOB", "Show the progress and the report of a job.", 0, 1, 1,
@@ -271,4 +273,4 @@ static const struct cli_verb bulkcli_verbs[] = {
      .run = cli_job_cancel},
 };
 
-const struct cli_verb_table cli_bulk_verbs = CLI_VERBS(bulkcli_verbs);
+const struct cli_verb_table cli_bulk_verbs = CLI_VERBS(cli_bulk_verb_rows);

@@ -10,11 +10,11 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/xml/xml_writer.h"
 
-#define PORTABLE_NS "urn:xmpp:pie:0"
+#define XEP0227_FILE_NS "urn:xmpp:pie:0"
 
-enum { PORTABLE_PAGE = 500 };
+enum { XEP0227_FILE_PAGE = 500 };
 
-struct portable_export {
+struct xep0227_file_export {
     struct cli_command *command;
     FILE *file;
     bool is_archive_only;
@@ -23,12 +23,12 @@ struct portable_export {
     struct strbuf host; /* the domain of the open <host> */
 };
 
-static struct span portable_domain_of(const char *user)
+static struct span xep0227_file_domain_of(const char *user)
 {
     return span_from(span_text(user), span_index(span_text(user), '@') + 1);
 }
 
-static void portable_open_host(struct portable_export *e, struct span domain)
+static void xep0227_file_open_host(struct xep0227_file_export *e, struct span domain)
 {
     CLEANUP(strbuf_done) struct strbuf jid = {0};
     if (span_equal(domain, strbuf_span(&e->host)))
@@ -40,13 +40,13 @@ static void portable_open_host(struct portable_export *e, struct span domain)
 }
 
 /* Writes one `<user/>`. user is a bare JID. */
-static void portable_export_user(struct portable_export *e, const char *user)
+static void xep0227_file_export_user(struct xep0227_file_export *e, const char *user)
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
     CLEANUP(strbuf_done) struct strbuf cursor = {0};
     const struct span local = span_first(span_text(user), span_index(span_text(user), '@'));
     xml_writer_attr(&name, "name", local);
-    portable_open_host(e, portable_domain_of(user));
+    xep0227_file_open_host(e, xep0227_file_domain_of(user));
     (void)fprintf(e->file, "<user%s>", name.data);
     strbuf_add_text(&cursor, "");
     do {
@@ -67,23 +67,23 @@ static void portable_export_user(struct portable_export *e, const char *user)
     e->count++;
 }
 
-static void portable_export_room(struct portable_export *e, const char *name)
+static void xep0227_file_export_room(struct xep0227_file_export *e, const char *name)
 {
     Admin__GetRoomRequest request = ADMIN__GET_ROOM_REQUEST__INIT;
     request.room = UNCONST(name);
     CLEANUP(cli_command_release)
     Admin__Room *room = CLI_CALL(e->command, RoomService_Get, &request, &e->exit_code);
     if (room)
-        portable_export_user(e, room->room);
+        xep0227_file_export_user(e, room->room);
 }
 
-static void portable_export_named(struct portable_export *e, const char *name,
-                                  struct span domain)
+static void xep0227_file_export_named(struct xep0227_file_export *e, const char *name,
+                                      struct span domain)
 {
-    const struct span host = portable_domain_of(name), service = SPAN("conference.");
+    const struct span host = xep0227_file_domain_of(name), service = SPAN("conference.");
     if (e->is_archive_only && span_has_prefix(host, service) &&
         span_equal(span_from(host, service.size), domain)) {
-        portable_export_room(e, name);
+        xep0227_file_export_room(e, name);
         return;
     }
     Admin__GetUserRequest request = ADMIN__GET_USER_REQUEST__INIT;
@@ -91,28 +91,28 @@ static void portable_export_named(struct portable_export *e, const char *name,
     CLEANUP(cli_command_release)
     Admin__User *user = CLI_CALL(e->command, UserService_Get, &request, &e->exit_code);
     if (user)
-        portable_export_user(e, user->user);
+        xep0227_file_export_user(e, user->user);
 }
 
 /* Writes the users of one domain. Sets next to the first domain that sorts after `after`,
  * skipping this one and the default domain `own`; empty if there is none. */
-static void portable_export_domain(struct portable_export *e, struct span domain,
-                                   struct span own, struct span after, struct strbuf *next)
+static void xep0227_file_export_domain(struct xep0227_file_export *e, struct span domain,
+                                       struct span own, struct span after, struct strbuf *next)
 {
     strbuf_clear(next);
     CLEANUP(strbuf_done) struct strbuf token = {0};
     strbuf_add_text(&token, "");
     do {
         Admin__ListUsersRequest request = ADMIN__LIST_USERS_REQUEST__INIT;
-        request.page_size = PORTABLE_PAGE;
+        request.page_size = XEP0227_FILE_PAGE;
         request.page_token = token.data;
         CLEANUP(cli_command_release)
         Admin__ListUsersResponse *page =
             CLI_CALL(e->command, UserService_List, &request, &e->exit_code);
         for (size_t i = 0; page && i < page->n_users && e->exit_code == CLI_EXIT_OK; i++) {
-            const struct span other = portable_domain_of(page->users[i]->user);
+            const struct span other = xep0227_file_domain_of(page->users[i]->user);
             if (span_equal(other, domain)) {
-                portable_export_user(e, page->users[i]->user);
+                xep0227_file_export_user(e, page->users[i]->user);
             } else if (!span_equal(other, own) && span_compare(other, after) > 0 &&
                        (next->size == 0 || span_compare(other, strbuf_span(next)) < 0)) {
                 strbuf_clear(next);
@@ -125,19 +125,19 @@ static void portable_export_domain(struct portable_export *e, struct span domain
 }
 
 /* One <host> for each domain, the default one first. */
-static void portable_export_all(struct portable_export *e, struct span own)
+static void xep0227_file_export_all(struct xep0227_file_export *e, struct span own)
 {
     CLEANUP(strbuf_done) struct strbuf domain = {0}, next = {0};
-    portable_export_domain(e, own, own, SPAN(""), &next);
+    xep0227_file_export_domain(e, own, own, SPAN(""), &next);
     while (next.size > 0 && e->exit_code == CLI_EXIT_OK) {
         strbuf_clear(&domain);
         strbuf_add(&domain, strbuf_span(&next));
-        portable_export_domain(e, strbuf_span(&domain), own, strbuf_span(&domain), &next);
+        xep0227_file_export_domain(e, strbuf_span(&domain), own, strbuf_span(&domain), &next);
     }
 }
 
 /* Appends the default domain, or nothing if the status call fails. */
-static void portable_domain(struct portable_export *e, struct strbuf *out)
+static void xep0227_file_domain(struct xep0227_file_export *e, struct strbuf *out)
 {
     Admin__GetClusterStatusRequest request = ADMIN__GET_CLUSTER_STATUS_REQUEST__INIT;
     CLEANUP(cli_command_release)
@@ -147,9 +147,9 @@ static void portable_domain(struct portable_export *e, struct strbuf *out)
 }
 
 /* The file gets mode 0600, because it contains password verifiers. */
-static int portable_export(struct cli_command *command, bool is_archive_only)
+static int xep0227_file_export(struct cli_command *command, bool is_archive_only)
 {
-    struct portable_export e = {.command = command, .is_archive_only = is_archive_only};
+    struct xep0227_file_export e = {.command = command, .is_archive_only = is_archive_only};
     CLEANUP(strbuf_done) struct strbuf domain = {0};
     const char *path = command->args[0];
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -159,14 +159,15 @@ static int portable_export(struct cli_command *command, bool is_archive_only)
                          strerror(errno));
         return CLI_EXIT_USAGE;
     }
-    portable_domain(&e, &domain);
-    (void)fputs("<?xml version='1.0' encoding='UTF-8'?>\n<server-data xmlns='" PORTABLE_NS "'>",
+    xep0227_file_domain(&e, &domain);
+    (void)fputs("<?xml version='1.0' encoding='UTF-8'?>\n<server-data xmlns='" XEP0227_FILE_NS
+                "'>",
                 e.file);
-    portable_open_host(&e, strbuf_span(&domain));
+    xep0227_file_open_host(&e, strbuf_span(&domain));
     for (size_t i = 1; i < command->arg_count && e.exit_code == CLI_EXIT_OK; i++)
-        portable_export_named(&e, command->args[i], strbuf_span(&domain));
+        xep0227_file_export_named(&e, command->args[i], strbuf_span(&domain));
     if (command->arg_count == 1 && e.exit_code == CLI_EXIT_OK)
-        portable_export_all(&e, strbuf_span(&domain));
+        xep0227_file_export_all(&e, strbuf_span(&domain));
     strbuf_done(&e.host);
     (void)fputs("</host></server-data>\n", e.file);
     const bool is_cut = ferror(e.file);
@@ -186,10 +187,10 @@ static int portable_export(struct cli_command *command, bool is_archive_only)
 
 int cli_xep0227_export(struct cli_command *command)
 {
-    return portable_export(command, false);
+    return xep0227_file_export(command, false);
 }
 
 int cli_xep0227_archive(struct cli_command *command)
 {
-    return portable_export(command, true);
+    return xep0227_file_export(command, true);
 }

@@ -57,7 +57,7 @@ struct httpd_connection {
     struct httpd_call *call;
     struct wheel_timer deadline;
     struct httpd_request origin; /* only the addresses are set */
-    uint8_t customer[CIDR_ADDRESS_SIZE];
+    uint8_t client_network[CIDR_ADDRESS_SIZE];
     bool is_sending; /* a reply has not been taken by the kernel yet */
     bool is_idle;    /* no byte of the next request has arrived */
 };
@@ -407,9 +407,10 @@ static void httpd_on_deadline(struct wheel_timer *timer, void *arg)
 }
 
 /* Returns false if the address is at its limit. */
-static bool httpd_count_address(struct httpd *server, const uint8_t *customer, bool is_shared)
+static bool httpd_count_address(struct httpd *server, const uint8_t *client_network,
+                                bool is_shared)
 {
-    const struct span key = span_of(customer, CIDR_ADDRESS_SIZE);
+    const struct span key = span_of(client_network, CIDR_ADDRESS_SIZE);
     const uint32_t max = is_shared ? 0 : server->config.connections_per_address_max;
     uint32_t *count = hashmap_find(&server->addresses, key);
     if (!count) {
@@ -422,9 +423,9 @@ static bool httpd_count_address(struct httpd *server, const uint8_t *customer, b
     return true;
 }
 
-static void httpd_uncount_address(struct httpd *server, const uint8_t *customer)
+static void httpd_uncount_address(struct httpd *server, const uint8_t *client_network)
 {
-    const struct span key = span_of(customer, CIDR_ADDRESS_SIZE);
+    const struct span key = span_of(client_network, CIDR_ADDRESS_SIZE);
     uint32_t *count = hashmap_find(&server->addresses, key);
     if (--*count == 0)
         free(hashmap_remove(&server->addresses, key));
@@ -438,7 +439,7 @@ static void httpd_on_closed(int rc, void *arg)
     http1_free(c->http);
     wheel_cancel(loop_wheel(server->config.loop), &c->deadline);
     LIST_REMOVE(c, entry);
-    httpd_uncount_address(server, c->customer);
+    httpd_uncount_address(server, c->client_network);
     if (server->config.connections_max)
         listener_release(server->listener);
     metric_add(server->open, -1);
@@ -495,14 +496,14 @@ static void httpd_admit(struct httpd *server, int fd, const struct sockaddr_stor
     struct httpd_connection *c = mem_zeroed(1, sizeof(*c));
     c->server = server;
     c->origin.peer = *peer;
-    cidr_address(peer, c->customer);
-    cidr_customer(c->customer);
-    if (!httpd_count_address(server, c->customer, is_shared))
+    cidr_address(peer, c->client_network);
+    cidr_customer(c->client_network);
+    if (!httpd_count_address(server, c->client_network, is_shared))
         (void)close(fd);
     else if (httpd_connection_start(c, fd) == 0)
         return;
     else
-        httpd_uncount_address(server, c->customer);
+        httpd_uncount_address(server, c->client_network);
     metric_add(server->refused, 1);
     listener_release(server->listener);
     free(c);

@@ -12,19 +12,19 @@
 #include "cluster/services/telephony/telephony_sync.h"
 #include "proto/xml/xml_builder.h"
 
-struct whereabouts {
+struct person_query {
     struct telephony_person *person;
     const Admin__TelephonyCluster *cluster;
 };
 
-static void whereabouts_release(struct telephony_person *person)
+static void person_query_release(struct telephony_person *person)
 {
     if (--person->waiting_count == 0)
         person->done(person->call);
 }
 
-static Admin__PersonTelephony *whereabouts_add(const struct whereabouts *w, const char *state,
-                                               const char *text)
+static Admin__PersonTelephony *person_query_add(const struct person_query *w, const char *state,
+                                                const char *text)
 {
     struct arena *arena = &w->person->call->arena;
     Admin__PersonDetails *details = w->person->details;
@@ -41,15 +41,15 @@ static Admin__PersonTelephony *whereabouts_add(const struct whereabouts *w, cons
     return row;
 }
 
-static void whereabouts_add_silent(const struct whereabouts *w, const char *why)
+static void person_query_add_silent(const struct person_query *w, const char *why)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     strbuf_printf(&text, "The cluster cannot be asked: %s.", why);
-    (void)whereabouts_add(w, TELEPHONY_PERSON_UNREACHABLE, text.data);
+    (void)person_query_add(w, TELEPHONY_PERSON_UNREACHABLE, text.data);
 }
 
-static Admin__LoginEvent *whereabouts_event(const struct whereabouts *w,
-                                            const struct xml_node *login)
+static Admin__LoginEvent *person_query_event(const struct person_query *w,
+                                             const struct xml_node *login)
 {
     struct arena *arena = &w->person->call->arena;
     Admin__LoginEvent *e = object_value_new(&admin__login_event__descriptor, arena);
@@ -77,9 +77,9 @@ static Admin__LoginEvent *whereabouts_event(const struct whereabouts *w,
     return e;
 }
 
-static void whereabouts_user_answered(const struct telephony_remote_reply *reply, void *arg)
+static void person_query_user_answered(const struct telephony_remote_reply *reply, void *arg)
 {
-    const struct whereabouts *w = arg;
+    const struct person_query *w = arg;
     struct rpc_call *call = w->person->call;
     const struct xml_node *user =
         reply->result ? xml_node_child(reply->result, "user", NULL) : NULL;
@@ -89,24 +89,25 @@ static void whereabouts_user_answered(const struct telephony_remote_reply *reply
     Admin__EndUser *local = NULL;
 
     if (!user && !reply->is_not_found)
-        whereabouts_add_silent(w, reply->result ? "its answer has no user" : reply->reason);
+        person_query_add_silent(w, reply->result ? "its answer has no user" : reply->reason);
     else if (user && (oauth_sharing_find_user(services_context_view(call), &named, &call->arena,
                                               &local) != 1 ||
                       strcmp(local->address, w->person->details->entry->address) != 0))
-        (void)whereabouts_add(w, TELEPHONY_PERSON_OTHER,
-                              "Another person has this user ID there.");
+        (void)person_query_add(w, TELEPHONY_PERSON_OTHER,
+                               "Another person has this user ID there.");
     else if (user && telephony_remote_is_at_home(user))
-        (void)whereabouts_add(w, TELEPHONY_PERSON_ACTIVE,
-                              "This is the user's home cluster; look there for failed logins.");
+        (void)person_query_add(
+            w, TELEPHONY_PERSON_ACTIVE,
+            "This is the user's home cluster; look there for failed logins.");
     else if (user)
-        (void)whereabouts_add(w, login_reason_row(LOGIN_REASON_NOT_HOME)->code,
-                              "The user is inactive there, or has another home cluster.");
-    whereabouts_release(w->person);
+        (void)person_query_add(w, login_reason_row(LOGIN_REASON_NOT_HOME)->code,
+                               "The user is inactive there, or has another home cluster.");
+    person_query_release(w->person);
 }
 
-static void whereabouts_logins_answered(const struct telephony_remote_reply *reply, void *arg)
+static void person_query_logins_answered(const struct telephony_remote_reply *reply, void *arg)
 {
-    struct whereabouts *w = arg;
+    struct person_query *w = arg;
     struct telephony_person *person = w->person;
     struct http_client *client = telephony_sync_client(services_context_of(person->call));
     const char *state = reply->result ? telephony_remote_text(reply->result, "state") : "";
@@ -114,24 +115,24 @@ static void whereabouts_logins_answered(const struct telephony_remote_reply *rep
     if (!state[0] && !reply->is_not_found && client &&
         (reply->result || reply->status == TELEPHONY_REMOTE_UNSUPPORTED)) {
         telephony_remote_get_user(client, w->cluster, person->details->entry->name,
-                                  whereabouts_user_answered, w);
+                                  person_query_user_answered, w);
         return;
     }
     if (state[0])
-        whereabouts_add(w, state, telephony_remote_text(reply->result, "text"))->has_logins =
+        person_query_add(w, state, telephony_remote_text(reply->result, "text"))->has_logins =
             true;
     else if (!reply->is_not_found)
-        whereabouts_add_silent(w, reply->reason);
+        person_query_add_silent(w, reply->reason);
     const struct xml_node *login =
         state[0] ? xml_node_child(reply->result, "login", NULL) : NULL;
     for (size_t n = 0; login && n < TELEPHONY_PERSON_EVENTS_MAX; n++) {
-        person->logins.events[person->logins.n_events++] = whereabouts_event(w, login);
+        person->logins.events[person->logins.n_events++] = person_query_event(w, login);
         login = xml_node_next(login, "login", NULL);
     }
-    whereabouts_release(person);
+    person_query_release(person);
 }
 
-static void whereabouts_ask(struct whereabouts *w, struct http_client *client)
+static void person_query_ask(struct person_query *w, struct http_client *client)
 {
     CLEANUP(xml_builder_done) struct xml_builder arguments = {0};
     const Admin__PersonDetails *details = w->person->details;
@@ -145,7 +146,7 @@ static void whereabouts_ask(struct whereabouts *w, struct http_client *client)
     w->person->waiting_count++;
     telephony_remote_ask(client, w->cluster, "getUserLogins",
                          arena_text(&w->person->call->arena, xml_builder_finish(&arguments)),
-                         TELEPHONY_REMOTE_LOOKUP_MS, whereabouts_logins_answered, w);
+                         TELEPHONY_REMOTE_LOOKUP_MS, person_query_logins_answered, w);
 }
 
 void telephony_person_ask(struct telephony_person *person)
@@ -163,15 +164,15 @@ void telephony_person_ask(struct telephony_person *person)
     person->details->telephony = arena_zeroed(&call->arena, (count + 1) * sizeof(void *));
     person->waiting_count = 1;
     for (size_t i = 0; i < count; i++) {
-        struct whereabouts *w = arena_zeroed(&call->arena, sizeof(*w));
-        *w = (struct whereabouts){person, clusters[i]};
+        struct person_query *w = arena_zeroed(&call->arena, sizeof(*w));
+        *w = (struct person_query){person, clusters[i]};
         if (clusters[i]->learned_from[0])
             person->has_learned = true;
         else if (!client || telephony_remote_has_refused(clusters[i]))
-            whereabouts_add_silent(w, client ? "it refuses the AXL user"
-                                             : "this node is stopping");
+            person_query_add_silent(w, client ? "it refuses the AXL user"
+                                              : "this node is stopping");
         else
-            whereabouts_ask(w, client);
+            person_query_ask(w, client);
     }
-    whereabouts_release(person);
+    person_query_release(person);
 }
