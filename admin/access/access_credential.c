@@ -199,10 +199,8 @@ struct credential_page {
     size_t max;
 };
 
-static bool credential_page_add(const void *object, void *arg)
+static bool credential_page_add(struct credential_page *page, const admin_credential *from)
 {
-    struct credential_page *page = arg;
-    const admin_credential *from = object;
     if (page->list.n_credentials == page->max) {
         page->list.next_page_token = page->list.credentials[page->max - 1]->name;
         return false;
@@ -227,9 +225,13 @@ static void credential_list(struct rpc_call *call, const Admin__ListObjectsReque
     if (!services_context_has_directory(call))
         return;
     page.list.credentials = arena_zeroed(&call->arena, page.max * sizeof(void *));
-    const int rc = object_store_list(services_context_view(call), call->method->data,
-                                     span_text(request->prefix), span_text(request->page_token),
-                                     credential_page_add, &page);
+    int rc = 0;
+    OBJECT_LOOP (admin_credential, credential,
+                 object_store_open(services_context_view(call), call->method->data,
+                                   span_text(request->prefix), span_text(request->page_token),
+                                   &rc))
+        if (!credential_page_add(&page, credential))
+            break;
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
                       err_name(rc));

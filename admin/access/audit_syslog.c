@@ -55,24 +55,20 @@ struct audit_syslog {
 /* ---- The queue -------------------------------------------------------------------------- */
 
 struct syslog_backlog {
-    size_t count, max;
+    size_t count;
     uint64_t oldest_s; /* its age */
 };
 
-static bool syslog_count(const void *object, void *arg)
-{
-    struct syslog_backlog *backlog = arg;
-    const uint64_t time_us = ((const audit_record *)object)->time_us, now_us = wallclock_us();
-    if (backlog->count++ == 0 && time_us < now_us)
-        backlog->oldest_s = (now_us - time_us) / 1000000;
-    return backlog->count < backlog->max;
-}
-
 static struct syslog_backlog syslog_backlog(const struct statedb_view *view, size_t max)
 {
-    struct syslog_backlog backlog = {.max = max};
-    (void)object_store_list(view, &kinds_access_unsent, SPAN(""), SPAN(""), syslog_count,
-                            &backlog);
+    struct syslog_backlog backlog = {0};
+    OBJECT_EACH (kinds_access_unsent, record, view, NULL) {
+        const uint64_t time_us = record->time_us, now_us = wallclock_us();
+        if (backlog.count++ == 0 && time_us < now_us)
+            backlog.oldest_s = (now_us - time_us) / 1000000;
+        if (backlog.count >= max)
+            break;
+    }
     return backlog;
 }
 
@@ -165,11 +161,10 @@ static void syslog_connected(int result, void *arg)
     loop_timer_after(loop, &s->deadline, SYSLOG_DEADLINE_MS);
 }
 
-static bool syslog_take(const void *object, void *arg)
+static bool syslog_take(struct audit_syslog *s, const audit_record *unsent)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    struct audit_syslog *s = arg;
-    audit_record record = *(const audit_record *)object;
+    audit_record record = *unsent;
 
     object_batch_delete(&s->deletions, &kinds_access_unsent, span_text(record.name))
         ->is_required = false;
@@ -192,7 +187,9 @@ static void syslog_poll(struct wheel_timer *timer, void *arg)
     metric_set(s->delay, config ? (double)syslog_backlog(view, 1).oldest_s : 0);
     if (config && status.is_leader) {
         s->facility = config->facility;
-        (void)object_store_list(view, &kinds_access_unsent, SPAN(""), SPAN(""), syslog_take, s);
+        OBJECT_EACH (kinds_access_unsent, record, view, NULL)
+            if (!syslog_take(s, record))
+                break;
     }
     if (!config || s->deletions.count == 0) {
         strbuf_clear(&s->error);

@@ -377,10 +377,9 @@ static audit_record audit_visible(const struct audit_search *s, const audit_reco
     return r;
 }
 
-static bool audit_visit(const void *object, void *arg)
+static bool audit_visit(struct audit_search *s, const audit_record *stored)
 {
-    struct audit_search *s = arg;
-    const audit_record visible = audit_visible(s, object), *r = &visible;
+    const audit_record visible = audit_visible(s, stored), *r = &visible;
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     ProtobufCMessage *copy = NULL;
     if (r->time_us < s->ask->since_us)
@@ -418,9 +417,12 @@ static void audit_list(struct rpc_call *call, const Admin__ListAuditRecordsReque
     if (!services_context_has_directory(call))
         return;
     s.list.records = arena_zeroed(&call->arena, s.max * sizeof(void *));
-    const int rc =
-        object_store_list(replica_view(services_context_of(call)->replica), &kinds_access_audit,
-                          SPAN(""), span_text(after), audit_visit, &s);
+    int rc = 0;
+    OBJECT_EACH_FROM (kinds_access_audit, record,
+                      replica_view(services_context_of(call)->replica), SPAN(""),
+                      span_text(after), &rc)
+        if (!audit_visit(&s, record))
+            break;
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
                       err_name(rc));

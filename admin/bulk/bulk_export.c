@@ -59,24 +59,10 @@ static bool export_add_contact(struct span contact, const Store__RosterRow *row,
     return !page->is_full;
 }
 
-static bool export_add_user(const void *object, void *arg)
-{
-    const Admin__EndUser *user = object;
-    struct export_page *page = arg;
-    const Admin__ExportContactsRequest *request =
-        RPC_CALL_REQUEST(page->call, Admin__ExportContactsRequest);
-    page->user = span_text(user->address);
-    if (bulk_query_matches(request->where, request->n_where, user, &page->call->arena))
-        page->rc = read_roster(page->view, page->user, export_add_contact, page);
-    if (!page->is_full && ++page->user_count == EXPORT_PAGE_USERS) {
-        page->is_full = true;
-        strbuf_add(&page->token, page->user);
-    }
-    return !page->is_full && page->rc == 0;
-}
-
 static int export_fill_page(struct export_page *page, struct span token)
 {
+    const Admin__ExportContactsRequest *request =
+        RPC_CALL_REQUEST(page->call, Admin__ExportContactsRequest);
     const size_t slash = span_index(token, '/');
     page->user = span_first(token, slash);
     if (token.size == 0)
@@ -88,8 +74,19 @@ static int export_fill_page(struct export_page *page, struct span token)
         rc = read_roster(page->view, page->user, export_add_contact, page);
         page->after_contact = SPAN_NONE;
     }
-    if (rc == 0 && !page->is_full)
-        rc = directory_user_list(page->view, page->user, export_add_user, page);
+    if (rc != 0 || page->is_full)
+        return rc < 0 ? rc : page->rc;
+    DIRECTORY_USER_EACH (user, page->view, page->user, &rc) {
+        page->user = span_text(user->address);
+        if (bulk_query_matches(request->where, request->n_where, user, &page->call->arena))
+            page->rc = read_roster(page->view, page->user, export_add_contact, page);
+        if (!page->is_full && ++page->user_count == EXPORT_PAGE_USERS) {
+            page->is_full = true;
+            strbuf_add(&page->token, page->user);
+        }
+        if (page->is_full || page->rc != 0)
+            break;
+    }
     return rc < 0 ? rc : page->rc;
 }
 
@@ -135,10 +132,8 @@ static struct span export_cell(const Admin__EndUser *user, const char *field,
     return is_flag ? span_first(text, 1) : text;
 }
 
-static bool export_add_entry(const void *object, void *arg)
+static bool export_add_entry(struct export_page *page, const Admin__EndUser *user)
 {
-    const Admin__EndUser *user = object;
-    struct export_page *page = arg;
     const Admin__ExportUsersRequest *request =
         RPC_CALL_REQUEST(page->call, Admin__ExportUsersRequest);
     if (bulk_query_matches(request->where, request->n_where, user, &page->call->arena)) {
@@ -160,7 +155,11 @@ static int export_fill_users(struct export_page *page, struct span token)
     for (size_t i = 0; token.size == 0 && i < EXPORT_COLUMNS; i++)
         strbuf_printf(&page->csv, "%s%s", export_columns[i].header,
                       i + 1 < EXPORT_COLUMNS ? "," : "\r\n");
-    return directory_user_list(page->view, token, export_add_entry, page);
+    int rc = 0;
+    DIRECTORY_USER_EACH (user, page->view, token, &rc)
+        if (!export_add_entry(page, user))
+            break;
+    return rc;
 }
 
 /* ---- The calls -------------------------------------------------------------------------- */

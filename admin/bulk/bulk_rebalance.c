@@ -114,19 +114,6 @@ static void rebalance_user(struct rebalance_scan *scan, const Admin__EndUser *fo
     }
 }
 
-static bool rebalance_visit(const void *object, void *arg)
-{
-    const Admin__EndUser *user = object;
-    struct rebalance_scan *scan = arg;
-
-    scan->has_more = scan->count++ == JOB_RUN_STEP_ROWS || job_run_is_full(scan->run);
-    if (scan->has_more)
-        return false;
-    rebalance_user(scan, user);
-    job_run_set_cursor(scan->run, user->address);
-    return true;
-}
-
 static void rebalance_finish(struct job_run *run)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
@@ -159,7 +146,13 @@ static void rebalance_step(struct job_run *run)
         return;
     }
     if (rc == 0)
-        rc = directory_user_list(run->view, after, rebalance_visit, &scan);
+        DIRECTORY_USER_EACH (user, run->view, after, &rc) {
+            scan.has_more = scan.count++ == JOB_RUN_STEP_ROWS || job_run_is_full(scan.run);
+            if (scan.has_more)
+                break;
+            rebalance_user(&scan, user);
+            job_run_set_cursor(scan.run, user->address);
+        }
     if (rc < 0) {
         job_run_set_message(run, "the store cannot be read: %s", err_name(rc));
         job_run_finish(run, JOB_FAILED);
@@ -185,15 +178,6 @@ static void rebalance_add_home(struct rebalance_homes *list, uint64_t id, const 
     home->node_id = id;
     home->node = arena_text(list->arena, span_text(name));
     list->homes[list->count++] = home;
-}
-
-static bool rebalance_add_node(const Store__NodeRow *row, void *arg)
-{
-    struct rebalance_homes *list = arg;
-
-    if (!row->is_removed)
-        rebalance_add_home(list, row->node_id, row->name);
-    return list->count < PLACEMENT_NODES_MAX;
 }
 
 static int rebalance_by_name(const void *a, const void *b)
@@ -235,7 +219,12 @@ void bulk_rebalance_submit(struct rpc_call *call, const Admin__RebalanceRequest 
         return;
     struct rebalance_homes *list = arena_zeroed(&call->arena, sizeof(*list));
     list->arena = &call->arena;
-    (void)read_node_table(view, rebalance_add_node, list);
+    READ_EACH (read_node_table, it, view, NULL) {
+        if (!it.row->is_removed)
+            rebalance_add_home(list, it.row->node_id, it.row->name);
+        if (list->count >= PLACEMENT_NODES_MAX)
+            break;
+    }
     qsort((void *)list->homes, list->count, sizeof(void *), rebalance_by_name);
     rebalance_add_home(list, 0, "unassigned");
 

@@ -155,25 +155,6 @@ static void convert_user(struct job_run *run, const Admin__EndUser *former)
     (void)job_run_edit(run, item, former, user);
 }
 
-struct convert_scan {
-    struct job_run *run;
-    size_t count;
-    bool has_more;
-};
-
-static bool convert_visit(const void *object, void *arg)
-{
-    const Admin__EndUser *user = object;
-    struct convert_scan *scan = arg;
-
-    scan->has_more = scan->count++ == JOB_RUN_STEP_ROWS || job_run_is_full(scan->run);
-    if (scan->has_more)
-        return false;
-    convert_user(scan->run, user);
-    job_run_set_cursor(scan->run, user->address);
-    return true;
-}
-
 /* A conversion of all users also sets the scheme, so that new users get such addresses too. */
 static void convert_set_scheme(struct job_run *run)
 {
@@ -189,32 +170,39 @@ static void convert_set_scheme(struct job_run *run)
     job_run_send(run, (struct job_item){0, DIRECTORY_ADDRESS_SCHEME, NULL}, command);
 }
 
-/* After a takeover: the job's row does not count the renames of the step that stored it. */
-static bool convert_count_last_step(const void *object, void *arg)
+/* After a takeover: the job's row does not count the renames of the step that stored
+ * it. */
+static void convert_recount(struct job_run *run)
 {
-    const Admin__EndUser *user = object;
-    Admin__Job *job = arg;
-
-    job->updated += user->version == job->version;
-    job->processed += user->version == job->version;
-    return true;
+    DIRECTORY_USER_EACH (user, run->view, SPAN(""), NULL) {
+        run->job->updated += user->version == run->job->version;
+        run->job->processed += user->version == run->job->version;
+    }
 }
 
 static void convert_step(struct job_run *run)
 {
-    struct convert_scan scan = {.run = run};
+    size_t count = 0;
+    bool has_more = false;
     const struct span after =
         arena_copy(&run->scratch, span_text(run->job->checkpoint->cursor));
 
     if (run->is_repeat)
-        (void)directory_user_list(run->view, SPAN(""), convert_count_last_step, run->job);
+        convert_recount(run);
     if (after.size == 0)
         convert_set_scheme(run);
-    const int rc = directory_user_list(run->view, after, convert_visit, &scan);
+    int rc = 0;
+    DIRECTORY_USER_EACH (user, run->view, after, &rc) {
+        has_more = count++ == JOB_RUN_STEP_ROWS || job_run_is_full(run);
+        if (has_more)
+            break;
+        convert_user(run, user);
+        job_run_set_cursor(run, user->address);
+    }
     if (rc < 0) {
         job_run_set_message(run, "the store cannot be read: %s", err_name(rc));
         job_run_finish(run, JOB_FAILED);
-    } else if (!scan.has_more) {
+    } else if (!has_more) {
         run->job->total = run->job->processed;
         job_run_finish(run, JOB_SUCCEEDED);
     }

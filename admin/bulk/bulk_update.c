@@ -38,34 +38,24 @@ static void update_user(struct job_run *run, const Admin__EndUser *former)
                            user);
 }
 
-struct update_scan {
-    struct job_run *run;
-    size_t count;
-    bool has_more;
-};
-
-static bool update_visit(const void *object, void *arg)
-{
-    const Admin__EndUser *user = object;
-    struct update_scan *scan = arg;
-    scan->has_more = scan->count++ == JOB_RUN_STEP_ROWS || job_run_is_full(scan->run);
-    if (scan->has_more)
-        return false;
-    update_user(scan->run, user);
-    job_run_set_cursor(scan->run, user->address);
-    return true;
-}
-
 static void update_step(struct job_run *run)
 {
-    struct update_scan scan = {.run = run};
+    size_t count = 0;
+    bool has_more = false;
     const struct span after =
         arena_copy(&run->scratch, span_text(run->job->checkpoint->cursor));
-    const int rc = directory_user_list(run->view, after, update_visit, &scan);
+    int rc = 0;
+    DIRECTORY_USER_EACH (user, run->view, after, &rc) {
+        has_more = count++ == JOB_RUN_STEP_ROWS || job_run_is_full(run);
+        if (has_more)
+            break;
+        update_user(run, user);
+        job_run_set_cursor(run, user->address);
+    }
     if (rc < 0) {
         job_run_set_message(run, "the store cannot be read: %s", err_name(rc));
         job_run_finish(run, JOB_FAILED);
-    } else if (!scan.has_more) {
+    } else if (!has_more) {
         run->job->total = run->job->processed;
         job_run_finish(run, JOB_SUCCEEDED);
     }

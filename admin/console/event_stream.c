@@ -85,12 +85,6 @@ static void event_take_sample(struct event_stream *s, const Admin__ClusterStatus
     sample->resident_bytes = metric_sum("process_resident_memory_bytes");
 }
 
-static bool event_add_setting(struct span name, const Store__SettingRow *row, void *arg)
-{
-    strbuf_printf(arg, "%.*s=%s\n", SPAN_ARG(name), row->value);
-    return true;
-}
-
 static void event_find_changes(struct event_stream *s)
 {
     const struct statedb_view *view = replica_view(s->services->replica);
@@ -101,7 +95,8 @@ static void event_find_changes(struct event_stream *s)
         s->topics[n].version = version;
     }
     struct strbuf settings = {0};
-    (void)read_settings(view, event_add_setting, &settings);
+    READ_EACH (read_settings, it, view, NULL)
+        strbuf_printf(&settings, "%.*s=%s\n", SPAN_ARG(it.name), it.row->value);
     if (!span_equal(strbuf_span(&settings), strbuf_span(&s->settings)))
         s->topics[s->kind_count].changed_tick = s->tick;
     strbuf_done(&s->settings);

@@ -26,7 +26,6 @@ struct calendar_probe {
     struct freebusy poll;
     struct freebusy_token token;
     struct freebusy_mailbox mailbox;
-    size_t user_count;
     uint64_t deadline_ms;
 };
 
@@ -38,26 +37,6 @@ static bool calendar_probe_serves(const Admin__CalendarServer *server, const cha
         if (strcasecmp(at + 1, server->domains[i]) == 0)
             return true;
     return server->n_domains == 0;
-}
-
-/* Takes the first user with calendar_presence, or else the first user. */
-static bool calendar_probe_choose(const void *object, void *arg)
-{
-    const Admin__EndUser *user = object;
-    struct calendar_probe *t = arg;
-    struct arena *arena = &t->probe->call->arena;
-    const char *mailbox = user->mail[0]            ? user->mail
-                          : user->directory_uri[0] ? user->directory_uri
-                                                   : user->address;
-    const bool is_served = calendar_probe_serves(t->probe->object, mailbox);
-
-    if (is_served && (user->calendar_presence || !t->mailbox.address)) {
-        t->mailbox.address = arena_text(arena, span_text(mailbox));
-        t->mailbox.user_id = arena_text(arena, span_text(user->name));
-        t->mailbox.upn = arena_text(arena, span_text(user->user_principal_name));
-    }
-    return !(is_served && user->calendar_presence) &&
-           ++t->user_count < CALENDAR_PROBE_USERS_MAX;
 }
 
 static void calendar_probe_finish(struct calendar_probe *t)
@@ -132,6 +111,27 @@ static void calendar_probe_continue(struct calendar_probe *t)
     http_client_send(client, &request, calendar_probe_answered, t);
 }
 
+/* Takes the first user with calendar_presence, or else the first user. */
+static void calendar_probe_choose_user(struct calendar_probe *t, struct rpc_call *call)
+{
+    struct arena *arena = &call->arena;
+    size_t count = 0;
+    DIRECTORY_USER_EACH (user, services_context_view(call), SPAN(""), NULL) {
+        const char *mailbox = user->mail[0]            ? user->mail
+                              : user->directory_uri[0] ? user->directory_uri
+                                                       : user->address;
+        const bool is_served = calendar_probe_serves(t->probe->object, mailbox);
+
+        if (is_served && (user->calendar_presence || !t->mailbox.address)) {
+            t->mailbox.address = arena_text(arena, span_text(mailbox));
+            t->mailbox.user_id = arena_text(arena, span_text(user->name));
+            t->mailbox.upn = arena_text(arena, span_text(user->user_principal_name));
+        }
+        if ((is_served && user->calendar_presence) || ++count >= CALENDAR_PROBE_USERS_MAX)
+            break;
+    }
+}
+
 void calendar_probe_test(struct rpc_call *call, const Admin__CalendarServerRequest *request)
 {
     struct object_probe *probe = object_probe_begin(call, &kinds_calendar_server);
@@ -142,8 +142,7 @@ void calendar_probe_test(struct rpc_call *call, const Admin__CalendarServerReque
         return;
     struct calendar_probe *t = arena_zeroed(&call->arena, sizeof(*t));
     t->probe = probe;
-    (void)directory_user_list(replica_view(services_context_of(call)->replica), SPAN(""),
-                              calendar_probe_choose, t);
+    calendar_probe_choose_user(t, call);
     if (!t->mailbox.address) {
         rpc_call_fail(
             call, RPC_STATUS_FAILED_PRECONDITION, "add or sync the users first",

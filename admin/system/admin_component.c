@@ -47,27 +47,17 @@ void admin_component_get(struct rpc_call *call, const char *name)
     rpc_call_finish(call, &component_make(call, span_text(name))->base);
 }
 
-struct component_list {
-    struct rpc_call *call;
-    Admin__ListSettingsResponse *list;
-    size_t left;
-};
-
-static bool component_add(struct span name, const Store__SettingRow *row, void *arg)
-{
-    struct component_list *l = arg;
-    (void)row;
-    if (span_has_prefix(name, SPAN(ROUTING_SETTING)) && l->left > 0) {
-        l->left--;
-        l->list->settings[l->list->n_settings++] = component_make(l->call, name);
-    }
-    return true;
-}
-
 int admin_component_list(struct rpc_call *call, Admin__ListSettingsResponse *list)
 {
-    struct component_list l = {call, list, ADMIN_COMPONENT_MAX};
-    return read_settings(replica_view(services_context_of(call)->replica), component_add, &l);
+    size_t left = ADMIN_COMPONENT_MAX;
+    int rc = 0;
+    READ_EACH (read_settings, it, replica_view(services_context_of(call)->replica), &rc) {
+        if (span_has_prefix(it.name, SPAN(ROUTING_SETTING)) && left > 0) {
+            left--;
+            list->settings[list->n_settings++] = component_make(call, it.name);
+        }
+    }
+    return rc;
 }
 
 /* Whether the domain is the cluster's own or that of one of its services. */

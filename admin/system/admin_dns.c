@@ -165,22 +165,14 @@ static void dns_add_hosts(struct dns_list *list, const struct redirect *s, const
     }
 }
 
-struct dns_uds_walk {
-    struct admin_dns_uds *uds;
-    struct arena *arena;
-};
-
-static bool dns_uds_add_node(const Store__NodeRow *row, void *arg)
+static bool dns_uds_add_node(struct admin_dns_uds *uds, struct arena *arena,
+                             const Store__NodeRow *row)
 {
-    const struct dns_uds_walk *walk = arg;
-    struct admin_dns_uds *uds = walk->uds;
-
     if (row->is_removed || row->role != STORE__NODE_ROLE__NODE_FULL || row->n_addresses == 0)
         return true;
-    uds->names[uds->count] = arena_text(walk->arena, span_text(row->name));
-    uds->hosts[uds->count++] =
-        arena_text(walk->arena,
-                   span_text(row->client_address[0] ? row->client_address : row->addresses[0]));
+    uds->names[uds->count] = arena_text(arena, span_text(row->name));
+    uds->hosts[uds->count++] = arena_text(
+        arena, span_text(row->client_address[0] ? row->client_address : row->addresses[0]));
     return uds->count < PLACEMENT_NODES_MAX;
 }
 
@@ -213,7 +205,9 @@ struct admin_dns_uds admin_dns_uds_hosts(const struct services_context *services
     }
     if (!uds.is_remote && (services->node->kind == NODE_CONFIG_TELEPHONY ||
                            settings.oauth_enabled || profile_count > 0))
-        (void)read_node_table(view, dns_uds_add_node, &(struct dns_uds_walk){&uds, arena});
+        READ_EACH (read_node_table, it, view, NULL)
+            if (!dns_uds_add_node(&uds, arena, it.row))
+                break;
     return uds;
 }
 

@@ -33,21 +33,9 @@ static const struct cluster_node *order_find(const struct admin_status_nodes *al
 /* The members of a node's redundancy group. Read from the store, because the snapshot of node
  * states may be stale. */
 struct order_group {
-    uint64_t node_id;
     uint64_t ids[APPLY_GROUP_NODES_MAX];
     size_t count;
 };
-
-static bool order_take_group(const Store__GroupRow *row, void *arg)
-{
-    struct order_group *group = arg;
-    bool is_its = false;
-    for (size_t i = 0; i < row->n_node_ids; i++)
-        is_its = is_its || row->node_ids[i] == group->node_id;
-    for (size_t i = 0; is_its && row->is_ha && i < row->n_node_ids; i++)
-        group->ids[group->count++] = row->node_ids[i];
-    return !is_its;
-}
 
 static bool order_is_in(const struct order_group *group, uint64_t id)
 {
@@ -144,6 +132,21 @@ static void order_collect(struct rpc_call *call, struct admin_status_nodes *ret_
     }
 }
 
+static struct order_group order_group_of(const struct statedb_view *view, uint64_t node_id)
+{
+    struct order_group group = {0};
+    READ_EACH (read_group_table, it, view, NULL) {
+        bool is_member = false;
+        for (size_t i = 0; i < it.row->n_node_ids; i++)
+            is_member = is_member || it.row->node_ids[i] == node_id;
+        for (size_t i = 0; is_member && it.row->is_ha && i < it.row->n_node_ids; i++)
+            group.ids[group.count++] = it.row->node_ids[i];
+        if (is_member)
+            break;
+    }
+    return group;
+}
+
 static void order_place(struct rpc_call *call)
 {
     const Admin__OrderNodeRequest *request = RPC_CALL_REQUEST(call, Admin__OrderNodeRequest);
@@ -156,9 +159,7 @@ static void order_place(struct rpc_call *call)
                       "the cluster has no node %.64s", request->name);
         return;
     }
-    struct order_group group = {.node_id = node->id};
-    (void)read_group_table(replica_view(services_context_of(call)->replica), order_take_group,
-                           &group);
+    const struct order_group group = order_group_of(services_context_view(call), node->id);
     const struct order_fault fault = order_check(&all, node, &group, request->order);
     if (fault.text) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, fault.hint, "%s: %s", node->name,
@@ -211,9 +212,8 @@ struct event_listing {
     size_t count;
 };
 
-static bool event_list_add(const Store__NodeEventRow *row, void *arg)
+static bool event_list_add(struct event_listing *list, const Store__NodeEventRow *row)
 {
-    struct event_listing *list = arg;
     if (list->name[0] && strcmp(list->name, row->node_name) != 0)
         return true;
     Admin__NodeEvent *event = arena_zeroed(&list->call->arena, sizeof(*event));
@@ -246,7 +246,7 @@ static void event_list_observed(struct event_listing *list)
         row.reason = (Store__NodeReason)node->state_reason;
         row.by = rpc_call_text(list->call, "observed without a quorum");
         if (node->state != node->logged_state)
-            (void)event_list_add(&row, list);
+            (void)event_list_add(list, &row);
     }
 }
 
@@ -259,8 +259,10 @@ static void admin_failover_list_events(struct rpc_call *call,
         .name = request->name,
         .events = arena_zeroed(&call->arena, APPLY_GROUP_EVENTS_MAX * sizeof(void *))};
     event_list_observed(&list);
-    const int rc = read_group_events(replica_view(services_context_of(call)->replica),
-                                     event_list_add, &list);
+    int rc = 0;
+    READ_EACH (read_group_events, it, replica_view(services_context_of(call)->replica), &rc)
+        if (!event_list_add(&list, it.row))
+            break;
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
                       err_name(rc));

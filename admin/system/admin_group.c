@@ -34,12 +34,6 @@ static void group_node_free(Store__NodeRow **row)
 
 /* ---- Reading ----------------------------------------------------------------------------- */
 
-static bool group_count_node(const Store__NodeRow *row, void *arg)
-{
-    *(size_t *)arg += !row->is_removed;
-    return true;
-}
-
 static Admin__Group *group_describe(struct rpc_call *call, const Store__GroupRow *row)
 {
     CLEANUP(cluster_nodes_release)
@@ -68,38 +62,32 @@ static Admin__Group *group_describe(struct rpc_call *call, const Store__GroupRow
         group->nodes[group->n_nodes++] = item;
     }
     size_t node_count = 0;
-    (void)read_node_table(services_context_view(call), group_count_node, &node_count);
+    READ_EACH (read_node_table, it, services_context_view(call), NULL)
+        node_count += !it.row->is_removed;
     if (node_count == 2 && group->n_nodes == 2 && row->is_ha)
         group->warning = rpc_call_text(call, CLUSTER_HEALTH_PAIR_TEXT);
     return group;
 }
 
-struct group_listing {
-    struct rpc_call *call;
-    Admin__Group *groups[GROUPS_MAX];
-    size_t count;
-};
-
-static bool group_list_add(const Store__GroupRow *row, void *arg)
-{
-    struct group_listing *list = arg;
-    list->groups[list->count++] = group_describe(list->call, row);
-    return list->count < GROUPS_MAX;
-}
-
 static void admin_group_list(struct rpc_call *call, const Admin__ListGroupsRequest *request)
 {
     (void)request;
-    struct group_listing list = {.call = call};
+    Admin__Group *groups[GROUPS_MAX] = {0};
+    size_t count = 0;
     Admin__ListGroupsResponse answer = ADMIN__LIST_GROUPS_RESPONSE__INIT;
-    const int rc = read_group_table(services_context_view(call), group_list_add, &list);
+    int rc = 0;
+    READ_EACH (read_group_table, it, services_context_view(call), &rc) {
+        groups[count++] = group_describe(call, it.row);
+        if (count >= GROUPS_MAX)
+            break;
+    }
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
                       err_name(rc));
         return;
     }
-    answer.groups = list.groups;
-    answer.n_groups = list.count;
+    answer.groups = groups;
+    answer.n_groups = count;
     rpc_call_finish(call, &answer.base);
 }
 

@@ -248,9 +248,8 @@ static char *node_list_copy(struct node_list *list, const char *text)
     return arena_text(list->arena, span_text(text));
 }
 
-static bool node_list_add(const Store__NodeRow *row, void *arg)
+static bool node_list_add(struct node_list *list, const Store__NodeRow *row)
 {
-    struct node_list *list = arg;
     if (row->is_removed)
         return true;
     Admin__Node *node = arena_zeroed(list->arena, sizeof(*node));
@@ -278,20 +277,18 @@ static bool node_list_add(const Store__NodeRow *row, void *arg)
     return list->count < CLUSTER_NODES_MAX;
 }
 
-static bool node_list_set_group(const Store__GroupRow *row, void *arg)
-{
-    struct node_list *list = arg;
-    for (size_t i = 0; i < list->count; i++)
-        for (size_t k = 0; k < row->n_node_ids; k++)
-            if (row->node_ids[k] == list->nodes[i]->node_id)
-                list->nodes[i]->group = node_list_copy(list, row->name);
-    return true;
-}
-
 static int node_by_name(const void *a, const void *b)
 {
     const Admin__Node *const *one = a, *const *other = b;
     return strcmp((*one)->name, (*other)->name);
+}
+
+static void node_list_note_group(struct node_list *list, const Store__GroupRow *group)
+{
+    for (size_t i = 0; i < list->count; i++)
+        for (size_t k = 0; k < group->n_node_ids; k++)
+            if (group->node_ids[k] == list->nodes[i]->node_id)
+                list->nodes[i]->group = node_list_copy(list, group->name);
 }
 
 static void admin_node_list(struct rpc_call *call, const Admin__ListNodesRequest *request)
@@ -303,9 +300,13 @@ static void admin_node_list(struct rpc_call *call, const Admin__ListNodesRequest
     struct cluster_nodes *observed = cluster_nodes(services_context_of(call)->cluster);
     struct node_list list = {.arena = &call->arena, .observed = observed};
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    int rc = read_node_table(view, node_list_add, &list);
+    int rc = 0;
+    READ_EACH (read_node_table, it, view, &rc)
+        if (!node_list_add(&list, it.row))
+            break;
     if (rc >= 0)
-        rc = read_group_table(view, node_list_set_group, &list);
+        READ_EACH (read_group_table, it, view, &rc)
+            node_list_note_group(&list, it.row);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
                       err_name(rc));

@@ -199,63 +199,31 @@ void expiry_list_add_node(struct expiry_list *list, const struct services_contex
 
 /* ---- What the cluster stores ------------------------------------------------------------ */
 
-struct expiry_walk {
-    struct expiry_list *list;
-    const struct object_kind *kind;
-};
-
-static bool expiry_add_credential(const void *object, void *arg)
+static void expiry_add_credential(struct expiry_list *list, const struct object_kind *kind,
+                                  const Admin__AdminCredential *c)
 {
-    const Admin__AdminCredential *c = object;
-    const struct expiry_walk *walk = arg;
     CLEANUP(strbuf_done) struct strbuf name = {0};
     const int64_t from_s = (int64_t)(c->created_us / EXPIRY_US),
                   until_s = (int64_t)(c->expires_us / EXPIRY_US);
 
     if (!c->role[0] || until_s <= expiry_now_s()) /* a revocation, or about to be purged */
-        return true;
+        return;
     strbuf_printf(&name, "%s (%s)", c->holder, c->name);
     Admin__Expiry *item = expiry_add(
-        walk->list,
-        walk->kind == &kinds_access_token ? EXPIRY_API_TOKEN : EXPIRY_ADMIN_CERTIFICATE,
+        list, kind == &kinds_access_token ? EXPIRY_API_TOKEN : EXPIRY_ADMIN_CERTIFICATE,
         name.data, from_s, until_s);
     if (until_s - from_s < EXPIRY_TEMPORARY_S)
         item->state = EXPIRY_VALID;
-    return true;
 }
 
-static bool expiry_add_trusted(const void *object, void *arg)
+static void expiry_add_trusted(struct expiry_list *list, const struct object_kind *kind,
+                               const void *object)
 {
-    const struct expiry_walk *walk = arg;
     CLEANUP(strbuf_done) struct strbuf name = {0};
-    strbuf_printf(&name, "%s%s%s", walk->kind->noun, walk->kind->list ? " " : "",
-                  walk->kind->list ? *object_value_name(object) : "");
-    expiry_add_pem(walk->list, EXPIRY_TRUSTED_CA, name.data,
+    strbuf_printf(&name, "%s%s%s", kind->noun, kind->list ? " " : "",
+                  kind->list ? *object_value_name(object) : "");
+    expiry_add_pem(list, EXPIRY_TRUSTED_CA, name.data,
                    *(char **)object_value_at(object, "ca_certificate"));
-    return true;
-}
-
-static bool expiry_add_provider(const void *object, void *list)
-{
-    const Admin__IdentityProvider *provider = object;
-    CLEANUP(arena_done) struct arena arena = {0};
-    struct saml_metadata metadata;
-    if (sso_site_is_saml(provider) &&
-        !saml_metadata_parse(span_text(provider->metadata), &arena, &metadata))
-        (void)expiry_add(list, EXPIRY_SAML_PROVIDER, provider->name, 0, metadata.expires_s);
-    return true;
-}
-
-static bool expiry_add_saml_key(const void *object, void *list)
-{
-    CLEANUP(strbuf_done) struct strbuf der = {0};
-    if (base64_decode(&der, span_text(*(char **)object_value_at(object, "certificate"))) < 0)
-        return true;
-    const unsigned char *bytes = (const unsigned char *)strbuf_span(&der).ptr;
-    X509 *certificate = d2i_X509(NULL, &bytes, (long)der.size);
-    expiry_add_certificate(list, EXPIRY_SAML_SERVICE, "this cluster", certificate);
-    X509_free(certificate);
-    return true;
 }
 
 static void expiry_add_authorities(struct expiry_list *list, const struct statedb_view *view)
@@ -275,23 +243,44 @@ static void expiry_add_authorities(struct expiry_list *list, const struct stated
                            peers.rows[i]->cluster->authority);
 }
 
+static void expiry_add_saml(struct expiry_list *list, const struct statedb_view *view)
+{
+    OBJECT_EACH (kinds_sso_provider, provider, view, NULL) {
+        CLEANUP(arena_done) struct arena arena = {0};
+        struct saml_metadata metadata;
+        if (sso_site_is_saml(provider) &&
+            !saml_metadata_parse(span_text(provider->metadata), &arena, &metadata))
+            (void)expiry_add(list, EXPIRY_SAML_PROVIDER, provider->name, 0, metadata.expires_s);
+    }
+    OBJECT_EACH (kinds_sso_key, key, view, NULL) {
+        CLEANUP(strbuf_done) struct strbuf der = {0};
+        if (base64_decode(&der, span_text(key->certificate)) < 0)
+            continue;
+        const unsigned char *bytes = (const unsigned char *)strbuf_span(&der).ptr;
+        X509 *certificate = d2i_X509(NULL, &bytes, (long)der.size);
+        expiry_add_certificate(list, EXPIRY_SAML_SERVICE, "this cluster", certificate);
+        X509_free(certificate);
+    }
+}
+
 void expiry_list_add_cluster(struct expiry_list *list, const struct services_context *services)
 {
     const struct statedb_view *view = replica_view(services->replica);
     const struct object_kind *kind = NULL;
 
     expiry_add_authorities(list, view);
-    (void)object_store_list(view, &kinds_sso_provider, SPAN(""), SPAN(""), expiry_add_provider,
-                            list);
-    (void)object_store_list(view, &kinds_sso_key, SPAN(""), SPAN(""), expiry_add_saml_key,
-                            list);
+    expiry_add_saml(list, view);
     for (size_t n = 0; (kind = object_kind_at(n)); n++) {
-        struct expiry_walk walk = {.list = list, .kind = kind};
-        if (kind == &kinds_access_token || kind == &kinds_access_certificate)
-            (void)object_store_list(view, kind, SPAN(""), SPAN(""), expiry_add_credential,
-                                    &walk);
-        else if (kind->noun && object_kind_field(kind, SPAN("ca_certificate")))
-            (void)object_store_list(view, kind, SPAN(""), SPAN(""), expiry_add_trusted, &walk);
+        const bool is_credential =
+            kind == &kinds_access_token || kind == &kinds_access_certificate;
+        if (!is_credential && !(kind->noun && object_kind_field(kind, SPAN("ca_certificate"))))
+            continue;
+        OBJECT_LOOP (void, object, object_store_open(view, kind, SPAN(""), SPAN(""), NULL)) {
+            if (is_credential)
+                expiry_add_credential(list, kind, object);
+            else
+                expiry_add_trusted(list, kind, object);
+        }
     }
 }
 

@@ -77,35 +77,30 @@ static int restored_objects(struct restored_list *list, const struct restored_ki
     return object_store_list(list->view, kind->objects, SPAN(""), SPAN(""), kind->each, list);
 }
 
-static bool restored_add_role(struct span user, const Store__UserRow *row, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf name = {0};
-
-    if (row->is_disabled || rpc_table_role_parse(span_text(row->role)) <= RPC_ROLE_ANYONE)
-        return true;
-    strbuf_printf(&name, "%.*s (%s)", SPAN_ARG(user), row->role);
-    restored_add(arg, strbuf_span(&name));
-    return true;
-}
-
 static int restored_roles(struct restored_list *list, const struct restored_kind *kind)
 {
     (void)kind;
-    return read_users(list->view, SPAN_NONE, SIZE_MAX, restored_add_role, list);
-}
+    int rc = 0;
+    READ_EACH (read_users, it, list->view, SPAN_NONE, SIZE_MAX, &rc) {
+        CLEANUP(strbuf_done) struct strbuf name = {0};
 
-static bool restored_add_password(struct span user, const Store__UserRow *row, void *arg)
-{
-    (void)user;
-    if (!row->is_disabled && row->n_verifiers > 0)
-        restored_add(arg, SPAN(""));
-    return true;
+        if (it.row->is_disabled ||
+            rpc_table_role_parse(span_text(it.row->role)) <= RPC_ROLE_ANYONE)
+            continue;
+        strbuf_printf(&name, "%.*s (%s)", SPAN_ARG(it.user), it.row->role);
+        restored_add(list, strbuf_span(&name));
+    }
+    return rc;
 }
 
 static int restored_passwords(struct restored_list *list, const struct restored_kind *kind)
 {
     (void)kind;
-    return read_users(list->view, SPAN_NONE, SIZE_MAX, restored_add_password, list);
+    int rc = 0;
+    READ_EACH (read_users, it, list->view, SPAN_NONE, SIZE_MAX, &rc)
+        if (!it.row->is_disabled && it.row->n_verifiers > 0)
+            restored_add(list, SPAN(""));
+    return rc;
 }
 
 static int restored_peers(struct restored_list *list, const struct restored_kind *kind)

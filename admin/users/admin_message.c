@@ -131,10 +131,8 @@ static void message_continue(struct message_send *s)
         message_finish(s);
 }
 
-static bool message_add_recipient(struct span user, void *arg)
+static bool message_add_recipient(struct message_send *s, struct span user)
 {
-    struct message_send *s = arg;
-
     s->recipients[s->count++] = arena_text(&s->call->arena, user);
     return s->count <= MESSAGE_RECIPIENTS_MAX;
 }
@@ -153,7 +151,9 @@ static bool message_find_team(struct message_send *s, const char *team)
         return false;
     }
     if (rc == 1)
-        rc = read_team_users(view, team, SPAN_NONE, message_add_recipient, s);
+        READ_EACH (read_team_users, it, view, team, SPAN_NONE, &rc)
+            if (!message_add_recipient(s, it.user))
+                break;
     if (rc < 0)
         rpc_call_fail(s->call, rpc_status_of_err(rc), NULL, "the store cannot be read");
     else if (s->count == 0)
@@ -180,7 +180,7 @@ static bool message_find_recipients(struct message_send *s,
                                            : directory_account_existing(s->call, request->user);
     if (!address)
         return false;
-    (void)message_add_recipient(span_text(address), s);
+    (void)message_add_recipient(s, span_text(address));
     if (request->room[0])
         s->put.room = s->recipients[0];
     return true;

@@ -113,34 +113,14 @@ static Admin__Room *room_describe(struct rpc_call *call, struct span name,
     return room;
 }
 
-struct room_users {
-    struct rpc_call *call;
-    Admin__Room *room;
-};
-
-static bool room_add_member(struct span address, const Store__RoomMemberRow *row, void *arg)
+static bool room_add_occupant(struct rpc_call *call, Admin__Room *room,
+                              const Store__RoomOccupantRow *row)
 {
-    const struct room_users *users = arg;
-    Admin__Room *room = users->room;
-    Admin__RoomMember *item = arena_zeroed(&users->call->arena, sizeof(*item));
-
-    admin__room_member__init(item);
-    item->user = arena_text(&users->call->arena, address);
-    item->affiliation = UNCONST(room_affiliations[row->affiliation]);
-    item->nick = rpc_call_text(users->call, row->nick);
-    room->members[room->n_members++] = item;
-    return room->n_members < ROOM_USERS_MAX;
-}
-
-static bool room_add_occupant(const Store__RoomOccupantRow *row, void *arg)
-{
-    const struct room_users *users = arg;
-    Admin__Room *room = users->room;
-    Admin__RoomOccupant *item = arena_zeroed(&users->call->arena, sizeof(*item));
+    Admin__RoomOccupant *item = arena_zeroed(&call->arena, sizeof(*item));
 
     admin__room_occupant__init(item);
-    item->nick = rpc_call_text(users->call, row->nick);
-    item->address = rpc_call_text(users->call, row->address);
+    item->nick = rpc_call_text(call, row->nick);
+    item->address = rpc_call_text(call, row->address);
     item->role = UNCONST(room_roles[row->role]);
     room->inside[room->n_inside++] = item;
     return room->n_inside < ROOM_USERS_MAX;
@@ -153,15 +133,25 @@ static void room_answer(struct rpc_call *call, const char *name)
 
     if (!row)
         return;
-    struct room_users users = {call, room_describe(call, span_text(name), row)};
-    users.room->options = room_options_of(row, &call->arena);
-    users.room->members = arena_zeroed(&call->arena, ROOM_USERS_MAX * sizeof(void *));
-    users.room->inside = arena_zeroed(&call->arena, ROOM_USERS_MAX * sizeof(void *));
-    (void)read_room_members(services_context_view(call), span_text(name), room_add_member,
-                            &users);
-    (void)read_room_occupants(services_context_view(call), span_text(name), room_add_occupant,
-                              &users);
-    rpc_call_finish(call, &users.room->base);
+    Admin__Room *room = room_describe(call, span_text(name), row);
+    room->options = room_options_of(row, &call->arena);
+    room->members = arena_zeroed(&call->arena, ROOM_USERS_MAX * sizeof(void *));
+    room->inside = arena_zeroed(&call->arena, ROOM_USERS_MAX * sizeof(void *));
+    READ_EACH (read_room_members, it, services_context_view(call), span_text(name), NULL) {
+        Admin__RoomMember *item = arena_zeroed(&call->arena, sizeof(*item));
+
+        admin__room_member__init(item);
+        item->user = arena_text(&call->arena, it.address);
+        item->affiliation = UNCONST(room_affiliations[it.row->affiliation]);
+        item->nick = rpc_call_text(call, it.row->nick);
+        room->members[room->n_members++] = item;
+        if (room->n_members >= ROOM_USERS_MAX)
+            break;
+    }
+    READ_EACH (read_room_occupants, it, services_context_view(call), span_text(name), NULL)
+        if (!room_add_occupant(call, room, it.row))
+            break;
+    rpc_call_finish(call, &room->base);
 }
 
 static void admin_room_get(struct rpc_call *call, const Admin__GetRoomRequest *request)
@@ -187,27 +177,11 @@ static void room_page_note(struct room_page *page, struct hashmap *names, struct
     (void)hashmap_set(names, arena_copy(&page->call->arena, name), page);
 }
 
-static bool room_page_note_room(struct span room, void *arg)
+static void room_page_note_session(struct room_page *page, const Store__SessionRow *session)
 {
-    struct room_page *page = arg;
-    room_page_note(page, &page->entered, room);
-    return true;
-}
-
-static bool room_page_note_session(const Store__SessionRow *session, void *arg)
-{
-    struct room_page *page = arg;
-    (void)read_room_entered(services_context_view(page->call),
-                            span_of(session->session_id.data, session->session_id.len),
-                            room_page_note_room, page);
-    return true;
-}
-
-static bool room_page_note_team(struct span team, void *arg)
-{
-    struct room_page *page = arg;
-    room_page_note(page, &page->teams, team);
-    return true;
+    READ_EACH (read_room_entered, it, services_context_view(page->call),
+               span_of(session->session_id.data, session->session_id.len), NULL)
+        room_page_note(page, &page->entered, it.room);
 }
 
 static Admin__RoomRelation *room_page_relation(const struct room_page *page,
@@ -242,33 +216,31 @@ static bool room_page_matches(const struct room_page *page, struct span name,
                         strcasestr(row->config->name, search));
 }
 
-static bool room_page_add(struct span name, const Store__RoomRow *row, void *arg)
+static void room_page_add(struct room_page *page, struct span name, const Store__RoomRow *row)
 {
-    struct room_page *page = arg;
     Admin__ListRoomsResponse *answer = &page->answer;
     Store__RoomAffiliation affiliation = STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
 
     if (!room_page_matches(page, name, row))
-        return true;
+        return;
     if (page->user) {
         affiliation = read_room_affiliation(services_context_view(page->call), name,
                                             span_text(page->user));
         if (affiliation == STORE__ROOM_AFFILIATION__AFFILIATION_NONE &&
             !hashmap_find(&page->entered, name))
-            return true;
+            return;
     }
     answer->total++;
     if (span_compare(name, span_text(page->ask->page_token)) <= 0)
-        return true;
+        return;
     if (answer->n_rooms == page->max) {
         answer->next_page_token = answer->rooms[page->max - 1]->room;
-        return true;
+        return;
     }
     Admin__Room *room = room_describe(page->call, name, row);
     if (page->user)
         room->relation = room_page_relation(page, room, affiliation);
     answer->rooms[answer->n_rooms++] = room;
-    return true;
 }
 
 static void admin_room_list(struct rpc_call *call, const Admin__ListRoomsRequest *request)
@@ -285,14 +257,16 @@ static void admin_room_list(struct rpc_call *call, const Admin__ListRoomsRequest
         page.user = directory_account_existing(call, request->user);
         if (!page.user)
             return;
-        (void)read_sessions_of(services_context_view(call), span_text(page.user),
-                               room_page_note_session, &page);
-        (void)read_team_of(services_context_view(call), span_text(page.user),
-                           room_page_note_team, &page);
+        READ_EACH (read_sessions_of, it, services_context_view(call), span_text(page.user),
+                   NULL)
+            room_page_note_session(&page, it.row);
+        READ_EACH (read_team_of, it, services_context_view(call), span_text(page.user), NULL)
+            room_page_note(&page, &page.teams, it.team);
     }
     page.answer.rooms = arena_zeroed(&call->arena, page.max * sizeof(void *));
-    const int rc =
-        read_room_page(services_context_view(call), SPAN_NONE, SIZE_MAX, room_page_add, &page);
+    int rc = 0;
+    READ_EACH (read_room_page, it, services_context_view(call), SPAN_NONE, SIZE_MAX, &rc)
+        room_page_add(&page, it.room, it.row);
     hashmap_done(&page.entered);
     hashmap_done(&page.teams);
     if (rc < 0)

@@ -143,7 +143,7 @@ static Admin__Session *session_describe(struct rpc_call *call,
 }
 
 /* Adds a stored session. Unless a worker reports it too, it is awaiting resumption. */
-static bool session_add_stored(const Store__SessionRow *row, void *arg)
+static void session_add_stored(struct session_ask *own, const Store__SessionRow *row)
 {
     struct admin_hooks_session session = {.user = row->user,
                                           .resource = row->resource,
@@ -152,10 +152,9 @@ static bool session_add_stored(const Store__SessionRow *row, void *arg)
                                           .is_stored = true};
     if (row->session_id.len == sizeof(session.id)) {
         memcpy(session.id, row->session_id.data, sizeof(session.id));
-        admin_hooks_add(arg, &session);
-        ((struct session_ask *)arg)->stored_count++;
+        admin_hooks_add(&own->ask, &session);
+        own->stored_count++;
     }
-    return true;
 }
 
 static struct span session_id(const Admin__Session *session)
@@ -227,9 +226,14 @@ static void sessions_listed(struct admin_hooks_ask *ask, void *owner)
     if (!call)
         return;
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    const int rc = ask->user
-                       ? read_sessions_of(view, span_text(ask->user), session_add_stored, ask)
-                       : read_sessions(view, session_add_stored, ask);
+    int rc = 0;
+    if (ask->user) {
+        READ_EACH (read_sessions_of, it, view, span_text(ask->user), &rc)
+            session_add_stored(own, it.row);
+    } else {
+        READ_EACH (read_sessions, it, view, &rc)
+            session_add_stored(own, it.row);
+    }
     admin_hooks_sort(ask);
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
@@ -275,19 +279,6 @@ struct session_ending {
     size_t left_count, next;
 };
 
-static bool session_note_left(const Store__SessionRow *row, void *arg)
-{
-    struct session_ending *ending = arg;
-    if (ending->resource && strcmp(ending->resource, row->resource) != 0)
-        return true;
-    if (row->session_id.len != ADMIN_HOOKS_ID_SIZE)
-        return true;
-    struct session_ended *left = &ending->left[ending->left_count++];
-    memcpy(left->id, row->session_id.data, ADMIN_HOOKS_ID_SIZE);
-    left->epoch = row->epoch;
-    return ending->left_count < SESSIONS_OF_USER_MAX;
-}
-
 static void session_end_next(struct rpc_call *call);
 
 static void session_ended(struct rpc_call *call, const Store__Result *result)
@@ -323,8 +314,19 @@ static void sessions_ended(struct admin_hooks_ask *ask, void *owner)
     ending->ended = ask->ended_count;
     admin_hooks_ask_done(ask);
     free(CONTAINER_OF(ask, struct session_ask, ask));
-    const int rc = read_sessions_of(replica_view(services_context_of(call)->replica),
-                                    span_text(ending->user), session_note_left, ending);
+    int rc = 0;
+    READ_EACH (read_sessions_of, it, replica_view(services_context_of(call)->replica),
+               span_text(ending->user), &rc) {
+        if (ending->resource && strcmp(ending->resource, it.row->resource) != 0)
+            continue;
+        if (it.row->session_id.len != ADMIN_HOOKS_ID_SIZE)
+            continue;
+        struct session_ended *left = &ending->left[ending->left_count++];
+        memcpy(left->id, it.row->session_id.data, ADMIN_HOOKS_ID_SIZE);
+        left->epoch = it.row->epoch;
+        if (ending->left_count >= SESSIONS_OF_USER_MAX)
+            break;
+    }
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
     else

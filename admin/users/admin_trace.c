@@ -75,36 +75,11 @@ static bool trace_mark(uint64_t seq, uint64_t message, void *arg)
     return true;
 }
 
-static bool trace_client(const Store__SessionRow *row, void *arg)
-{
-    struct trace_session s = {.t = arg, .row = row};
-    (void)read_marks(s.t->view, span_of(row->session_id.data, row->session_id.len), trace_mark,
-                     &s);
-    return true;
-}
-
-struct trace_wait {
-    struct trace_call *t;
-    bool is_found;
-};
-
-static bool trace_inbox(uint64_t index, const Store__InboxRow *row, void *arg)
-{
-    struct trace_wait *wait = arg;
-    if (index != wait->t->message_index)
-        return false;
-    wait->is_found = true;
-    trace_fact(wait->t, row->kind == STORE__INBOX_ROW__KIND__BOUNCE
-                            ? "refused; the bounce is not yet delivered to the sender"
-                            : "waiting in the inbox");
-    return false;
-}
-
 static void trace_message(struct trace_call *t, uint64_t index, const Store__MessageRow *m)
 {
     const struct span sides[] = {address_bare_of(span_text(m->from)),
                                  address_bare_of(span_text(m->to))};
-    struct trace_wait wait = {.t = t};
+    bool is_found = false;
     t->message = m;
     t->message_index = index;
     trace_fact(t, m->is_past                                ? "imported from another server"
@@ -114,9 +89,20 @@ static void trace_message(struct trace_call *t, uint64_t index, const Store__Mes
         trace_fact(t, "in the sender's archive");
     if (read_archive_has(t->view, sides[1], index) == 1)
         trace_fact(t, "in the recipient's archive");
-    for (size_t i = 0; i < 2 && !wait.is_found; i++)
-        (void)read_inbox(t->view, sides[i], index - 1, trace_inbox, &wait);
-    (void)read_sessions_of(t->view, sides[1], trace_client, t);
+    for (size_t i = 0; i < 2 && !is_found; i++)
+        READ_EACH (read_inbox, it, t->view, sides[i], index - 1, NULL) {
+            is_found = it.index == index;
+            if (is_found)
+                trace_fact(t, it.row->kind == STORE__INBOX_ROW__KIND__BOUNCE
+                                  ? "refused; the bounce is not yet delivered to the sender"
+                                  : "waiting in the inbox");
+            break;
+        }
+    READ_EACH (read_sessions_of, it, t->view, sides[1], NULL) {
+        struct trace_session s = {.t = t, .row = it.row};
+        (void)read_marks(t->view, span_of(it.row->session_id.data, it.row->session_id.len),
+                         trace_mark, &s);
+    }
 }
 
 static bool trace_archived(const struct read_archive_row *row, void *arg)

@@ -21,17 +21,6 @@ struct census {
     size_t seen;        /* in this step */
 };
 
-static bool census_user(struct span user, const Store__UserRow *row, void *arg)
-{
-    struct census *census = arg;
-    census->counts.registered++;
-    census->counts.disabled += row->is_disabled ? 1 : 0;
-    census->seen++;
-    strbuf_clear(&census->last);
-    strbuf_add(&census->last, user);
-    return true;
-}
-
 static void census_finish(struct census *census, int rc)
 {
     struct rpc_call *call = census->call;
@@ -56,9 +45,15 @@ static void census_continue(struct message *message, void *owner)
     const struct services_context *services = services_context_of(census->call);
     (void)owner;
     census->seen = 0;
-    const int rc = read_users(replica_view(services->replica),
-                              census->last.size ? strbuf_span(&census->last) : SPAN_NONE,
-                              CENSUS_STEP, census_user, census);
+    int rc = 0;
+    READ_EACH (read_users, it, replica_view(services->replica),
+               census->last.size ? strbuf_span(&census->last) : SPAN_NONE, CENSUS_STEP, &rc) {
+        census->counts.registered++;
+        census->counts.disabled += it.row->is_disabled ? 1 : 0;
+        census->seen++;
+        strbuf_clear(&census->last);
+        strbuf_add(&census->last, it.user);
+    }
     if (rc < 0 || !census->call->exchange)
         census_finish(census, rc);
     else if (census->seen == CENSUS_STEP)

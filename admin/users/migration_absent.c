@@ -68,29 +68,6 @@ static bool absent_check_date(struct absent_page *p, struct span address,
     return absent_continues(p, address, SPAN(""));
 }
 
-static bool absent_check_user(const void *object, void *arg)
-{
-    const Admin__EndUser *user = object;
-    struct absent_page *p = arg;
-    Store__SourceRow *known =
-        read_source(p->view, READ_SOURCE_USER, user->uuid, "", 0, &p->scratch);
-    struct read_address_periods periods = {0};
-
-    /* The row of a user who was renamed here is skipped, so it renews no date. */
-    if (known && known->as_of_us > 0 && known->as_of_us < p->as_of_us)
-        p->rc = read_address_own(p->view, span_text(user->address), &p->scratch, &periods);
-    if (known && periods.count > 1)
-        known->as_of_us = 0;
-    return absent_check_date(p, span_text(user->address), known);
-}
-
-static bool absent_check_room(struct span room, const Store__RoomRow *row, void *arg)
-{
-    struct absent_page *p = arg;
-
-    return absent_check_date(p, room, read_source_of_room(p->view, row, &p->scratch));
-}
-
 /* A migration skips such an address, so it renews no date. An error ends the page. */
 static bool absent_had_other_holder(struct absent_page *p, struct span address)
 {
@@ -163,12 +140,32 @@ static void absent_compare_list(struct absent_page *p, const char *user)
     p->after_contact = SPAN_NONE;
 }
 
-static bool absent_check_list(const void *object, void *arg)
+static int absent_find_rooms(struct absent_page *p, struct span after)
 {
-    const Admin__EndUser *user = object;
+    int rc = 0;
+    READ_EACH (read_room_page, it, p->view, after.size ? after : SPAN_NONE, ABSENT_ROWS, &rc)
+        if (!absent_check_date(p, it.room, read_source_of_room(p->view, it.row, &p->scratch)))
+            break;
+    return rc;
+}
 
-    absent_compare_list(arg, user->address);
-    return absent_continues(arg, span_text(user->address), SPAN(""));
+static int absent_find_users(struct absent_page *p, struct span after)
+{
+    int rc = 0;
+    DIRECTORY_USER_EACH (user, p->view, after, &rc) {
+        Store__SourceRow *known =
+            read_source(p->view, READ_SOURCE_USER, user->uuid, "", 0, &p->scratch);
+        struct read_address_periods periods = {0};
+
+        /* The row of a user who was renamed here is skipped, so it renews no date. */
+        if (known && known->as_of_us > 0 && known->as_of_us < p->as_of_us)
+            p->rc = read_address_own(p->view, span_text(user->address), &p->scratch, &periods);
+        if (known && periods.count > 1)
+            known->as_of_us = 0;
+        if (!absent_check_date(p, span_text(user->address), known))
+            break;
+    }
+    return rc;
 }
 
 static int absent_fill(struct absent_page *p, const Admin__ListAbsentRequest *request)
@@ -177,15 +174,22 @@ static int absent_fill(struct absent_page *p, const Admin__ListAbsentRequest *re
     const struct span after = span_first(token, span_index(token, '/'));
 
     if (request->kind == ADMIN__LIST_ABSENT_REQUEST__KIND__ROOMS)
-        return read_room_page(p->view, after.size ? after : SPAN_NONE, ABSENT_ROWS,
-                              absent_check_room, p);
+        return absent_find_rooms(p, after);
     if (request->kind == ADMIN__LIST_ABSENT_REQUEST__KIND__USERS)
-        return directory_user_list(p->view, after, absent_check_user, p);
+        return absent_find_users(p, after);
     if (after.size < token.size) {
         p->after_contact = span_from(token, after.size + 1);
         absent_compare_list(p, arena_text(p->arena, after));
     }
-    return absent_has_ended(p) ? 0 : directory_user_list(p->view, after, absent_check_list, p);
+    if (absent_has_ended(p))
+        return 0;
+    int rc = 0;
+    DIRECTORY_USER_EACH (user, p->view, after, &rc) {
+        absent_compare_list(p, user->address);
+        if (!absent_continues(p, span_text(user->address), SPAN("")))
+            break;
+    }
+    return rc;
 }
 
 void migration_absent_list(struct rpc_call *call, const Admin__ListAbsentRequest *request)

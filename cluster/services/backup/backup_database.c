@@ -124,32 +124,22 @@ static int database_open(struct database *d)
     return 0;
 }
 
-struct database_census {
-    uint64_t count;
-    struct strbuf last;
-};
-
-static bool database_count_user(struct span user, const Store__UserRow *row, void *arg)
-{
-    struct database_census *census = arg;
-    (void)row;
-    census->count++;
-    strbuf_clear(&census->last);
-    strbuf_add(&census->last, user);
-    return true;
-}
-
 static uint64_t database_count_users(const struct statedb_view *view)
 {
-    struct database_census census = {0};
-    for (uint64_t due = 0; census.count == due; due += DATABASE_USERS_STEP) {
-        char *after = mem_text(census.last.data, census.last.size);
-        (void)read_users(view, due ? span_of(after, census.last.size) : SPAN_NONE,
-                         DATABASE_USERS_STEP, database_count_user, &census);
+    uint64_t count = 0;
+    struct strbuf last = {0};
+    for (uint64_t due = 0; count == due; due += DATABASE_USERS_STEP) {
+        char *after = mem_text(last.data, last.size);
+        READ_EACH (read_users, it, view, due ? span_of(after, last.size) : SPAN_NONE,
+                   DATABASE_USERS_STEP, NULL) {
+            count++;
+            strbuf_clear(&last);
+            strbuf_add(&last, it.user);
+        }
         free(after);
     }
-    strbuf_done(&census.last);
-    return census.count;
+    strbuf_done(&last);
+    return count;
 }
 
 static void database_describe(const struct database *d)

@@ -313,10 +313,8 @@ static void runner_free_slot(struct runner_slot *slot)
     free(slot);
 }
 
-static bool runner_add_slot(const void *object, void *arg)
+static void runner_add_slot(struct backup_runner *runner, const Admin__BackupSchedule *schedule)
 {
-    const Admin__BackupSchedule *schedule = object;
-    struct backup_runner *runner = arg;
     struct runner_slot **at = &runner->slots;
     while (*at && strcmp((*at)->name, schedule->name) != 0)
         at = &(*at)->next;
@@ -325,15 +323,14 @@ static bool runner_add_slot(const void *object, void *arg)
         (*at)->runner = runner;
         (*at)->name = mem_text(schedule->name, strlen(schedule->name));
     }
-    return true;
 }
 
 void backup_runner_poll(struct backup_runner *runner)
 {
     const struct statedb_view *view = replica_view(runner->services->replica);
     if (object_store_version(view, &kinds_backup_schedule) > 0)
-        (void)object_store_list(view, &kinds_backup_schedule, SPAN(""), SPAN(""),
-                                runner_add_slot, runner);
+        OBJECT_EACH (kinds_backup_schedule, schedule, view, NULL)
+            runner_add_slot(runner, schedule);
     for (struct runner_slot **at = &runner->slots; *at;) {
         CLEANUP(arena_wipe) struct arena arena = {0};
         struct runner_slot *slot = *at;

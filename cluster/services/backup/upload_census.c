@@ -13,29 +13,23 @@
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
-struct census_members {
-    struct upload_census *census;
-    const struct cluster_nodes *links; /* NULL just after the start */
-    uint64_t self;
-};
-
-static bool census_add_node(const Store__NodeRow *row, void *arg)
+/* links is NULL just after the start. */
+static bool census_add_node(struct upload_census *c, const struct cluster_nodes *links,
+                            uint64_t self, const Store__NodeRow *row)
 {
-    const struct census_members *m = arg;
-    if (row->node_id == m->self)
-        (void)snprintf(m->census->nodes[0].site, CLUSTER_SITE_SIZE, "%s", row->site);
-    if (row->node_id == m->self || row->is_removed ||
-        row->role == STORE__NODE_ROLE__NODE_WITNESS)
+    if (row->node_id == self)
+        (void)snprintf(c->nodes[0].site, CLUSTER_SITE_SIZE, "%s", row->site);
+    if (row->node_id == self || row->is_removed || row->role == STORE__NODE_ROLE__NODE_WITNESS)
         return true;
-    struct upload_census_node *node = &m->census->nodes[m->census->node_count++];
+    struct upload_census_node *node = &c->nodes[c->node_count++];
     *node = (struct upload_census_node){
         .id = row->node_id, .is_missing = true, .is_down = row->is_down};
     (void)snprintf(node->name, sizeof(node->name), "%s", row->name);
     (void)snprintf(node->site, sizeof(node->site), "%s", row->site);
-    for (size_t i = 0; m->links && i < m->links->count; i++)
-        if (m->links->nodes[i].id == node->id)
-            node->is_missing = !m->links->nodes[i].is_up;
-    return m->census->node_count <= CLUSTER_NODES_MAX;
+    for (size_t i = 0; links && i < links->count; i++)
+        if (links->nodes[i].id == node->id)
+            node->is_missing = !links->nodes[i].is_up;
+    return c->node_count <= CLUSTER_NODES_MAX;
 }
 
 void upload_census_init(struct upload_census *c, const struct services_context *services)
@@ -44,10 +38,11 @@ void upload_census_init(struct upload_census *c, const struct services_context *
     struct cluster_nodes *links = cluster_nodes(services->cluster);
     struct replica_status status;
     replica_status(services->replica, &status);
-    struct census_members members = {.census = c, .links = links, .self = status.node_id};
     *c = (struct upload_census){.services = services, .node_count = 1};
     (void)snprintf(c->nodes[0].name, sizeof(c->nodes[0].name), "%s", services->node->name);
-    (void)read_node_table(replica_view(services->replica), census_add_node, &members);
+    READ_EACH (read_node_table, it, replica_view(services->replica), NULL)
+        if (!census_add_node(c, links, status.node_id, it.row))
+            break;
 }
 
 void upload_census_done(struct upload_census *c)

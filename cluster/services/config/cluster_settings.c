@@ -466,14 +466,6 @@ void cluster_settings_reset(struct cluster_settings *s)
     settings_reset(&cluster_settings_table, s);
 }
 
-static bool cluster_settings_row(struct span name, const Store__SettingRow *row, void *arg)
-{
-    struct strbuf why = {0};
-    (void)settings_set(&cluster_settings_table, arg, name, span_text(row->value), &why);
-    strbuf_done(&why);
-    return true;
-}
-
 enum log_level cluster_settings_log_level(const struct statedb_view *view,
                                           enum log_level standard)
 {
@@ -532,7 +524,13 @@ int cluster_settings_load(struct cluster_settings *s, const struct statedb_view 
     if (version > 0 && cluster_settings_recall(memo, version, s))
         return 0;
     cluster_settings_reset(&stored);
-    const int rc = read_settings(view, cluster_settings_row, &stored);
+    int rc = 0;
+    READ_EACH (read_settings, it, view, &rc) {
+        struct strbuf why = {0};
+        (void)settings_set(&cluster_settings_table, &stored, it.name, span_text(it.row->value),
+                           &why);
+        strbuf_done(&why);
+    }
     if (rc < 0) {
         cluster_settings_report(memo, version, rc);
         return rc;

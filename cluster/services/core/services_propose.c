@@ -70,14 +70,6 @@ static void pending_call_fail(struct rpc_call *call, int rc)
     }
 }
 
-static bool pending_call_name_old_node(const Store__NodeRow *row, void *arg)
-{
-    struct strbuf *names = arg;
-    if (!row->is_removed && row->epoch > 0 && row->level < COMMAND_LEVEL)
-        strbuf_printf(names, "%s%s", names->size ? ", " : "", row->name);
-    return true;
-}
-
 bool services_propose_succeeded(struct rpc_call *call, int rc, const Store__Result *result)
 {
     CLEANUP(strbuf_done) struct strbuf old = {0};
@@ -88,8 +80,9 @@ bool services_propose_succeeded(struct rpc_call *call, int rc, const Store__Resu
     }
     if (result->outcome != STORE__RESULT__OUTCOME__MALFORMED)
         return true;
-    (void)read_node_table(replica_view(services_context_of(call)->replica),
-                          pending_call_name_old_node, &old);
+    READ_EACH (read_node_table, it, replica_view(services_context_of(call)->replica), NULL)
+        if (!it.row->is_removed && it.row->epoch > 0 && it.row->level < COMMAND_LEVEL)
+            strbuf_printf(&old, "%s%s", old.size ? ", " : "", it.row->name);
     if (old.size > 0)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "upgrade those nodes, then retry",
                       "this needs the new version on every node; not upgraded yet: %s",

@@ -108,18 +108,10 @@ static bool guard_allows_fields(struct object_edit *edit)
 
 /* ---- Names and passwords that log in ---------------------------------------------------- */
 
-static bool guard_note_any(const void *object, void *arg)
-{
-    (void)object;
-    *(bool *)arg = true;
-    return false;
-}
-
 /* Also true if the store cannot be read. */
 static bool guard_has_any(const struct statedb_view *view, const struct object_kind *kind)
 {
-    bool has = false;
-    return object_store_list(view, kind, SPAN(""), SPAN(""), guard_note_any, &has) < 0 || has;
+    return object_store_any(view, kind) != 0; /* an error counts as yes */
 }
 
 /* The system that finds an account by this field, or NULL. */

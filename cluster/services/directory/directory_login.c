@@ -17,13 +17,6 @@ struct directory_login_facts directory_login_facts(const Admin__EndUser *entry,
         .is_synced = entry->ldap_directory[0]};
 }
 
-static bool login_note_any(const void *object, void *arg)
-{
-    (void)object;
-    *(bool *)arg = true;
-    return false;
-}
-
 struct directory_login_policy directory_login_policy(const struct statedb_view *view)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
@@ -37,8 +30,7 @@ struct directory_login_policy directory_login_policy(const struct statedb_view *
         .has_tokens =
             OBJECT_READ(view, kinds_sso_settings, name, &arena, &sso) == 1 && sso->provider[0]};
 
-    (void)object_store_list(view, &kinds_telephony_cluster, SPAN(""), SPAN(""), login_note_any,
-                            &policy.has_tokens);
+    policy.has_tokens |= object_store_any(view, &kinds_telephony_cluster) == 1;
     return policy;
 }
 

@@ -162,11 +162,9 @@ struct name_walk {
     int rc;
 };
 
-static bool name_report_user(const void *object, void *arg)
+static bool name_report_user(struct name_walk *walk, const Admin__EndUser *user)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Admin__EndUser *user = object;
-    struct name_walk *walk = arg;
 
     for (size_t n = 0; walk->rc >= 0 && n < NAME_FIELDS; n++) {
         struct directory_user_holder other = {0};
@@ -195,7 +193,10 @@ static bool name_report_user(const void *object, void *arg)
 void directory_name_report(struct check_report *report)
 {
     struct name_walk walk = {.report = report, .view = replica_view(report->services->replica)};
-    const int rc = directory_user_list(walk.view, SPAN(""), name_report_user, &walk);
+    int rc = 0;
+    DIRECTORY_USER_EACH (user, walk.view, SPAN(""), &rc)
+        if (!name_report_user(&walk, user))
+            break;
 
     hashmap_done(&walk.reported);
     if (rc < 0 || walk.rc < 0)

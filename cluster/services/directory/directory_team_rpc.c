@@ -22,13 +22,6 @@
 enum { TEAM_PAGE_MAX = 1000 };
 enum { TEAM_ROLE_USERS_MAX = 1000 }; /* one log entry changes all of their accounts */
 
-static bool team_count_room(struct span room, void *count)
-{
-    (void)room;
-    ++*(uint32_t *)count;
-    return true;
-}
-
 static Admin__Team *team_make(struct rpc_call *call, struct span name,
                               const Store__TeamRow *row)
 {
@@ -38,8 +31,8 @@ static Admin__Team *team_make(struct rpc_call *call, struct span name,
     admin__team__init(team);
     team->team = arena_text(arena, name);
     team->users = row->user_count;
-    (void)read_team_rooms(services_context_view(call), team->team, team_count_room,
-                          &team->rooms);
+    READ_EACH (read_team_rooms, it, services_context_view(call), team->team, NULL)
+        ++team->rooms;
     team->archive = archive_policy_format(arena, row->archive ? row->archive : &standard);
     team->role = arena_text(arena, span_text(row->role));
     team->ldap_groups = arena_zeroed(arena, (row->n_links + 1) * sizeof(void *));
@@ -181,7 +174,6 @@ static void directory_team_rpc_change(struct rpc_call *call,
 }
 
 struct team_removal {
-    struct arena *arena;
     char *team;
     const Admin__Team *former;
     Admin__RemoveTeamResponse answer;
@@ -217,26 +209,22 @@ static void team_remove_next(struct rpc_call *call)
     team_propose(call, &change, team_removed);
 }
 
-static bool team_note_room(struct span room, void *arg)
-{
-    struct team_removal *removal = arg;
-    removal->answer.rooms[removal->answer.n_rooms++] = arena_text(removal->arena, room);
-    return removal->answer.n_rooms < APPLY_ROOM_TEAM_ROOMS_MAX;
-}
-
 static void directory_team_rpc_remove(struct rpc_call *call,
                                       const Admin__RemoveTeamRequest *request)
 {
     if (!team_may_lose_users(call, request->team))
         return;
     struct team_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
-    *removal = (struct team_removal){.arena = &call->arena,
-                                     .team = request->team,
+    *removal = (struct team_removal){.team = request->team,
                                      .answer = ADMIN__REMOVE_TEAM_RESPONSE__INIT};
     removal->former = team_read(call, request->team);
     removal->answer.rooms =
         arena_zeroed(&call->arena, APPLY_ROOM_TEAM_ROOMS_MAX * sizeof(char *));
-    (void)read_team_rooms(services_context_view(call), request->team, team_note_room, removal);
+    READ_EACH (read_team_rooms, it, services_context_view(call), request->team, NULL) {
+        removal->answer.rooms[removal->answer.n_rooms++] = arena_text(&call->arena, it.room);
+        if (removal->answer.n_rooms >= APPLY_ROOM_TEAM_ROOMS_MAX)
+            break;
+    }
     call->user = removal;
     team_remove_next(call);
 }
@@ -316,28 +304,10 @@ static void directory_team_rpc_link(struct rpc_call *call,
 /* Takes one directory's users out of a team, in steps, and then removes its links. */
 struct team_separation {
     struct team_edit edit; /* first, for team_step_applied() */
-    struct rpc_call *call;
-    struct arena *scratch;
     Store__TeamChange step;
     struct span after;
     size_t read_count;
 };
-
-static bool team_note_leaving(struct span address, void *arg)
-{
-    struct team_separation *s = arg;
-    Admin__EndUser *user = NULL;
-    /* As in a sync, a user whose entry is gone keeps the team and so its retention. */
-    if (directory_user_by_address(services_context_view(s->call), address, s->scratch, &user) ==
-            1 &&
-        !user->ldap_missing &&
-        strcasecmp(user->ldap_directory, s->edit.change.unlink->directory) == 0)
-        s->step.leaving[s->step.n_leaving++] = arena_text(&s->call->arena, address);
-    if (++s->read_count < TEAM_PAGE_MAX)
-        return true;
-    s->after = span_text(arena_text(&s->call->arena, address));
-    return false;
-}
 
 static void team_separate(struct rpc_call *call, const Store__Result *result)
 {
@@ -352,11 +322,21 @@ static void team_separate(struct rpc_call *call, const Store__Result *result)
         team_propose(call, &s->edit.change, team_step_applied);
         return;
     }
-    s->scratch = &scratch;
     s->read_count = s->step.n_leaving = 0;
-    const int rc = read_team_users(services_context_view(call), s->step.team, s->after,
-                                   team_note_leaving, s);
-    s->scratch = NULL;
+    int rc = 0;
+    READ_EACH (read_team_users, it, services_context_view(call), s->step.team, s->after, &rc) {
+        Admin__EndUser *user = NULL;
+        /* As in a sync, a user whose entry is gone keeps the team and so its retention. */
+        if (directory_user_by_address(services_context_view(call), it.user, &scratch, &user) ==
+                1 &&
+            !user->ldap_missing &&
+            strcasecmp(user->ldap_directory, s->edit.change.unlink->directory) == 0)
+            s->step.leaving[s->step.n_leaving++] = arena_text(&call->arena, it.user);
+        if (++s->read_count < TEAM_PAGE_MAX)
+            continue;
+        s->after = span_text(arena_text(&call->arena, it.user));
+        break;
+    }
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
     else
@@ -367,7 +347,7 @@ static void team_begin_separation(struct rpc_call *call, struct team_edit edit)
 {
     struct team_separation *s = arena_zeroed(&call->arena, sizeof(*s));
     *s = (struct team_separation){
-        .edit = edit, .call = call, .step = STORE__TEAM_CHANGE__INIT, .after = SPAN_NONE};
+        .edit = edit, .step = STORE__TEAM_CHANGE__INIT, .after = SPAN_NONE};
     s->step.team = edit.change.team;
     s->step.leaving = arena_zeroed(&call->arena, TEAM_PAGE_MAX * sizeof(char *));
     call->user = s;
@@ -481,23 +461,19 @@ static bool team_page_takes(struct team_page *page, struct span name)
     return span_compare(name, span_text(page->token)) > 0 && team_page_has_space(page);
 }
 
-static bool team_page_add(struct span name, const Store__TeamRow *row, void *arg)
-{
-    struct team_page *page = arg;
-    if (!team_page_takes(page, name))
-        return true;
-    Admin__Team *team = team_make(page->call, name, row);
-    page->last = team->team;
-    page->items[page->count++] = team;
-    return true;
-}
-
 static void directory_team_rpc_list(struct rpc_call *call,
                                     const Admin__ListTeamsRequest *request)
 {
     struct team_page page =
         team_page_new(call, request->page_size, request->page_token, request->search);
-    const int rc = read_team_list(services_context_view(call), SPAN_NONE, team_page_add, &page);
+    int rc = 0;
+    READ_EACH (read_team_list, it, services_context_view(call), SPAN_NONE, &rc) {
+        if (!team_page_takes(&page, it.name))
+            continue;
+        Admin__Team *team = team_make(call, it.name, it.row);
+        page.last = team->team;
+        page.items[page.count++] = team;
+    }
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
@@ -508,19 +484,6 @@ static void directory_team_rpc_list(struct rpc_call *call,
     answer.total = page.total;
     answer.next_page_token = UNCONST(page.next);
     rpc_call_finish(call, &answer.base);
-}
-
-static bool team_page_add_user(struct span name, void *arg)
-{
-    struct team_page *page = arg;
-    if (!team_page_takes(page, name))
-        return true;
-    Admin__TeamUser *user = arena_zeroed(page->arena, sizeof(*user));
-    admin__team_user__init(user);
-    user->user = arena_text(page->arena, name);
-    page->last = user->user;
-    page->items[page->count++] = user;
-    return true;
 }
 
 static void directory_team_rpc_list_users(struct rpc_call *call,
@@ -536,8 +499,16 @@ static void directory_team_rpc_list_users(struct rpc_call *call,
         return;
     }
     if (rc == 1)
-        rc = read_team_users(services_context_view(call), request->team, SPAN_NONE,
-                             team_page_add_user, &page);
+        READ_EACH (read_team_users, it, services_context_view(call), request->team, SPAN_NONE,
+                   &rc) {
+            if (!team_page_takes(&page, it.user))
+                continue;
+            Admin__TeamUser *user = arena_zeroed(page.arena, sizeof(*user));
+            admin__team_user__init(user);
+            user->user = arena_text(page.arena, it.user);
+            page.last = user->user;
+            page.items[page.count++] = user;
+        }
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
@@ -552,14 +523,6 @@ static void directory_team_rpc_list_users(struct rpc_call *call,
 
 /* ---- Teams of one user ------------------------------------------------------------------- */
 
-static bool team_add_name(struct span name, void *arg)
-{
-    struct team_page *page = arg;
-    if (team_page_has_space(page))
-        page->items[page->count++] = arena_text(page->arena, name);
-    return true;
-}
-
 void directory_team_rpc_fill(struct rpc_call *call, Admin__User *user)
 {
     void *names[TEAM_PAGE_MAX];
@@ -568,8 +531,9 @@ void directory_team_rpc_fill(struct rpc_call *call, Admin__User *user)
     Store__ArchivePolicy policy;
     (void)read_account_policy(services_context_view(call), span_text(user->user), &policy);
     user->archive = archive_policy_format(&call->arena, &policy);
-    (void)read_team_of(services_context_view(call), span_text(user->user), team_add_name,
-                       &page);
+    READ_EACH (read_team_of, it, services_context_view(call), span_text(user->user), NULL)
+        if (team_page_has_space(&page))
+            page.items[page.count++] = arena_text(page.arena, it.team);
     user->teams = arena_zeroed(&call->arena, (page.count + 1) * sizeof(char *));
     memcpy(user->teams, names, page.count * sizeof(char *));
     user->n_teams = page.count;

@@ -153,9 +153,8 @@ struct entry_search {
     size_t count;
 };
 
-static bool entry_search_indexed(struct span address, void *arg)
+static bool entry_search_indexed(struct entry_search *search, struct span address)
 {
-    struct entry_search *search = arg;
     search->address = arena_copy(search->arena, address);
     return ++search->count < 2;
 }
@@ -170,7 +169,7 @@ static int entry_search_derived(struct entry_search *search)
                                search->arena);
     const int rc = directory_index_search(search->view, &query, search->arena, &found);
     if (found.count > 0)
-        (void)entry_search_indexed(found.addresses[0], search);
+        (void)entry_search_indexed(search, found.addresses[0]);
     return rc;
 }
 
@@ -187,8 +186,9 @@ int directory_user_by_field(const struct statedb_view *view, const char *field,
     if (search.wanted.size != value.size)
         return 0;
     if (strcmp(field, "mail") == 0) {
-        rc = read_object_indexed(view, READ_OBJECT_USER, index, search.wanted,
-                                 entry_search_indexed, &search);
+        READ_EACH (read_object_indexed, it, view, READ_OBJECT_USER, index, search.wanted, &rc)
+            if (!entry_search_indexed(&search, it.key))
+                break;
     } else {
         rc = entry_by_index(view, index, folded, arena, ret_user);
         if (rc != 0 || index != READ_OBJECT_UUID || value.size <= UUID_VERSION_AT ||
@@ -253,10 +253,8 @@ struct name_search {
     int rc;
 };
 
-static bool name_add_holder(struct span address, void *arg)
+static bool name_add_holder(struct name_search *s, struct span address)
 {
-    struct name_search *s = arg;
-
     for (size_t i = 0; i < s->found->count; i++)
         if (span_is(address, s->found->at[i].address))
             return true;
@@ -279,12 +277,17 @@ static void name_search_index(struct name_search *s, const char *field, const ch
     s->title = title;
     if (!value || s->rc < 0)
         return;
-    s->rc = is_unique ? read_object_unique(s->view, READ_OBJECT_USER, index, span_text(value),
-                                           &address)
-                      : read_object_indexed(s->view, READ_OBJECT_USER, index, span_text(value),
-                                            name_add_holder, s);
-    if (is_unique && s->rc == 1)
-        (void)name_add_holder(strbuf_span(&address), s);
+    if (is_unique) {
+        s->rc =
+            read_object_unique(s->view, READ_OBJECT_USER, index, span_text(value), &address);
+        if (s->rc == 1)
+            (void)name_add_holder(s, strbuf_span(&address));
+        return;
+    }
+    READ_EACH (read_object_indexed, it, s->view, READ_OBJECT_USER, index, span_text(value),
+               &s->rc)
+        if (!name_add_holder(s, it.key))
+            break;
 }
 
 static void name_search_account(struct name_search *s, const char *address)
@@ -297,7 +300,7 @@ static void name_search_account(struct name_search *s, const char *address)
         (s->rc = read_user(s->view, span_text(address), &account)) != 1)
         return;
     store__user_row__free_unpacked(account, NULL);
-    (void)name_add_holder(span_text(address), s);
+    (void)name_add_holder(s, span_text(address));
 }
 
 /* Searches all fields for one spelling of a name. It uses two ranks. */
@@ -411,33 +414,42 @@ int directory_user_resolve(const struct statedb_view *view, struct span name,
 
 /* ---- Lists and roles -------------------------------------------------------------------- */
 
-struct entry_walk {
-    const struct statedb_view *view;
-    struct arena arena; /* holds one user at a time */
-    object_store_fn each;
-    void *arg;
-    int rc;
-};
-
-static bool entry_walk_account(struct span address, const Store__UserRow *account, void *arg)
+struct directory_user_iterator directory_user_open(const struct statedb_view *view,
+                                                   struct span after, int *ret_rc)
 {
-    struct entry_walk *walk = arg;
+    return (struct directory_user_iterator){
+        .accounts = read_users_open(view, after.size ? after : SPAN_NONE, SIZE_MAX, ret_rc)};
+}
+
+const Admin__EndUser *directory_user_next(struct directory_user_iterator *it)
+{
+    struct read_users *accounts = &it->accounts;
     Admin__EndUser *user = NULL;
 
-    arena_reset(&walk->arena);
-    walk->rc = directory_user_of_account(walk->view, address, account, &walk->arena, &user);
-    return walk->rc == 1 && walk->each(user, walk->arg);
+    it->has_begun = true;
+    arena_reset(&it->arena);
+    if (!read_users_next(accounts))
+        return NULL;
+    const int rc = directory_user_of_account(accounts->cursor.view, accounts->user,
+                                             accounts->row, &it->arena, &user);
+    (void)read_cursor_check(&accounts->cursor, rc);
+    return rc == 1 ? user : NULL;
+}
+
+void directory_user_close(struct directory_user_iterator *it)
+{
+    read_cursor_done(&it->accounts);
+    arena_done(&it->arena);
 }
 
 int directory_user_list(const struct statedb_view *view, struct span after,
                         object_store_fn each, void *arg)
 {
-    struct entry_walk walk = {.view = view, .each = each, .arg = arg};
-    const int rc =
-        read_users(view, after.size ? after : SPAN_NONE, SIZE_MAX, entry_walk_account, &walk);
-
-    arena_done(&walk.arena);
-    return rc < 0 || walk.rc >= 0 ? rc : walk.rc;
+    int rc = 0;
+    DIRECTORY_USER_EACH (user, view, after, &rc)
+        if (!each(user, arg))
+            break;
+    return rc;
 }
 
 enum rpc_role directory_user_role(const struct statedb_view *view, struct span user)

@@ -18,6 +18,7 @@
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_table.h"
+#include "replication/read/read.h"
 
 /* By prepared bare IM address. */
 int directory_user_by_address(const struct statedb_view *view, struct span address,
@@ -70,8 +71,24 @@ struct directory_user_holders {
 int directory_user_holders(const struct statedb_view *view, struct span name,
                            struct arena *arena, struct directory_user_holders *ret_holders);
 
-/* All users in the order of their addresses, after an address (empty: from the first). The
- * callback gets a borrowed EndUser. */
+/* Loops over all users in the order of their addresses, after an address (empty: from the
+ * first). It declares `user` as a borrowed EndUser, like OBJECT_EACH. */
+#define DIRECTORY_USER_EACH(user, view, after, ret_rc)                                         \
+    OBJECT_LOOP_OF(directory_user, Admin__EndUser, user,                                       \
+                   directory_user_open(view, after, ret_rc))
+
+struct directory_user_iterator {
+    bool has_begun;
+    struct read_users accounts;
+    struct arena arena; /* holds one user at a time */
+};
+
+struct directory_user_iterator directory_user_open(const struct statedb_view *view,
+                                                   struct span after, int *ret_rc);
+const Admin__EndUser *directory_user_next(struct directory_user_iterator *it);
+void directory_user_close(struct directory_user_iterator *it);
+
+/* The same walk as the kind's `list` hook (object_edit.h). */
 int directory_user_list(const struct statedb_view *view, struct span after,
                         object_store_fn each, void *arg);
 

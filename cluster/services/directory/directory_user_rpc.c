@@ -39,14 +39,6 @@ static void user_row_free(Store__UserRow **row)
 
 /* ---- Reading -------------------------------------------------------------------------- */
 
-static bool user_count_session(const Store__SessionRow *row, void *arg)
-{
-    uint32_t *count = arg;
-    (void)row;
-    (*count)++;
-    return true;
-}
-
 /* NULL if the directory entry cannot be read. */
 static Admin__User *user_make(struct rpc_call *call, struct span name,
                               const Store__UserRow *row, struct directory_login_policy policy)
@@ -76,7 +68,8 @@ static Admin__User *user_make(struct rpc_call *call, struct span name,
     user->department = entry->department;
     user->number = entry->telephone_number[0] ? entry->telephone_number : entry->mobile_number;
     user->ldap_directory = entry->ldap_directory;
-    (void)read_sessions_of(view, name, user_count_session, &user->sessions);
+    READ_EACH (read_sessions_of, it, view, name, NULL)
+        user->sessions++;
     directory_team_rpc_fill(call, user);
     return user;
 }
@@ -235,20 +228,14 @@ static bool user_fail_if_remote(struct rpc_call *call, const char *user)
     return peer != NULL;
 }
 
-static bool user_find_admin(struct span name, const Store__UserRow *row, void *arg)
-{
-    bool *has_admin = arg;
-    (void)name;
-    *has_admin =
-        !row->is_disabled && rpc_table_role_parse(span_text(row->role)) == RPC_ROLE_ADMIN;
-    return !*has_admin;
-}
-
 bool directory_user_rpc_lacks_admin(const struct statedb_view *view)
 {
-    bool has_admin = false;
-    return read_users(view, SPAN_NONE, SIZE_MAX, user_find_admin, &has_admin) >= 0 &&
-           !has_admin;
+    int rc = 0;
+    READ_EACH (read_users, it, view, SPAN_NONE, SIZE_MAX, &rc)
+        if (!it.row->is_disabled &&
+            rpc_table_role_parse(span_text(it.row->role)) == RPC_ROLE_ADMIN)
+            return false;
+    return rc >= 0;
 }
 
 /* The warning after a change of an admin that has left none; otherwise empty. */
@@ -543,7 +530,8 @@ static void user_remove(struct rpc_call *call, const char *user, bool erases,
     (void)directory_user_by_address(view, span_text(name), &call->arena, &removal->entry);
     Store__UserRemove body = directory_user_rpc_removal(view, name, erases);
     removal->is_erased = !body.keeps_history;
-    (void)read_sessions_of(view, span_text(name), user_count_session, &removal->sessions);
+    READ_EACH (read_sessions_of, it, view, span_text(name), NULL)
+        removal->sessions++;
     call->user = removal;
 
     services_propose(call, STORE_COMMAND(USER_REMOVE, user_remove, &body), user_removed);

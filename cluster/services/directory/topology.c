@@ -6,36 +6,13 @@
 #include "replication/read/read_group.h"
 #include "replication/read/read_node.h"
 
-struct topology_reading {
-    struct topology *topology;
-    struct arena *arena;
-};
-
-static bool topology_add_node(const Store__NodeRow *row, void *arg)
+static void topology_add_group(struct topology *topology, struct arena *arena,
+                               const Store__GroupRow *row)
 {
-    const struct topology_reading *r = arg;
-    const char *address = row->client_address[0] ? row->client_address
-                          : row->n_addresses > 0 ? row->addresses[0]
-                                                 : "";
-    if (!row->is_removed && row->role == STORE__NODE_ROLE__NODE_FULL)
-        r->topology->nodes[r->topology->count++] =
-            (struct topology_node){.id = row->node_id,
-                                   .joined_us = row->joined_us,
-                                   .name = arena_text(r->arena, span_text(row->name)),
-                                   .address = arena_text(r->arena, span_text(address)),
-                                   .group = "",
-                                   .is_down = row->is_down};
-    return r->topology->count < PLACEMENT_NODES_MAX;
-}
-
-static bool topology_add_group(const Store__GroupRow *row, void *arg)
-{
-    const struct topology_reading *r = arg;
-    for (size_t i = 0; i < r->topology->count; i++)
+    for (size_t i = 0; i < topology->count; i++)
         for (size_t k = 0; k < row->n_node_ids; k++)
-            if (r->topology->nodes[i].id == row->node_ids[k])
-                r->topology->nodes[i].group = arena_text(r->arena, span_text(row->name));
-    return true;
+            if (topology->nodes[i].id == row->node_ids[k])
+                topology->nodes[i].group = arena_text(arena, span_text(row->name));
 }
 
 static int topology_compare(const void *left, const void *right)
@@ -49,12 +26,30 @@ static int topology_compare(const void *left, const void *right)
 int topology_read(const struct statedb_view *view, struct arena *arena,
                   struct topology *ret_topology)
 {
-    struct topology_reading reading = {ret_topology, arena};
     ret_topology->count = 0;
-    const int rc = read_node_table(view, topology_add_node, &reading);
+    int rc = 0;
+    READ_EACH (read_node_table, it, view, &rc) {
+        const char *address = it.row->client_address[0] ? it.row->client_address
+                              : it.row->n_addresses > 0 ? it.row->addresses[0]
+                                                        : "";
+        if (!it.row->is_removed && it.row->role == STORE__NODE_ROLE__NODE_FULL)
+            ret_topology->nodes[ret_topology->count++] =
+                (struct topology_node){.id = it.row->node_id,
+                                       .joined_us = it.row->joined_us,
+                                       .name = arena_text(arena, span_text(it.row->name)),
+                                       .address = arena_text(arena, span_text(address)),
+                                       .group = "",
+                                       .is_down = it.row->is_down};
+        if (ret_topology->count >= PLACEMENT_NODES_MAX)
+            break;
+    }
     qsort(ret_topology->nodes, ret_topology->count, sizeof(struct topology_node),
           topology_compare);
-    return rc < 0 ? rc : read_group_table(view, topology_add_group, &reading);
+    if (rc < 0)
+        return rc;
+    READ_EACH (read_group_table, it, view, &rc)
+        topology_add_group(ret_topology, arena, it.row);
+    return rc;
 }
 
 const struct topology_node *topology_find(const struct topology *topology, uint64_t id)

@@ -213,31 +213,20 @@ void grant_revocation_stage_copy(const struct statedb_view *view, struct object_
     revocation_stage_unknown(view, batch, REVOCATION_ENTRY, copy->ldap_id, copy);
 }
 
-struct revocation_poll {
-    uint64_t seen_index;
-    void (*each)(struct span user, void *arg);
-    void *arg;
-};
-
-static bool revocation_poll_row(const void *object, void *arg)
-{
-    const Admin__TokenRevocation *row = object;
-    const struct revocation_poll *poll = arg;
-    const struct span rest = span_from(span_text(row->name), strlen(REVOCATION_SIP " "));
-    if (row->version > poll->seen_index)
-        poll->each(span_first(rest, span_index(rest, ' ')), poll->arg);
-    return true;
-}
-
 void grant_revocation_poll(const struct statedb_view *view, uint64_t *seen_index,
                            void (*each)(struct span user, void *arg), void *arg)
 {
-    struct revocation_poll poll = {*seen_index, each, arg};
     uint64_t index = 0;
-    if (revocation_version(view, REVOCATION_SIP, SPAN_NONE, &index) == 0 &&
-        index > *seen_index &&
-        object_store_list(view, &kinds_oauth_revocation, SPAN(REVOCATION_SIP " "), SPAN(""),
-                          revocation_poll_row, &poll) == 0)
+    int rc = revocation_version(view, REVOCATION_SIP, SPAN_NONE, &index);
+    if (rc != 0 || index <= *seen_index)
+        return;
+    OBJECT_EACH_FROM (kinds_oauth_revocation, row, view, SPAN(REVOCATION_SIP " "), SPAN(""),
+                      &rc) {
+        const struct span rest = span_from(span_text(row->name), strlen(REVOCATION_SIP " "));
+        if (row->version > *seen_index)
+            each(span_first(rest, span_index(rest, ' ')), arg);
+    }
+    if (rc == 0)
         *seen_index = index;
 }
 

@@ -38,19 +38,17 @@ static size_t ils_directory_page_of(const struct strbuf *key)
 
 /* ---- Building --------------------------------------------------------------------------- */
 
-static bool ils_directory_add_user(const void *object, void *arg)
+static void ils_directory_add_user(struct ils_directory *directory, const Admin__EndUser *user)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    const Admin__EndUser *user = object;
-    struct ils_directory *directory = arg;
     const struct span id = span_text(user->name);
     const char *const names[] = {
         user->name, user->mail,
         ils_store_is_same(user->mail, user->directory_uri) ? "" : user->directory_uri};
 
     if (!user->home_cluster || user->disabled || !ils_directory_is_plain(id))
-        return true;
+        return;
     directory->user_count++;
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         if (!ils_directory_write_key(i == 0 ? ILS_DIRECTORY_USER_ID : ILS_DIRECTORY_MAIL,
@@ -63,13 +61,14 @@ static bool ils_directory_add_user(const void *object, void *arg)
         else
             strbuf_add(page, strbuf_span(&key));
     }
-    return true;
 }
 
 int ils_directory_build(const struct statedb_view *view, struct ils_directory *directory)
 {
     ils_directory_done(directory);
-    const int rc = directory_user_list(view, SPAN(""), ils_directory_add_user, directory);
+    int rc = 0;
+    DIRECTORY_USER_EACH (user, view, SPAN(""), &rc)
+        ils_directory_add_user(directory, user);
     for (size_t i = 0; i < ILS_STORE_PAGES; i++)
         directory->digests[i] = ils_store_digest(strbuf_span(&directory->pages[i]));
     return rc;
@@ -99,9 +98,9 @@ struct ils_search {
     struct ils_home home;
 };
 
-static bool ils_directory_search_page(struct span name, const Store__ObjectRow *row, void *arg)
+static bool ils_directory_search_page(struct ils_search *search, struct span name,
+                                      const Store__ObjectRow *row)
 {
-    struct ils_search *search = arg;
     const Peering__IlsCluster *cluster = NULL;
 
     if (!memmem(row->data.data, row->data.len, search->key.data, search->key.size))
@@ -129,8 +128,10 @@ bool ils_directory_find(const struct statedb_view *view, unsigned keys, struct s
         if (!(keys & kinds[i]) || !ils_directory_write_key(kinds[i], name, arena, &search.key))
             continue;
         const char *prefix = ils_store_page_name(ils_directory_page_of(&search.key), "", arena);
-        (void)read_object_list(view, KINDS_ILS_PAGE, span_text(prefix), SPAN(""),
-                               ils_directory_search_page, &search);
+        READ_EACH (read_object_list, it, view, KINDS_ILS_PAGE, span_text(prefix), SPAN(""),
+                   NULL)
+            if (!ils_directory_search_page(&search, it.key, it.row))
+                break;
     }
     strbuf_done(&search.key);
     *ret_home = search.home;
@@ -172,27 +173,22 @@ static void ils_directory_note_key(struct ils_duplicates *d, struct span line,
     }
 }
 
-static bool ils_directory_note_page(struct span name, const Store__ObjectRow *row, void *arg)
-{
-    struct ils_duplicates *d = arg;
-    const Peering__IlsPage *page = OBJECT_DECODE(kinds_ils_page, row, &d->arena);
-    const char *cluster = arena_text(&d->arena, span_from(name, span_index(name, '/') + 1));
-
-    for (const char *at = page ? page->entries : ""; (at = strchr(at, '\n')) != NULL;) {
-        at++;
-        ils_directory_note_key(d, span_of(at, strcspn(at, "\n")), cluster);
-    }
-    return true;
-}
-
 void ils_directory_duplicates(const struct statedb_view *view, ils_directory_duplicate_fn each,
                               void *arg)
 {
     for (size_t i = 0; i < ILS_STORE_PAGES; i++) {
         struct ils_duplicates d = {.each = each, .arg = arg};
-        (void)read_object_list(view, KINDS_ILS_PAGE,
-                               span_text(ils_store_page_name(i, "", &d.arena)), SPAN(""),
-                               ils_directory_note_page, &d);
+        READ_EACH (read_object_list, it, view, KINDS_ILS_PAGE,
+                   span_text(ils_store_page_name(i, "", &d.arena)), SPAN(""), NULL) {
+            const Peering__IlsPage *page = OBJECT_DECODE(kinds_ils_page, it.row, &d.arena);
+            const char *cluster =
+                arena_text(&d.arena, span_from(it.key, span_index(it.key, '/') + 1));
+
+            for (const char *at = page ? page->entries : ""; (at = strchr(at, '\n')) != NULL;) {
+                at++;
+                ils_directory_note_key(&d, span_of(at, strcspn(at, "\n")), cluster);
+            }
+        }
         hashmap_done(&d.keys);
         arena_done(&d.arena);
     }

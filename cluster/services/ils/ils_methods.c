@@ -117,7 +117,8 @@ static void ils_methods_hello(struct rpc_call *call, const ProtobufCMessage *req
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     CLEANUP(strbuf_done) struct strbuf why = {0};
     const struct ils_network network = ils_store_read(ils_methods_view(call), &call->arena);
-    Peering__IlsHello *hello = UNCONST(request);
+    Peering__IlsHello *hello = UNCONST(RPC_CALL_REQUEST(call, Peering__IlsHello));
+    (void)request;
     struct ils_conn *c = call->caller.line;
     const bool is_repeated = call->user && network.own;
     const bool is_authentic = is_repeated || ils_methods_authenticate(&network, c, hello, &why);
@@ -158,7 +159,7 @@ void ils_methods_answer_watch(struct ils_conn *c)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     const struct services_context *services = c->watch->host->arg;
-    const Peering__IlsWatchRequest *ask = (const void *)c->watch->request;
+    const Peering__IlsWatchRequest *ask = RPC_CALL_REQUEST(c->watch, Peering__IlsWatchRequest);
     const uint64_t version =
         object_store_version(replica_view(services->replica), &kinds_ils_cluster);
     const bool is_due = loop_now_ms(services->loop) >= c->watch_until_ms;
@@ -185,7 +186,8 @@ static void ils_methods_watch_gone(struct rpc_call *call)
 static void ils_methods_watch(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const struct services_context *services = call->host->arg;
-    const uint64_t wait_s = ((const Peering__IlsWatchRequest *)request)->wait_seconds;
+    const uint64_t wait_s = RPC_CALL_REQUEST(call, Peering__IlsWatchRequest)->wait_seconds;
+    (void)request;
     struct ils_conn *c = call->caller.line;
 
     if (!ils_methods_is_authenticated(call))

@@ -113,18 +113,16 @@ struct job_page {
     size_t max;
 };
 
-static bool job_page_add(const void *object, void *arg)
+static bool job_page_add(struct job_page *page, const Admin__Job *stored)
 {
-    struct job_page *page = arg;
     Admin__JobList *list = &page->list;
-    if (job_store_is_expired(object))
+    if (job_store_is_expired(stored))
         return true;
     if (list->n_objects == page->max) {
         list->next_page_token = list->objects[list->n_objects - 1]->name;
         return false;
     }
-    Admin__Job *job =
-        job_store_read(page->view, *object_value_name(object), &page->call->arena);
+    Admin__Job *job = job_store_read(page->view, stored->name, &page->call->arena);
     if (job) {
         job_api_present(page->call, job);
         job->n_ignored_columns = 0; /* keeps the page small; Get has them */
@@ -142,8 +140,11 @@ void job_api_list(struct rpc_call *call, const Admin__ListObjectsRequest *reques
                             request->page_size ? request->page_size : JOB_PAGE_DEFAULT};
     page.max = MIN(page.max, JOB_PAGE_MAX);
     page.list.objects = arena_zeroed(&call->arena, page.max * sizeof(void *));
-    const int rc = object_store_list(page.view, &kinds_ldap_job, SPAN(""),
-                                     span_text(request->page_token), job_page_add, &page);
+    int rc = 0;
+    OBJECT_EACH_FROM (kinds_ldap_job, job, page.view, SPAN(""), span_text(request->page_token),
+                      &rc)
+        if (!job_page_add(&page, job))
+            break;
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
     else

@@ -53,24 +53,21 @@ static bool job_fits_slot(const struct job_type *type, size_t slot)
     return (slot > 0) == type->is_concurrent;
 }
 
-static bool job_start_if_due(const void *object, void *arg)
+static void job_start_if_due(struct job_scheduler *s, const Admin__Job *job)
 {
-    const Admin__Job *job = object;
-    struct job_scheduler *s = arg;
     const struct job_type *type = job_type_named(job->type);
     if (!type || (job_store_is(job, JOB_UPLOADING) &&
                   wallclock_us() < job->updated_us + JOB_UPLOAD_IDLE_S * UINT64_C(1000000)))
-        return true;
+        return;
     struct job_run **slot = NULL;
     for (size_t i = 0; i < JOB_SLOTS; i++) {
         if (s->runs[i] && strcmp(s->runs[i]->job->name, job->name) == 0)
-            return true;
+            return;
         if (!s->runs[i] && job_fits_slot(type, i))
             slot = &s->runs[i];
     }
     if (slot)
         *slot = job_run_start(s->services, type, job->name);
-    return true;
 }
 
 static void job_poll(struct wheel_timer *timer, void *arg)
@@ -87,8 +84,8 @@ static void job_poll(struct wheel_timer *timer, void *arg)
             job_run_free(STEAL(s->runs[i]));
     }
     for (size_t i = 0; is_runner && i < COUNT_OF(states); i++)
-        (void)object_store_list_by(view, &kinds_ldap_job, "state", span_text(states[i]),
-                                   job_start_if_due, s);
+        OBJECT_EACH_WITH (kinds_ldap_job, job, view, "state", span_text(states[i]), NULL)
+            job_start_if_due(s, job);
     loop_timer_after(s->services->loop, timer, JOB_POLL_MS);
 }
 
@@ -119,46 +116,32 @@ static void job_scheduler_free(void *state)
     free(s);
 }
 
-struct job_review {
-    struct check_report *report;
-    const Admin__Job *failed;
-    bool is_repeated;
-};
-
-static bool job_find_repetition(const void *object, void *arg)
-{
-    const Admin__Job *job = object;
-    struct job_review *r = arg;
-    r->is_repeated = !job->dry_run && job->finished_us > r->failed->finished_us &&
-                     job_store_is(job, JOB_SUCCEEDED) && !strcmp(job->type, r->failed->type) &&
-                     !strcmp(job->subject, r->failed->subject);
-    return !r->is_repeated;
-}
-
 /* The finding ldap.sync reports the syncs. */
-static bool job_report_failure(const void *object, void *arg)
+static void job_report_failure(struct check_report *c, const Admin__Job *job)
 {
-    const Admin__Job *job = object;
-    struct job_review review = {.report = arg, .failed = job};
     CLEANUP(strbuf_done) struct strbuf fix = {0};
 
     if (job->dry_run || strcmp(job->type, "ldap-sync") == 0 ||
         job->finished_us + JOB_FAILURE_SHOWN_S * UINT64_C(1000000) < wallclock_us())
-        return true;
-    (void)object_store_list(replica_view(review.report->services->replica), &kinds_ldap_job,
-                            SPAN(""), span_text(job->name), job_find_repetition, &review);
+        return;
+    OBJECT_EACH_FROM (kinds_ldap_job, later, replica_view(c->services->replica), SPAN(""),
+                      span_text(job->name), NULL) {
+        if (!later->dry_run && later->finished_us > job->finished_us &&
+            job_store_is(later, JOB_SUCCEEDED) && !strcmp(later->type, job->type) &&
+            !strcmp(later->subject, job->subject))
+            return; /* it has been repeated */
+    }
     strbuf_printf(&fix, "presencectl job show %s, then repeat the job", job->name);
-    if (!review.is_repeated)
-        check_report_add(review.report, "jobs.failed", CHECK_REPORT_WARN, fix.data,
-                         "the job %s (%s) failed: %s", job->name, job->type, job->message);
-    return true;
+    check_report_add(c, "jobs.failed", CHECK_REPORT_WARN, fix.data,
+                     "the job %s (%s) failed: %s", job->name, job->type, job->message);
 }
 
 static void job_check(struct check_report *c)
 {
     const size_t before = c->count;
-    (void)object_store_list_by(replica_view(c->services->replica), &kinds_ldap_job, "state",
-                               SPAN(JOB_FAILED), job_report_failure, c);
+    OBJECT_EACH_WITH (kinds_ldap_job, job, replica_view(c->services->replica), "state",
+                      SPAN(JOB_FAILED), NULL)
+        job_report_failure(c, job);
     if (c->count == before)
         check_report_add(c, "jobs.failed", CHECK_REPORT_PASS, NULL,
                          "no job has failed in the last day");

@@ -125,24 +125,18 @@ static void ldap_check_schedule(struct check_report *c, const Admin__LdapDirecto
                          d->name);
 }
 
-struct ldap_check_roles {
-    struct check_report *report;
-    Admin__LdapDirectory **directories;
-    size_t count;
-};
-
-static bool ldap_check_team_role(struct span name, const Store__TeamRow *row, void *arg)
+static void ldap_check_team_role(struct check_report *c, Admin__LdapDirectory **directories,
+                                 size_t count, struct span name, const Store__TeamRow *row)
 {
-    const struct ldap_check_roles *roles = arg;
     for (size_t i = 0; row->role[0] && i < row->n_links; i++) {
         const char *directory = row->links[i]->directory;
         bool is_synced = false;
-        for (size_t k = 0; k < roles->count; k++)
-            is_synced |= roles->directories[k]->sync_groups &&
-                         strcasecmp(roles->directories[k]->name, directory) == 0;
+        for (size_t k = 0; k < count; k++)
+            is_synced |=
+                directories[k]->sync_groups && strcasecmp(directories[k]->name, directory) == 0;
         if (is_synced)
             continue;
-        check_report_add(roles->report, "ldap.roles", CHECK_REPORT_WARN,
+        check_report_add(c, "ldap.roles", CHECK_REPORT_WARN,
                          "presencectl ldap update NAME --sync-groups, or team role TEAM none, "
                          "or team unlink TEAM to manage it by hand",
                          "team %.*s gives the role %s, but the groups of the directory %s are "
@@ -150,7 +144,6 @@ static bool ldap_check_team_role(struct span name, const Store__TeamRow *row, vo
                          SPAN_ARG(name), row->role, directory);
         break;
     }
-    return true;
 }
 
 void ldap_check_run(struct check_report *c)
@@ -171,8 +164,8 @@ void ldap_check_run(struct check_report *c)
         ldap_check_last_sync(c, view, d, &arena);
         ldap_check_schedule(c, d, &arena);
     }
-    (void)read_team_list(view, SPAN_NONE, ldap_check_team_role,
-                         &(struct ldap_check_roles){c, directories, count});
+    READ_EACH (read_team_list, it, view, SPAN_NONE, NULL)
+        ldap_check_team_role(c, directories, count, it.name, it.row);
     const Admin__LdapAuthentication *a = ldap_source_authentication(view, &arena);
     if (a && a->n_servers > 0) {
         const struct ldap_check_target target = {

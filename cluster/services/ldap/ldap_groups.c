@@ -196,15 +196,16 @@ static void groups_leave(struct groups_step *step, const char *name, char *addre
         groups_note_member(step, &step->leaving, name, address);
 }
 
-static bool groups_note_current(struct span team, void *arg)
+static void groups_read_current(struct groups_step *step, const char *address)
 {
-    struct groups_step *step = arg;
-    const struct ldap_links_team *renamed =
-        hashmap_find(&step->sync->links.by_former_name, team);
-    if (renamed)
-        team = span_text(renamed->name);
-    step->current[step->current_count++] = arena_text(&step->sync->run->scratch, team);
-    return step->current_count < APPLY_TEAM_TEAMS_MAX;
+    READ_EACH (read_team_of, it, step->sync->run->view, span_text(address), NULL) {
+        const struct ldap_links_team *renamed =
+            hashmap_find(&step->sync->links.by_former_name, it.team);
+        const struct span team = renamed ? span_text(renamed->name) : it.team;
+        step->current[step->current_count++] = arena_text(&step->sync->run->scratch, team);
+        if (step->current_count == APPLY_TEAM_TEAMS_MAX)
+            break;
+    }
 }
 
 static bool groups_is_member(const struct ldap_fetch_user *entry, const char *team)
@@ -289,7 +290,7 @@ static void groups_sync_teams(struct groups_step *step, const struct ldap_fetch_
 {
     struct ldap_sync *s = step->sync;
     step->current_count = 0;
-    (void)read_team_of(s->run->view, span_text(address), groups_note_current, step);
+    groups_read_current(step, address);
     size_t count = step->current_count;
     for (size_t i = 0; i < step->current_count && !s->fetch.is_incomplete; i++) {
         if (groups_is_member(entry, step->current[i]) || !groups_decides(s, step->current[i]))
@@ -331,7 +332,7 @@ static void groups_release_moved(struct groups_step *step, const struct groups_m
     step->current_count = 0;
     if (directory_user_by_address(s->run->view, span_text(address), &s->run->scratch, &user) ==
         1)
-        (void)read_team_of(s->run->view, span_text(address), groups_note_current, step);
+        groups_read_current(step, address);
     for (size_t i = 0; i < step->current_count; i++) {
         const struct ldap_links_team *team = ldap_links_by_name(s, step->current[i]);
         const char *to = s->run->job->dry_run ? move->to : user->ldap_directory;

@@ -62,9 +62,8 @@ static void links_note_merge(struct ldap_sync *s, const char *name)
     s->links.merging = merge;
 }
 
-static bool links_add_team(struct span name, const Store__TeamRow *row, void *arg)
+static void links_add_team(struct ldap_sync *s, struct span name, const Store__TeamRow *row)
 {
-    struct ldap_sync *s = arg;
     struct arena *arena = &s->arena;
     struct ldap_links_team *team = arena_zeroed(arena, sizeof(*team));
 
@@ -88,7 +87,6 @@ static bool links_add_team(struct span name, const Store__TeamRow *row, void *ar
     (void)hashmap_set(&s->links.by_name, name, team);
     if (row->merged_into[0])
         links_note_merge(s, team->name);
-    return true;
 }
 
 bool ldap_links_load(struct ldap_sync *s)
@@ -99,7 +97,9 @@ bool ldap_links_load(struct ldap_sync *s)
     hashmap_done(&s->links.by_id);
     hashmap_done(&s->links.by_former_name);
     s->links = (struct ldap_sync_links){0};
-    const int rc = read_team_list(run->view, SPAN_NONE, links_add_team, s);
+    int rc = 0;
+    READ_EACH (read_team_list, it, run->view, SPAN_NONE, &rc)
+        links_add_team(s, it.name, it.row);
     if (rc < 0) {
         job_run_set_message(run, "the store cannot be read: %s", err_name(rc));
         job_run_finish(run, JOB_FAILED);

@@ -38,28 +38,17 @@ struct migration_step {
     bool has_rows;          /* of a shared group */
 };
 
-struct migration_teams {
-    const char *wanted;
-    size_t count;
-    bool is_found;
-};
-
-static bool migration_note_team(struct span team, void *arg)
-{
-    struct migration_teams *teams = arg;
-    teams->count++;
-    teams->is_found = teams->is_found || span_is(team, teams->wanted);
-    return true;
-}
-
 /* Anybody can name a personal group like a shared one. A member is also in the group's team,
  * unless the limit of teams prevented that. */
 static bool migration_may_be_member(const struct migration_step *step, const char *group)
 {
-    struct migration_teams teams = {.wanted = group};
-    (void)read_team_of(step->run->view, span_text(step->user->address), migration_note_team,
-                       &teams);
-    return teams.is_found || teams.count >= APPLY_TEAM_LEVEL_1_TEAMS_MAX;
+    size_t count = 0;
+    bool is_found = false;
+    READ_EACH (read_team_of, it, step->run->view, span_text(step->user->address), NULL) {
+        count++;
+        is_found = is_found || span_is(it.team, group);
+    }
+    return is_found || count >= APPLY_TEAM_LEVEL_1_TEAMS_MAX;
 }
 
 /* Whether the contact has the current user in the group. */
@@ -109,12 +98,11 @@ static bool migration_take_row(struct span contact, const Store__RosterRow *row,
     return true;
 }
 
-static bool migration_take_user(const void *object, void *arg)
+static bool migration_take_user(struct migration_step *step, const Admin__EndUser *user)
 {
-    struct migration_step *step = arg;
     struct migration *m = step->migration;
     Store__ContactGroupChange change = STORE__CONTACT_GROUP_CHANGE__INIT;
-    step->user = object;
+    step->user = user;
     step->has_rows = false;
     if (strcasecmp(step->user->ldap_directory, step->directory->name) == 0)
         step->rc = read_roster_stored(step->run->view, span_text(step->user->address),
@@ -140,9 +128,12 @@ static int migration_pass(struct migration_step *step)
     struct job_run *run = step->run;
     struct strbuf *after = &step->migration->after;
     void *change = NULL;
-    const int rc = directory_user_list(
-        run->view, after->size ? arena_copy(&run->scratch, strbuf_span(after)) : SPAN(""),
-        migration_take_user, step);
+    int rc = 0;
+    DIRECTORY_USER_EACH (user, run->view,
+                         after->size ? arena_copy(&run->scratch, strbuf_span(after)) : SPAN(""),
+                         &rc)
+        if (!migration_take_user(step, user))
+            break;
     for (size_t at = 0; hashmap_next(&step->changes, &at, NULL, &change);)
         ldap_contacts_send(run, ((Store__ContactGroupChange *)change)->options->name, change);
     if (rc < 0 || step->rc < 0)

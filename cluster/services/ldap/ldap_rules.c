@@ -74,20 +74,6 @@ static bool ldap_rules_check(struct object_edit *edit)
     return true;
 }
 
-struct ldap_rules_role_search {
-    const char *directory;
-    bool is_found;
-};
-
-static bool ldap_rules_find_role(struct span name, const Store__TeamRow *row, void *arg)
-{
-    struct ldap_rules_role_search *search = arg;
-    (void)name;
-    for (size_t i = 0; row->role[0] && i < row->n_links; i++)
-        search->is_found |= strcasecmp(row->links[i]->directory, search->directory) == 0;
-    return !search->is_found;
-}
-
 /* Adds a notice if the change ends the sync of a group that gives a role. */
 static void ldap_rules_note_roles(struct object_edit *edit)
 {
@@ -95,9 +81,14 @@ static void ldap_rules_note_roles(struct object_edit *edit)
     CLEANUP(strbuf_done) struct strbuf text = {0};
     if (!former || !former->sync_groups || (d && d->sync_groups))
         return;
-    struct ldap_rules_role_search search = {.directory = former->name};
-    (void)read_team_list(edit->view, SPAN_NONE, ldap_rules_find_role, &search);
-    if (!search.is_found)
+    bool is_found = false;
+    READ_EACH (read_team_list, it, edit->view, SPAN_NONE, NULL) {
+        for (size_t i = 0; it.row->role[0] && i < it.row->n_links; i++)
+            is_found |= strcasecmp(it.row->links[i]->directory, former->name) == 0;
+        if (is_found)
+            break;
+    }
+    if (!is_found)
         return;
     if (edit->notice)
         strbuf_printf(&text, "%s; ", edit->notice);

@@ -183,16 +183,15 @@ static bool sync_start_migration(struct services_context *services,
     return true;
 }
 
-static bool sync_start_if_due(const void *object, void *arg)
+static void sync_start_if_due(struct services_context *services,
+                              const Admin__LdapDirectory *directory)
 {
     static const Admin__LdapSyncRequest plain = ADMIN__LDAP_SYNC_REQUEST__INIT;
-    const Admin__LdapDirectory *directory = object;
-    struct services_context *services = arg;
     const struct statedb_view *view = replica_view(services->replica);
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     struct ldap_source source;
     if (sync_start_migration(services, directory) || !directory->first_sync_time[0])
-        return true;
+        return;
     /* A sync that is dated in the future must not stop the schedule. */
     const uint64_t last_us = ldap_sync_state(view, directory, &batch.arena)->last_start_us;
     const uint64_t due_us = ldap_schedule_next_us(
@@ -201,14 +200,13 @@ static bool sync_start_if_due(const void *object, void *arg)
         sync_active(view, directory, false, &batch.arena) ||
         !ldap_source_load(view, directory->name, &batch.arena, &source) ||
         !source.is_sync_enabled)
-        return true;
+        return;
     (void)sync_stage(&batch, view, directory, &plain, "schedule");
     services_propose_for(services, object_batch_command(&batch), sync_ignore_result, NULL);
-    return true;
 }
 
 void ldap_sync_api_start_due(struct services_context *services)
 {
-    (void)object_store_list(replica_view(services->replica), &kinds_ldap_directory, SPAN(""),
-                            SPAN(""), sync_start_if_due, services);
+    OBJECT_EACH (kinds_ldap_directory, directory, replica_view(services->replica), NULL)
+        sync_start_if_due(services, directory);
 }

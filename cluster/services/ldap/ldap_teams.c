@@ -198,25 +198,15 @@ static const char *teams_qualified_name(struct ldap_sync *s,
     return arena_text(&s->run->scratch, strbuf_span(&name));
 }
 
-struct teams_probe {
-    struct span team;
-    size_t count;
-};
-
-static bool teams_count_match(struct span team, void *arg)
-{
-    struct teams_probe *probe = arg;
-    probe->count += span_equal(team, probe->team);
-    return true;
-}
-
 static bool teams_has_user(struct ldap_sync *s, const char *team, struct ldap_fetch_user *entry)
 {
-    struct teams_probe probe = {.team = span_text(team)};
     const char *address = ldap_teams_address(s, entry);
-    if (address)
-        (void)read_team_of(s->run->view, span_text(address), teams_count_match, &probe);
-    return probe.count > 0;
+    if (!address)
+        return false;
+    READ_EACH (read_team_of, it, s->run->view, span_text(address), NULL)
+        if (span_is(it.team, team))
+            return true;
+    return false;
 }
 
 /* The share, in percent, of some of the group's members that are in the team of its cn. */

@@ -46,10 +46,8 @@ struct ldap_users_scan {
     size_t count;
 };
 
-static bool ldap_users_visit(const void *object, void *arg)
+static bool ldap_users_visit(struct ldap_users_scan *scan, const Admin__EndUser *user)
 {
-    const Admin__EndUser *user = object;
-    struct ldap_users_scan *scan = arg;
     struct ldap_sync *s = scan->sync;
     struct job_run *run = s->run;
     if (++scan->count == LDAP_SYNC_STEP_USERS)
@@ -93,7 +91,10 @@ bool ldap_users_find_missing(struct ldap_sync *s)
     struct ldap_users_scan scan = {.sync = s};
     const struct span after =
         arena_copy(&run->scratch, span_text(run->job->checkpoint->cursor));
-    const int rc = directory_user_list(run->view, after, ldap_users_visit, &scan);
+    int rc = 0;
+    DIRECTORY_USER_EACH (user, run->view, after, &rc)
+        if (!ldap_users_visit(&scan, user))
+            break;
     if (rc < 0) {
         job_run_set_message(run, "the store cannot be read: %s", err_name(rc));
         job_run_finish(run, JOB_FAILED);

@@ -43,10 +43,8 @@ static void lockout_add(struct lockout_scan *scan, struct lockout *lockout, cons
         lockout->example = arena_text(&scan->arena, span_text(address));
 }
 
-static bool lockout_scan_user(const void *object, void *arg)
+static void lockout_scan_user(struct lockout_scan *scan, const Admin__EndUser *user)
 {
-    const Admin__EndUser *user = object;
-    struct lockout_scan *scan = arg;
     if (user->ldap_directory[0] && strcmp(user->ldap_directory, scan->directory) != 0) {
         scan->directory = arena_text(&scan->arena, span_text(user->ldap_directory));
         scan->uses_ldap = ldap_auth_is_enabled(scan->view, scan->directory);
@@ -61,7 +59,6 @@ static bool lockout_scan_user(const void *object, void *arg)
         if (!scan->has_plain && (uses_ldap || !domain->has_scram))
             lockout_add(scan, &domain->by_plain, user->address);
     }
-    return true;
 }
 
 /* Returns whether there was anything to report. */
@@ -99,9 +96,10 @@ static void oauth_check_mechanisms(struct check_report *c, const struct statedb_
     for (size_t i = 0; i < scan.names.count; i++)
         scan.domains[i].has_scram =
             has_scram && !directory_domain_uses_ldap(view, span_text(scan.names.names[i]));
-    const int rc = has_plain && !ldap_auth_is_enabled(view, NULL)
-                       ? 0
-                       : directory_user_list(view, SPAN(""), lockout_scan_user, &scan);
+    int rc = 0;
+    if (!has_plain || ldap_auth_is_enabled(view, NULL))
+        DIRECTORY_USER_EACH (user, view, SPAN(""), &rc)
+            lockout_scan_user(&scan, user);
     bool has_findings = false;
     for (size_t i = 0; i < scan.names.count; i++)
         has_findings |= lockout_report(c, &scan, i);
@@ -114,44 +112,33 @@ static void oauth_check_mechanisms(struct check_report *c, const struct statedb_
     arena_done(&scan.arena);
 }
 
-/* Imported accounts may have a verifier for only some mechanisms. */
-struct verifier_scan {
-    struct arena arena;
-    unsigned offered, common; /* SCRAM_VERIFIER_BIT()s */
-    struct lockout users;
-};
-
-static bool verifier_scan_user(struct span user, const Store__UserRow *row, void *arg)
-{
-    struct verifier_scan *scan = arg;
-    const unsigned kinds = verifier_record_kinds(row->verifiers, row->n_verifiers);
-    if (kinds == 0 || row->is_disabled || (scan->offered & ~kinds) == 0)
-        return true;
-    scan->common &= kinds;
-    if (scan->users.count++ == 0)
-        scan->users.example = arena_text(&scan->arena, user);
-    return true;
-}
-
 static void oauth_check_verifiers(struct check_report *c, const struct statedb_view *view,
                                   unsigned offered)
 {
-    struct verifier_scan scan = {.offered = offered, .common = offered};
+    CLEANUP(arena_done) struct arena arena = {0};
+    unsigned common = offered; /* SCRAM_VERIFIER_BIT()s */
+    struct lockout users = {0};
     CLEANUP(strbuf_done) struct strbuf fix = {0};
-    (void)read_users(view, SPAN(""), SIZE_MAX, verifier_scan_user, &scan);
+    READ_EACH (read_users, it, view, SPAN(""), SIZE_MAX, NULL) {
+        const unsigned kinds = verifier_record_kinds(it.row->verifiers, it.row->n_verifiers);
+        if (kinds == 0 || it.row->is_disabled || (offered & ~kinds) == 0)
+            continue;
+        common &= kinds;
+        if (users.count++ == 0)
+            users.example = arena_text(&arena, it.user);
+    }
     strbuf_add_text(&fix, "presencectl setting set auth.scram_mechanisms ");
     for (enum scram_verifier_kind kind = 1; kind <= SCRAM_VERIFIER_KINDS; kind++)
-        if (scan.common & SCRAM_VERIFIER_BIT(kind))
+        if (common & SCRAM_VERIFIER_BIT(kind))
             strbuf_printf(&fix, "%s%s", fix.data[fix.size - 1] == ' ' ? "" : ",",
                           scram_verifier_kind_name(kind));
-    strbuf_add_text(&fix, scan.common ? "" : "none");
-    if (scan.users.count > 0)
+    strbuf_add_text(&fix, common ? "" : "none");
+    if (users.count > 0)
         check_report_add(
             c, "auth.verifiers", CHECK_REPORT_WARN, fix.data,
             "an offered SCRAM mechanism fails for users with imported credentials, until "
             "they log in with PLAIN or change their password: %zu, such as %s",
-            scan.users.count, scan.users.example);
-    arena_done(&scan.arena);
+            users.count, users.example);
 }
 
 void oauth_check_run(struct check_report *c)

@@ -24,20 +24,10 @@ bool oauth_keys_is_enabled(const struct statedb_view *view)
     return settings.oauth_enabled;
 }
 
-static bool keys_note_any(const void *object, void *arg)
-{
-    (void)object;
-    *(bool *)arg = true;
-    return false;
-}
-
 bool oauth_keys_has_sources(const struct statedb_view *view)
 {
-    bool has_any = false;
-    if (object_store_version(view, &kinds_telephony_cluster) != 0)
-        (void)object_store_list(view, &kinds_telephony_cluster, SPAN(""), SPAN(""),
-                                keys_note_any, &has_any);
-    return has_any;
+    return object_store_version(view, &kinds_telephony_cluster) != 0 &&
+           object_store_any(view, &kinds_telephony_cluster) == 1;
 }
 
 static bool keys_is_expired(const Admin__TokenKey *row)

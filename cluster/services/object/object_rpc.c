@@ -152,7 +152,8 @@ static bool object_page_add(const void *object, void *arg)
 
 static void object_call_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Admin__ListObjectsRequest *ask = (const void *)request;
+    const Admin__ListObjectsRequest *ask = RPC_CALL_REQUEST(call, Admin__ListObjectsRequest);
+    (void)request;
     const struct object_kind *kind = call->method->data;
     const char *key_field = object_edit_hooks(kind)->key_field;
     const size_t requested = ask->page_size ? ask->page_size : OBJECT_PAGE_DEFAULT;

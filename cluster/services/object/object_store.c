@@ -6,7 +6,6 @@
 #include "base/util/err.h"
 #include "proto/rpc/object/object_rules.h"
 #include "replication/read/read_node.h"
-#include "replication/read/read_object.h"
 
 enum { OBJECT_COMMAND_LEVEL = 1 };
 
@@ -82,94 +81,98 @@ int object_store_find(const struct statedb_view *view, const struct object_kind 
     return rc == 1 ? store_read_key(view, kind, strbuf_span(&key), arena, ret_object) : rc;
 }
 
-struct store_walk {
-    const struct statedb_view *view;
-    const struct object_kind *kind;
-    struct arena arena; /* holds one object at a time */
-    object_store_fn each;
-    void *arg;
-    int rc;
-};
-
-static bool store_walk_row(struct span key, const Store__ObjectRow *row, void *arg)
+struct object_store_iterator object_store_open(const struct statedb_view *view,
+                                               const struct object_kind *kind,
+                                               struct span prefix, struct span after,
+                                               int *ret_rc)
 {
-    struct store_walk *walk = arg;
-    (void)key;
-    arena_reset(&walk->arena);
-    const void *object = object_store_decode(walk->kind, row, &walk->arena);
-    walk->rc = object ? 0 : ERR_CORRUPT;
-    return object && walk->each(object, walk->arg);
+    CLEANUP(arena_done) struct arena keys = {0};
+    return (struct object_store_iterator){
+        .kind = kind,
+        .rows = read_object_list_open(view, kind->id,
+                                      span_text(object_store_key(kind, prefix, &keys)),
+                                      span_text(object_store_key(kind, after, &keys)), ret_rc)};
 }
 
-static bool store_walk_key(struct span key, void *arg)
+struct object_store_iterator object_store_open_index(const struct statedb_view *view,
+                                                     const struct object_kind *kind,
+                                                     const char *field, struct span value,
+                                                     int *ret_rc)
 {
-    struct store_walk *walk = arg;
-    void *object = NULL;
-    arena_reset(&walk->arena);
-    const int rc = store_read_key(walk->view, walk->kind, key, &walk->arena, &object);
-    walk->rc = rc < 0 ? rc : 0;
-    return rc == 0 || (rc == 1 && walk->each(object, walk->arg));
+    CLEANUP(arena_done) struct arena keys = {0};
+    struct object_store_iterator it = {.kind = kind, .is_indexed = true};
+
+    if (span_index(value, '\0') < value.size)
+        it.keys.cursor = read_cursor_empty(view, ret_rc);
+    else
+        it.keys =
+            read_object_indexed_open(view, kind->id, store_index(kind, field),
+                                     span_text(object_store_key(kind, value, &keys)), ret_rc);
+    return it;
+}
+
+const void *object_store_next(struct object_store_iterator *it)
+{
+    const void *object = NULL;
+
+    it->has_begun = true;
+    arena_reset(&it->arena);
+    if (it->is_indexed) {
+        struct read_cursor *cursor = &it->keys.cursor;
+        while (!object && read_object_indexed_next(&it->keys))
+            (void)read_cursor_check(cursor, store_read_key(cursor->view, it->kind, it->keys.key,
+                                                           &it->arena, &object));
+    } else if (read_object_list_next(&it->rows)) {
+        object = object_store_decode(it->kind, it->rows.row, &it->arena);
+        (void)read_cursor_check(&it->rows.cursor, object ? 0 : ERR_CORRUPT);
+    }
+    return object;
+}
+
+void object_store_close(struct object_store_iterator *it)
+{
+    read_cursor_done(it->is_indexed ? &it->keys.cursor : &it->rows.cursor);
+    arena_done(&it->arena);
 }
 
 int object_store_list(const struct statedb_view *view, const struct object_kind *kind,
                       struct span prefix, struct span after, object_store_fn each, void *arg)
 {
-    CLEANUP(arena_done) struct arena keys = {0};
-    struct store_walk walk = {.kind = kind, .each = each, .arg = arg};
-    const int rc = read_object_list(
-        view, kind->id, span_text(object_store_key(kind, prefix, &keys)),
-        span_text(object_store_key(kind, after, &keys)), store_walk_row, &walk);
-    arena_done(&walk.arena);
-    return rc < 0 ? rc : walk.rc;
-}
-
-int object_store_list_by(const struct statedb_view *view, const struct object_kind *kind,
-                         const char *field, struct span value, object_store_fn each, void *arg)
-{
-    CLEANUP(arena_done) struct arena keys = {0};
-    struct store_walk walk = {.view = view, .kind = kind, .each = each, .arg = arg};
-
-    if (span_index(value, '\0') < value.size)
-        return 0;
-    const int rc = read_object_indexed(view, kind->id, store_index(kind, field),
-                                       span_text(object_store_key(kind, value, &keys)),
-                                       store_walk_key, &walk);
-    arena_done(&walk.arena);
-    return rc < 0 ? rc : walk.rc;
-}
-
-struct store_array {
-    const struct object_kind *kind;
-    struct arena *arena;
-    struct strbuf pointers;
-    int rc;
-};
-
-static bool store_array_add(struct span key, const Store__ObjectRow *row, void *arg)
-{
-    struct store_array *array = arg;
-    const void *object = object_store_decode(array->kind, row, array->arena);
-    (void)key;
-    if (object)
-        strbuf_add(&array->pointers, span_of(&object, sizeof(object)));
-    array->rc = object ? 0 : ERR_CORRUPT;
-    return object != NULL;
+    int rc = 0;
+    OBJECT_LOOP (void, object, object_store_open(view, kind, prefix, after, &rc))
+        if (!each(object, arg))
+            break;
+    return rc;
 }
 
 int object_store_all(const struct statedb_view *view, const struct object_kind *kind,
                      struct arena *arena, void *ret_objects, size_t *ret_count)
 {
-    struct store_array array = {.kind = kind, .arena = arena};
-    const int rc =
-        read_object_list(view, kind->id, SPAN(""), SPAN(""), store_array_add, &array);
-    const struct span pointers = strbuf_span(&array.pointers);
+    CLEANUP(strbuf_done) struct strbuf array = {0};
+    int rc = 0;
+
+    READ_EACH (read_object_list, it, view, kind->id, SPAN(""), SPAN(""), &rc) {
+        const void *object = object_store_decode(kind, it.row, arena);
+        if (!object) {
+            rc = ERR_CORRUPT;
+            break;
+        }
+        strbuf_add(&array, span_of(&object, sizeof(object)));
+    }
+    const struct span pointers = strbuf_span(&array);
     const void *objects =
         memcpy(arena_zeroed(arena, pointers.size), pointers.ptr, pointers.size);
-
     memcpy(ret_objects, &objects, sizeof(objects));
     *ret_count = pointers.size / sizeof(void *);
-    strbuf_done(&array.pointers);
-    return rc < 0 ? rc : array.rc;
+    return rc;
+}
+
+int object_store_any(const struct statedb_view *view, const struct object_kind *kind)
+{
+    int rc = 0;
+    OBJECT_LOOP (void, object, object_store_open(view, kind, SPAN(""), SPAN(""), &rc))
+        return 1;
+    return rc;
 }
 
 uint64_t object_store_version(const struct statedb_view *view, const struct object_kind *kind)

@@ -16,6 +16,7 @@
 #include "base/util/arena.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "proto/rpc/object/object_kind.h"
+#include "replication/read/read_object.h"
 
 struct statedb_view;
 
@@ -33,16 +34,61 @@ int object_store_find(const struct statedb_view *view, const struct object_kind 
 #define OBJECT_FIND(view, kind, field, value, arena, ret_object)                               \
     object_store_find(view, &(kind), field, value, arena, OBJECT_RET(kind, ret_object))
 
-/* Walks in the order of names. The object is borrowed; false stops the walk. */
-typedef bool (*object_store_fn)(const void *object, void *arg);
+/* Loops over the objects of a kind, in the order of their names:
+ *
+ *     OBJECT_EACH (kinds_directory_domain, domain, view, &rc)
+ *         add_name(list, domain->name);
+ *
+ * The loop declares `object`, which is borrowed until the next one. The rules for ret_rc and
+ * for the body are those of READ_EACH (read_cursor.h). */
+#define OBJECT_EACH(kind, object, view, ret_rc)                                                \
+    OBJECT_EACH_FROM (kind, object, view, SPAN(""), SPAN(""), ret_rc)
 
 /* Those whose names begin with prefix, after a name. Either may be empty. */
-int object_store_list(const struct statedb_view *view, const struct object_kind *kind,
-                      struct span prefix, struct span after, object_store_fn each, void *arg);
+#define OBJECT_EACH_FROM(kind, object, view, prefix, after, ret_rc)                            \
+    OBJECT_LOOP (kind##_type, object, object_store_open(view, &(kind), prefix, after, ret_rc))
 
 /* Those with a value in an OBJECT_INDEXED field. */
-int object_store_list_by(const struct statedb_view *view, const struct object_kind *kind,
-                         const char *field, struct span value, object_store_fn each, void *arg);
+#define OBJECT_EACH_WITH(kind, object, view, field, value, ret_rc)                             \
+    OBJECT_LOOP (kind##_type, object,                                                          \
+                 object_store_open_index(view, &(kind), field, value, ret_rc))
+
+/* The outer loop runs once, and owns the iterator. With a kind that is chosen at run time, use
+ * OBJECT_LOOP (void, object, object_store_open(...)). */
+#define OBJECT_LOOP(Type, object, open) OBJECT_LOOP_OF(object_store, Type, object, open)
+/* NOLINTBEGIN(bugprone-macro-parentheses): the arguments are names in a declaration */
+#define OBJECT_LOOP_OF(module, Type, object, open)                                             \
+    for (CLEANUP(module##_close) struct module##_iterator object##_it = open;                  \
+         !object##_it.has_begun;)                                                              \
+        for (const Type *object = module##_next(&object##_it); object;                         \
+             object = module##_next(&object##_it))
+/* NOLINTEND(bugprone-macro-parentheses) */
+
+struct object_store_iterator {
+    const struct object_kind *kind;
+    bool has_begun, is_indexed;
+    struct read_object_list rows;
+    struct read_object_indexed keys; /* instead of rows, if is_indexed */
+    struct arena arena;              /* holds one object at a time */
+};
+
+struct object_store_iterator object_store_open(const struct statedb_view *view,
+                                               const struct object_kind *kind,
+                                               struct span prefix, struct span after,
+                                               int *ret_rc);
+struct object_store_iterator object_store_open_index(const struct statedb_view *view,
+                                                     const struct object_kind *kind,
+                                                     const char *field, struct span value,
+                                                     int *ret_rc);
+/* NULL at the end, or on an error. */
+const void *object_store_next(struct object_store_iterator *it);
+void object_store_close(struct object_store_iterator *it);
+
+/* The same walk with a callback, for a table of kinds or of their hooks (object_edit.h). The
+ * object is borrowed; false stops the walk. */
+typedef bool (*object_store_fn)(const void *object, void *arg);
+int object_store_list(const struct statedb_view *view, const struct object_kind *kind,
+                      struct span prefix, struct span after, object_store_fn each, void *arg);
 
 /* All objects of a kind that has few, as an array in the arena. ret_objects: address of a
  * pointer to pointers. */
@@ -53,6 +99,9 @@ int object_store_all(const struct statedb_view *view, const struct object_kind *
     object_store_all(view, &(kind), arena,                                                     \
                      _Generic(***(ret_objects), kind##_type: (ret_objects)), ret_count)
 /* clang-format on */
+
+/* A lookup: whether the kind has any object. */
+int object_store_any(const struct statedb_view *view, const struct object_kind *kind);
 
 /* Changes whenever an object of the kind does; 0 before the first. One lookup. */
 uint64_t object_store_version(const struct statedb_view *view, const struct object_kind *kind);

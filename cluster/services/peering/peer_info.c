@@ -30,20 +30,16 @@ struct info_builder {
     bool is_named, wants_down;
 };
 
-static bool info_add_domain(struct span domain, const Store__ObjectRow *row, void *arg)
+static bool info_add_domain(const struct info_builder *b, struct span domain)
 {
-    const struct info_builder *b = arg;
-    (void)row;
     b->info->domains[b->info->n_domains++] = arena_text(b->arena, domain);
     return b->info->n_domains < INFO_DOMAINS_MAX;
 }
 
-static bool info_add_node(const Store__NodeRow *node, void *arg)
+static void info_add_node(struct info_builder *b, const Store__NodeRow *node)
 {
-    struct info_builder *b = arg;
-
     if (node->is_removed || node->is_down != b->wants_down)
-        return true;
+        return;
     if (!b->is_named && node->joined_us < b->first_joined_us) {
         b->first_joined_us = node->joined_us;
         b->info->name = arena_text(b->arena, span_text(node->name));
@@ -54,7 +50,6 @@ static bool info_add_node(const Store__NodeRow *node, void *arg)
             b->info->n_endpoints < INFO_ENDPOINTS_MAX)
             b->info->endpoints[b->info->n_endpoints++] = at->endpoint;
     }
-    return true;
 }
 
 Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct arena *arena)
@@ -74,17 +69,21 @@ Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct aren
     b.info->domains = arena_zeroed(arena, INFO_DOMAINS_MAX * sizeof(void *));
     b.info->endpoints = arena_zeroed(arena, INFO_ENDPOINTS_MAX * sizeof(void *));
     strbuf_printf(&service, READ_ROOM_SERVICE "%s", cluster->domain);
-    (void)info_add_domain(span_text(cluster->domain), NULL, &b);
-    (void)info_add_domain(strbuf_span(&service), NULL, &b);
+    (void)info_add_domain(&b, span_text(cluster->domain));
+    (void)info_add_domain(&b, strbuf_span(&service));
     store__cluster_row__free_unpacked(cluster, NULL);
-    (void)read_object_list(view, READ_OBJECT_DOMAIN, SPAN(""), SPAN(""), info_add_domain, &b);
+    READ_EACH (read_object_list, it, view, READ_OBJECT_DOMAIN, SPAN(""), SPAN(""), NULL)
+        if (!info_add_domain(&b, it.key))
+            break;
     cluster_settings_get(&settings, view);
     b.is_named = strcmp(settings.cluster_id, "StandAloneCluster") != 0;
     b.info->name = arena_text(arena, span_text(settings.cluster_id));
-    (void)read_node_table(view, info_add_node, &b);
+    READ_EACH (read_node_table, it, view, NULL)
+        info_add_node(&b, it.row);
     b.wants_down = true; /* down nodes are listed last, without a client address */
     const size_t up_count = b.info->n_endpoints;
-    (void)read_node_table(view, info_add_node, &b);
+    READ_EACH (read_node_table, it, view, NULL)
+        info_add_node(&b, it.row);
     for (size_t i = up_count; i < b.info->n_endpoints; i++)
         b.info->endpoints[i]->client_host = arena_text(arena, SPAN(""));
     return b.info;

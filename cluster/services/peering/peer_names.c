@@ -50,18 +50,6 @@ static void peer_names_check_account(struct peer_names *walk, const Admin__EndUs
     }
 }
 
-static bool peer_names_visit(const void *object, void *arg)
-{
-    struct peer_names *walk = arg;
-    const Admin__EndUser *user = object;
-
-    if (user->im_enabled) {
-        peer_names_check_uri(walk, user);
-        peer_names_check_account(walk, user);
-    }
-    return !atomic_cell_get(&walk->report->services->check_cancel);
-}
-
 void peer_names_check(struct check_report *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -70,7 +58,16 @@ void peer_names_check(struct check_report *c)
 
     if (walk.peers.count == 0)
         return;
-    if (directory_user_list(view, SPAN(""), peer_names_visit, &walk) < 0)
+    int rc = 0;
+    DIRECTORY_USER_EACH (user, view, SPAN(""), &rc) {
+        if (user->im_enabled) {
+            peer_names_check_uri(&walk, user);
+            peer_names_check_account(&walk, user);
+        }
+        if (atomic_cell_get(&walk.report->services->check_cancel))
+            break;
+    }
+    if (rc < 0)
         check_report_add(c, "users.peers", CHECK_REPORT_FAIL, NULL, "the users cannot be read");
     else if (walk.count > PEER_NAMES_LISTED)
         check_report_add(c, "users.peers", CHECK_REPORT_WARN,

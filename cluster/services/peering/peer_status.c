@@ -17,12 +17,13 @@
 
 enum { STATUS_LAG_WARN_MS = 60000, STATUS_DUPLICATES_NAMED = 5 };
 
-static bool status_note_oldest(const Store__PeerOutboxRow *row, size_t size, void *arg)
+static uint64_t status_lag_ms(const struct statedb_view *view, uint64_t peer, uint64_t trimmed,
+                              struct arena *arena)
 {
     const uint64_t now_us = monoclock_wall_us();
-    (void)size;
-    *(uint64_t *)arg = now_us > row->item->position ? (now_us - row->item->position) / 1000 : 0;
-    return false;
+    READ_EACH (read_peer_outbox, oldest, view, peer, trimmed, arena, NULL)
+        return (now_us - MIN(now_us, oldest.row->item->position)) / 1000;
+    return 0;
 }
 
 static const char *status_state(const struct statedb_view *view, const Store__PeerRow *row,
@@ -87,8 +88,7 @@ Admin__Peer *peer_status_of(const struct statedb_view *view, const Store__PeerRo
     if (queue && queue->count > 0) {
         peer->queue_depth = queue->count;
         peer->queue_bytes = queue->size;
-        read_peer_outbox(view, row->id, queue->trimmed, arena, status_note_oldest,
-                         &peer->lag_ms);
+        peer->lag_ms = status_lag_ms(view, row->id, queue->trimmed, arena);
     }
     return peer;
 }

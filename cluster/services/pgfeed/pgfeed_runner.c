@@ -148,16 +148,14 @@ static void runner_slot_free(struct runner_slot *slot)
     free(slot);
 }
 
-static bool runner_add(const void *object, void *arg)
+static void runner_add(struct pgfeed_runner *runner, const Admin__Feed *feed)
 {
-    const Admin__Feed *feed = object;
-    struct pgfeed_runner *runner = arg;
     struct runner_slot *slot = runner->slots;
 
     while (slot && strcmp(slot->send.feed->name, feed->name) != 0)
         slot = slot->next;
     if (slot || !feed->enabled)
-        return true;
+        return;
     slot = mem_zeroed(1, sizeof(*slot));
     slot->runner = runner;
     slot->send.replica = runner->services->replica;
@@ -167,11 +165,10 @@ static bool runner_add(const void *object, void *arg)
                     &slot->send.feed) != 1 ||
         !slot->send.feed->enabled) {
         runner_slot_free(slot); /* it has just changed */
-        return true;
+        return;
     }
     slot->next = runner->slots;
     runner->slots = slot;
-    return true;
 }
 
 void pgfeed_runner_poll(struct pgfeed_runner *runner)
@@ -193,7 +190,8 @@ void pgfeed_runner_poll(struct pgfeed_runner *runner)
         runner_slot_free(slot);
     }
     if (may_run)
-        (void)object_store_list(view, &kinds_feed, SPAN(""), SPAN(""), runner_add, runner);
+        OBJECT_EACH (kinds_feed, feed, view, NULL)
+            runner_add(runner, feed);
     for (struct runner_slot *slot = runner->slots; slot; slot = slot->next)
         if (!slot->is_busy && slot->due_ms <= loop_now_ms(services->loop))
             runner_begin_round(slot);

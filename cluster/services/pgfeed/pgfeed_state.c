@@ -66,20 +66,11 @@ const char *pgfeed_state_name(enum pgfeed_state_phase phase)
     return names[phase];
 }
 
-static bool state_lower_floor(const void *object, void *arg)
-{
-    const Admin__FeedState *state = object;
-    uint64_t *lowest = arg;
-    if (state->position < *lowest)
-        *lowest = state->position;
-    return true;
-}
-
 uint64_t pgfeed_state_lowest_position(const struct statedb_view *view)
 {
     uint64_t lowest = UINT64_MAX;
-    return object_store_list(view, &kinds_feed_state, SPAN(""), SPAN(""), state_lower_floor,
-                             &lowest) < 0
-               ? 0
-               : lowest;
+    int rc = 0;
+    OBJECT_EACH (kinds_feed_state, state, view, &rc)
+        lowest = MIN(lowest, state->position);
+    return rc < 0 ? 0 : lowest;
 }

@@ -59,12 +59,10 @@ struct registration_walk {
     struct span user;
 };
 
-static bool registration_keep(const void *object, void *arg)
+static bool registration_keep(struct registration_walk *walk, const Admin__PushDevice *device)
 {
     CLEANUP(strbuf_done) struct strbuf packed = {0};
-    struct registration_walk *walk = arg;
     ProtobufCMessage *copy = NULL;
-    const Admin__PushDevice *device = object;
     const struct grant grant = {.kind = GRANT_PUSH,
                                 .user = walk->user,
                                 .stamp.credentials_index = device->credentials_index};
@@ -72,7 +70,7 @@ static bool registration_keep(const void *object, void *arg)
     if (push_device_expiry_us(device) < wallclock_us() ||
         (device->credentials_index && grant_check(walk->view, &grant) > GRANT_VALID))
         return true;
-    rpc_message_pack(object, &packed);
+    rpc_message_pack(&device->base, &packed);
     if (rpc_message_unpack(kinds_push_device.type, strbuf_span(&packed), walk->arena, &copy) ==
         0)
         walk->list.devices[walk->list.count++] = (Admin__PushDevice *)copy;
@@ -86,8 +84,9 @@ struct push_device_list push_device_list(const struct statedb_view *view, struct
     struct registration_walk walk = {.arena = arena, .view = view, .user = user};
 
     strbuf_printf(&prefix, "%.*s/", SPAN_ARG(user));
-    (void)object_store_list(view, &kinds_push_device, strbuf_span(&prefix), SPAN(""),
-                            registration_keep, &walk);
+    OBJECT_EACH_FROM (kinds_push_device, device, view, strbuf_span(&prefix), SPAN(""), NULL)
+        if (!registration_keep(&walk, device))
+            break;
     return walk.list;
 }
 

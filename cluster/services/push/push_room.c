@@ -35,31 +35,19 @@ void push_room_stage(struct object_batch *batch, const struct statedb_view *view
     op->is_required = false;
 }
 
-struct push_room_walk {
-    struct object_batch *batch;
-    const struct statedb_view *view;
-    struct span session_id;
-    const Admin__PushDevice *device;
-};
-
-static bool push_room_stage_one(struct span room, void *arg)
-{
-    const struct push_room_walk *walk = arg;
-    Store__RoomOccupantRow *occupant = NULL;
-
-    if (read_room_occupant(walk->view, room, walk->session_id, &occupant) == 1) {
-        push_room_stage(walk->batch, walk->view, room, walk->device, occupant);
-        store__room_occupant_row__free_unpacked(occupant, NULL);
-    }
-    return !object_batch_is_full(walk->batch);
-}
-
 void push_room_stage_entered(struct object_batch *batch, const struct statedb_view *view,
                              struct span session_id, const Admin__PushDevice *device)
 {
-    struct push_room_walk walk = {
-        .batch = batch, .view = view, .session_id = session_id, .device = device};
-    (void)read_room_entered(view, session_id, push_room_stage_one, &walk);
+    READ_EACH (read_room_entered, it, view, session_id, NULL) {
+        Store__RoomOccupantRow *occupant = NULL;
+
+        if (read_room_occupant(view, it.room, session_id, &occupant) == 1) {
+            push_room_stage(batch, view, it.room, device, occupant);
+            store__room_occupant_row__free_unpacked(occupant, NULL);
+        }
+        if (object_batch_is_full(batch))
+            break;
+    }
 }
 
 void push_room_stage_removal(struct object_batch *batch, struct span room, struct span device,

@@ -83,18 +83,12 @@ struct search_walk {
     void *arg;
 };
 
-static bool search_list_local(struct span address, const Store__UserRow *row, void *arg)
-{
-    const struct search_walk *walk = arg;
-    (void)row;
-    walk->each(address, walk->arg);
-    return true;
-}
-
 static bool search_list_remote(uint64_t peer, const Peering__DirectoryEntry *entry, void *arg)
 {
+    const struct search_walk *walk = arg;
     (void)peer;
-    return search_list_local(span_text(entry->address), NULL, arg);
+    walk->each(span_text(entry->address), walk->arg);
+    return true;
 }
 
 static int search_list(const struct statedb_view *view,
@@ -103,7 +97,10 @@ static int search_list(const struct statedb_view *view,
     struct search_walk walk = {each, arg};
     read_peer_entries(view, PEERING__DIRECTORY_ENTRY__KIND__USER, SPAN(""), search_list_remote,
                       &walk);
-    return read_users(view, SPAN_NONE, SIZE_MAX, search_list_local, &walk);
+    int rc = 0;
+    READ_EACH (read_users, it, view, SPAN_NONE, SIZE_MAX, &rc)
+        each(it.user, arg);
+    return rc;
 }
 
 /* ---- The module ------------------------------------------------------------------------- */

@@ -207,14 +207,13 @@ static void saml_refresh_poll(struct wheel_timer *timer, void *arg)
 
 /* ---- The module ------------------------------------------------------------------------- */
 
-static bool saml_refresh_check_provider(const void *object, void *arg)
+static void saml_refresh_check_provider(struct check_report *c,
+                                        const Admin__IdentityProvider *p)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Admin__IdentityProvider *p = object;
-    struct check_report *c = arg;
 
     if (!p->metadata_url[0])
-        return true;
+        return;
     const char *error = saml_refresh_error(replica_view(c->services->replica), p, &arena);
     if (!error[0] && p->metadata[0])
         check_report_add(c, "sso.metadata", CHECK_REPORT_PASS, NULL,
@@ -226,13 +225,12 @@ static bool saml_refresh_check_provider(const void *object, void *arg)
                          "%s %s: %s: %s", p->name,
                          p->metadata[0] ? "keeps its old metadata" : "has no metadata",
                          p->metadata_url, error[0] ? error : "not fetched yet");
-    return true;
 }
 
 static void saml_refresh_check(struct check_report *c)
 {
-    (void)object_store_list(replica_view(c->services->replica), &kinds_sso_provider, SPAN(""),
-                            SPAN(""), saml_refresh_check_provider, c);
+    OBJECT_EACH (kinds_sso_provider, p, replica_view(c->services->replica), NULL)
+        saml_refresh_check_provider(c, p);
 }
 
 static void *saml_refresh_open(struct services_context *services)

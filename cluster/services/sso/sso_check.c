@@ -82,36 +82,21 @@ static void sso_check_saml(struct check_report *c, const Admin__IdentityProvider
         provider->name, (left_s < 0 ? -left_s : left_s) / SSO_CHECK_DAY_S);
 }
 
-static bool sso_check_options(const void *object, void *arg)
+static void sso_check_options(struct check_report *c, const Admin__IdentityProvider *provider)
 {
-    const Admin__IdentityProvider *provider = object;
     if (sso_site_lacks_key_transport(provider))
-        check_report_add(arg, "sso.key_transport", CHECK_REPORT_WARN,
+        check_report_add(c, "sso.key_transport", CHECK_REPORT_WARN,
                          "presencectl idp update NAME --key-transport rsa-oaep, then idp test "
                          "NAME; --key-transport any keeps rsa-1_5",
                          "%s accepts the key transport rsa-1_5, which is open to padding "
                          "oracle attacks",
                          provider->name);
     if (sso_site_lacks_email_rule(provider))
-        check_report_add(arg, "sso.unverified_email", CHECK_REPORT_WARN,
+        check_report_add(c, "sso.unverified_email", CHECK_REPORT_WARN,
                          "presencectl idp update NAME --unverified-email refuse, then idp test "
                          "NAME; or trust, if only administrators can set mail addresses there",
                          "%s selects users by an email claim that nobody may have verified",
                          provider->name);
-    return true;
-}
-
-struct sso_recovery_scan {
-    const struct statedb_view *view;
-    bool is_found;
-};
-
-static bool sso_check_recovery_user(const void *object, void *arg)
-{
-    const Admin__EndUser *user = object;
-    struct sso_recovery_scan *scan = arg;
-    scan->is_found = sso_site_is_recovery_user(scan->view, span_text(user->address));
-    return !scan->is_found;
 }
 
 void sso_check_run(struct check_report *c)
@@ -120,9 +105,8 @@ void sso_check_run(struct check_report *c)
     const struct statedb_view *view = replica_view(c->services->replica);
     const Admin__SingleSignOn *settings = sso_site_settings(view, &arena);
     const Admin__IdentityProvider *provider = sso_check_provider(view, &arena);
-    struct sso_recovery_scan scan = {.view = view};
-    (void)object_store_list(view, &kinds_sso_provider, SPAN(""), SPAN(""), sso_check_options,
-                            c);
+    OBJECT_EACH (kinds_sso_provider, each, view, NULL)
+        sso_check_options(c, each);
     if (!provider)
         return;
     const char *state = sso_check_test_state(view, provider, &arena);
@@ -137,11 +121,12 @@ void sso_check_run(struct check_report *c)
                          "OAuth is disabled, so no client uses single sign-on");
     if (!settings->console || !settings->recovery_login)
         return;
-    (void)directory_user_list(view, SPAN(""), sso_check_recovery_user, &scan);
-    if (!scan.is_found)
-        check_report_add(c, "sso.recovery", CHECK_REPORT_WARN,
-                         "presencectl user add USER; presencectl user role USER admin",
-                         "no admin has a local password for the recovery login");
+    DIRECTORY_USER_EACH (user, view, SPAN(""), NULL)
+        if (sso_site_is_recovery_user(view, span_text(user->address)))
+            return;
+    check_report_add(c, "sso.recovery", CHECK_REPORT_WARN,
+                     "presencectl user add USER; presencectl user role USER admin",
+                     "no admin has a local password for the recovery login");
 }
 
 /* ---- OpenID Connect discovery ----------------------------------------------------------- */

@@ -124,20 +124,18 @@ static bool profile_check_section(struct object_edit *edit,
     return true;
 }
 
-static bool profile_clear_default(const void *object, void *arg)
+static void profile_clear_default(struct object_edit *edit, const Admin__ServiceProfile *other)
 {
-    struct object_edit *edit = arg;
-    const Admin__ServiceProfile *other = object, *former = edit->former;
+    const Admin__ServiceProfile *former = edit->former;
     CLEANUP(strbuf_done) struct strbuf notice = {0};
     if (!other->is_default || (former && strcmp(other->uuid, former->uuid) == 0))
-        return true;
+        return;
     Admin__ServiceProfile changed = *other;
     changed.is_default = false;
     object_batch_put(edit->batch, edit->kind, &changed, OBJECT_BATCH_REPLACE)->is_required =
         false;
     strbuf_printf(&notice, "%s is no longer the default profile", other->name);
     edit->notice = arena_text(edit->arena, strbuf_span(&notice));
-    return true;
 }
 
 bool service_profile_stage(struct object_edit *edit)
@@ -149,8 +147,8 @@ bool service_profile_stage(struct object_edit *edit)
             return false;
     (void)object_edit_put(edit);
     if (profile && profile->is_default)
-        (void)object_store_list(edit->view, edit->kind, SPAN(""), SPAN(""),
-                                profile_clear_default, edit);
+        OBJECT_EACH (kinds_telephony_profile, other, edit->view, NULL)
+            profile_clear_default(edit, other);
     return true;
 }
 

@@ -260,17 +260,17 @@ static void audit_got_services(const struct telephony_remote_reply *reply, void 
               audit_got_profiles);
 }
 
-static bool audit_start(const void *object, void *arg)
+static void audit_start(struct check_report *c, const Admin__TelephonyCluster *cluster)
 {
-    if (!object_value_is_empty(object, "learned_from"))
-        return true; /* there are no AXL credentials for it */
+    if (cluster->learned_from[0])
+        return; /* there are no AXL credentials for it */
     struct audit *a = mem_zeroed(1, sizeof(*a));
-    a->check = arg;
-    if (OBJECT_READ(audit_view(a), kinds_telephony_cluster,
-                    span_text(*object_value_name(object)), &a->arena, &a->cluster) != 1) {
+    a->check = c;
+    if (OBJECT_READ(audit_view(a), kinds_telephony_cluster, span_text(cluster->name), &a->arena,
+                    &a->cluster) != 1) {
         arena_done(&a->arena);
         free(a);
-        return true;
+        return;
     }
     a->has_default_profile = a->cluster->gets_profile;
     a->deadline_ms = monoclock_ms() + AUDIT_FIRST_MS;
@@ -279,11 +279,10 @@ static bool audit_start(const void *object, void *arg)
               "<searchCriteria><name>%</name></searchCriteria>"
               "<returnedTags><serviceType/><hostnameorip/><port/></returnedTags>",
               audit_got_services);
-    return true;
 }
 
 void telephony_audit_clusters(struct check_report *c)
 {
-    (void)object_store_list(replica_view(c->services->replica), &kinds_telephony_cluster,
-                            SPAN(""), SPAN(""), audit_start, c);
+    OBJECT_EACH (kinds_telephony_cluster, cluster, replica_view(c->services->replica), NULL)
+        audit_start(c, cluster);
 }

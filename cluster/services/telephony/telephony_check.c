@@ -45,30 +45,13 @@ void telephony_check_listeners(struct check_report *c)
                          "%s", warning);
 }
 
-struct user_census {
-    Admin__ServiceProfile **profiles;
-    size_t profile_count;
-    bool has_default; /* with an IM server */
-    size_t count;
-    struct telephony_check_tally im_enabled, without_server;
-};
-
-static bool census_add_user(const void *object, void *arg)
+static bool telephony_check_has_server(const Admin__EndUser *user,
+                                       Admin__ServiceProfile **profiles, size_t count)
 {
-    const Admin__EndUser *user = object;
-    struct user_census *census = arg;
-    bool has_server = census->has_default;
-    if (!user->home_cluster || user->disabled)
-        return true;
-    for (size_t i = 0; i < census->profile_count && !has_server; i++)
-        has_server = census->profiles[i]->im_primary[0] &&
-                     strcmp(census->profiles[i]->name, user->service_profile) == 0;
-    census->count++;
-    if (user->im_enabled)
-        telephony_check_count(&census->im_enabled, user->name);
-    if (!has_server)
-        telephony_check_count(&census->without_server, user->name);
-    return true;
+    for (size_t i = 0; i < count; i++)
+        if (profiles[i]->im_primary[0] && strcmp(profiles[i]->name, user->service_profile) == 0)
+            return true;
+    return false;
 }
 
 void telephony_check_users(struct check_report *c)
@@ -77,32 +60,42 @@ void telephony_check_users(struct check_report *c)
     const struct statedb_view *view = replica_view(services->replica);
     CLEANUP(arena_done) struct arena arena = {0};
     struct service_profile_servers servers = {0};
-    struct user_census census = {0};
+    Admin__ServiceProfile **profiles = NULL;
+    size_t profile_count = 0;
+    size_t count = 0;
+    struct telephony_check_tally im_enabled = {0};
+    struct telephony_check_tally without_server = {0};
     if (services->node->kind != NODE_CONFIG_TELEPHONY)
         return;
     int rc = service_profile_im_servers(view, NULL, false, &arena, &servers);
-    census.has_default = servers.count > 0;
+    const bool has_default = servers.count > 0; /* with an IM server */
     if (rc == 0)
-        rc = OBJECT_ALL(view, kinds_telephony_profile, &arena, &census.profiles,
-                        &census.profile_count);
+        rc = OBJECT_ALL(view, kinds_telephony_profile, &arena, &profiles, &profile_count);
     if (rc == 0)
-        rc = directory_user_list(view, SPAN(""), census_add_user, &census);
+        DIRECTORY_USER_EACH (user, view, SPAN(""), &rc) {
+            if (!user->home_cluster || user->disabled)
+                continue;
+            count++;
+            if (user->im_enabled)
+                telephony_check_count(&im_enabled, user->name);
+            if (!has_default && !telephony_check_has_server(user, profiles, profile_count))
+                telephony_check_count(&without_server, user->name);
+        }
     if (rc < 0) {
         check_report_add(c, "telephony.users", CHECK_REPORT_FAIL, "see the log",
                          "the store cannot be read: %s", err_name(rc));
         return;
     }
     size_t wrong = telephony_check_report(
-        c, "telephony.im_enabled", &census.im_enabled, "this telephony cluster",
+        c, "telephony.im_enabled", &im_enabled, "this telephony cluster",
         "enabled for IM, which only the central cluster serves",
         "presencectl user update USER --im-enabled false, or a bulk update");
     wrong += telephony_check_report(
-        c, "telephony.profile", &census.without_server, "this telephony cluster",
+        c, "telephony.profile", &without_server, "this telephony cluster",
         "without a service profile that points to a central cluster",
         "presencectl ucservice add NAME --host NODE; presencectl profile add NAME --im-primary "
         "NAME --default");
     if (wrong == 0)
         check_report_add(c, "telephony.users", CHECK_REPORT_PASS, NULL,
-                         "all %zu home users are sent to a central cluster for IM",
-                         census.count);
+                         "all %zu home users are sent to a central cluster for IM", count);
 }

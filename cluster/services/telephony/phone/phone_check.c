@@ -118,18 +118,15 @@ struct publishing_census {
     struct telephony_check_tally without_line;
 };
 
-static bool publishing_census_add(const void *object, void *arg)
+static void publishing_census_add(struct publishing_census *census, const Admin__EndUser *user)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Admin__EndUser *user = object;
-    struct publishing_census *census = arg;
 
     if (!user->publish_phone_presence || user->disabled)
-        return true;
+        return;
     census->count++;
     if (phone_line_by_user(census->view, span_text(user->address), &arena).count == 0)
         telephony_check_count(&census->without_line, user->name);
-    return true;
 }
 
 static void phone_check_trunk(struct check_report *c, const struct statedb_view *view,
@@ -138,7 +135,8 @@ static void phone_check_trunk(struct check_report *c, const struct statedb_view 
     struct publishing_census census = {.view = view};
     Admin__SipTrunk *trunk = NULL;
 
-    (void)directory_user_list(view, SPAN(""), publishing_census_add, &census);
+    DIRECTORY_USER_EACH (user, view, SPAN(""), NULL)
+        publishing_census_add(&census, user);
     (void)telephony_check_report(c, "phone.lines", &census.without_line,
                                  "this telephony cluster",
                                  "with publish_phone_presence but without a line",

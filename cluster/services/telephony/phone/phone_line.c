@@ -11,28 +11,18 @@
 
 enum { LINE_MAC_DIGITS = 12 };
 
-struct line_search {
-    const struct statedb_view *view;
-    struct arena *arena;
-    struct phone_line_list list;
-};
-
-static bool line_search_add(const void *object, void *arg)
-{
-    struct line_search *search = arg;
-    search->list.count +=
-        OBJECT_READ(search->view, kinds_phone_line, span_text(*object_value_name(object)),
-                    search->arena, &search->list.at[search->list.count]) == 1;
-    return search->list.count < PHONE_LINE_LIST_MAX;
-}
-
 static struct phone_line_list line_search_by(const struct statedb_view *view, const char *field,
                                              struct span value, struct arena *arena)
 {
-    struct line_search search = {
-        view, arena, {.at = arena_zeroed(arena, PHONE_LINE_LIST_MAX * sizeof(void *))}};
-    (void)object_store_list_by(view, &kinds_phone_line, field, value, line_search_add, &search);
-    return search.list;
+    struct phone_line_list list = {
+        .at = arena_zeroed(arena, PHONE_LINE_LIST_MAX * sizeof(void *))};
+    OBJECT_EACH_WITH (kinds_phone_line, line, view, field, value, NULL) {
+        list.count += OBJECT_READ(view, kinds_phone_line, span_text(line->name), arena,
+                                  &list.at[list.count]) == 1;
+        if (list.count >= PHONE_LINE_LIST_MAX)
+            break;
+    }
+    return list;
 }
 
 char *phone_line_device(struct span text, struct arena *arena)
@@ -197,34 +187,29 @@ bool phone_line_stage(struct object_edit *edit)
            object_edit_put(edit);
 }
 
-struct line_following {
-    struct object_batch *batch;
-    const char *from, *to;
-};
-
-static bool line_follow(const void *object, void *arg)
+static bool line_follow(struct object_batch *batch, const Admin__Line *stored, const char *from,
+                        const char *to)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const struct line_following *f = arg;
-    Admin__Line *line = object_value_clone(object, &arena);
+    Admin__Line *line = object_value_clone(stored, &arena);
     char **users = arena_zeroed(&arena, (line->n_users + 1) * sizeof(char *));
     size_t count = 0;
 
     for (size_t i = 0; i < line->n_users; i++) {
-        const char *user = strcmp(line->users[i], f->from) == 0 ? f->to : line->users[i];
+        const char *user = strcmp(line->users[i], from) == 0 ? to : line->users[i];
         if (user)
             users[count++] = arena_text(&arena, span_text(user));
     }
     line->users = users;
     line->n_users = count;
-    (void)object_batch_put(f->batch, &kinds_phone_line, line, OBJECT_BATCH_REPLACE);
-    return !object_batch_is_full(f->batch);
+    (void)object_batch_put(batch, &kinds_phone_line, line, OBJECT_BATCH_REPLACE);
+    return !object_batch_is_full(batch);
 }
 
 void phone_line_follow_user(const struct statedb_view *view, struct object_batch *batch,
                             const char *from, const char *to)
 {
-    struct line_following f = {batch, from, to};
-    (void)object_store_list_by(view, &kinds_phone_line, "users", span_text(from), line_follow,
-                               &f);
+    OBJECT_EACH_WITH (kinds_phone_line, line, view, "users", span_text(from), NULL)
+        if (!line_follow(batch, line, from, to))
+            break;
 }

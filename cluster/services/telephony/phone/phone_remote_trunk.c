@@ -24,26 +24,6 @@ struct trunk_setup {
     void *arg;
 };
 
-struct trunk_destinations {
-    struct xml_builder *out;
-    uint32_t port, count;
-};
-
-static bool setup_add_destination(const Store__NodeRow *row, void *arg)
-{
-    struct trunk_destinations *list = arg;
-
-    if (row->is_removed || row->role != STORE__NODE_ROLE__NODE_FULL || row->n_addresses == 0)
-        return true;
-    const char *host = row->client_address[0] ? row->client_address : row->addresses[0];
-    xml_builder_open(list->out, "destination");
-    xml_builder_leaf(list->out, strchr(host, ':') ? "addressIpv6" : "addressIpv4", host);
-    xml_builder_leaf_number(list->out, "port", list->port);
-    xml_builder_leaf_number(list->out, "sortOrder", ++list->count);
-    xml_builder_close(list->out);
-    return list->count < OBJECT_LIST_MAX;
-}
-
 static void setup_trunk_answered(const struct telephony_remote_reply *reply, void *arg);
 
 static void setup_ask_trunk(struct trunk_setup *setup)
@@ -99,8 +79,7 @@ void phone_remote_trunk_set_up(struct rpc_call *call, const Admin__TelephonyClus
     CLEANUP(xml_builder_done) struct xml_builder tags = {0};
     struct services_context *services = services_context_of(call);
     struct trunk_setup *setup = arena_zeroed(&call->arena, sizeof(*setup));
-    struct trunk_destinations list = {.out = &tags,
-                                      .port = services->node->listeners.sips.port};
+    uint32_t count = 0;
 
     if (!services->node->listeners.sips.is_enabled) {
         done("its publish trunk was not set up: listeners.sips is off on this node", arg);
@@ -110,7 +89,20 @@ void phone_remote_trunk_set_up(struct rpc_call *call, const Admin__TelephonyClus
     xml_builder_leaf(&tags, "transport", "tls");
     xml_builder_leaf_bool(&tags, "isPublishTrunk", true);
     xml_builder_open(&tags, "destinations");
-    (void)read_node_table(replica_view(services->replica), setup_add_destination, &list);
+    READ_EACH (read_node_table, it, replica_view(services->replica), NULL) {
+        if (it.row->is_removed || it.row->role != STORE__NODE_ROLE__NODE_FULL ||
+            it.row->n_addresses == 0)
+            continue;
+        const char *host =
+            it.row->client_address[0] ? it.row->client_address : it.row->addresses[0];
+        xml_builder_open(&tags, "destination");
+        xml_builder_leaf(&tags, strchr(host, ':') ? "addressIpv6" : "addressIpv4", host);
+        xml_builder_leaf_number(&tags, "port", services->node->listeners.sips.port);
+        xml_builder_leaf_number(&tags, "sortOrder", ++count);
+        xml_builder_close(&tags);
+        if (count >= OBJECT_LIST_MAX)
+            break;
+    }
     *setup = (struct trunk_setup){.call = call,
                                   .cluster = cluster,
                                   .tags = arena_text(&call->arena, xml_builder_finish(&tags)),

@@ -12,16 +12,13 @@ struct source_walk {
     uint64_t now_us;
 };
 
-static bool source_walk_add(const void *object, void *arg)
+static void source_walk_add(struct source_walk *walk, const Admin__LineState *state)
 {
-    const Admin__LineState *state = object;
-    struct source_walk *walk = arg;
-
     if (state->expires_us && state->expires_us <= walk->now_us)
-        return true;
+        return;
     walk->sources.flags |= state->flags;
     if (walk->sources.count == PHONE_STATE_SOURCES_MAX)
-        return true;
+        return;
     Admin__LineState *copy = object_value_clone(state, walk->arena);
     copy->name = arena_text(walk->arena, span_text(state->name));
     copy->target = arena_text(walk->arena, span_text(state->target));
@@ -30,15 +27,15 @@ static bool source_walk_add(const void *object, void *arg)
         (uint8_t *)arena_text(walk->arena, span_of(state->calls.data, state->calls.len));
     object_value_clear(copy, "uuid");
     walk->sources.at[walk->sources.count++] = copy;
-    return true;
 }
 
 struct phone_state_sources phone_state_sources(const struct statedb_view *view,
                                                const Admin__Line *line, struct arena *arena)
 {
     struct source_walk walk = {.arena = arena, .now_us = wallclock_us()};
-    (void)object_store_list(view, &kinds_phone_line_state, span_text(line->uuid), SPAN(""),
-                            source_walk_add, &walk);
+    OBJECT_EACH_FROM (kinds_phone_line_state, state, view, span_text(line->uuid), SPAN(""),
+                      NULL)
+        source_walk_add(&walk, state);
     return walk.sources;
 }
 

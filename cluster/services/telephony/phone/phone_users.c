@@ -193,23 +193,20 @@ struct span phone_users_digits(struct span text, struct arena *arena)
     return span_of(digits, size);
 }
 
-static bool spelling_add(const void *object, void *arg)
+static void spelling_add(struct phone_users *users, const Admin__EndUser *user)
 {
-    const Admin__EndUser *user = object;
-    struct phone_users *users = arg;
     const struct span text = span_text(user->telephone_number);
     const struct span digits =
         text.size ? phone_users_digits(text, &users->spelling_arena) : text;
 
     if (digits.size == 0 || digits.size == text.size)
-        return true;
+        return;
     for (const struct spelling *s = hashmap_find(&users->spellings, digits); s; s = s->next)
         if (span_equal(s->text, text))
-            return true;
+            return;
     struct spelling *s = arena_zeroed(&users->spelling_arena, sizeof(*s));
     s->text = arena_copy(&users->spelling_arena, text);
     s->next = hashmap_set(&users->spellings, digits, s);
-    return true;
 }
 
 /* Reads all users again after a change, but for at most a twentieth of the time. */
@@ -223,7 +220,8 @@ static void spellings_refresh(struct phone_users *users, const struct statedb_vi
     hashmap_done(&users->spellings);
     users->spellings = (struct hashmap){0};
     arena_reset(&users->spelling_arena);
-    (void)directory_user_list(view, SPAN(""), spelling_add, users);
+    DIRECTORY_USER_EACH (user, view, SPAN(""), NULL)
+        spelling_add(users, user);
     users->spelling_version = version;
     users->spelling_due_ms = start_ms + 20 * (monoclock_ms() - start_ms);
 }
@@ -235,11 +233,8 @@ struct number_search {
     bool is_ambiguous;
 };
 
-static bool number_search_add(const void *object, void *arg)
+static bool number_search_add(struct number_search *search, const Admin__EndUser *user)
 {
-    const Admin__EndUser *user = object;
-    struct number_search *search = arg;
-
     if (user_is_of_gateway(user->presence_gateway, search->gateway) &&
         directory_user_has_im(user) && search->found.count < OBJECT_LIST_MAX)
         search->found.addresses[search->found.count++] =
@@ -262,7 +257,7 @@ static void number_search_lines(struct number_search *search, const struct state
             Admin__EndUser *user = NULL;
             if (directory_user_by_address(view, span_text(line->users[k]), search->arena,
                                           &user) == 1)
-                (void)number_search_add(user, search);
+                (void)number_search_add(search, user);
         }
         search->is_ambiguous = search->found.count > 0 && span_is(name, line->number) &&
                                phone_line_is_ambiguous(view, lines, search->gateway);
@@ -291,8 +286,9 @@ struct phone_users_number phone_users_of_number(struct phone_users *users, const
     spellings_refresh(users, view);
     const struct spelling plain = {hashmap_find(&users->spellings, digits), digits};
     for (const struct spelling *s = &plain; s; s = s->next)
-        (void)object_store_list_by(view, &kinds_directory_user, "telephone_number", s->text,
-                                   number_search_add, &search);
+        OBJECT_EACH_WITH (kinds_directory_user, user, view, "telephone_number", s->text, NULL)
+            if (!number_search_add(&search, user))
+                break;
     search.found.number = digits.ptr;
     search.found.count = search.found.count == 1;
     return search.found;

@@ -35,23 +35,13 @@ static int source_read(const struct statedb_view *view, struct span address,
     return rc;
 }
 
-struct walk {
-    void (*each)(struct span address, void *arg);
-    void *arg;
-};
-
-static bool source_visit(struct span address, const Store__UserRow *row, void *arg)
-{
-    const struct walk *walk = arg;
-    (void)row;
-    walk->each(address, walk->arg);
-    return true;
-}
-
 static int source_list(const struct statedb_view *view,
                        void (*each)(struct span address, void *arg), void *arg)
 {
-    return read_users(view, SPAN_NONE, SIZE_MAX, source_visit, &(struct walk){each, arg});
+    int rc = 0;
+    READ_EACH (read_users, it, view, SPAN_NONE, SIZE_MAX, &rc)
+        each(it.user, arg);
+    return rc;
 }
 
 static int setup(void **state)
