@@ -9,6 +9,7 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 
 static void delete_row(struct job_run *run, const Admin__JobChunk *chunk,
                        const Admin__BulkRow *row, void *arg)
@@ -58,8 +59,10 @@ static void delete_step(struct job_run *run)
         (void)bulk_rows_read(run, run->job->dry_run ? JOB_RUN_STEP_ROWS : 1, delete_row, NULL);
 }
 
-const struct job_type bulk_delete_type = {
-    .name = "delete-users", .has_dry_run = true, .level = 2, .step = delete_step};
+const struct job_type bulk_delete_type = {.name = "delete-users",
+                                          .has_dry_run = true,
+                                          .level = LEVEL_BULK_OPTIONS,
+                                          .step = delete_step};
 
 static bool delete_is_column(const char *name)
 {

@@ -8,6 +8,7 @@
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/object_rules.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_source.h"
 
@@ -55,7 +56,7 @@ static uint64_t delta_digest(struct job_run *run, const Admin__EndUser *user, si
 
 static Store__SourceRow *delta_read(struct job_run *run, const Admin__EndUser *user)
 {
-    return read_source(run->view, READ_SOURCE_USER, user->uuid, "", DELTA_FIELDS,
+    return read_source(run->view, KEYSPACE_SOURCE_USER, user->uuid, "", DELTA_FIELDS,
                        &run->scratch);
 }
 
@@ -68,7 +69,7 @@ static void delta_note(struct job_run *run, Store__SourceRow *row, const Admin__
 void bulk_delta_created(struct job_run *run, Store__ObjectOp *op, const Admin__EndUser *user)
 {
     if (!op || !run->job->checkpoint->is_migration ||
-        !read_node_has_level(run->view, READ_SOURCE_LEVEL))
+        !read_node_has_level(run->view, LEVEL_MIGRATION_SOURCES))
         return;
     op->source = delta_read(run, user);
     if (!op->source)
@@ -130,7 +131,7 @@ void bulk_delta_update(struct job_run *run, const Admin__JobChunk *chunk,
 {
     CLEANUP(strbuf_done) struct strbuf kept = {0};
     struct job_item item = {row->line, here->name, &run->job->updated};
-    const bool has_level = read_node_has_level(run->view, READ_SOURCE_LEVEL);
+    const bool has_level = read_node_has_level(run->view, LEVEL_MIGRATION_SOURCES);
     Admin__EndUser *user = object_value_clone(here, &run->scratch);
     Store__SourceRow *known = delta_read(run, here);
     bool is_changed = false;

@@ -21,6 +21,7 @@
 #include "proto/auth/address.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_address.h"
 
 /* ---- The job -------------------------------------------------------------------------- */
@@ -211,8 +212,10 @@ static void insert_update_step(struct job_run *run)
     bulk_rows_step(run, JOB_RUN_STEP_ROWS, insert_update_row, NULL);
 }
 
-const struct job_type bulk_insert_update_type = {
-    .name = "update-listed-users", .has_dry_run = true, .level = 2, .step = insert_update_step};
+const struct job_type bulk_insert_update_type = {.name = "update-listed-users",
+                                                 .has_dry_run = true,
+                                                 .level = LEVEL_BULK_OPTIONS,
+                                                 .step = insert_update_step};
 
 /* ---- The upload ----------------------------------------------------------------------- */
 

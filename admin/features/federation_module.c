@@ -13,6 +13,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "presenced/admin/v1/federation.rpc.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
@@ -155,7 +156,7 @@ static void federation_check(struct check_report *c)
     cluster_settings_get(&settings, view);
     if (!settings.federation.is_enabled || services->node->kind != NODE_CONFIG_CENTRAL)
         return;
-    if (!read_node_has_level(view, 1)) {
+    if (!read_node_has_level(view, LEVEL_FEDERATION)) {
         check_report_add(c, "federation.version", CHECK_REPORT_WARN, "upgrade the other nodes",
                          "federation starts when all nodes are upgraded");
         return;

@@ -18,6 +18,7 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/checkpoint_source.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/raft/read_index.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
@@ -39,7 +40,6 @@ struct backup_ask {
  * can restore. Hashing must end before the call times out, and the manifest must fit into the
  * one message of BeginRestore. */
 enum {
-    BACKUP_REFERENCE_LEVEL = 2,
     BACKUP_HASHED_MANIFEST_MAX = RPC_MESSAGE_SIZE_MAX / 8 * 7,
 };
 #define BACKUP_HASHED_SIZE_MAX (UINT64_C(16) << 30)
@@ -180,8 +180,8 @@ static bool backup_list_files(struct rpc_call *call, struct span manifest,
         answer->size = reference.size;
         answer->n_file_sizes = 1;
         answer->file_sizes = &answer->size;
-        if (answer->format < 1 + BACKUP_REFERENCE_LEVEL)
-            answer->format = 1 + BACKUP_REFERENCE_LEVEL;
+        if (answer->format < 1 + LEVEL_BACKUP_REFERENCES)
+            answer->format = 1 + LEVEL_BACKUP_REFERENCES;
         return true;
     }
     if (checkpoint_parse(manifest, &c) < 0)
@@ -234,7 +234,7 @@ static void backup_is_up_to_date(struct read_index_read *read, void *owner)
     (void)owner;
     replica_status(replica, &status);
     ask->source_request.index = status.applied_index;
-    ask->source_request.form = backup_level(replica) < BACKUP_REFERENCE_LEVEL &&
+    ask->source_request.form = backup_level(replica) < LEVEL_BACKUP_REFERENCES &&
                                        status.store_size <= BACKUP_HASHED_SIZE_MAX
                                    ? CHECKPOINT_SOURCE_HASHED
                                    : CHECKPOINT_SOURCE_REFERENCE;

@@ -13,6 +13,7 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/rpc_call.h"
 #include "replication/apply/apply_group.h"
+#include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_group.h"
@@ -101,7 +102,7 @@ static void group_stored(struct rpc_call *call, const Store__Result *result)
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "presencectl group set",
                       "group %s already exists", name);
     } else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
-        const bool is_taken = strcmp(result->reason, "node-taken") == 0;
+        const bool is_taken = refusal_of(result) == REFUSAL_NODE_TAKEN;
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       is_taken ? "presencectl group list" : "presencectl node list",
                       is_taken ? "a node is in another group"

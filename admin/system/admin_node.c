@@ -25,6 +25,7 @@
 #include "cluster/services/core/services_wait.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_group.h"
@@ -70,7 +71,7 @@ static void token_stored(struct rpc_call *call, const Store__Result *result)
     struct token_maker *maker = call->user;
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
         join_token_done(&maker->token);
-        if (strcmp(result->reason, "token-expired") == 0)
+        if (refusal_of(result) == REFUSAL_TOKEN_EXPIRED)
             rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster time",
                           "the token would have expired already: the log's time is ahead");
         else

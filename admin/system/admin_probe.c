@@ -8,6 +8,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "presenced/admin/v1/probe.rpc.h"
 #include "replication/apply/apply_probe.h"
+#include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_probe.h"
 
@@ -27,7 +28,7 @@ static void probe_changed(struct rpc_call *call, const Store__Result *result)
 {
     Admin__ProbeState state = ADMIN__PROBE_STATE__INIT;
     state.is_refused = result->outcome == STORE__RESULT__OUTCOME__REFUSED;
-    if (state.is_refused && strcmp(result->reason, "other-value") != 0) {
+    if (state.is_refused && refusal_of(result) != REFUSAL_OTHER_VALUE) {
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "remove some probes",
                       "probe limit reached: %s", result->reason);
         return;

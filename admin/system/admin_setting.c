@@ -18,6 +18,7 @@
 #include "proto/auth/verifier_record.h"
 #include "proto/http/url_place.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
@@ -272,7 +273,8 @@ static bool setting_accepts(struct rpc_call *call, const struct settings_key *ke
     }
     if (value[0] && span_has_prefix(span_text(key->name), SPAN(READ_ROOM_DEFAULTS)) &&
         services_context_is_initialised(services_context_of(call)) &&
-        !read_node_has_level(replica_view(services_context_of(call)->replica), 2)) {
+        !read_node_has_level(replica_view(services_context_of(call)->replica),
+                             LEVEL_ROOM_DEFAULTS)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "upgrade the other nodes, then retry",
                       "defaults for rooms need the new version on every node");

@@ -15,6 +15,7 @@
 #include "presenced/admin/v1/time.rpc.h"
 #include "replication/apply/apply_time.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_time.h"
 #include "replication/replica.h"
@@ -201,8 +202,7 @@ static bool time_is_outvoted(struct rpc_call *call, const struct time_state *s)
 
 static bool time_has_level(struct rpc_call *call)
 {
-    return read_node_has_level(replica_view(services_context_of(call)->replica),
-                               READ_TIME_LEVEL);
+    return read_node_has_level(replica_view(services_context_of(call)->replica), LEVEL_TIME);
 }
 
 /* Goes on once this node and the log have the confirmed time. */

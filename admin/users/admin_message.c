@@ -16,6 +16,7 @@
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/message.rpc.h"
 #include "proto/rpc/object/object_rules.h"
+#include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_team.h"
 #include "replication/replica.h"
@@ -47,21 +48,20 @@ struct message_step {
 
 static const char *message_reason(const char *code)
 {
-    static const char *const texts[][2] = {
-        {"over-quota", "too many messages are waiting for the user (inbox.max; half of it for "
-                       "a sender token)"},
-        {"offline", "the user is offline, and messages.offline is false"},
-        {"blocked", "the user blocks the cluster's domain"},
-        {"homed-at-peer", "it belongs to a peer cluster; send the message there"},
-        {"not-moved", "the user has not moved to this system yet"},
-        {"no-such-user", "the user was removed"},
-        {"no-such-room", "the room was removed"},
+    static const char *const texts[] = {
+        [REFUSAL_OVER_QUOTA] =
+            "too many messages are waiting for the user (inbox.max; half of it for "
+            "a sender token)",
+        [REFUSAL_OFFLINE] = "the user is offline, and messages.offline is false",
+        [REFUSAL_BLOCKED] = "the user blocks the cluster's domain",
+        [REFUSAL_HOMED_AT_PEER] = "it belongs to a peer cluster; send the message there",
+        [REFUSAL_NOT_MOVED] = "the user has not moved to this system yet",
+        [REFUSAL_NO_SUCH_USER] = "the user was removed",
+        [REFUSAL_NO_SUCH_ROOM] = "the room was removed",
     };
 
-    for (size_t i = 0; i < COUNT_OF(texts); i++)
-        if (strcmp(code, texts[i][0]) == 0)
-            return texts[i][1];
-    return code;
+    const enum refusal refusal = refusal_parse(code);
+    return refusal < COUNT_OF(texts) && texts[refusal] ? texts[refusal] : code;
 }
 
 static void message_finish(const struct message_send *s)

@@ -12,6 +12,8 @@
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/migration.rpc.h"
 #include "proto/xml/xml_document.h"
+#include "replication/apply/refusal.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_history.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
@@ -65,11 +67,11 @@ static const char *migration_reason(const Store__Result *result)
 {
     if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED)
         return "a name or value is empty, too long, or has a forbidden character";
-    if (strcmp(result->reason, "homed-at-peer") == 0)
+    if (refusal_of(result) == REFUSAL_HOMED_AT_PEER)
         return "a peer cluster has a room of this name";
-    if (strcmp(result->reason, "user-is-moving") == 0)
+    if (refusal_of(result) == REFUSAL_USER_IS_MOVING)
         return "a party is moving to a peer cluster; run the command again afterwards";
-    if (strcmp(result->reason, "too-many-members") == 0)
+    if (refusal_of(result) == REFUSAL_TOO_MANY_MEMBERS)
         return "a room has at most 10,000 affiliations";
     return result->reason[0] ? result->reason : "the user or room was changed at the same time";
 }
@@ -191,7 +193,8 @@ static void migration_import(struct rpc_call *call, const Admin__MigrationBatch 
                       "a batch has at most 5,000 items");
         return;
     }
-    if (!domain || !services->hooks->convert_migrated || !read_node_has_level(view, 2)) {
+    if (!domain || !services->hooks->convert_migrated ||
+        !read_node_has_level(view, LEVEL_MIGRATION)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl node list",
                       "importing rooms and history needs the new version on every node");
         return;
@@ -210,7 +213,7 @@ static void migration_import(struct rpc_call *call, const Admin__MigrationBatch 
                   .has_archive = settings.has_archive,
                   .archive_days = settings.archive_days,
                   .is_dry_run = request->is_dry_run,
-                  .places_history = read_node_has_level(view, READ_HISTORY_LEVEL),
+                  .places_history = read_node_has_level(view, LEVEL_IMPORTED_HISTORY),
                   .starts = &module->starts,
                   .parser = xml_document_parser_new()},
         .answer = ADMIN__MIGRATION_RESULTS__INIT,

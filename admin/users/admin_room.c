@@ -17,7 +17,9 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/rpc_call.h"
 #include "replication/apply/chat/apply_room.h"
+#include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
@@ -280,21 +282,23 @@ static void admin_room_list(struct rpc_call *call, const Admin__ListRoomsRequest
 bool admin_room_is_done(struct rpc_call *call, const char *room, const Store__Result *result)
 {
     static const struct {
-        const char *reason, *hint, *text;
+        enum refusal reason;
+        const char *hint, *text;
     } refusals[] = {
-        {"held", "presencectl archive keep standard ROOM-ADDRESS ends the hold",
+        {REFUSAL_HELD, "presencectl archive keep standard ROOM-ADDRESS ends the hold",
          "its archive is on hold"},
-        {"homed-at-peer", "run the command on that cluster", "it belongs to a peer cluster"},
-        {"member-by-team", "presencectl team leave, or the affiliation outcast",
+        {REFUSAL_HOMED_AT_PEER, "run the command on that cluster",
+         "it belongs to a peer cluster"},
+        {REFUSAL_MEMBER_BY_TEAM, "presencectl team leave, or the affiliation outcast",
          "the user is a member through a team"},
-        {"no-such-team", "presencectl team list", "a team does not exist"},
-        {"too-many-teams", NULL, "a room has at most 100 teams"},
-        {"too-many-rooms", NULL, "a team is a member of at most 1,000 rooms"},
+        {REFUSAL_NO_SUCH_TEAM, "presencectl team list", "a team does not exist"},
+        {REFUSAL_TOO_MANY_TEAMS, NULL, "a room has at most 100 teams"},
+        {REFUSAL_TOO_MANY_ROOMS, NULL, "a team is a member of at most 1,000 rooms"},
     };
     const char *hint = NULL, *text = result->reason;
 
     for (size_t i = 0; i < COUNT_OF(refusals); i++)
-        if (strcmp(result->reason, refusals[i].reason) == 0) {
+        if (refusal_of(result) == refusals[i].reason) {
             hint = refusals[i].hint;
             text = refusals[i].text;
         }
@@ -306,7 +310,7 @@ bool admin_room_is_done(struct rpc_call *call, const char *room, const Store__Re
     else if (result->outcome == STORE__RESULT__OUTCOME__STALE)
         rpc_call_fail(call, RPC_STATUS_ABORTED, "try again",
                       "room %s was changed by somebody else at the same time", room);
-    else if (strcmp(result->reason, "no-such-room") == 0)
+    else if (refusal_of(result) == REFUSAL_NO_SUCH_ROOM)
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl room list",
                       "there is no room %s", room);
     else
@@ -435,7 +439,7 @@ static void admin_room_update(struct rpc_call *call, const Admin__UpdateRoomRequ
                                request->n_fields,
                                row->occupant_count == 0 && !read_room_is_held(row)))
             return;
-        if (read_node_has_level(services_context_view(call), 2))
+        if (read_node_has_level(services_context_view(call), LEVEL_ROOM_CONFIG_CHANGES))
             change.config_index = row->config_index;
     }
     if (change.subject && strcmp(room_options_of(row, &call->arena)->subject,

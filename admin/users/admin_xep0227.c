@@ -13,6 +13,7 @@
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_history.h"
 #include "replication/read/read_node.h"
@@ -227,7 +228,7 @@ static bool xep0227_call_find_user(struct rpc_call *call,
     piece->is_new = request->is_new && !is_stored;
     piece->is_merge = request->is_merge && is_stored;
     piece->places_history =
-        read_node_has_level(services_context_view(call), READ_HISTORY_LEVEL);
+        read_node_has_level(services_context_view(call), LEVEL_IMPORTED_HISTORY);
     piece->is_dry_run = request->is_dry_run;
     return true;
 }

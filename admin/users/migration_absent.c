@@ -97,7 +97,7 @@ static void absent_compare_contact(struct absent_page *p, struct span contact,
     if (is_same || absent_had_other_holder(p, contact))
         return;
     const Store__SourceRow *known =
-        read_source(p->view, READ_SOURCE_CONTACT, p->user, arena_text(&p->scratch, contact),
+        read_source(p->view, KEYSPACE_SOURCE_CONTACT, p->user, arena_text(&p->scratch, contact),
                     1 + READ_SOURCE_GROUPS_MAX, &p->scratch);
     if (!known) {
         p->rc = ERR_STORAGE;
@@ -129,8 +129,8 @@ static void absent_compare_list(struct absent_page *p, const char *user)
 {
     arena_reset(&p->scratch);
     p->user = user;
-    p->list =
-        read_source(p->view, READ_SOURCE_CONTACTS, user, "", READ_SOURCE_LIST_MAX, &p->scratch);
+    p->list = read_source(p->view, KEYSPACE_SOURCE_CONTACTS, user, "", READ_SOURCE_LIST_MAX,
+                          &p->scratch);
     int rc = p->list ? 0 : ERR_STORAGE;
     if (p->list && p->list->as_of_us > 0 && p->list->as_of_us <= p->as_of_us &&
         p->list->n_values < READ_SOURCE_LIST_MAX &&
@@ -154,7 +154,7 @@ static int absent_find_users(struct absent_page *p, struct span after)
     int rc = 0;
     DIRECTORY_USER_EACH (user, p->view, after, &rc) {
         Store__SourceRow *known =
-            read_source(p->view, READ_SOURCE_USER, user->uuid, "", 0, &p->scratch);
+            read_source(p->view, KEYSPACE_SOURCE_USER, user->uuid, "", 0, &p->scratch);
         struct read_address_periods periods = {0};
 
         /* The row of a user who was renamed here is skipped, so it renews no date. */

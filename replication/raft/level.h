@@ -26,6 +26,7 @@ enum {
     LEVEL_REVOCATION_INDEX = 2,
     LEVEL_BULK_OPTIONS = 2, /* dry runs, and jobs that update or delete listed users */
     LEVEL_LDAP_PHOTOS = 2,
+    LEVEL_BACKUP_REFERENCES = 2,
     LEVEL_MIGRATION = 2, /* of rooms and history */
     LEVEL_COMPLIANCE = 2,
     LEVEL_RETRACTIONS = 2,

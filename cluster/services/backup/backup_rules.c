@@ -5,12 +5,13 @@
 #include "cluster/services/backup/backup_state.h"
 #include "cluster/services/repository/target_s3.h"
 #include "cluster/services/repository/target_sftp.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 
 #define INVALID(edit, hint, ...)                                                               \
     object_value_fail(&(edit)->error, RPC_STATUS_INVALID_ARGUMENT, hint, __VA_ARGS__)
 
-enum { RULES_NAME_MAX = 40, RULES_S3_LEVEL = 3 };
+enum { RULES_NAME_MAX = 40 };
 
 /* The name is part of a folder's name in the target. */
 static bool rules_check_name(struct object_edit *edit, const Admin__BackupSchedule *s)
@@ -44,7 +45,7 @@ static bool rules_check_target(struct object_edit *edit, const Admin__BackupSche
         return INVALID(edit, NULL, "%s", problem);
     /* An older node would fail the runs that it takes, and would not know the key as secret. */
     if ((location.kind == TARGET_S3 || s->s3_secret_key[0]) &&
-        !read_node_has_level(edit->view, RULES_S3_LEVEL))
+        !read_node_has_level(edit->view, LEVEL_S3_BACKUPS))
         return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
                                  "finish the upgrade",
                                  "an S3 target needs release 0.4.0 or later on every node");

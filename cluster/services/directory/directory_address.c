@@ -11,10 +11,9 @@
 #include "proto/auth/address.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
-
-enum { RENAME_COMMAND_LEVEL = 2 };
 
 /* ---- Deriving --------------------------------------------------------------------------- */
 
@@ -87,7 +86,7 @@ static bool rename_set_address(struct object_edit *edit, const char *text)
 
 bool directory_address_can_rename(const struct statedb_view *view)
 {
-    return read_node_has_level(view, RENAME_COMMAND_LEVEL);
+    return read_node_has_level(view, LEVEL_RENAMES);
 }
 
 static bool rename_is_allowed(struct object_edit *edit)

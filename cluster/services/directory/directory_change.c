@@ -14,6 +14,7 @@
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "cluster/services/directory/phone_credential.h"
 #include "proto/auth/search_words.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_source.h"
 
@@ -103,7 +104,7 @@ bool directory_change_stage(struct object_edit *edit)
         return object_value_fail(
             &edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
             "the user ID \"%.200s\" has a character that no IM address can hold", user->name);
-    if (user->not_moved && !read_node_has_level(edit->view, READ_SOURCE_LEVEL))
+    if (user->not_moved && !read_node_has_level(edit->view, LEVEL_MIGRATION_SOURCES))
         return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
                                  "finish the upgrade",
                                  "not_moved needs release 0.4.0 or later on every node");

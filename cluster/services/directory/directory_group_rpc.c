@@ -10,6 +10,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/contact_group.rpc.h"
+#include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_contact_group.h"
 
@@ -141,7 +142,7 @@ static void group_assigned(struct rpc_call *call, const Store__Result *result)
         RPC_CALL_REQUEST(call, Admin__AssignContactGroupRequest);
     struct group_target *target = call->user;
     Store__ContactGroupRow *row = NULL;
-    if (strcmp(result->reason, "over-quota") == 0) {
+    if (refusal_of(result) == REFUSAL_OVER_QUOTA) {
         rpc_call_fail(
             call, RPC_STATUS_FAILED_PRECONDITION, "presencectl setting get roster.max",
             "the contact list is full, or has %d added groups", READ_CONTACT_GROUP_ADDED_MAX);

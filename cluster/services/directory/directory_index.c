@@ -279,13 +279,13 @@ struct directory_index *directory_index_new(const struct statedb_view *view,
     rwlock_init(&index->lock);
     if (pool_new(1, INDEX_QUEUE_MAX, &index->pool) < 0)
         abort(); /* no memory or no thread */
-    read_object_key_begin(&index->entry_key, KEYSPACE_GROUP, READ_OBJECT_ROW);
+    read_object_key_begin(&index->entry_key, KEYSPACE_GROUP, KEYSPACE_OBJECT_ROW);
     strbuf_add_u32be(&index->entry_key, READ_OBJECT_USER);
-    read_object_key_begin(&index->id_key, KEYSPACE_GROUP, READ_OBJECT_UNIQUE);
+    read_object_key_begin(&index->id_key, KEYSPACE_GROUP, KEYSPACE_OBJECT_UNIQUE);
     strbuf_add_u32be(&index->id_key, READ_OBJECT_USER);
     strbuf_add_u32be(&index->id_key, INDEX_USER_ID);
-    read_peer_key(&index->peer_key, READ_PEER_ENTRY, 0, SPAN_NONE);
-    read_peer_key(&index->home_key, READ_PEER_HOME, 0, SPAN_NONE);
+    read_peer_key(&index->peer_key, KEYSPACE_PEER_ENTRY, 0, SPAN_NONE);
+    read_peer_key(&index->home_key, KEYSPACE_PEER_HOME, 0, SPAN_NONE);
     statedb_observe(view, &index->observer);
     return index;
 }

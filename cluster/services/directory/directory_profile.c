@@ -5,6 +5,7 @@
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_user.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_item.h"
 #include "replication/read/read_node.h"
@@ -154,8 +155,8 @@ const Store__Person *directory_profile_person(const struct statedb_view *view,
 
 enum cluster_settings_visibility directory_profile_roster_mode(const struct statedb_view *view)
 {
-    return read_node_has_level(view, 2) ? directory_profile_visibility(view)
-                                        : CLUSTER_SETTINGS_VISIBILITY_OFF;
+    return read_node_has_level(view, LEVEL_ROSTER_NAMES) ? directory_profile_visibility(view)
+                                                         : CLUSTER_SETTINGS_VISIBILITY_OFF;
 }
 
 static const char *profile_attribute(const Peering__DirectoryEntry *entry, const char *name)

@@ -13,8 +13,10 @@
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "presenced/admin/v1/team.rpc.h"
 #include "replication/apply/chat/apply_room_team.h"
+#include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_team.h"
@@ -128,7 +130,7 @@ static bool team_may_lose_users(struct rpc_call *call, const char *name)
     const Admin__Team *team = team_read(call, name);
     if (!team || team->users == 0 || strcmp(team->archive, "hold") != 0)
         return true;
-    if (read_node_has_level(services_context_view(call), APPLY_TEAM_LINK_LEVEL)) {
+    if (read_node_has_level(services_context_view(call), LEVEL_TEAM_LINKS)) {
         call->warning = "the team's former users stay on hold, until presencectl archive keep "
                         "releases each of them";
         return true;
@@ -237,7 +239,7 @@ static const Admin__Team *team_for_links(struct rpc_call *call, const char *name
     const Admin__Team *team = team_read(call, name);
     if (!team)
         team_fail_unknown(call, name);
-    else if (!read_node_has_level(services_context_view(call), APPLY_TEAM_LINK_LEVEL))
+    else if (!read_node_has_level(services_context_view(call), LEVEL_TEAM_LINKS))
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
                       "teams have no links or roles until all nodes are upgraded");
     else
@@ -253,7 +255,7 @@ static void team_step_applied(struct rpc_call *call, const Store__Result *result
     else if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "a team name has 1 to 512 bytes");
-    else if (strcmp(result->reason, "too-many-groups") == 0)
+    else if (refusal_of(result) == REFUSAL_TOO_MANY_GROUPS)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl team unlink",
                       "a team has at most %d LDAP groups", (int)APPLY_TEAM_LINKS_MAX);
     else if (result->outcome != STORE__RESULT__OUTCOME__DONE)

@@ -25,7 +25,9 @@
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_move.h"
 #include "replication/read/read_node.h"
@@ -275,7 +277,7 @@ static void user_changed(struct rpc_call *call, const Store__Result *result)
                       change->name);
         return;
     case STORE__RESULT__OUTCOME__REFUSED:
-        if (strcmp(result->reason, "team-role") == 0)
+        if (refusal_of(result) == REFUSAL_TEAM_ROLE)
             rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                           "take the user out of that team or its LDAP group",
                           "%s has the role through a team", change->name);
@@ -479,8 +481,7 @@ static void user_removal_finish(struct rpc_call *call, const Store__Result *resu
 static void user_removed(struct rpc_call *call, const Store__Result *result)
 {
     const struct user_removal *removal = call->user;
-    if (strcmp(result->reason, "homed-at-peer") == 0 &&
-        user_fail_if_remote(call, removal->name))
+    if (refusal_of(result) == REFUSAL_HOMED_AT_PEER && user_fail_if_remote(call, removal->name))
         return;
     if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
         rpc_call_fail(
@@ -510,8 +511,9 @@ Store__UserRemove directory_user_rpc_removal(const struct statedb_view *view, co
 {
     Store__UserRemove body = STORE__USER_REMOVE__INIT;
     body.user = UNCONST(user);
-    body.keeps_history = !erases && read_node_has_level(view, 2); /* level 1 can only erase */
-    if (read_node_has_level(view, 1))
+    body.keeps_history =
+        !erases && read_node_has_level(view, LEVEL_KEPT_HISTORY); /* level 1 can only erase */
+    if (read_node_has_level(view, LEVEL_STEPWISE_REMOVAL))
         body.rows_max = USER_PURGE_STEP_ROWS;
     return body;
 }

@@ -17,6 +17,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/kinds_directory.h"
+#include "replication/apply/refusal.h"
 #include "replication/replica.h"
 
 enum {
@@ -313,7 +314,7 @@ static void job_command_answered(struct proposal *p, void *owner)
     const char *kind = change->item.counter ? "error" : "warning";
     if (result->outcome == STORE__RESULT__OUTCOME__DONE)
         job_count(change->item);
-    else if (strcmp(result->reason, "over-quota") == 0)
+    else if (refusal_of(result) == REFUSAL_OVER_QUOTA)
         job_run_report(run, change->item, kind,
                        "the contact list is full (setting roster.max)");
     else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED && change->is_removal)

@@ -137,8 +137,8 @@ static bool contacts_send_leavers(struct contacts_step *step,
         if (address)
             (void)hashmap_set(&leavers.staying, span_text(address), address);
     }
-    (void)read_contact_group_users(s->run->view, READ_CONTACT_GROUP_MEMBERS, leavers.change->id,
-                                   contacts_note_leaver, &leavers);
+    (void)read_contact_group_users(s->run->view, KEYSPACE_CONTACT_GROUP_MEMBERS,
+                                   leavers.change->id, contacts_note_leaver, &leavers);
     hashmap_done(&leavers.staying);
     leavers.change->options = NULL;
     if (leavers.change->n_leaving > 0)
@@ -270,7 +270,7 @@ static size_t contacts_send_outsiders(struct job_run *run, uint64_t id, const ch
     Store__ContactGroupChange change = STORE__CONTACT_GROUP_CHANGE__INIT;
     change.id = id;
     change.leaving = leaving;
-    (void)read_contact_group_users(run->view, READ_CONTACT_GROUP_WATCHERS, id,
+    (void)read_contact_group_users(run->view, KEYSPACE_CONTACT_GROUP_WATCHERS, id,
                                    contacts_note_outsider,
                                    &(struct contacts_outsiders){run, &change});
     if (change.n_leaving > 0)

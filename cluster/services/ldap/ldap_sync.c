@@ -16,6 +16,7 @@
 #include "cluster/services/ldap/ldap_users.h"
 #include "cluster/services/ldap/ldap_values.h"
 #include "replication/apply/user/apply_team.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 
 Admin__LdapSyncState *ldap_sync_state(const struct statedb_view *view,
@@ -127,8 +128,8 @@ static bool sync_begin(struct ldap_sync *s)
         return sync_fail(s, "the directory has been removed");
     sync_reset_counts(run->job);
     job_run_set_cursor(run, "");
-    s->has_level_2 = read_node_has_level(run->view, 2);
-    s->has_links = read_node_has_level(run->view, APPLY_TEAM_LINK_LEVEL);
+    s->has_level_2 = read_node_has_level(run->view, LEVEL_LARGER_TEAMS);
+    s->has_links = read_node_has_level(run->view, LEVEL_TEAM_LINKS);
     s->fetch.source = &s->source;
     s->lookup.cancel = &s->fetch.cancel;
     s->lookup.source_count =

@@ -11,6 +11,7 @@
 #include "cluster/services/ldap/ldap_schedule.h"
 #include "cluster/services/ldap/ldap_sync.h"
 #include "cluster/services/object/object_rpc.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
@@ -172,7 +173,8 @@ static bool sync_start_migration(struct services_context *services,
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     const Admin__LdapSyncState *state = ldap_sync_state(view, directory, &batch.arena);
     if (state->n_contact_groups + state->n_contact_group_digests == 0 ||
-        !read_node_has_level(view, 2) || sync_active(view, directory, false, &batch.arena))
+        !read_node_has_level(view, LEVEL_CONTACT_GROUPS) ||
+        sync_active(view, directory, false, &batch.arena))
         return false;
     Admin__Job *job =
         job_store_new(ldap_migration_type.name, directory->name, "upgrade", &batch.arena);

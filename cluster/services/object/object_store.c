@@ -5,9 +5,8 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "proto/rpc/object/object_rules.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
-
-enum { OBJECT_COMMAND_LEVEL = 1 };
 
 char *object_store_key(const struct object_kind *kind, struct span name, struct arena *arena)
 {
@@ -183,5 +182,5 @@ uint64_t object_store_version(const struct statedb_view *view, const struct obje
 bool object_store_is_writable(const struct statedb_view *view)
 {
     uint32_t level = 0;
-    return read_node_level(view, &level) == 0 && level >= OBJECT_COMMAND_LEVEL;
+    return read_node_level(view, &level) == 0 && level >= LEVEL_OBJECTS;
 }

@@ -20,7 +20,7 @@ struct statedb_view;
 #define PEER_INFO_SERVICE    "/presenced.peering.v1.PeeringService/"
 #define PEER_INFO_LINK_STATE "/presenced.peering.v1.LinkStateService/Get"
 
-enum { PEER_INFO_VERSION = 1, PEER_INFO_NAME_MAX = 63, PEER_INFO_AUTHORITIES_LEVEL = 3 };
+enum { PEER_INFO_VERSION = 1, PEER_INFO_NAME_MAX = 63 };
 
 /* This cluster. NULL: it has no peering CA yet. */
 Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct arena *arena);

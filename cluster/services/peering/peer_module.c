@@ -13,6 +13,7 @@
 #include "cluster/services/peering/peer_status.h"
 #include "cluster/services/peering/peer_user.h"
 #include "presenced/admin/v1/peering_admin.rpc.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read_move.h"
 #include "replication/read/routing.h"
 
@@ -191,7 +192,7 @@ static void peer_handle_list_moves(struct rpc_call *call,
 static void peer_move_cancelled(struct rpc_call *call, const Store__Result *result)
 {
     const Admin__CancelMoveRequest *request = RPC_CALL_REQUEST(call, Admin__CancelMoveRequest);
-    const bool is_too_late = strcmp(result->reason, "handed-over") == 0;
+    const bool is_too_late = refusal_of(result) == REFUSAL_HANDED_OVER;
     Admin__UserMove forgotten = ADMIN__USER_MOVE__INIT;
 
     forgotten.user = call->user;

@@ -6,6 +6,7 @@
 #include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/peering/peer_mesh.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read_move.h"
 #include "replication/replica.h"
 
@@ -16,28 +17,28 @@ enum {
 
 const char *peer_move_refusal(const char *reason)
 {
-    static const char *const texts[][2] = {
-        {"not-moved", "the user is marked as not moved from the former system"},
-        {"no-such-user", "this cluster is not the user's home"},
-        {"duplicate", "another cluster has a user with the same address"},
-        {"held", "the user's archive is on hold"},
-        {"moving", "the user is already being moved"},
-        {"name-taken", "another user of the peer has one of the user's names"},
-        {"wrong-domain", "the peer does not serve the user's domain"},
-        {"cancelled", "an administrator cancelled the move"},
-        {"recovered", "the peer had lost the user, whose account is here again, without "
-                      "password, archive and PEP items"},
-        {"interrupted", "the peer's copy is not complete or not current, as after a restore or "
-                        "an erasure; move the user again"},
-        {"not-moving", "no move is pending, and the user is not lost"},
-        {"handed-over", "the account is already on its way"},
-        {"not-recoverable",
-         "another user has the address or one of the names, or the domain is gone"},
+    static const char *const texts[] = {
+        [REFUSAL_NOT_MOVED] = "the user is marked as not moved from the former system",
+        [REFUSAL_NO_SUCH_USER] = "this cluster is not the user's home",
+        [REFUSAL_DUPLICATE] = "another cluster has a user with the same address",
+        [REFUSAL_HELD] = "the user's archive is on hold",
+        [REFUSAL_MOVING] = "the user is already being moved",
+        [REFUSAL_NAME_TAKEN] = "another user of the peer has one of the user's names",
+        [REFUSAL_WRONG_DOMAIN] = "the peer does not serve the user's domain",
+        [REFUSAL_CANCELLED] = "an administrator cancelled the move",
+        [REFUSAL_RECOVERED] =
+            "the peer had lost the user, whose account is here again, without "
+            "password, archive and PEP items",
+        [REFUSAL_INTERRUPTED] =
+            "the peer's copy is not complete or not current, as after a restore or "
+            "an erasure; move the user again",
+        [REFUSAL_NOT_MOVING] = "no move is pending, and the user is not lost",
+        [REFUSAL_HANDED_OVER] = "the account is already on its way",
+        [REFUSAL_NOT_RECOVERABLE] =
+            "another user has the address or one of the names, or the domain is gone",
     };
-    for (size_t i = 0; i < COUNT_OF(texts); i++)
-        if (strcmp(reason, texts[i][0]) == 0)
-            return texts[i][1];
-    return "the peer refused it";
+    const enum refusal refusal = refusal_parse(reason);
+    return refusal < COUNT_OF(texts) && texts[refusal] ? texts[refusal] : "the peer refused it";
 }
 
 static Admin__UserMove *moves_describe(const struct statedb_view *view, struct span user,

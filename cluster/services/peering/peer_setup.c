@@ -14,6 +14,7 @@
 #include "cluster/services/peering/peer_info.h"
 #include "cluster/services/peering/peer_status.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/apply/refusal.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
@@ -112,19 +113,20 @@ static void setup_ensure_identity(struct rpc_call *call, void (*listening)(struc
 
 const char *peer_setup_refusal(const char *reason)
 {
-    static const char *const texts[][2] = {
-        {"token-unknown", "the token is unknown, has expired or was used by another cluster"},
-        {"name-taken", "another peer has that name"},
-        {"too-many-peers", "the cluster already has 64 peers"},
-        {"too-many-tokens", "100 tokens are still valid"},
-        {"other-authority", "that cluster knows the caller under another CA; make the token "
-                            "with presencectl peer token NAME --renew"},
-        {"removing", "the removal of that peer is not finished; repeat peer remove"},
+    static const char *const texts[] = {
+        [REFUSAL_TOKEN_UNKNOWN] =
+            "the token is unknown, has expired or was used by another cluster",
+        [REFUSAL_NAME_TAKEN] = "another peer has that name",
+        [REFUSAL_TOO_MANY_PEERS] = "the cluster already has 64 peers",
+        [REFUSAL_TOO_MANY_TOKENS] = "100 tokens are still valid",
+        [REFUSAL_OTHER_AUTHORITY] =
+            "that cluster knows the caller under another CA; make the token "
+            "with presencectl peer token NAME --renew",
+        [REFUSAL_REMOVING] = "the removal of that peer is not finished; repeat peer remove",
     };
-    for (size_t i = 0; i < COUNT_OF(texts); i++)
-        if (strcmp(reason, texts[i][0]) == 0)
-            return texts[i][1];
-    return "the store refused it";
+    const enum refusal refusal = refusal_parse(reason);
+    return refusal < COUNT_OF(texts) && texts[refusal] ? texts[refusal]
+                                                       : "the store refused it";
 }
 
 static bool setup_succeeded(struct rpc_call *call, const Store__Result *result)
@@ -334,7 +336,7 @@ void peer_setup_add(struct rpc_call *call, const Admin__AddPeerRequest *request)
                       "run presencectl peer token in the other cluster", "%s", why.data);
     else if (!request->renew && setup_is_name_taken(call, request->name))
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL, "%s",
-                      peer_setup_refusal("name-taken"));
+                      peer_setup_refusal(refusal_text(REFUSAL_NAME_TAKEN)));
     else if (!request->renew || setup_find_renewed(setup, request->name))
         setup_ensure_identity(call, setup_join);
 }

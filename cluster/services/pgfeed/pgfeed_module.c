@@ -17,6 +17,7 @@
 #include "cluster/services/pgfeed/pgfeed_runner.h"
 #include "cluster/services/pgfeed/pgfeed_state.h"
 #include "presenced/admin/v1/feed.rpc.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
@@ -26,7 +27,6 @@ enum {
     PGFEED_POLL_MS = 100,
     PGFEED_IDLE_POLL_MS = 1000, /* without feeds; also between updates of the metrics */
     PGFEED_LATE_S = 300,
-    PGFEED_HOST_LIST_LEVEL = 3,
     PGFEED_REWOUND_S = 86400, /* how long the check reports it */
 };
 
@@ -91,7 +91,7 @@ static bool pgfeed_stage(struct object_edit *edit)
                                  "presencectl feed list", "a cluster has at most %d feeds",
                                  PGFEED_COUNT_MAX);
     if (feed && (feed->outbound_rows || strchr(feed->host, ',')) &&
-        !read_node_has_level(edit->view, PGFEED_HOST_LIST_LEVEL))
+        !read_node_has_level(edit->view, LEVEL_PGFEED_HOST_LISTS))
         return object_value_fail(
             &edit->error, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
             "several hosts and outbound_rows need all nodes to be upgraded");
