@@ -179,14 +179,13 @@ static bool access_caller_sign(const struct statedb_view *view, struct span user
 {
     CLEANUP(read_node_authority_done) Store__AuthorityRow *ca = NULL;
     CLEANUP(strbuf_done) struct strbuf text = {0};
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     uint8_t mac[ACCESS_CALLER_HASH_SIZE];
     if (read_node_authority(view, &ca) < 1 || !ca->key[0] || read_user(view, user, &row) < 1)
         return false;
     strbuf_printf(&text, "presenced admin session %" PRIu64 " %" PRIu64 " ", row->created_us,
                   row->credentials_index);
     strbuf_add(&text, claims);
-    store__user_row__free_unpacked(row, NULL);
     if (!HMAC(EVP_sha256(), ca->key, (int)strlen(ca->key), (const uint8_t *)text.data,
               text.size, mac, NULL))
         return false;

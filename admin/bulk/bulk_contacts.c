@@ -121,7 +121,7 @@ static struct contacts_item *contacts_load(struct job_run *run, struct contacts_
         item->known = read_source(run->view, KEYSPACE_SOURCE_CONTACT, user, contact,
                                   1 + CONTACTS_GROUPS_MAX, &run->scratch);
     item->was_migrated = item->known && item->known->n_values > 0;
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     if (read_roster_item(run->view, span_text(user), span_text(contact), &row) != 1)
         return item;
     item->set.name = arena_text(&run->scratch, span_text(row->name));
@@ -134,7 +134,6 @@ static struct contacts_item *contacts_load(struct job_run *run, struct contacts_
     item->is_from_first_attempt = run->is_repeat && job_run_wrote(run, row->index);
     item->is_settled = run->job->checkpoint->is_migration && !item->is_from_first_attempt &&
                        (row->name[0] || row->n_groups > 0 || item->was_migrated);
-    store__roster_row__free_unpacked(row, NULL);
     return item;
 }
 

@@ -37,14 +37,13 @@ static const struct placement_node *rebalance_node(const struct placement *p, ui
 static const struct placement_node *rebalance_member(const struct placement *p,
                                                      const char *group)
 {
-    Store__GroupRow *row = NULL;
+    READ_OWNED Store__GroupRow *row = NULL;
     const struct placement_node *node = NULL;
 
     if (read_group(p->view, group, &row) != 1)
         return NULL;
     for (size_t i = 0; i < row->n_node_ids && !node; i++)
         node = rebalance_node(p, row->node_ids[i]);
-    store__group_row__free_unpacked(row, NULL);
     return node;
 }
 

@@ -65,11 +65,10 @@ static int copy_find_in_archive(const struct statedb_view *view, struct span own
                                                  us > COPY_CLOCK_US ? us - COPY_CLOCK_US : 0,
                                              .end_us = us + COPY_CLOCK_US,
                                              .max = COPY_CANDIDATES_MAX};
-    Store__UserRow *account = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
     bool is_complete = false;
     const int rc = read_user(view, other, &account);
 
-    store__user_row__free_unpacked(account, NULL);
     if (rc != 1)
         return rc;
     return read_archive(view, other, &query, copy_is_equal, s, &is_complete);

@@ -76,7 +76,7 @@ static int query_add_holder(struct compliance_query *q, const char *address,
                             struct compliance_people *all)
 {
     struct read_address_periods periods;
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     const int rc = read_address_own(q->view, span_text(address), &q->arena, &periods);
 
     query_add_periods(q, &all->of_imported, periods);
@@ -93,7 +93,6 @@ static int query_add_holder(struct compliance_query *q, const char *address,
     if (read_user(q->view, span_text(address), &row) == 1 && row->created_index)
         for (size_t i = 0; i < periods.count; i++)
             periods.list[i].after = MAX(periods.list[i].after, row->created_index);
-    store__user_row__free_unpacked(row, NULL);
     query_add_periods(q, &all->periods, periods);
     return rc;
 }
@@ -158,14 +157,13 @@ static bool query_add_rooms(struct compliance_query *q, struct object_error *ret
 {
     for (size_t i = 0; i < q->criteria->n_rooms; i++) {
         const char *name = q->criteria->rooms[i];
-        Store__RoomRow *row = NULL;
+        READ_OWNED Store__RoomRow *row = NULL;
         q->rooms[i] = span_text(query_address(q, name, READ_ROOM_SERVICE, false));
         if (span_is_none(q->rooms[i]))
             return object_value_fail(ret_error, RPC_STATUS_INVALID_ARGUMENT, NULL,
                                      "\"%.200s\" is not a room's name or address", name);
         q->rooms[i] = compliance_query_room(q, q->rooms[i].ptr, &q->arena);
         const int rc = strchr(name, '@') ? 1 : read_room(q->view, q->rooms[i], &row);
-        store__room_row__free_unpacked(row, NULL);
         if (rc == 0)
             return object_value_fail(ret_error, RPC_STATUS_NOT_FOUND,
                                      "name a removed room by its whole address",
@@ -220,7 +218,7 @@ bool compliance_query_init(struct compliance_query *q, const struct statedb_view
 {
     CLEANUP(strbuf_done) struct strbuf packed = {0};
     ProtobufCMessage *copy = NULL;
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
 
     q->view = view;
     if (criteria)
@@ -231,7 +229,6 @@ bool compliance_query_init(struct compliance_query *q, const struct statedb_view
     q->criteria = (message_criteria *)copy;
     const int rc = read_cluster(view, &cluster);
     q->domain = arena_text(&q->arena, span_text(rc == 1 ? cluster->domain : ""));
-    store__cluster_row__free_unpacked(cluster, NULL);
     return query_was_read(rc, ret_error) && query_validate(q, ret_error) &&
            query_add_people(q, q->criteria->users, q->criteria->n_users, &q->users,
                             ret_error) &&

@@ -57,12 +57,11 @@ static char *page_name(struct search_page *p, const char *address, uint64_t inde
     const struct statedb_view *view = p->query.view;
     struct span user = span_of(address, strcspn(address, "/")), name = SPAN("");
     struct read_address_periods own = {0};
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
 
     if (user.size && read_address_now(view, index, &arena, &user) >= 0 &&
         (read_user(view, user, &row) != 1 || row->created_index < index))
         (void)read_address_own(view, user, &arena, &own);
-    store__user_row__free_unpacked(row, NULL);
     if (compliance_query_is_among(&own, address, index))
         name = directory_profile_roster_name(view, CLUSTER_SETTINGS_VISIBILITY_COLLEAGUES, user,
                                              true, &arena);

@@ -88,7 +88,7 @@ static struct span mail_name(const struct statedb_view *view, struct span addres
 {
     Admin__EndUser *user = NULL;
     struct read_address_periods own;
-    Store__UserRow *account = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
     struct span now = address, name = SPAN("");
 
     if (address.size == 0 || read_address_now(view, index, arena, &now) < 0 ||
@@ -100,7 +100,6 @@ static struct span mail_name(const struct statedb_view *view, struct span addres
             directory_user_of_account(view, now, account, arena, &user) == 1)
             name = directory_profile_full_name(arena, user->display_name, user->first_name,
                                                user->last_name);
-    store__user_row__free_unpacked(account, NULL);
     return name;
 }
 

@@ -65,7 +65,7 @@ static Admin__SipRecord *sip_admin_record(struct rpc_call *call,
 {
     struct arena *arena = &call->arena;
     Admin__SipRecord *record = arena_zeroed(arena, sizeof(*record));
-    Store__NodeRow *node = NULL;
+    READ_OWNED Store__NodeRow *node = NULL;
     admin__sip_record__init(record);
     record->user = arena_text(arena, row->user);
     record->expires_seconds = row->expires_s;
@@ -76,10 +76,8 @@ static Admin__SipRecord *sip_admin_record(struct rpc_call *call,
     record->watcher = arena_text(arena, row->watcher);
     record->event = arena_text(arena, row->event);
     record->state = arena_text(arena, row->state);
-    if (read_node(replica_view(services_context_of(call)->replica), row->node_id, &node) == 1) {
+    if (read_node(replica_view(services_context_of(call)->replica), row->node_id, &node) == 1)
         record->node = arena_text(arena, span_text(node->name));
-        store__node_row__free_unpacked(node, NULL);
-    }
     return record;
 }
 

@@ -36,14 +36,13 @@ static Admin__Setting *component_make(struct rpc_call *call, struct span name)
 
 void admin_component_get(struct rpc_call *call, const char *name)
 {
-    Store__SettingRow *row = NULL;
+    READ_OWNED Store__SettingRow *row = NULL;
     if (read_setting(replica_view(services_context_of(call)->replica), name, &row) < 1) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl setting list",
                       "unknown component");
         return;
     }
     OPENSSL_cleanse(row->value, strlen(row->value));
-    store__setting_row__free_unpacked(row, NULL);
     rpc_call_finish(call, &component_make(call, span_text(name))->base);
 }
 

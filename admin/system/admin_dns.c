@@ -135,7 +135,7 @@ static void dns_add_federation(struct dns_list *list, const struct redirect *s,
 static void dns_add_addresses(struct dns_list *list, const struct redirect_node *node,
                               const struct strbuf *name)
 {
-    Store__NodeRow *row = NULL;
+    READ_OWNED Store__NodeRow *row = NULL;
     struct in_addr literal;
     bool has_family[2] = {false, false};
     (void)read_node(replica_view(services_context_of(list->call)->replica), node->id, &row);
@@ -148,8 +148,6 @@ static void dns_add_addresses(struct dns_list *list, const struct redirect_node 
         has_family[is_v6] = true;
         dns_add(list, is_v6 ? "AAAA" : "A", name, &value);
     }
-    if (row)
-        store__node_row__free_unpacked(row, NULL);
 }
 
 /* Adds address records: under each node's name if host is NULL, otherwise all under host. */

@@ -119,7 +119,7 @@ static void order_collect(struct rpc_call *call, struct admin_status_nodes *ret_
     admin_status_collect(call, ret_nodes);
     struct cluster_node *nodes = UNCONST(ret_nodes->nodes);
     for (size_t i = 0; i < ret_nodes->count; i++) {
-        Store__NodeRow *row = NULL;
+        READ_OWNED Store__NodeRow *row = NULL;
         if (read_node(view, nodes[i].id, &row) != 1)
             continue;
         nodes[i].is_down = row->is_down;
@@ -128,7 +128,6 @@ static void order_collect(struct rpc_call *call, struct admin_status_nodes *ret_
             (row->order == STORE__ORDER_KIND__ORDER_DRAIN ||
              row->order == STORE__ORDER_KIND__ORDER_FAILOVER))
             nodes[i].state = FAILOVER_FAILING_OVER;
-        store__node_row__free_unpacked(row, NULL);
     }
 }
 

@@ -16,22 +16,11 @@
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/read_group.h"
 #include "replication/read/read_node.h"
 
 enum { GROUP_FALLBACK_S = 300, GROUP_FALLBACK_MAX_S = 7 * 24 * 3600, GROUPS_MAX = 64 };
-
-static void group_row_free(Store__GroupRow **row)
-{
-    if (*row)
-        store__group_row__free_unpacked(*row, NULL);
-}
-
-static void group_node_free(Store__NodeRow **row)
-{
-    if (*row)
-        store__node_row__free_unpacked(*row, NULL);
-}
 
 /* ---- Reading ----------------------------------------------------------------------------- */
 
@@ -47,7 +36,7 @@ static Admin__Group *group_describe(struct rpc_call *call, const Store__GroupRow
     group->fallback_seconds = row->fallback_s ? (int64_t)row->fallback_s : -1;
     group->nodes = arena_zeroed(&call->arena, row->n_node_ids * sizeof(void *));
     for (size_t i = 0; i < row->n_node_ids; i++) {
-        CLEANUP(group_node_free) Store__NodeRow *node = NULL;
+        READ_OWNED Store__NodeRow *node = NULL;
         if (read_node(services_context_view(call), row->node_ids[i], &node) != 1)
             continue;
         Admin__GroupNode *item = arena_zeroed(&call->arena, sizeof(*item));
@@ -97,7 +86,7 @@ static void admin_group_list(struct rpc_call *call, const Admin__ListGroupsReque
 static void group_stored(struct rpc_call *call, const Store__Result *result)
 {
     const char *name = call->user;
-    CLEANUP(group_row_free) Store__GroupRow *row = NULL;
+    READ_OWNED Store__GroupRow *row = NULL;
     if (result->outcome == STORE__RESULT__OUTCOME__EXISTS) {
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "presencectl group set",
                       "group %s already exists", name);
@@ -130,7 +119,7 @@ static bool group_find_nodes(struct rpc_call *call, const Admin__GroupRequest *r
     put->node_ids = arena_zeroed(&call->arena, request->n_nodes * sizeof(uint64_t));
     for (put->n_node_ids = 0; put->n_node_ids < request->n_nodes; put->n_node_ids++) {
         const char *name = request->nodes[put->n_node_ids];
-        CLEANUP(group_node_free) Store__NodeRow *node = NULL;
+        READ_OWNED Store__NodeRow *node = NULL;
         if (read_node_named(services_context_view(call), name, &node) != 1) {
             rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl node list",
                           "the cluster has no node %s", name);
@@ -197,7 +186,7 @@ static void admin_group_create(struct rpc_call *call, const Admin__GroupRequest 
 
 static void admin_group_change(struct rpc_call *call, const Admin__GroupRequest *request)
 {
-    CLEANUP(group_row_free) Store__GroupRow *row = NULL;
+    READ_OWNED Store__GroupRow *row = NULL;
     Store__GroupPut put = STORE__GROUP_PUT__INIT;
     if (read_group(services_context_view(call), request->name, &row) != 1) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl group list",

@@ -53,7 +53,7 @@ static bool restore_is_ready(struct rpc_call *call)
     const struct restore_end *end = call->user;
     struct replica *replica = services_context_of(call)->replica;
     struct replica_status status;
-    Store__ClusterRow *row = NULL;
+    READ_OWNED Store__ClusterRow *row = NULL;
     replica_status(replica, &status);
     if (!status.is_ready || read_cluster(replica_view(replica), &row) != 1)
         return false;
@@ -67,7 +67,6 @@ static bool restore_is_ready(struct rpc_call *call)
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "presencectl cluster status",
                       "another cluster was created on this node in the meantime");
     }
-    store__cluster_row__free_unpacked(row, NULL);
     return true;
 }
 

@@ -20,16 +20,12 @@
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
 #include "replication/replica.h"
 
 #define SETTING_MASK "(secret)"
-
-static void setting_row_free(Store__SettingRow **row)
-{
-    store__setting_row__free_unpacked(*row, NULL);
-}
 
 static void setting_range(const struct settings_key *key, struct strbuf *out)
 {
@@ -51,7 +47,7 @@ static Admin__Setting *setting_make(struct rpc_call *call, const struct settings
                                     const struct cluster_settings *values)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    CLEANUP(setting_row_free) Store__SettingRow *row = NULL;
+    READ_OWNED Store__SettingRow *row = NULL;
     CLEANUP(strbuf_done) struct strbuf text = {0};
     Admin__Setting *setting = arena_zeroed(&call->arena, sizeof(*setting));
     admin__setting__init(setting);

@@ -18,12 +18,8 @@
 #include "cluster/services/core/services_context.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "replication/read/read.h"
+#include "replication/read/read_cursor.h"
 #include "replication/replica.h"
-
-static void cluster_row_free(Store__ClusterRow **row)
-{
-    store__cluster_row__free_unpacked(*row, NULL);
-}
 
 /* ---- This node -------------------------------------------------------------------------- */
 
@@ -36,11 +32,8 @@ static void report_trouble(struct cluster_report *report, const char *text, cons
 /* Whether this node has been permanently removed from the cluster. */
 static bool report_is_removed(struct replica *replica, uint64_t node_id)
 {
-    Store__NodeRow *row = NULL;
-    const bool is_removed =
-        read_node(replica_view(replica), node_id, &row) == 1 && row->is_removed;
-    store__node_row__free_unpacked(row, NULL);
-    return is_removed;
+    READ_OWNED Store__NodeRow *row = NULL;
+    return read_node(replica_view(replica), node_id, &row) == 1 && row->is_removed;
 }
 
 static void report_checks(const struct admin_hooks *hooks, struct cluster_report *report)
@@ -89,7 +82,7 @@ static void report_impairment(struct cluster_report *report)
 void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
                        struct cluster_report *report)
 {
-    CLEANUP(cluster_row_free) Store__ClusterRow *row = NULL;
+    READ_OWNED Store__ClusterRow *row = NULL;
     struct replica_status status;
     replica_status(replica, &status);
     if (hooks->session_count)
@@ -302,7 +295,7 @@ static void status_fill_words(struct arena *arena, const struct cluster_health *
 Admin__ClusterStatus *admin_status_describe(const struct services_context *services,
                                             struct arena *arena)
 {
-    CLEANUP(cluster_row_free) Store__ClusterRow *row = NULL;
+    READ_OWNED Store__ClusterRow *row = NULL;
     struct admin_status_nodes all;
     struct cluster_health *health = arena_zeroed(arena, sizeof(*health));
     admin_status_collect_nodes(services, arena, &all);

@@ -498,7 +498,7 @@ void check_run_start(struct services_context *services, check_run_set wanted, ch
                      void *arg)
 {
     struct check_run *run = mem_zeroed(1, sizeof(*run));
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
 
     run->job.done = (struct message){.deliver = check_worked, .discard = check_free};
     run->job.work = check_work;
@@ -510,7 +510,6 @@ void check_run_start(struct services_context *services, check_run_set wanted, ch
     run->arg = arg;
     if (read_cluster(replica_view(services->replica), &cluster) == 1)
         run->domain = arena_text(&run->report.arena, span_text(cluster->domain));
-    store__cluster_row__free_unpacked(cluster, NULL);
     admin_status_collect_nodes(services, &run->report.arena, &run->all);
     cluster_health_judge(run->all.nodes, run->all.count, run->all.leader_id != 0, &run->health);
     services_context_hold(services);

@@ -6,6 +6,7 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_account.h"
+#include "replication/read/read_cursor.h"
 #include "replication/replica.h"
 
 enum { ANNOUNCEMENT_TEXT_MAX = 10000 }; /* bytes; fits the smallest client stanza limit */
@@ -50,7 +51,7 @@ static void admin_announcement_list(struct rpc_call *call,
     answer.announcements = rows;
     for (int kind = STORE__ANNOUNCE__KIND__DAY; kind <= STORE__ANNOUNCE__KIND__WELCOME;
          kind++) {
-        Store__AnnouncementRow *row = NULL;
+        READ_OWNED Store__AnnouncementRow *row = NULL;
         if (read_account_announcement(view, (Store__Announce__Kind)kind, &row) != 1)
             continue;
         Admin__Announcement *made = arena_zeroed(&call->arena, sizeof(*made));
@@ -60,7 +61,6 @@ static void admin_announcement_list(struct rpc_call *call,
         made->text = rpc_call_text(call, row->announce->text);
         made->since_us = row->stamp_us;
         rows[answer.n_announcements++] = made;
-        store__announcement_row__free_unpacked(row, NULL);
     }
     rpc_call_finish(call, &answer.base);
 }

@@ -32,17 +32,13 @@ static bool archive_is_held(struct rpc_call *call, const char *name)
 {
     const struct statedb_view *view = services_context_view(call);
     Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
-    Store__TeamRow *team = NULL;
-    Store__RoomRow *room = NULL;
+    READ_OWNED Store__TeamRow *team = NULL;
+    READ_OWNED Store__RoomRow *room = NULL;
     if (name[0] == '@' && read_team(view, name + 1, &team) == 1 && team->archive)
         policy.kind = team->archive->kind;
     else if (name[0] != '@' && read_room(view, span_text(name), &room) != 1)
         (void)read_account_policy(view, span_text(name), &policy);
-    const bool is_held =
-        room ? read_room_is_held(room) : policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD;
-    store__team_row__free_unpacked(team, NULL);
-    store__room_row__free_unpacked(room, NULL);
-    return is_held;
+    return room ? read_room_is_held(room) : policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD;
 }
 
 static void archive_note_holds(struct rpc_call *call, struct archive_keep *keep,

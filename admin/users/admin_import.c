@@ -123,9 +123,8 @@ static bool import_check_row(struct rpc_call *call, const struct statedb_view *v
                              const Admin__ImportRow *row, const char *user)
 {
     struct saslprep_text prepared;
-    Store__UserRow *stored = NULL;
+    READ_OWNED Store__UserRow *stored = NULL;
     if (read_user(view, span_text(user), &stored) == 1) {
-        store__user_row__free_unpacked(stored, NULL);
         import_refuse(call, row->line, user, RPC_STATUS_ALREADY_EXISTS,
                       "the user already exists");
         return false;

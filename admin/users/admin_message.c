@@ -141,10 +141,9 @@ static bool message_add_recipient(struct message_send *s, struct span user)
 static bool message_find_team(struct message_send *s, const char *team)
 {
     const struct statedb_view *view = replica_view(services_context_of(s->call)->replica);
-    Store__TeamRow *row = NULL;
+    READ_OWNED Store__TeamRow *row = NULL;
     int rc = read_team(view, team, &row);
 
-    store__team_row__free_unpacked(row, NULL);
     if (rc == 0) {
         rpc_call_fail(s->call, RPC_STATUS_NOT_FOUND, "presencectl team list",
                       "there is no team %.200s", team);

@@ -39,14 +39,13 @@ struct person_inquiry {
 static void person_add_home(struct rpc_call *call, person_details *p)
 {
     struct placement *placement = arena_zeroed(&call->arena, sizeof(*placement));
-    Store__NodeRow *node = NULL;
+    READ_OWNED Store__NodeRow *node = NULL;
 
     if (placement_read(services_context_view(call), placement) < 0 ||
         read_node(services_context_view(call),
                   placement_find(placement, span_text(p->account->user)).home, &node) < 1)
         return;
     p->home_node = rpc_call_text(call, node->name);
-    store__node_row__free_unpacked(node, NULL);
 }
 
 static void person_add_ldap(struct rpc_call *call, person_details *p)

@@ -21,6 +21,7 @@
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
@@ -62,11 +63,6 @@ bool admin_room_is_address(struct rpc_call *call, const char *text)
            strcasecmp(at + 1 + strlen(READ_ROOM_SERVICE), domain) == 0;
 }
 
-static void room_row_free(Store__RoomRow **row)
-{
-    store__room_row__free_unpacked(*row, NULL);
-}
-
 /* The room's row, which the caller frees. On error, fails the call and returns NULL. */
 static Store__RoomRow *room_read(struct rpc_call *call, const char *name)
 {
@@ -82,7 +78,7 @@ static Store__RoomRow *room_read(struct rpc_call *call, const char *name)
 char *admin_room_existing(struct rpc_call *call, const char *text)
 {
     char *name = admin_room_address(call, text);
-    CLEANUP(room_row_free) Store__RoomRow *row = name ? room_read(call, name) : NULL;
+    READ_OWNED Store__RoomRow *row = name ? room_read(call, name) : NULL;
 
     return row ? name : NULL;
 }
@@ -131,7 +127,7 @@ static bool room_add_occupant(struct rpc_call *call, Admin__Room *room,
 /* Answers with the room's current stored state. */
 static void room_answer(struct rpc_call *call, const char *name)
 {
-    CLEANUP(room_row_free) Store__RoomRow *row = room_read(call, name);
+    READ_OWNED Store__RoomRow *row = room_read(call, name);
 
     if (!row)
         return;
@@ -417,8 +413,7 @@ static void admin_room_update(struct rpc_call *call, const Admin__UpdateRoomRequ
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
 
     change.room = admin_room_address(call, request->room);
-    CLEANUP(room_row_free)
-    Store__RoomRow *row = change.room ? room_read(call, change.room) : NULL;
+    READ_OWNED Store__RoomRow *row = change.room ? room_read(call, change.room) : NULL;
     if (!row)
         return;
     if (request->n_fields + request->n_add_teams + request->n_remove_teams == 0) {

@@ -107,7 +107,7 @@ static char *session_text(struct arena *arena, const char *text)
 /* Sets the node's name. The clients of a node that is down or removed are not connected. */
 static void session_set_node(struct rpc_call *call, Admin__Session *session, uint64_t node_id)
 {
-    Store__NodeRow *row = NULL;
+    READ_OWNED Store__NodeRow *row = NULL;
     const struct services_context *services = services_context_of(call);
     if (read_node(replica_view(services->replica), node_id, &row) < 1) {
         session->is_online = false;
@@ -116,7 +116,6 @@ static void session_set_node(struct rpc_call *call, Admin__Session *session, uin
     session->node = session_text(&call->arena, row->name);
     if (row->is_down && strcmp(row->name, services->node->name) != 0)
         session->is_online = false;
-    store__node_row__free_unpacked(row, NULL);
 }
 
 static Admin__Session *session_describe(struct rpc_call *call,

@@ -121,11 +121,10 @@ static int trace_order(const void *a, const void *b)
 
 static char *trace_node(const struct trace_call *t, uint64_t node_id)
 {
-    Store__NodeRow *row = NULL;
+    READ_OWNED Store__NodeRow *row = NULL;
     if (read_node(t->view, node_id, &row) != 1)
         return rpc_call_text(t->call, "?");
     char *name = rpc_call_text(t->call, row->name);
-    store__node_row__free_unpacked(row, NULL);
     return name;
 }
 
@@ -167,7 +166,7 @@ static void trace_ask_nodes(struct trace_call *t, const char *user)
 
 static void trace_one(struct trace_call *t, const char *subject)
 {
-    Store__MessageRow *row = NULL;
+    READ_OWNED Store__MessageRow *row = NULL;
     t->index = strtoull(subject, NULL, 10);
     if (read_message(t->view, t->index, &row) != 1) {
         rpc_call_fail(t->call, RPC_STATUS_NOT_FOUND, "presencectl trace USER",
@@ -177,7 +176,6 @@ static void trace_one(struct trace_call *t, const char *subject)
     }
     trace_message(t, t->index, row);
     const char *user = arena_copy(&t->call->arena, address_bare_of(span_text(row->to))).ptr;
-    store__message_row__free_unpacked(row, NULL);
     trace_ask_nodes(t, user);
 }
 

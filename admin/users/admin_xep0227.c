@@ -195,7 +195,7 @@ static bool xep0227_call_find_user(struct rpc_call *call,
                                    struct admin_hooks_restore *piece)
 {
     struct address address;
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     if (!services_context_has_directory(call))
         return false;
     if (address_parse_in(span_text(request->user), &call->arena, &address) == 0 &&
@@ -218,8 +218,6 @@ static bool xep0227_call_find_user(struct rpc_call *call,
         return false;
     piece->user = user;
     const bool is_stored = read_user(piece->view, span_text(piece->user), &row) == 1;
-    if (is_stored)
-        store__user_row__free_unpacked(row, NULL);
     if (is_stored && request->is_new && !request->is_merge) {
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL, "user %s already exists",
                       piece->user);

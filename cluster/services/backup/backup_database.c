@@ -147,13 +147,11 @@ static void database_describe(const struct database *d)
     CLEANUP(strbuf_done) struct strbuf reference = {0};
     struct backup_work *w = d->work;
     const struct statedb_view *view = replica_view(w->services->replica);
-    Store__ClusterRow *row = NULL;
+    READ_OWNED Store__ClusterRow *row = NULL;
     uint32_t level = COMMAND_LEVEL; /* read after the checkpoint, so it is never too low */
     (void)read_node_level(view, &level);
-    if (read_cluster(view, &row) == 1) {
+    if (read_cluster(view, &row) == 1)
         w->summary.domain = arena_text(&w->arena, span_text(row->domain));
-        store__cluster_row__free_unpacked(row, NULL);
-    }
     checkpoint_reference(strbuf_span(&d->manifest), d->size, &reference);
     w->summary.reference.data = (uint8_t *)arena_text(&w->arena, strbuf_span(&reference));
     w->summary.reference.len = reference.size;

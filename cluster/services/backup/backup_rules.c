@@ -66,14 +66,12 @@ static bool rules_check_target(struct object_edit *edit, const Admin__BackupSche
 
 static void rules_note_node(struct object_edit *edit, const char *name)
 {
-    Store__NodeRow *row = NULL;
+    READ_OWNED Store__NodeRow *row = NULL;
     if (!name[0])
         return;
     if (read_node_named(edit->view, name, &row) != 1 ||
         row->role == STORE__NODE_ROLE__NODE_WITNESS)
         edit->notice = "preferred_node has no effect until a full node of that name has joined";
-    if (row)
-        store__node_row__free_unpacked(row, NULL);
 }
 
 /* The backups in the target stay. So does a state with a claimed run, but without its key: a

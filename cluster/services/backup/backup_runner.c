@@ -252,13 +252,11 @@ static void runner_supervise(struct runner_slot *slot, const struct runner_view 
 
 static uint64_t runner_preferred(const struct runner_slot *slot, const char *name)
 {
-    Store__NodeRow *row = NULL;
+    READ_OWNED Store__NodeRow *row = NULL;
     if (!name[0] ||
         read_node_named(replica_view(slot->runner->services->replica), name, &row) != 1)
         return 0;
-    const uint64_t id = row->role == STORE__NODE_ROLE__NODE_WITNESS ? 0 : row->node_id;
-    store__node_row__free_unpacked(row, NULL);
-    return id;
+    return row->role == STORE__NODE_ROLE__NODE_WITNESS ? 0 : row->node_id;
 }
 
 static void runner_claim(struct runner_slot *slot, const struct runner_view *v)

@@ -26,13 +26,12 @@ static char *state_location(const struct statedb_view *view,
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     char digits[2 * STATE_CLUSTER_ID_SIZE];
-    Store__ClusterRow *row = NULL;
+    READ_OWNED Store__ClusterRow *row = NULL;
     if (read_cluster(view, &row) != 1)
         return NULL;
     const struct span id = hex_write(
         span_first(span_of(row->cluster_id.data, row->cluster_id.len), STATE_CLUSTER_ID_SIZE),
         digits);
-    store__cluster_row__free_unpacked(row, NULL);
     strbuf_printf(&text, "%.*s/%s-%.*s", target_name_size(schedule->target), schedule->target,
                   schedule->name, SPAN_ARG(id));
     return arena_text(arena, strbuf_span(&text));

@@ -469,12 +469,10 @@ void cluster_settings_reset(struct cluster_settings *s)
 enum log_level cluster_settings_log_level(const struct statedb_view *view,
                                           enum log_level standard)
 {
-    Store__SettingRow *row = NULL;
+    READ_OWNED Store__SettingRow *row = NULL;
     enum log_level level = standard;
     if (read_setting(view, "log.level", &row) == 1)
         (void)log_level_parse(span_text(row->value), &level);
-    if (row)
-        store__setting_row__free_unpacked(row, NULL);
     return level;
 }
 

@@ -28,10 +28,8 @@ void services_context_release(struct services_context *services)
 
 bool services_context_is_initialised(const struct services_context *services)
 {
-    Store__ClusterRow *row = NULL;
-    const bool exists = read_cluster(replica_view(services->replica), &row) == 1;
-    store__cluster_row__free_unpacked(row, NULL);
-    return exists;
+    READ_OWNED Store__ClusterRow *row = NULL;
+    return read_cluster(replica_view(services->replica), &row) == 1;
 }
 
 bool services_context_has_users(struct rpc_call *call)

@@ -109,13 +109,11 @@ const char *directory_account_existing(struct rpc_call *call, const char *text)
     const char *name = directory_account_jid(call, text);
     if (!name)
         return NULL;
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     const int found =
         read_user(replica_view(services_context_of(call)->replica), span_text(name), &row);
-    if (found == 1) {
-        store__user_row__free_unpacked(row, NULL);
+    if (found == 1)
         return name;
-    }
     rpc_call_fail(call, found < 0 ? rpc_status_of_err(found) : RPC_STATUS_NOT_FOUND,
                   "presencectl user list", "there is no user %s", name);
     return NULL;

@@ -10,11 +10,10 @@
 
 const char *directory_domain_default(const struct statedb_view *view, struct arena *arena)
 {
-    Store__ClusterRow *row = NULL;
+    READ_OWNED Store__ClusterRow *row = NULL;
     if (read_cluster(view, &row) != 1)
         return NULL;
     const char *domain = arena_text(arena, span_text(row->domain));
-    store__cluster_row__free_unpacked(row, NULL);
     return domain;
 }
 

@@ -14,12 +14,11 @@ static const struct password_hash *grant_void_password(const struct object_edit 
                                                        const char *address)
 {
     struct password_hash *hash = arena_zeroed(edit->arena, sizeof(*hash));
-    Store__UserRow *account = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
     uint32_t iterations = SCRAM_VERIFIER_ITERATIONS;
 
     if (read_user(edit->view, span_text(address), &account) == 1 && account->n_verifiers)
         iterations = account->verifiers[0]->iterations;
-    store__user_row__free_unpacked(account, NULL);
     for (size_t i = 0; i < SCRAM_VERIFIER_KINDS; i++) {
         struct scram_verifier *v = &hash->verifiers[i];
         *v = (struct scram_verifier){.kind = (enum scram_verifier_kind)(i + 1),

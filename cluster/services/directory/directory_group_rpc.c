@@ -13,6 +13,7 @@
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_contact_group.h"
+#include "replication/read/read_cursor.h"
 
 #define GROUP_LIST_COMMAND "presencectl contact-group list"
 
@@ -141,7 +142,7 @@ static void group_assigned(struct rpc_call *call, const Store__Result *result)
     const Admin__AssignContactGroupRequest *request =
         RPC_CALL_REQUEST(call, Admin__AssignContactGroupRequest);
     struct group_target *target = call->user;
-    Store__ContactGroupRow *row = NULL;
+    READ_OWNED Store__ContactGroupRow *row = NULL;
     if (refusal_of(result) == REFUSAL_OVER_QUOTA) {
         rpc_call_fail(
             call, RPC_STATUS_FAILED_PRECONDITION, "presencectl setting get roster.max",
@@ -159,7 +160,6 @@ static void group_assigned(struct rpc_call *call, const Store__Result *result)
     } else {
         if (read_contact_group(services_context_view(call), target->id, &row) == 1)
             target->group = group_make(&call->arena, row);
-        store__contact_group_row__free_unpacked(row, NULL);
         rpc_call_finish(call, &target->group->base);
     }
 }

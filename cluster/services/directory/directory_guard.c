@@ -20,14 +20,13 @@
 static bool guard_allows_account(struct object_edit *edit)
 {
     const Admin__EndUser *user = edit->former;
-    Store__UserRow *account = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
     const int rc = read_user(edit->view, span_text(user->address), &account);
 
     if (rc != 1)
         return rc == 0 || object_value_fail(&edit->error, rpc_status_of_err(rc), NULL,
                                             "the store cannot be read: %s", err_name(rc));
     const enum rpc_role role = rpc_table_role_parse(span_text(account->role));
-    store__user_row__free_unpacked(account, NULL);
     return rpc_table_includes(edit->role, role) ||
            object_value_fail(&edit->error, RPC_STATUS_PERMISSION_DENIED, GUARD_HINT,
                              "%.200s has the role %s, which is above yours", user->address,

@@ -430,12 +430,10 @@ static void index_search_remote(const struct directory_index *index, struct inde
 
 static uint64_t index_last_seen(const struct index_search *s, const struct index_record *record)
 {
-    Store__UserRow *account = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
     if (read_user(s->view, span_text(record->address), &account) != 1)
         return 0;
-    const uint64_t seen_us = account->last_seen_us;
-    store__user_row__free_unpacked(account, NULL);
-    return seen_us;
+    return account->last_seen_us;
 }
 
 static void index_consider(struct index_search *s, size_t clause,

@@ -14,14 +14,12 @@ enum { PASSWORD_NAME_MIN = 3 };
 void directory_password_settings(const struct statedb_view *view, const char *address,
                                  struct cluster_settings *ret_settings)
 {
-    Store__UserRow *account = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
     bool is_privileged = !address;
 
     cluster_settings_get(ret_settings, view);
-    if (address && read_user(view, span_text(address), &account) == 1) {
+    if (address && read_user(view, span_text(address), &account) == 1)
         is_privileged = account->role[0];
-        store__user_row__free_unpacked(account, NULL);
-    }
     if (is_privileged &&
         ret_settings->password_admin_length_min > ret_settings->password_length_min)
         ret_settings->password_length_min = ret_settings->password_admin_length_min;

@@ -25,11 +25,8 @@ enum cluster_settings_visibility directory_profile_visibility(const struct state
 static bool profile_has_account(const struct statedb_view *view, struct span user,
                                 bool must_be_enabled)
 {
-    Store__UserRow *row = NULL;
-    const bool has = read_user(view, user, &row) == 1 && !(must_be_enabled && row->is_disabled);
-
-    store__user_row__free_unpacked(row, NULL);
-    return has;
+    READ_OWNED Store__UserRow *row = NULL;
+    return read_user(view, user, &row) == 1 && !(must_be_enabled && row->is_disabled);
 }
 
 static bool profile_is_colleague(const struct statedb_view *view, struct span user)
@@ -79,11 +76,8 @@ const char *directory_profile_public_node(const char *node)
 static bool profile_has_item(const struct statedb_view *view, struct span owner,
                              struct span node)
 {
-    Store__ItemNodeRow *row = NULL;
-    const bool has = read_item_node(view, owner, node, &row) == 1 && row->count > 0;
-
-    store__item_node_row__free_unpacked(row, NULL);
-    return has;
+    READ_OWNED Store__ItemNodeRow *row = NULL;
+    return read_item_node(view, owner, node, &row) == 1 && row->count > 0;
 }
 
 bool directory_profile_shows_photo(const struct statedb_view *view, struct span owner,

@@ -52,11 +52,10 @@ static Admin__Team *team_make(struct rpc_call *call, struct span name,
 /* NULL if there is no such team. */
 static Admin__Team *team_read(struct rpc_call *call, const char *name)
 {
-    Store__TeamRow *row = NULL;
+    READ_OWNED Store__TeamRow *row = NULL;
     if (read_team(services_context_view(call), name, &row) != 1)
         return NULL;
     Admin__Team *team = team_make(call, span_text(name), row);
-    store__team_row__free_unpacked(row, NULL);
     return team;
 }
 
@@ -493,9 +492,8 @@ static void directory_team_rpc_list_users(struct rpc_call *call,
 {
     struct team_page page =
         team_page_new(call, request->page_size, request->page_token, request->search);
-    Store__TeamRow *row = NULL;
+    READ_OWNED Store__TeamRow *row = NULL;
     int rc = read_team(services_context_view(call), request->team, &row);
-    store__team_row__free_unpacked(row, NULL);
     if (rc == 0) {
         team_fail_unknown(call, request->team);
         return;

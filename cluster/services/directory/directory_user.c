@@ -63,15 +63,13 @@ int directory_user_of_account(const struct statedb_view *view, struct span addre
                               const Store__UserRow *account, struct arena *arena,
                               Admin__EndUser **ret_user)
 {
-    Store__ObjectRow *row = NULL;
+    READ_OWNED Store__ObjectRow *row = NULL;
     const int rc = read_object(view, READ_OBJECT_USER, address, &row);
 
     if (rc < 0)
         return rc;
     Admin__EndUser *user = rc == 0 ? entry_defaults(view, address, account, arena)
                                    : OBJECT_DECODE(kinds_directory_user, row, arena);
-    if (row)
-        store__object_row__free_unpacked(row, NULL);
     if (!user)
         return ERR_CORRUPT;
     /* The account row is authoritative, because `user disable` and `user enable` change only
@@ -87,13 +85,12 @@ int directory_user_of_account(const struct statedb_view *view, struct span addre
 int directory_user_by_address(const struct statedb_view *view, struct span address,
                               struct arena *arena, Admin__EndUser **ret_user)
 {
-    Store__UserRow *account = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
     int rc = read_user(view, address, &account);
 
     if (rc != 1)
         return rc;
     rc = directory_user_of_account(view, address, account, arena, ret_user);
-    store__user_row__free_unpacked(account, NULL);
     return rc;
 }
 
@@ -292,14 +289,13 @@ static void name_search_index(struct name_search *s, const char *field, const ch
 
 static void name_search_account(struct name_search *s, const char *address)
 {
-    Store__UserRow *account = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
 
     s->field = "address";
     s->title = "IM address";
     if (!address || s->rc < 0 ||
         (s->rc = read_user(s->view, span_text(address), &account)) != 1)
         return;
-    store__user_row__free_unpacked(account, NULL);
     (void)name_add_holder(s, span_text(address));
 }
 
@@ -454,12 +450,11 @@ int directory_user_list(const struct statedb_view *view, struct span after,
 
 enum rpc_role directory_user_role(const struct statedb_view *view, struct span user)
 {
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     if (read_user(view, user, &row) < 1)
         return RPC_ROLE_UNSET;
     const enum rpc_role role =
         row->is_disabled ? RPC_ROLE_UNSET : rpc_table_role_parse(span_text(row->role));
-    store__user_row__free_unpacked(row, NULL);
     return role > RPC_ROLE_ANYONE ? role : RPC_ROLE_UNSET;
 }
 

@@ -29,15 +29,11 @@
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/read_move.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
-
-static void user_row_free(Store__UserRow **row)
-{
-    store__user_row__free_unpacked(*row, NULL);
-}
 
 /* ---- Reading -------------------------------------------------------------------------- */
 
@@ -79,7 +75,7 @@ static Admin__User *user_make(struct rpc_call *call, struct span name,
 Admin__User *directory_user_rpc_read(struct rpc_call *call, const char *name)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    CLEANUP(user_row_free) Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     const int found = read_user(view, span_text(name), &row);
     if (found != 1) {
         rpc_call_fail(call, found < 0 ? rpc_status_of_err(found) : RPC_STATUS_NOT_FOUND,
@@ -120,7 +116,7 @@ static void user_page_found(struct rpc_call *call, const struct directory_search
 
     answer.users = arena_zeroed(&call->arena, (page->count + 1) * sizeof(void *));
     for (size_t i = 0; i < page->count; i++) {
-        CLEANUP(user_row_free) Store__UserRow *row = NULL;
+        READ_OWNED Store__UserRow *row = NULL;
         Admin__User *user = read_user(view, page->addresses[i], &row) == 1
                                 ? user_make(call, page->addresses[i], row, policy)
                                 : NULL;
@@ -145,7 +141,7 @@ static void directory_user_rpc_list(struct rpc_call *call,
  * could otherwise set its password, log in and gain that role. Accepts NULL. */
 static const char *user_within_role(struct rpc_call *call, const char *name)
 {
-    CLEANUP(user_row_free) Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     if (!name)
         return NULL;
     const int found =

@@ -8,11 +8,9 @@
 struct grant_stamp grant_stamp_now(const struct statedb_view *view, struct span user)
 {
     struct grant_stamp stamp = {.login_ms = monoclock_wall_us() / 1000};
-    Store__UserRow *account = NULL;
-    if (user.size && read_user(view, user, &account) == 1) {
+    READ_OWNED Store__UserRow *account = NULL;
+    if (user.size && read_user(view, user, &account) == 1)
         stamp.credentials_index = account->credentials_index;
-        store__user_row__free_unpacked(account, NULL);
-    }
     return stamp;
 }
 
@@ -30,12 +28,11 @@ static enum grant_state grant_compare(const struct grant *grant, const Store__Us
 int grant_check(const struct statedb_view *view, const struct grant *grant)
 {
     if (grant->user.size) {
-        Store__UserRow *account = NULL;
+        READ_OWNED Store__UserRow *account = NULL;
         const int found = read_user(view, grant->user, &account);
         if (found != 1)
             return found < 0 ? found : GRANT_NO_ACCOUNT;
         const enum grant_state state = grant_compare(grant, account);
-        store__user_row__free_unpacked(account, NULL);
         if (state != GRANT_VALID)
             return (int)state;
     }

@@ -104,13 +104,12 @@ static bool ils_setup_check_spokes(struct object_edit *edit, const struct ils_ne
  * backup keeps its identity. */
 static char *ils_setup_instance(const struct object_edit *edit)
 {
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
 
     if (read_cluster(edit->view, &cluster) != 1)
         return arena_text(edit->arena, SPAN(""));
     char *digits = arena_zeroed(edit->arena, 2 * cluster->cluster_id.len + 1);
     (void)hex_write(span_of(cluster->cluster_id.data, cluster->cluster_id.len), digits);
-    store__cluster_row__free_unpacked(cluster, NULL);
     return digits;
 }
 

@@ -6,6 +6,7 @@
 #include "cluster/services/ldap/ldap_teams.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_contact_group.h"
+#include "replication/read/read_cursor.h"
 
 enum {
     CONTACTS_PRESENCE_MAX = 1000,  /* default of group_presence_max */
@@ -76,14 +77,13 @@ bool ldap_contacts_identify(struct ldap_sync *s)
     }
     for (size_t i = 0; i < s->fetch.group_count; i++) {
         struct ldap_fetch_group *group = s->fetch.groups[i];
-        Store__ContactGroupRow *row = NULL;
+        READ_OWNED Store__ContactGroupRow *row = NULL;
         if (!group->is_team || group->contact_id)
             continue;
         group->contact_id = contacts_id(directory, group->name);
         if (s->has_links && (read_contact_group(s->run->view, group->contact_id, &row) != 1 ||
                              row->options->ldap_id[0]))
             group->contact_id = contacts_id(directory, group->id);
-        store__contact_group_row__free_unpacked(row, NULL);
     }
     return true;
 }
@@ -154,7 +154,7 @@ static void contacts_compare_member(const struct contacts_step *step,
     struct job_run *run = step->sync->run;
     char *address = ldap_teams_address(step->sync, entry), *stored = NULL;
     const char *name = step->has_names ? NULL : entry->values[LDAP_SCHEMA_DISPLAY_NAME];
-    Store__UserContactGroupsRow *groups = NULL;
+    READ_OWNED Store__UserContactGroupsRow *groups = NULL;
     if (!address)
         return;
     name = name ? name : "";
@@ -169,7 +169,6 @@ static void contacts_compare_member(const struct contacts_step *step,
                        READ_CONTACT_GROUP_MEMBER_OF_MAX, change->options->name);
     else
         ldap_contacts_join(change, address, UNCONST(name), &run->scratch);
-    store__user_contact_groups_row__free_unpacked(groups, NULL);
 }
 
 /* Sends the options and the next members, if they differ from the stored group, which may be
@@ -213,7 +212,7 @@ static bool contacts_sync_group(struct contacts_step *step,
     struct ldap_sync *s = step->sync;
     const Admin__LdapDirectory *directory = s->source.directory;
     const uint64_t id = group->contact_id;
-    Store__ContactGroupRow *stored = NULL;
+    READ_OWNED Store__ContactGroupRow *stored = NULL;
     if (!group->is_team || strcmp(group->contact_name, LDAP_TEAMS_PERSONAL) == 0 ||
         !(directory->enterprise_groups ||
           (directory->shared_contact_groups && group->user_count > 1)))
@@ -223,7 +222,6 @@ static bool contacts_sync_group(struct contacts_step *step,
     if (!stored || s->member_position > 0 || s->fetch.is_incomplete ||
         contacts_send_leavers(step, group, stored->member_count))
         contacts_send_members(step, group, stored);
-    store__contact_group_row__free_unpacked(stored, NULL);
     return s->member_position == group->user_count;
 }
 

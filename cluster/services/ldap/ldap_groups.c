@@ -385,12 +385,11 @@ static void groups_put_contact(struct groups_roster *r, struct span contact,
 static bool groups_remove_contact(struct groups_roster *r, struct span contact)
 {
     struct ldap_sync *s = r->step->sync;
-    Store__RosterRow *other = NULL;
+    READ_OWNED Store__RosterRow *other = NULL;
     if (read_roster_item(s->run->view, contact, span_text(r->user), &other) == 1) {
         bool is_kept = false;
         for (size_t i = 0; i < other->n_groups; i++)
             is_kept = is_kept || !ldap_teams_has(&s->contact_groups, other->groups[i]);
-        store__roster_row__free_unpacked(other, NULL);
         if (is_kept)
             return false;
     }

@@ -153,11 +153,10 @@ static bool links_continue_merge(struct ldap_sync *s)
     for (; s->links.merging && !s->run->job->dry_run;
          s->links.merging = s->links.merging->next) {
         const char *name = s->links.merging->item;
-        Store__TeamRow *row = NULL;
+        READ_OWNED Store__TeamRow *row = NULL;
         const bool has_begun = read_team(s->run->view, name, &row) == 1 && row->merged_into[0];
         if (has_begun)
             links_send_merge(s, name, row->merged_into);
-        store__team_row__free_unpacked(row, NULL);
         if (has_begun)
             return true;
     }

@@ -55,12 +55,11 @@ static bool migration_may_be_member(const struct migration_step *step, const cha
 static bool migration_is_mutual(const struct migration_step *step, struct span contact,
                                 const char *group)
 {
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     bool is_mutual = false;
     (void)read_roster_item(step->run->view, contact, span_text(step->user->address), &row);
     for (size_t i = 0; row && i < row->n_groups; i++)
         is_mutual = is_mutual || strcmp(row->groups[i], group) == 0;
-    store__roster_row__free_unpacked(row, NULL);
     return is_mutual;
 }
 

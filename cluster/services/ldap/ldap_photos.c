@@ -65,11 +65,10 @@ static void photos_write(struct ldap_sync *s, const Admin__EndUser *user,
 
 static bool photos_is_stored(const struct ldap_sync *s, const char *address)
 {
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
     const int rc = read_item_node(s->run->view, span_text(address),
                                   SPAN(DIRECTORY_PROFILE_PHOTO_DATA), &node);
 
-    store__item_node_row__free_unpacked(node, NULL);
     return rc == 1;
 }
 

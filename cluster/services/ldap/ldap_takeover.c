@@ -53,7 +53,7 @@ bool ldap_takeover_is_allowed(struct ldap_sync *s, const struct ldap_fetch_user 
     struct job_run *run = s->run;
     const struct job_item item = {0, entry->dn, NULL};
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    Store__UserRow *account = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
     Store__ArchivePolicy policy;
 
     if (takeover_is_ordered(run->job->checkpoint, user))
@@ -68,7 +68,6 @@ bool ldap_takeover_is_allowed(struct ldap_sync *s, const struct ldap_fetch_user 
     if (policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD)
         strbuf_add_text(&why, ", a hold");
     takeover_compare_names(&why, entry, user, account->person);
-    store__user_row__free_unpacked(account, NULL);
     if (why.size > 0)
         job_run_report(
             run, item, "error",

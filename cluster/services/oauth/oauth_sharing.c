@@ -39,11 +39,10 @@ static int sharing_needs_link(const struct statedb_view *view, const Admin__EndU
                               struct arena *arena)
 {
     Admin__LdapDirectory **directories = NULL;
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     size_t count = 0;
     int rc = read_user(view, span_text(user->address), &row);
     const bool has_role = rc == 1 && row->role[0];
-    store__user_row__free_unpacked(row, NULL);
     if (rc >= 0)
         rc = OBJECT_ALL(view, kinds_ldap_directory, arena, &directories, &count);
     return rc < 0 ? rc : has_role || count > 0;

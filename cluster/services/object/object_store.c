@@ -32,13 +32,12 @@ void *object_store_decode(const struct object_kind *kind, const Store__ObjectRow
 static int store_read_key(const struct statedb_view *view, const struct object_kind *kind,
                           struct span key, struct arena *arena, void *ret_object)
 {
-    Store__ObjectRow *row = NULL;
+    READ_OWNED Store__ObjectRow *row = NULL;
     const int rc = read_object(view, kind->id, key, &row);
 
     if (rc != 1)
         return rc;
     void *object = object_store_decode(kind, row, arena);
-    store__object_row__free_unpacked(row, NULL);
     memcpy(ret_object, &object, sizeof(object));
     return object ? 1 : ERR_CORRUPT;
 }

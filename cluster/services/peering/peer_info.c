@@ -60,7 +60,7 @@ Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct aren
                              .arena = arena,
                              .first_joined_us = UINT64_MAX};
     struct cluster_settings settings;
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
 
     if (!b.identity || read_cluster(view, &cluster) != 1)
         return NULL;
@@ -72,7 +72,6 @@ Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct aren
     strbuf_printf(&service, READ_ROOM_SERVICE "%s", cluster->domain);
     (void)info_add_domain(&b, span_text(cluster->domain));
     (void)info_add_domain(&b, strbuf_span(&service));
-    store__cluster_row__free_unpacked(cluster, NULL);
     READ_EACH (read_object_list, it, view, READ_OBJECT_DOMAIN, SPAN(""), SPAN(""), NULL)
         if (!info_add_domain(&b, it.key))
             break;
@@ -141,14 +140,13 @@ int peer_info_certificate(const Store__PeeringRow *identity, const struct node_c
 
 uint32_t peer_info_sender(const struct statedb_view *view)
 {
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
     uint32_t sender = 0;
 
     if (read_cluster(view, &cluster) != 1)
         return 0;
     for (size_t i = 0; i < sizeof(sender) && i < cluster->cluster_id.len; i++)
         sender = sender << 8 | cluster->cluster_id.data[i];
-    store__cluster_row__free_unpacked(cluster, NULL);
     return sender;
 }
 

@@ -175,12 +175,11 @@ static void status_check_listeners(struct check_report *c, const struct statedb_
 
     for (size_t i = 0; identity && i < identity->n_endpoints; i++) {
         const Store__PeerEndpoint *at = identity->endpoints[i];
-        Store__NodeRow *node = NULL;
+        READ_OWNED Store__NodeRow *node = NULL;
         if (at->error[0] && read_node(view, at->node_id, &node) == 1 && !node->is_removed)
             check_report_add(c, "peers.listener", CHECK_REPORT_WARN,
                              "free the port, or change listeners.peering in node.yaml",
                              "%s accepts no peers: %s", node->name, at->error);
-        store__node_row__free_unpacked(node, NULL);
     }
 }
 

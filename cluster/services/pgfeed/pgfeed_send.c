@@ -114,13 +114,12 @@ static void send_added(struct pgfeed_rows *rows)
 static bool send_take(uint64_t position, const Store__ComplianceRow *row, void *arg)
 {
     struct send_batch *b = arg;
-    Store__NodeRow *node = NULL;
+    READ_OWNED Store__NodeRow *node = NULL;
 
     if (row->node_id)
         (void)read_node(b->send->view, row->node_id, &node);
     if (!row->is_imported) /* it came from such a database */
         pgfeed_rows_add(&b->rows, row, node ? node->name : "");
-    store__node_row__free_unpacked(node, NULL);
     b->end = (struct send_cursor){position, row->stamp_us};
     b->size += row->body.len;
     b->is_full = ++b->count >= b->send->batch_rows || b->size >= SEND_BATCH_SIZE ||
@@ -142,10 +141,9 @@ static bool send_rooms(struct send_batch *b)
 
     for (int i = 0; missing && PQnfields(missing) > 0 && i < PQntuples(missing); i++) {
         const struct span line = span_text(PQgetvalue(missing, i, 0));
-        Store__RoomRow *room = NULL;
+        READ_OWNED Store__RoomRow *room = NULL;
         (void)read_room(b->send->view, span_first(line, span_index(line, '\t')), &room);
         pgfeed_rows_add_room(&b->rows, line, room);
-        store__room_row__free_unpacked(room, NULL);
     }
     return missing && send_copy_table(b, PGFEED_TABLE_ROOMS);
 }
@@ -310,7 +308,7 @@ static int send_list_sources(const struct statedb_view *view, struct arena *aren
     const Store__RestoreRecord *record = restore_record_read(view, arena);
     const size_t count = record ? record->n_ancestors : 0;
     struct send_source *all = arena_zeroed(arena, (count + 1) * sizeof(*all));
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
     const int rc = read_cluster(view, &cluster);
 
     if (rc != 1)
@@ -320,7 +318,6 @@ static int send_list_sources(const struct statedb_view *view, struct arena *aren
         all[i].last = all[i + 1].after = record->ancestors[i]->end_index - 1;
     }
     all[count].cluster_id = send_hex(cluster->cluster_id, arena);
-    store__cluster_row__free_unpacked(cluster, NULL);
     *ret_sources = all;
     *ret_count = count + 1;
     return 0;

@@ -20,12 +20,11 @@ void push_room_stage(struct object_batch *batch, const struct statedb_view *view
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
     Admin__PushRoom joined = ADMIN__PUSH_ROOM__INIT;
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
 
     if (!push_room_name(room, span_text(device->name), &name) ||
         read_room(view, room, &row) != 1)
         return;
-    store__room_row__free_unpacked(row, NULL);
     joined.name = name.data;
     joined.device = device->name;
     joined.nick = occupant->nick;
@@ -39,12 +38,10 @@ void push_room_stage_entered(struct object_batch *batch, const struct statedb_vi
                              struct span session_id, const Admin__PushDevice *device)
 {
     READ_EACH (read_room_entered, it, view, session_id, NULL) {
-        Store__RoomOccupantRow *occupant = NULL;
+        READ_OWNED Store__RoomOccupantRow *occupant = NULL;
 
-        if (read_room_occupant(view, it.room, session_id, &occupant) == 1) {
+        if (read_room_occupant(view, it.room, session_id, &occupant) == 1)
             push_room_stage(batch, view, it.room, device, occupant);
-            store__room_occupant_row__free_unpacked(occupant, NULL);
-        }
         if (object_batch_is_full(batch))
             break;
     }

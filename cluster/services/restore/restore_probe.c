@@ -179,12 +179,11 @@ static void probe_ask_nodes(struct restore_probe *p, const Store__RestoreRecord 
     const struct statedb_view *view = replica_view(p->services->replica);
     CLEANUP(read_node_authority_done) Store__AuthorityRow *own = NULL;
     CLEANUP(strbuf_done) struct strbuf trusted = {0};
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
 
     if (read_cluster(view, &cluster) == 1)
         p->cluster_id =
             arena_copy(&p->arena, span_of(cluster->cluster_id.data, cluster->cluster_id.len));
-    store__cluster_row__free_unpacked(cluster, NULL);
     strbuf_add_text(&trusted, record->authorities);
     if (read_node_authority(view, &own) == 1)
         strbuf_printf(&trusted, "%s%s", own->certificate, own->former);

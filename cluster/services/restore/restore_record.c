@@ -26,7 +26,7 @@ Store__RestoreRecord *restore_record_read(const struct statedb_view *view, struc
 struct span restore_record_deployment_id(const struct statedb_view *view, struct arena *arena)
 {
     const Store__RestoreRecord *record = restore_record_read(view, arena);
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
 
     if (record)
         return span_of(record->deployment_id.data, record->deployment_id.len);
@@ -34,7 +34,6 @@ struct span restore_record_deployment_id(const struct statedb_view *view, struct
         return SPAN("");
     const struct span id =
         arena_copy(arena, span_of(cluster->cluster_id.data, cluster->cluster_id.len));
-    store__cluster_row__free_unpacked(cluster, NULL);
     return id;
 }
 

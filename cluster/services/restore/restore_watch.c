@@ -226,18 +226,16 @@ enum watch_group { WATCH_GROUP_WAITING, WATCH_GROUP_COMPLETE, WATCH_GROUP_OBSOLE
 static enum watch_group watch_find_group(const struct statedb_view *view,
                                          const Store__RestoreGroup *group, uint64_t *ret_ids)
 {
-    Store__GroupRow *row = NULL;
+    READ_OWNED Store__GroupRow *row = NULL;
     bool is_obsolete = read_group(view, group->name, &row) == 1, is_complete = true;
 
-    store__group_row__free_unpacked(row, NULL);
     for (size_t i = 0; i < group->n_nodes; i++) {
-        Store__NodeRow *node = NULL;
+        READ_OWNED Store__NodeRow *node = NULL;
         const bool is_member = read_node_named(view, group->nodes[i], &node) == 1;
         is_obsolete |=
             is_member && (node->group[0] || node->role == STORE__NODE_ROLE__NODE_WITNESS);
         is_complete &= is_member && node->epoch > 0;
         ret_ids[i] = is_member ? node->node_id : 0;
-        store__node_row__free_unpacked(node, NULL);
     }
     return is_obsolete   ? WATCH_GROUP_OBSOLETE
            : is_complete ? WATCH_GROUP_COMPLETE

@@ -59,7 +59,7 @@ static const Store__Person *search_copy_person(const Store__Person *person, stru
 static int search_read(const struct statedb_view *view, struct span address,
                        struct arena *arena, struct directory_index_user *ret_user)
 {
-    Store__UserRow *account = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
     int rc = read_user(view, address, &account);
 
     if (rc != 1)
@@ -74,7 +74,6 @@ static int search_read(const struct statedb_view *view, struct span address,
         ret_user->person =
             directory_profile_person(view, ret_user->entry, ret_user->person, arena);
     }
-    store__user_row__free_unpacked(account, NULL);
     return rc;
 }
 

@@ -85,7 +85,7 @@ int sso_site_read(const struct statedb_view *view, const struct node_config *nod
     const struct span name = SPAN(OBJECT_SINGLETON_NAME);
     const Admin__SingleSignOn *settings = sso_site_settings(view, arena);
     Admin__RemoteAccess *edge = NULL;
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
     struct topology topology;
     *ret_site = (struct sso_site){.settings = settings};
     if (OBJECT_READ(view, kinds_sso_key, name, arena, &ret_site->key) < 0 ||
@@ -107,7 +107,6 @@ int sso_site_read(const struct statedb_view *view, const struct node_config *nod
     const char *public_url = public_url_read(view, arena);
     if (public_url[0])
         (void)site_add_url(ret_site, public_url, "", arena);
-    store__cluster_row__free_unpacked(cluster, NULL);
     return ret_site->own_url ? 0 : ERR_NOT_FOUND;
 }
 

@@ -204,7 +204,7 @@ static void telephony_describe_group(struct rpc_call *call,
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     Admin__GroupDescription note = ADMIN__GROUP_DESCRIPTION__INIT;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    Store__GroupRow *group = NULL;
+    READ_OWNED Store__GroupRow *group = NULL;
     void *stored = NULL;
     if (!services_context_has_directory(call))
         return;
@@ -225,7 +225,6 @@ static void telephony_describe_group(struct rpc_call *call,
                       "there is no group %.128s", request->name);
         return;
     } else {
-        store__group_row__free_unpacked(group, NULL);
         note.name = request->name;
         note.description = request->description;
         (void)object_batch_put(&batch, kind, &note, OBJECT_BATCH_PUT);

@@ -82,7 +82,7 @@ static void user_cache_validate(struct phone_users *users)
 /* Rechecks the account, because `user disable` and `user remove` may change no object. */
 static bool user_cache_is_active(struct phone_users *users, struct cached_user *entry)
 {
-    Store__UserRow *account = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
 
     if (entry->checked_index == users->index)
         return true;
@@ -90,7 +90,6 @@ static bool user_cache_is_active(struct phone_users *users, struct cached_user *
         return false;
     if (!account->is_disabled)
         entry->checked_index = users->index;
-    store__user_row__free_unpacked(account, NULL);
     return entry->checked_index == users->index;
 }
 
