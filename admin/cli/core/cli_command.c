@@ -484,9 +484,10 @@ static bool read_hidden(FILE *terminal, const char *prompt, char *text)
     interrupts_hold(before);
     hidden = shown;
     hidden.c_lflag &= ~(tcflag_t)ECHO;
+    /* This discards pending input, so it must precede the prompt. */
+    (void)tcsetattr(fileno(terminal), TCSAFLUSH, &hidden);
     (void)fputs(prompt, terminal);
     (void)fflush(terminal);
-    (void)tcsetattr(fileno(terminal), TCSAFLUSH, &hidden);
     const bool is_read = read_line(terminal, text, CLI_PASSWORD_SIZE);
     const int interrupt = is_read || errno != EINTR ? 0 : SIGINT;
     (void)tcsetattr(fileno(terminal), TCSAFLUSH, &shown);
