@@ -6,13 +6,12 @@
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/pgfeed/pgfeed_state.h"
+#include "replication/commit_send.h"
 #include "replication/raft/command.h"
-#include "replication/raft/proposal.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
@@ -33,7 +32,6 @@ enum {
 /* A round trims the archives under the default policy first, then those of users and rooms with
  * their own policy, and then the compliance record. */
 struct retention {
-    struct proposal proposal;
     struct retention_config config;
     struct wheel_timer timer;
     struct metric *running;
@@ -58,26 +56,23 @@ struct retention {
 
 static void retention_finish(struct retention *r)
 {
-    proposal_release(&r->proposal);
     strbuf_done(&r->user);
     r->closed(r->arg);
     free(r);
 }
 
-static void retention_answered(struct proposal *proposal, void *owner)
+static void retention_answered(int rc, const Store__Result *result, void *arg)
 {
-    struct retention *r = CONTAINER_OF(proposal, struct retention, proposal);
-    (void)owner;
+    struct retention *r = arg;
 
     r->is_proposed = false;
     if (r->is_closing) {
         retention_finish(r);
         return;
     }
-    r->has_more = proposal->rc == 0 && proposal->result->has_more;
-    if (r->is_in_record && proposal->rc == 0)
-        *(r->is_in_imported ? &r->imported_after_us : &r->record_after) =
-            proposal->result->number;
+    r->has_more = rc == 0 && result->has_more;
+    if (r->is_in_record && rc == 0)
+        *(r->is_in_imported ? &r->imported_after_us : &r->record_after) = result->number;
     /* A slow disk or a busy cluster lengthens the step, and so the pause. */
     loop_timer_after(r->config.loop, &r->timer,
                      1 + loop_now_ms(r->config.loop) - r->proposed_ms);
@@ -164,11 +159,9 @@ static bool retention_has_work(const struct retention *r, uint64_t days, uint64_
 
 static void retention_propose(struct retention *r, const Store__Command *command)
 {
-    proposal_fill(&r->proposal, command);
     r->proposed_ms = loop_now_ms(r->config.loop);
-    r->is_proposed = replica_propose(r->config.replica, &r->proposal) == 0;
-    if (!r->is_proposed)
-        retention_rest(r);
+    r->is_proposed = true;
+    commit_send(r->config.replica, r->config.loop, command, retention_answered, r);
 }
 
 static void retention_trim(struct retention *r, uint64_t before_us)
@@ -269,8 +262,6 @@ struct retention *retention_open(const struct retention_config *config)
     r->config = *config;
     r->running = metric_gauge("archive_retention_running",
                               "1 on the leader while it deletes expired messages.");
-    r->proposal.home = config->loop;
-    r->proposal.answered = retention_answered;
     r->timer = (struct wheel_timer){.expired = retention_due, .arg = r};
     loop_timer_after(r->config.loop, &r->timer, config->first_ms);
     return r;

@@ -17,7 +17,6 @@
 #include "node/sip/core/sip_dispatch.h"
 #include "node/sip/core/sip_random.h"
 #include "node/sip/core/sip_requests.h"
-#include "node/sip/core/sip_store.h"
 #include "node/sip/sip_modules.h"
 #include "node/sip/status/sip_listing.h"
 #include "node/sip/transport/sip_connection.h"
@@ -262,7 +261,6 @@ void sip_server_free(struct sip_server *server)
     if (!server)
         return;
     loop_free(server->context.loop);
-    sip_store_done(&server->context);
     sip_transport_free(server->context.transport);
     phone_users_free(server->context.users);
     xml_document_parser_free(server->context.xml);

@@ -9,11 +9,10 @@
 #include "base/net/tls_context.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
-#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/commit_send.h"
 #include "replication/raft/command.h"
-#include "replication/raft/proposal.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -23,7 +22,6 @@ enum {
 };
 
 struct ticket_keys {
-    struct proposal proposal;
     struct ticket_keys_config config;
     struct wheel_timer timer;
     uint64_t index; /* log index of the current secret; 0: none */
@@ -71,15 +69,15 @@ static void ticket_keys_take(struct ticket_keys *t, const Store__TicketKeyRow *r
 
 static void ticket_keys_finish(struct ticket_keys *t)
 {
-    proposal_release(&t->proposal);
     t->closed(t->arg);
     free(t);
 }
 
-static void ticket_keys_answered(struct proposal *proposal, void *owner)
+static void ticket_keys_answered(int rc, const Store__Result *result, void *arg)
 {
-    struct ticket_keys *t = CONTAINER_OF(proposal, struct ticket_keys, proposal);
-    (void)owner;
+    struct ticket_keys *t = arg;
+    (void)rc;
+    (void)result;
     t->is_proposed = false;
     if (t->is_closing)
         ticket_keys_finish(t);
@@ -93,9 +91,10 @@ static void ticket_keys_propose(struct ticket_keys *t, uint64_t replaces)
     entropy_fill(secret, sizeof(secret));
     put.secret = (ProtobufCBinaryData){.len = sizeof(secret), .data = secret};
     put.replaces = replaces;
-    proposal_fill(&t->proposal, STORE_COMMAND(TICKET_KEY_PUT, ticket_key_put, &put));
+    commit_send(t->config.replica, t->config.loop,
+                STORE_COMMAND(TICKET_KEY_PUT, ticket_key_put, &put), ticket_keys_answered, t);
     OPENSSL_cleanse(secret, sizeof(secret));
-    t->is_proposed = replica_propose(t->config.replica, &t->proposal) == 0;
+    t->is_proposed = true;
 }
 
 /* Any node may replace the secret. The leader is due first, so that the nodes do not all
@@ -136,8 +135,6 @@ struct ticket_keys *ticket_keys_open(const struct ticket_keys_config *config)
 {
     struct ticket_keys *t = mem_zeroed(1, sizeof(*t));
     t->config = *config;
-    t->proposal.home = config->loop;
-    t->proposal.answered = ticket_keys_answered;
     t->timer = (struct wheel_timer){.expired = ticket_keys_look, .arg = t};
     loop_timer_after(t->config.loop, &t->timer, 0);
     return t;

@@ -6,13 +6,13 @@
 #include "base/sys/monoclock.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
-#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "cluster/link/links.h"
 #include "cluster/pki/cluster_ca.h"
 #include "cluster/pki/node_subject.h"
 #include "cluster/pki/pem.h"
 #include "replication/apply/apply_authority.h"
+#include "replication/commit_send.h"
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
@@ -169,22 +169,18 @@ static void cert_renewal_trust(struct cert_renewal *i, const Store__AuthorityRow
 
 /* ---- Proposals --------------------------------------------------------------------------- */
 
-static void cert_renewal_answered(struct proposal *p, void *owner)
+static void cert_renewal_answered(int rc, const Store__Result *result, void *arg)
 {
-    struct cert_renewal *i = CONTAINER_OF(p, struct cert_renewal, proposal);
-    (void)owner;
+    struct cert_renewal *i = arg;
+    (void)rc;
+    (void)result;
     i->is_proposed = false; /* the next check sees the outcome */
-    proposal_release(p);
 }
 
 static void cert_renewal_propose(struct cert_renewal *i, const Store__Command *command)
 {
-    i->proposal.home = i->self->loop;
-    i->proposal.answered = cert_renewal_answered;
-    proposal_fill(&i->proposal, command);
-    i->is_proposed = replica_propose(i->replica, &i->proposal) == 0;
-    if (!i->is_proposed)
-        proposal_release(&i->proposal);
+    i->is_proposed = true;
+    commit_send(i->replica, i->self->loop, command, cert_renewal_answered, i);
 }
 
 bool cert_renewal_new_authority(const struct statedb_view *view, struct arena *arena,

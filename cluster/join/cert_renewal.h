@@ -25,7 +25,6 @@
 #include "cluster/join/join_client.h"
 #include "cluster/pki/node_cert.h"
 #include "presenced/store/v1/store.pb-c.h"
-#include "replication/raft/proposal.h"
 
 struct arena;
 struct cluster_ca_node;
@@ -41,8 +40,7 @@ struct cert_renewal {
     int64_t from_s, renewal_s; /* valid from, and due for renewal */
     int64_t failed_s;          /* time of a failed renewal; 0: none was needed */
     uint64_t authority_index;  /* the AuthorityRow.index that `cert` follows */
-    struct proposal proposal;  /* AuthorityPut or NodePut */
-    bool is_proposed;
+    bool is_proposed;          /* an AuthorityPut or NodePut */
 };
 
 /* Loads the credentials from disk and passes them to the links. Returns 0 even if there are

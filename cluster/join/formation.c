@@ -14,6 +14,7 @@
 #include "cluster/link/node_client.h"
 #include "cluster/pki/cluster_ca.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/commit_send.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
@@ -92,13 +93,11 @@ static void formation_wait(struct formation *f, const char *why, const char *hin
     formation_pause(f);
 }
 
-static void formation_founded(struct proposal *p, void *owner)
+static void formation_founded(int rc, const Store__Result *result, void *arg)
 {
-    struct formation *f = CONTAINER_OF(p, struct formation, proposal);
-    (void)owner;
-    if (p->rc == 0 && p->result->outcome == STORE__RESULT__OUTCOME__DONE)
+    struct formation *f = arg;
+    if (rc == 0 && result->outcome == STORE__RESULT__OUTCOME__DONE)
         log_info("cluster: founded", LOG_STR("domain", f->config->domain));
-    proposal_release(p);
     formation_pause(f);
 }
 
@@ -125,14 +124,8 @@ static void formation_found(struct formation *f)
     init.node_id = self->node_id;
     init.node_name = UNCONST(self->node_name);
     init.node = &data;
-    f->proposal.home = self->loop;
-    f->proposal.answered = formation_founded;
-    proposal_fill(&f->proposal, STORE_COMMAND(CLUSTER_INIT, cluster_init, &init));
-    const int rc = replica_propose(f->identity->replica, &f->proposal);
-    if (rc < 0) {
-        f->proposal.rc = rc;
-        formation_founded(&f->proposal, NULL);
-    }
+    commit_send(f->identity->replica, self->loop,
+                STORE_COMMAND(CLUSTER_INIT, cluster_init, &init), formation_founded, f);
 }
 
 static void formation_joined(struct cluster_join *join, void *owner)

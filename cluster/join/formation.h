@@ -43,7 +43,6 @@ struct formation {
     size_t probe_count, round_count; /* unanswered; finished */
     struct arena arena;              /* of this round's answers */
     struct cluster_join request;
-    struct proposal proposal;
 };
 
 /* Does nothing without config->is_enabled. */

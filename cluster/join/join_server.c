@@ -7,7 +7,6 @@
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/ha/node_view.h"
@@ -20,16 +19,15 @@
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 #include "replication/apply/refusal.h"
+#include "replication/commit_send.h"
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
-#include "replication/raft/proposal.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 /* One join request in progress. */
 struct join_server {
-    struct proposal proposal;
     struct rpc_call *call;
     const Link__JoinRequest *request; /* valid until the call ends */
     bool is_rejoin;
@@ -115,25 +113,23 @@ static void join_server_welcome(struct rpc_call *call, const Link__JoinRequest *
     rpc_call_finish(call, &answer.base);
 }
 
-static void join_server_answered(struct proposal *p, void *owner)
+static void join_server_answered(int rc, const Store__Result *result, void *arg)
 {
-    struct join_server *a = CONTAINER_OF(p, struct join_server, proposal);
-    (void)owner;
-    if (p->rc < 0)
+    struct join_server *a = arg;
+    if (rc < 0)
         rpc_call_fail(a->call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
-                      "the cluster cannot accept changes now: %s", err_name(p->rc));
-    else if (p->result->outcome == STORE__RESULT__OUTCOME__DONE)
+                      "the cluster cannot accept changes now: %s", err_name(rc));
+    else if (result->outcome == STORE__RESULT__OUTCOME__DONE)
         join_server_welcome(a->call, a->request);
-    else if (p->result->outcome == STORE__RESULT__OUTCOME__REFUSED && a->is_rejoin)
+    else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED && a->is_rejoin)
         rpc_call_fail(a->call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
                       "the cluster has not yet found that this node is down (%s)",
-                      p->result->reason);
-    else if (p->result->outcome == STORE__RESULT__OUTCOME__REFUSED)
-        join_server_refuse(a->call, p->result->reason);
+                      result->reason);
+    else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED)
+        join_server_refuse(a->call, result->reason);
     else
         rpc_call_fail(a->call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the node's name, addresses or port are invalid");
-    proposal_release(p);
     free(a);
 }
 
@@ -224,14 +220,8 @@ static void join_server_propose(struct rpc_call *call, const Link__JoinRequest *
     a->call = call;
     a->request = request;
     a->is_rejoin = join.former_id != 0;
-    a->proposal.home = link_context_of(call)->loop;
-    a->proposal.answered = join_server_answered;
-    proposal_fill(&a->proposal, STORE_COMMAND(NODE_JOIN, node_join, &join));
-    const int rc = replica_propose(link_context_of(call)->replica, &a->proposal);
-    if (rc < 0) {
-        a->proposal.rc = rc;
-        join_server_answered(&a->proposal, NULL);
-    }
+    commit_send(link_context_of(call)->replica, link_context_of(call)->loop,
+                STORE_COMMAND(NODE_JOIN, node_join, &join), join_server_answered, a);
 }
 
 void join_server_join(struct rpc_call *call, const ProtobufCMessage *message)

@@ -8,7 +8,6 @@
 #include "cluster/services/edge/edge_policy.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/single_use.h"
-#include "node/auth/verifier_upgrade.h"
 #include "proto/http/http_params.h"
 
 enum { AUTH_CACHE_ENTRIES_MAX = 10000, AUTH_NAME_MAX = 2048 };
@@ -61,7 +60,6 @@ void auth_service_free(struct auth_service *service)
     for (size_t position = 0; hashmap_next(&service->checks, &position, NULL, &check);)
         auth_check_release(check);
     hashmap_done(&service->checks);
-    verifier_upgrade_free_all(service);
     plain_cache_free(service->local_cache);
     plain_cache_free(service->ldap_cache);
     single_use_free(service->single_use);

@@ -25,8 +25,8 @@ struct auth_service {
     struct auth_keyring *keyring;
     struct single_use *single_use;
     struct plain_cache *local_cache, *ldap_cache;
-    struct hashmap checks;   /* number -> struct auth_check that is not finished */
-    struct hashmap upgrades; /* unanswered proposals of verifier_upgrade.h */
+    struct hashmap checks; /* number -> struct auth_check that is not finished */
+    size_t upgrade_count;  /* unanswered proposals of verifier_upgrade.h */
     uint64_t number;
     unsigned key_wait_count; /* checks that wait for a key sync */
 };

@@ -15,8 +15,8 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "node/auth/auth_account.h"
 #include "proto/auth/user_agent.h"
+#include "replication/commit_send.h"
 #include "replication/raft/command.h"
-#include "replication/raft/proposal.h"
 #include "replication/raft/read_index.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
@@ -33,7 +33,6 @@
  *                   -> caught_up -> look            once, if the proof matches no token
  */
 struct token_call {
-    struct proposal proposal;
     struct read_index_read read;
     struct message later; /* delivers a verdict that needs no proposal or read */
     struct fast_token *tokens;
@@ -75,7 +74,6 @@ struct fast_token *fast_token_new(struct replica *replica, struct loop *loop)
 static void token_call_free(struct token_call *call)
 {
     LIST_REMOVE(call, entry);
-    proposal_release(&call->proposal);
     free(call->user);
     OPENSSL_cleanse(call, sizeof(*call));
     free(call);
@@ -95,7 +93,6 @@ static struct token_call *token_call_new(struct fast_token *tokens, struct span 
 {
     struct token_call *call = mem_zeroed(1, sizeof(*call));
     *call = (struct token_call){.tokens = tokens, .arg = arg};
-    call->proposal.home = tokens->loop;
     call->user = mem_text(user.ptr, user.size);
     user_agent_key(user, agent, call->agent);
     LIST_INSERT_HEAD(&tokens->calls, call, entry);
@@ -191,13 +188,12 @@ static enum sasl_exchange_verdict token_unnoted(const struct token_call *call)
                                                : SASL_EXCHANGE_RIGHT;
 }
 
-static void token_used(struct proposal *proposal, void *owner)
+static void token_used(int rc, const Store__Result *result, void *arg)
 {
-    struct token_call *call = CONTAINER_OF(proposal, struct token_call, proposal);
-    (void)owner;
-    if (proposal->rc < 0)
+    struct token_call *call = arg;
+    if (rc < 0)
         call->verdict = token_unnoted(call);
-    else if (proposal->result->outcome == STORE__RESULT__OUTCOME__DONE)
+    else if (result->outcome == STORE__RESULT__OUTCOME__DONE)
         call->verdict = SASL_EXCHANGE_RIGHT;
     else
         call->verdict = SASL_EXCHANGE_WRONG; /* replayed, or deleted meanwhile */
@@ -212,10 +208,8 @@ static void token_propose_use(struct token_call *call, uint64_t index)
     use.index = index;
     use.count = call->count;
     use.is_invalidated = call->is_invalidated;
-    call->proposal.answered = token_used;
-    proposal_fill(&call->proposal, STORE_COMMAND(TOKEN_USE, token_use, &use));
-    if (replica_propose(call->tokens->replica, &call->proposal) < 0)
-        token_decide(call, token_unnoted(call));
+    commit_send(call->tokens->replica, call->tokens->loop,
+                STORE_COMMAND(TOKEN_USE, token_use, &use), token_used, call);
 }
 
 /* A lost disk has the keys of all tokens, so replacing the cluster's CA voids them too. */
@@ -333,22 +327,13 @@ struct token_call *fast_token_check(struct fast_token *tokens, struct sasl_excha
 
 /* ---- Issuing ---------------------------------------------------------------------------- */
 
-static void token_put(struct proposal *proposal, void *owner)
+static void token_put(int rc, const Store__Result *result, void *arg)
 {
-    struct token_call *call = CONTAINER_OF(proposal, struct token_call, proposal);
-    (void)owner;
-    const bool is_done =
-        proposal->rc == 0 && proposal->result->outcome == STORE__RESULT__OUTCOME__DONE;
+    struct token_call *call = arg;
+    const bool is_done = rc == 0 && result->outcome == STORE__RESULT__OUTCOME__DONE;
     if (!call->is_cancelled)
         call->issued(is_done ? &call->grant : NULL, call->arg);
     token_call_free(call);
-}
-
-static void token_not_put(struct message *message, void *owner)
-{
-    struct token_call *call = CONTAINER_OF(message, struct token_call, later);
-    call->proposal.rc = -1;
-    token_put(&call->proposal, owner);
 }
 
 struct token_call *fast_token_issue(struct fast_token *tokens, struct span user,
@@ -374,12 +359,7 @@ struct token_call *fast_token_issue(struct fast_token *tokens, struct span user,
     put.expires_us = call->grant.expires_us;
     put.credentials_index = credentials;
     put.tokens_max = TOKEN_CLIENTS;
-    call->proposal.answered = token_put;
-    proposal_fill(&call->proposal, STORE_COMMAND(TOKEN_PUT, token_put, &put));
-    if (replica_propose(tokens->replica, &call->proposal) < 0) {
-        call->later =
-            (struct message){.deliver = token_not_put, .discard = token_later_dropped};
-        loop_later(tokens->loop, &call->later);
-    }
+    commit_send(tokens->replica, tokens->loop, STORE_COMMAND(TOKEN_PUT, token_put, &put),
+                token_put, call);
     return call;
 }

@@ -5,11 +5,10 @@
 #include "base/event/rwlock.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "base/util/container_of.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/services/grant/grant_revocation.h"
-#include "replication/raft/proposal.h"
+#include "replication/commit_send.h"
 #include "replication/replica.h"
 
 enum {
@@ -34,7 +33,6 @@ struct single_use {
 };
 
 struct use_call {
-    struct proposal proposal;
     struct wheel_timer timer;
     struct single_use *owner;
     single_use_done_fn done; /* NULL once it was called */
@@ -86,11 +84,8 @@ struct single_use *single_use_new(struct single_use_table *table, struct replica
 void single_use_free(struct single_use *s)
 {
     void *value = NULL;
-    for (size_t position = 0; hashmap_next(&s->calls, &position, NULL, &value);) {
-        struct use_call *call = value;
-        proposal_release(&call->proposal);
-        free(call);
-    }
+    for (size_t position = 0; hashmap_next(&s->calls, &position, NULL, &value);)
+        free(value);
     hashmap_done(&s->calls);
     free(s);
 }
@@ -107,16 +102,14 @@ static void use_finish(struct wheel_timer *timer, void *arg)
     if (call->is_proposed)
         return;
     (void)hashmap_remove(&call->owner->calls, span_of(&key, sizeof(key)));
-    proposal_release(&call->proposal);
     free(call);
 }
 
-static void use_recorded(struct proposal *proposal, void *owner)
+static void use_recorded(int rc, const Store__Result *result, void *arg)
 {
-    struct use_call *call = CONTAINER_OF(proposal, struct use_call, proposal);
-    (void)owner;
+    struct use_call *call = arg;
     call->is_proposed = false;
-    call->is_first = proposal->rc < 0 || grant_revocation_is_done(proposal->result);
+    call->is_first = rc < 0 || grant_revocation_is_done(result);
     use_finish(&call->timer, call);
 }
 
@@ -138,19 +131,16 @@ void single_use_spend(struct single_use *s, const char *id, single_use_done_fn d
     struct use_call *call = mem_zeroed(1, sizeof(*call));
     const uintptr_t key = (uintptr_t)call;
     const uint64_t now_ms = loop_now_ms(s->loop);
-    *call = (struct use_call){.proposal = {.home = s->loop, .answered = use_recorded},
-                              .timer = {.expired = use_finish, .arg = call},
-                              .owner = s,
-                              .done = done,
-                              .arg = arg};
+    *call = (struct use_call){
+        .timer = {.expired = use_finish, .arg = call}, .owner = s, .done = done, .arg = arg};
     (void)hashmap_set(&s->calls, span_of(&key, sizeof(key)), call);
     call->is_first = use_table_add(s->table, span_text(id), now_ms) &&
                      grant_revocation_is_used(replica_view(s->replica), id) == 0;
     if (call->is_first && use_is_store_ready(s, now_ms)) {
         const uint64_t expires_s = monoclock_wall_us() / 1000000 + USE_KEEP_S;
         grant_revocation_stage_use(&batch, id, expires_s);
-        proposal_fill(&call->proposal, object_batch_command(&batch));
-        call->is_proposed = replica_propose(s->replica, &call->proposal) == 0;
+        call->is_proposed = true;
+        commit_send(s->replica, s->loop, object_batch_command(&batch), use_recorded, call);
     }
     wheel_set(loop_wheel(s->loop), &call->timer,
               now_ms + (call->is_proposed ? SINGLE_USE_WAIT_MS : 0));

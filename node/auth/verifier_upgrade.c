@@ -7,8 +7,8 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "proto/auth/verifier_record.h"
+#include "replication/commit_send.h"
 #include "replication/raft/command.h"
-#include "replication/raft/proposal.h"
 #include "replication/replica.h"
 
 enum { UPGRADE_PROPOSALS_MAX = 1024 }; /* per service */
@@ -42,19 +42,12 @@ static void upgrade_derive(struct pool_job *pool_job)
                                      salts, &job->set);
 }
 
-struct upgrade_proposal {
-    struct proposal proposal;
-    struct auth_service *service;
-};
-
-static void upgrade_answered(struct proposal *proposal, void *owner)
+static void upgrade_answered(int rc, const Store__Result *result, void *arg)
 {
-    struct upgrade_proposal *p = CONTAINER_OF(proposal, struct upgrade_proposal, proposal);
-    const uintptr_t key = (uintptr_t)p;
-    (void)owner;
-    (void)hashmap_remove(&p->service->upgrades, span_of(&key, sizeof(key)));
-    proposal_release(proposal);
-    free(p);
+    struct auth_service *s = arg;
+    (void)rc;
+    (void)result;
+    s->upgrade_count--;
 }
 
 static void upgrade_propose(struct message *message, void *owner)
@@ -62,19 +55,16 @@ static void upgrade_propose(struct message *message, void *owner)
     struct upgrade_job *job = CONTAINER_OF(message, struct upgrade_job, job.done);
     struct auth_service *s = job->service;
     Store__UserPut put = STORE__USER_PUT__INIT;
+    (void)owner;
     put.mode = STORE__USER_PUT__MODE__REPLACE;
     put.user = job->user.data;
     put.verifiers = job->set.pointers;
     put.n_verifiers = job->set.count;
     put.upgrade_of = job->credentials_index;
-    if (job->rc == 0 && hashmap_count(&s->upgrades) < UPGRADE_PROPOSALS_MAX) {
-        struct upgrade_proposal *p = mem_zeroed(1, sizeof(*p));
-        const uintptr_t key = (uintptr_t)p;
-        *p = (struct upgrade_proposal){{.home = s->loop, .answered = upgrade_answered}, s};
-        proposal_fill(&p->proposal, STORE_COMMAND(USER_PUT, user_put, &put));
-        (void)hashmap_set(&s->upgrades, span_of(&key, sizeof(key)), p);
-        if (replica_propose(s->shared->replica, &p->proposal) < 0)
-            upgrade_answered(&p->proposal, owner);
+    if (job->rc == 0 && s->upgrade_count < UPGRADE_PROPOSALS_MAX) {
+        s->upgrade_count++;
+        commit_send(s->shared->replica, s->loop, STORE_COMMAND(USER_PUT, user_put, &put),
+                    upgrade_answered, s);
     }
     upgrade_job_free(message);
 }
@@ -101,15 +91,4 @@ void verifier_upgrade_start(struct auth_service *s, const struct auth_account *a
     strbuf_add(&job->password, password);
     if (pool_submit(s->shared->pool, &job->job) < 0)
         upgrade_job_free(&job->job.done);
-}
-
-void verifier_upgrade_free_all(struct auth_service *s)
-{
-    void *value = NULL;
-    for (size_t position = 0; hashmap_next(&s->upgrades, &position, NULL, &value);) {
-        struct upgrade_proposal *p = value;
-        proposal_release(&p->proposal);
-        free(p);
-    }
-    hashmap_done(&s->upgrades);
 }

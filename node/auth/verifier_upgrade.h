@@ -11,6 +11,3 @@
 /* The password has been verified. Does nothing if the account has all kinds. */
 void verifier_upgrade_start(struct auth_service *s, const struct auth_account *account,
                             struct span password);
-
-/* After the loop has ended. */
-void verifier_upgrade_free_all(struct auth_service *s);

@@ -57,8 +57,8 @@ struct span federation_context_secret(const struct federation_context *c, struct
 }
 
 void federation_context_propose(struct federation_context *c, Store__PeerChange *change,
-                                remote_command_fn done, void *arg)
+                                commit_send_fn done, void *arg)
 {
     const Store__Command command = peer_info_command(change);
-    remote_command_propose(c->worker, &command, done, arg);
+    im_commit(c->worker, &command, done, arg);
 }

@@ -10,7 +10,7 @@
 #include "base/util/arena.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "node/federation/federation_tls.h"
-#include "node/im/remote/remote_command.h"
+#include "node/im/core/im_commit.h"
 
 struct im;
 struct loop;
@@ -51,4 +51,4 @@ struct span federation_context_secret(const struct federation_context *c, struct
 
 /* done is called exactly once, asynchronously. */
 void federation_context_propose(struct federation_context *c, Store__PeerChange *change,
-                                remote_command_fn done, void *arg);
+                                commit_send_fn done, void *arg);

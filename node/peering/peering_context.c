@@ -24,10 +24,10 @@ void peering_context_release(struct peering_context *c)
 }
 
 void peering_context_propose(struct peering_context *c, Store__PeerChange *change,
-                             remote_command_fn done, void *arg)
+                             commit_send_fn done, void *arg)
 {
     const Store__Command command = peer_info_command(change);
-    remote_command_propose(c->worker, &command, done, arg);
+    im_commit(c->worker, &command, done, arg);
 }
 
 void peering_context_limits(const struct im_worker *w, const Peering__Item *item,

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "base/util/strbuf.h"
-#include "node/im/remote/remote_command.h"
+#include "node/im/core/im_commit.h"
 #include "replication/apply/chat/apply_room.h"
 
 struct im;
@@ -54,7 +54,7 @@ void peering_context_release(struct peering_context *c);
 
 /* done is called exactly once, asynchronously. */
 void peering_context_propose(struct peering_context *c, Store__PeerChange *change,
-                             remote_command_fn done, void *arg);
+                             commit_send_fn done, void *arg);
 
 /* Fills in the settings under which an inbound item is applied. They borrow `secret`. */
 void peering_context_limits(const struct im_worker *w, const Peering__Item *item,

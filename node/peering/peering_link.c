@@ -341,7 +341,7 @@ static void peering_link_connect(struct peering_link *l, const Store__PeerRow *r
 /* ---- The store -------------------------------------------------------------------------- */
 
 static void peering_link_propose(struct peering_link *l, Store__PeerChange *change,
-                                 Store__PeerChange__Step step, remote_command_fn done)
+                                 Store__PeerChange__Step step, commit_send_fn done)
 {
     change->step = step;
     change->peer_id = l->outbound.peer;

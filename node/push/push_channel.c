@@ -11,8 +11,8 @@
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/object/object_store.h"
 #include "cluster/services/object/outbound_proxy.h"
+#include "node/im/core/im_commit.h"
 #include "node/im/core/im_worker.h"
-#include "node/im/remote/remote_command.h"
 
 enum {
     PUSH_CHANNEL_BACKOFF_MIN_MS = 1000,
@@ -56,7 +56,7 @@ static void push_channel_report(struct push_channel *c, const char *error)
     utf8_repair(status.error);
     (void)object_batch_put(&batch, &kinds_push_status, &status, OBJECT_BATCH_PUT);
     c->is_reporting = true;
-    remote_command_propose(c->worker, object_batch_command(&batch), push_channel_reported, c);
+    im_commit(c->worker, object_batch_command(&batch), push_channel_reported, c);
 }
 
 /* Requests that fail together count as one failure. */

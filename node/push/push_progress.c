@@ -6,8 +6,8 @@
 #include "base/util/mem.h"
 #include "cluster/services/object/object_store.h"
 #include "cluster/services/push/push_device.h"
+#include "node/im/core/im_commit.h"
 #include "node/im/core/im_worker.h"
-#include "node/im/remote/remote_command.h"
 
 struct push_progress_record {
     uint64_t index, pushed_us;
@@ -76,8 +76,7 @@ static void push_progress_propose(struct push_progress *p, struct object_batch *
 {
     if (batch->count > 0) {
         p->flight_count++;
-        remote_command_propose(p->worker, object_batch_command(batch), push_progress_answered,
-                               p);
+        im_commit(p->worker, object_batch_command(batch), push_progress_answered, p);
     }
     object_batch_done(batch);
     *batch = (struct object_batch){0};

@@ -4,10 +4,10 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/push/push_device.h"
 #include "cluster/services/push/push_room.h"
+#include "node/im/core/im_commit.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
 #include "node/im/core/user.h"
-#include "node/im/remote/remote_command.h"
 #include "node/peering/peering_item.h"
 #include "replication/read/read.h"
 #include "replication/read/read_archive_id.h"
@@ -312,7 +312,7 @@ void push_select_devices(struct im_worker *w, const Admin__PushSettings *setting
     else
         select_follow_occupant(&job, row->room);
     if (job.batch.count)
-        remote_command_propose(w, object_batch_command(&job.batch), select_proposed, NULL);
+        im_commit(w, object_batch_command(&job.batch), select_proposed, NULL);
     if (job.room)
         store__room_row__free_unpacked(job.room, NULL);
     object_batch_done(&job.batch);

@@ -10,8 +10,8 @@
 #include "cluster/services/object/object_store.h"
 #include "cluster/services/object/outbound_proxy.h"
 #include "cluster/services/push/push_device.h"
+#include "node/im/core/im_commit.h"
 #include "node/im/core/im_worker.h"
-#include "node/im/remote/remote_command.h"
 #include "node/push/push_channel.h"
 #include "node/push/push_progress.h"
 #include "node/push/push_select.h"
@@ -119,7 +119,7 @@ static void notify_finish(struct push_target *t, enum push_provider_verdict verd
     if (device && verdict == PUSH_PROVIDER_DEAD_TOKEN) {
         metric_add(s->removed, 1);
         push_device_stage_removal(&batch, device);
-        remote_command_propose(s->worker, object_batch_command(&batch), notify_removed, t);
+        im_commit(s->worker, object_batch_command(&batch), notify_removed, t);
         return;
     }
     push_progress_add(&s->progress, span_text(t->name), index,

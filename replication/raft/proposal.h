@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Proposal: a request to commit one command, and its result.
  *
- * Embed it, set `home` (the originating loop) and `answered`, fill it and call
- * replica_propose(). The replica owns it until it is answered, exactly once, on that loop.
- * Zeroed is ready.
+ * Most callers use commit_send(). Otherwise embed it, set `home` (the originating loop) and
+ * `answered`, fill it and call replica_propose(). The replica owns it until it is answered,
+ * exactly once, on that loop. Zeroed is ready.
  *
- * If the loop stops first, there is no answer: the proposal's contents are released, and the
- * loop's owner must free the embedding object. */
+ * If the loop stops first, there is no answer: the proposal's contents are released, and
+ * `discarded` or the loop's owner must free the embedding object. */
 #pragma once
 
 #include <stdbool.h>
@@ -25,6 +25,7 @@ struct proposal {
     struct loop *home;      /* where the answer is delivered; not NULL */
     /* Called on the originating loop with its owner. The caller owns the proposal again. */
     void (*answered)(struct proposal *p, void *owner);
+    void (*discarded)(struct proposal *p); /* on any thread; may be NULL */
     /* 0: committed and applied; result is set. Refused without entering the log:
      * ERR_NOT_LEADER, ERR_FULL, ERR_NO_SPACE, ERR_CLOSED, ERR_TOO_BIG, ERR_DENIED (on a
      * witness). ERR_UNKNOWN: it may or may not be committed; never report it as done or as

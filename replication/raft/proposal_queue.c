@@ -33,7 +33,10 @@ static void proposal_returned(struct message *self, void *owner)
 
 static void proposal_undeliverable(struct message *self)
 {
-    proposal_release(CONTAINER_OF(self, struct proposal, message));
+    struct proposal *p = CONTAINER_OF(self, struct proposal, message);
+    proposal_release(p);
+    if (p->discarded)
+        p->discarded(p);
 }
 
 void proposal_queue_answer(struct proposal *p, int rc)

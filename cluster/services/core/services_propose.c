@@ -9,6 +9,7 @@
 #include "cluster/services/core/services_context.h"
 #include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
+#include "replication/raft/proposal_queue.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
@@ -157,10 +158,8 @@ static void pending_call_start(struct services_context *services, const Store__C
     proposal_fill(&pending->proposal, command);
     services_context_hold(services);
     const int rc = replica_propose(services->replica, &pending->proposal);
-    if (rc < 0) {
-        pending->proposal.rc = rc;
-        pending_call_finish(pending);
-    }
+    if (rc < 0)
+        proposal_queue_answer(&pending->proposal, rc);
 }
 
 void services_propose_for(struct services_context *services, const Store__Command *command,

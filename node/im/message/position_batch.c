@@ -2,10 +2,10 @@
 #include "node/im/message/position_batch.h"
 
 #include "base/event/loop.h"
+#include "node/im/core/im_commit.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
-#include "node/im/remote/remote_command.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_conversation.h"
@@ -63,8 +63,8 @@ static void positions_propose(struct im_worker *w, Store__ItemsChange *change)
             change->steps = &change->batch[i]->step;
             change->n_steps = 1;
         }
-        remote_command_propose(w, STORE_COMMAND(ITEMS_CHANGE, items_change, change),
-                               positions_answered, NULL);
+        im_commit(w, STORE_COMMAND(ITEMS_CHANGE, items_change, change), positions_answered,
+                  NULL);
     }
 }
 

@@ -3,20 +3,14 @@
 
 #include <stdlib.h>
 
-#include "base/util/container_of.h"
 #include "base/util/mem.h"
+#include "node/im/core/im_commit.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/raft/command.h"
-#include "replication/raft/proposal.h"
 #include "replication/read/read_item.h"
 #include "replication/replica.h"
-
-struct domain_item {
-    struct proposal proposal;
-    struct im_worker *worker;
-};
 
 bool domain_item_get(const struct im *im, struct span node, struct span id,
                      struct strbuf *ret_payload)
@@ -29,18 +23,6 @@ bool domain_item_get(const struct im *im, struct span node, struct span id,
         strbuf_add(ret_payload, span_of(row->payload.data, row->payload.len));
     store__item_row__free_unpacked(row, NULL);
     return true;
-}
-
-static void domain_item_answered(struct proposal *p, void *owner)
-{
-    struct domain_item *item = CONTAINER_OF(p, struct domain_item, proposal);
-    struct im_worker *w = item->worker;
-    (void)owner;
-
-    proposal_release(p);
-    free(item);
-    w->pending--;
-    im_worker_settled(w);
 }
 
 void domain_item_put(struct im_worker *w, struct span node, struct span id, struct span payload)
@@ -66,17 +48,7 @@ void domain_item_put(struct im_worker *w, struct span node, struct span id, stru
     change.steps = steps;
     change.n_steps = 1;
 
-    struct domain_item *item = mem_zeroed(1, sizeof(*item));
-    item->worker = w;
-    item->proposal.home = w->loop;
-    item->proposal.answered = domain_item_answered;
-    proposal_fill(&item->proposal, STORE_COMMAND(ITEMS_CHANGE, items_change, &change));
+    im_commit(w, STORE_COMMAND(ITEMS_CHANGE, items_change, &change), NULL, NULL);
     free(name);
     free(id_text);
-    if (replica_propose(im_replica(w->im), &item->proposal) < 0) {
-        proposal_release(&item->proposal);
-        free(item);
-        return;
-    }
-    w->pending++;
 }

@@ -3,12 +3,11 @@
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
-#include "base/util/container_of.h"
+#include "node/im/core/im_commit.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
-#include "replication/replica.h"
 
 enum { REMOTE_OUTBOX_AGAIN_MS = 1000 };
 
@@ -18,20 +17,18 @@ enum { REMOTE_OUTBOX_AGAIN_MS = 1000 };
  * messages. */
 static void remote_outbox_report(struct remote_outbox *q);
 
-static void remote_outbox_reported(struct proposal *p, void *owner)
+static void remote_outbox_reported(int rc, const Store__Result *result, void *arg)
 {
-    struct remote_outbox *q = CONTAINER_OF(p, struct remote_outbox, proposal);
+    struct remote_outbox *q = arg;
+    (void)result;
     struct im_worker *w = q->worker;
-    (void)owner;
     q->is_telling = false;
-    w->pending--;
-    if (p->rc == 0) {
+    if (rc == 0) {
         q->reported_to = q->reporting_to;
         remote_outbox_report(q);
     } else if (!w->is_closing) {
         loop_timer_after(w->loop, &q->again, REMOTE_OUTBOX_AGAIN_MS);
     }
-    im_worker_settled(w);
 }
 
 static void remote_outbox_report(struct remote_outbox *q)
@@ -46,16 +43,8 @@ static void remote_outbox_report(struct remote_outbox *q)
     gate.last = q->reporting_to = q->handed_to;
     progress.gates = gates;
     progress.n_gates = 1;
-    proposal_fill(&q->proposal, STORE_COMMAND(PROGRESS, progress, &progress));
-    q->proposal.home = w->loop;
-    q->proposal.answered = remote_outbox_reported;
     q->is_telling = true;
-    w->pending++;
-    const int rc = replica_propose(im_replica(w->im), &q->proposal);
-    if (rc < 0) {
-        q->proposal.rc = rc;
-        remote_outbox_reported(&q->proposal, NULL);
-    }
+    im_commit(w, STORE_COMMAND(PROGRESS, progress, &progress), remote_outbox_reported, q);
 }
 
 static void remote_outbox_due(struct wheel_timer *t, void *arg)
@@ -118,5 +107,4 @@ void remote_outbox_open(struct remote_outbox *q, struct im_worker *w, const char
 void remote_outbox_done(struct remote_outbox *q)
 {
     wheel_cancel(loop_wheel(q->worker->loop), &q->again);
-    proposal_release(&q->proposal);
 }

@@ -11,13 +11,11 @@
 #include <stdint.h>
 
 #include "base/event/wheel.h"
-#include "replication/raft/proposal.h"
 
 struct im_worker;
 struct packet;
 
 struct remote_outbox {
-    struct proposal proposal; /* records the position */
     struct im_worker *worker;
     const char *domain;                            /* borrowed */
     uint64_t handed_to, reporting_to, reported_to; /* log indexes */

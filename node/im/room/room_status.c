@@ -5,8 +5,8 @@
 
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
-#include "base/util/container_of.h"
 #include "base/util/mem.h"
+#include "node/im/core/im_commit.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
@@ -20,7 +20,6 @@
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_room.h"
-#include "replication/replica.h"
 
 enum { ROOM_STATUS_RETRY_MS = 1000 };
 
@@ -120,24 +119,13 @@ static bool room_status_keep(struct im_worker *w, struct span id, struct room_ta
 
 /* ---- Storing a status for remote occupants ----------------------------------------------- */
 
-struct room_status_flight {
-    struct proposal proposal;
-    struct im_worker *worker;
-};
-
-static void room_status_stored(struct proposal *p, void *owner)
+static void room_status_stored(int rc, const Store__Result *result, void *arg)
 {
-    struct room_status_flight *f = CONTAINER_OF(p, struct room_status_flight, proposal);
-    struct im_worker *w = f->worker;
-    (void)owner;
+    struct im_worker *w = arg;
 
-    if ((p->rc < 0 || p->result->outcome != STORE__RESULT__OUTCOME__DONE) && !w->is_closing &&
+    if ((rc < 0 || result->outcome != STORE__RESULT__OUTCOME__DONE) && !w->is_closing &&
         !wheel_is_set(&w->status_retry))
         loop_timer_after(w->loop, &w->status_retry, ROOM_STATUS_RETRY_MS);
-    proposal_release(p);
-    free(f);
-    w->pending--;
-    im_worker_settled(w);
 }
 
 /* The entry's event causes another refresh, which corrects one that was applied late. */
@@ -145,7 +133,6 @@ static void room_status_store(struct session *s, struct span room,
                               const Store__RoomOccupantRow *row, struct span body)
 {
     struct im_worker *w = s->worker;
-    struct room_status_flight *f = mem_zeroed(1, sizeof(*f));
     Store__RoomEnter enter = STORE__ROOM_ENTER__INIT;
     Store__Origin of = STORE__ORIGIN__INIT;
 
@@ -155,16 +142,7 @@ static void room_status_store(struct session *s, struct span room,
     enter.status_of = &of;
     enter.room = UNCONST(room.ptr);
     enter.body = (ProtobufCBinaryData){body.size, UNCONST(body.ptr)};
-    proposal_fill(&f->proposal, STORE_COMMAND(ROOM_ENTER, room_enter, &enter));
-    f->worker = w;
-    f->proposal.home = w->loop;
-    f->proposal.answered = room_status_stored;
-    w->pending++;
-    const int rc = replica_propose(im_replica(w->im), &f->proposal);
-    if (rc < 0) {
-        f->proposal.rc = rc;
-        room_status_stored(&f->proposal, NULL);
-    }
+    im_commit(w, STORE_COMMAND(ROOM_ENTER, room_enter, &enter), room_status_stored, w);
 }
 
 /* ---- Publishing ------------------------------------------------------------------------- */

@@ -6,8 +6,8 @@
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
-#include "base/util/container_of.h"
 #include "base/util/err.h"
+#include "node/im/core/im_commit.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/sync/session_mirror.h"
 #include "replication/raft/command.h"
@@ -111,37 +111,25 @@ static void orphans_search(struct orphans *o)
 
 static void orphans_next(struct orphans *o);
 
-static void orphans_answered(struct proposal *p, void *owner)
+static void orphans_answered(int rc, const Store__Result *result, void *arg)
 {
-    (void)owner;
-    struct orphans *o = CONTAINER_OF(p, struct orphans, proposal);
+    struct orphans *o = arg;
+    (void)result;
     struct im_worker *w = o->worker;
-    const int rc = p->rc;
-    w->pending--;
-    proposal_release(p);
     if (!w->is_closing && rc == 0)
         orphans_next(o);
     else if (!w->is_closing && rc != ERR_CLOSED)
         loop_timer_after(o->worker->loop, &o->timer, ORPHANS_LOOK_MS);
-    im_worker_settled(w);
 }
 
-static int orphans_end(struct orphans *o, struct orphans_session *s)
+static void orphans_end(struct orphans *o, struct orphans_session *s)
 {
     struct im_worker *w = o->worker;
     Store__SessionEnd end = STORE__SESSION_END__INIT;
     end.session_id.data = (uint8_t *)s->id;
     end.session_id.len = SESSION_ID_SIZE;
     end.epoch = s->epoch;
-    proposal_fill(&o->proposal, STORE_COMMAND(SESSION_END, session_end, &end));
-    o->proposal.home = w->loop;
-    o->proposal.answered = orphans_answered;
-    const int rc = replica_propose(im_replica(w->im), &o->proposal);
-    if (rc < 0)
-        proposal_release(&o->proposal);
-    else
-        w->pending++;
-    return rc;
+    im_commit(w, STORE_COMMAND(SESSION_END, session_end, &end), orphans_answered, o);
 }
 
 /* Ends one session at a time: it is not urgent, and must not load the log. */
@@ -154,7 +142,9 @@ static void orphans_next(struct orphans *o)
         o->count = 0;
     else if (o->count == 0)
         orphans_search(o);
-    if (o->count == 0 || orphans_end(o, &o->sessions[--o->count]) < 0)
+    if (o->count > 0)
+        orphans_end(o, &o->sessions[--o->count]);
+    else
         loop_timer_after(o->worker->loop, &o->timer, ORPHANS_LOOK_MS);
 }
 

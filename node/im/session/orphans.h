@@ -11,14 +11,12 @@
 
 #include "base/event/wheel.h"
 #include "node/im/session/session.h"
-#include "replication/raft/proposal.h"
 
 struct im_worker;
 
 enum { ORPHANS_FOUND_MAX = 256 }; /* per scan of all sessions */
 
 struct orphans {
-    struct proposal proposal;
     struct im_worker *worker;
     struct wheel_timer timer;
     struct orphans_session {

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/event/loop.h"
-#include "base/util/container_of.h"
 #include "base/util/mem.h"
+#include "node/im/core/im_commit.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
 #include "node/im/stream/progress.h"
@@ -39,29 +39,18 @@ static void final_count_schedule(struct final_count *f, uint64_t delay_ms)
         loop_timer_after(f->worker->loop, &f->timer, delay_ms);
 }
 
-static void final_count_answered(struct proposal *p, void *owner)
+static void final_count_answered(int rc, const Store__Result *result, void *arg)
 {
-    (void)owner;
-    struct final_count *f = CONTAINER_OF(p, struct final_count, proposal);
+    struct final_count *f = arg;
+    (void)result;
     f->is_proposing = false;
-    final_count_schedule(f, p->rc < 0 ? PROGRESS_DELAY_MS : 0);
-    proposal_release(p);
-    f->worker->pending--;
-    im_worker_settled(f->worker);
+    final_count_schedule(f, rc < 0 ? PROGRESS_DELAY_MS : 0);
 }
 
 static void final_count_propose(struct final_count *f, Store__Progress *body)
 {
-    proposal_fill(&f->proposal, STORE_COMMAND(PROGRESS, progress, body));
-    f->proposal.home = f->worker->loop;
-    f->proposal.answered = final_count_answered;
     f->is_proposing = true;
-    f->worker->pending++;
-    const int rc = replica_propose(im_replica(f->worker->im), &f->proposal);
-    if (rc < 0) {
-        f->proposal.rc = rc;
-        final_count_answered(&f->proposal, NULL);
-    }
+    im_commit(f->worker, STORE_COMMAND(PROGRESS, progress, body), final_count_answered, f);
 }
 
 /* Proposes the counts that the store still lacks, and forgets the others. */

@@ -18,7 +18,6 @@ struct im_worker;
 struct live_session;
 
 struct final_count {
-    struct proposal proposal;
     struct im_worker *worker;
     struct hashmap counts; /* session ID to struct final_count_entry */
     struct wheel_timer timer;

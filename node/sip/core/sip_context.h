@@ -48,7 +48,6 @@ struct sip_context {
     struct sip_client *client;
     struct sip_subscribers *subscribers;
     struct sip_sources *sources;
-    LIST_HEAD(, sip_store_proposal) proposals;
     struct sip_registrar *registrar; /* NULL on a telephony node */
     struct sip_notifier *notifier;   /* likewise */
 };

@@ -11,10 +11,10 @@
 #include "cluster/services/telephony/phone/phone_status.h"
 #include "cluster/services/telephony/phone/phone_users.h"
 #include "node/sip/core/sip_sources.h"
-#include "node/sip/core/sip_store.h"
 #include "node/sip/phone/gateway_backend.h"
 #include "node/sip/phone/phone_document.h"
 #include "node/sip/phone/phone_publisher.h"
+#include "replication/commit_send.h"
 #include "replication/replica.h"
 
 enum { LINK_NUMBERS_MAX = 8 }; /* of one user; each takes one of the user's publications */
@@ -101,7 +101,8 @@ static bool link_store_status(const struct gateway_backend_shared *shared,
     if (phone_status_stage(shared->context->replica, &batch, shared->gateway, part, is_up,
                            error))
         return true;
-    sip_store_propose(shared->context, object_batch_command(&batch));
+    commit_send(shared->context->replica, shared->context->loop, object_batch_command(&batch),
+                NULL, NULL);
     return false;
 }
 

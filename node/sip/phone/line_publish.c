@@ -4,19 +4,18 @@
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/services/telephony/phone/phone_state.h"
 #include "node/sip/core/sip_sources.h"
-#include "node/sip/core/sip_store.h"
 #include "proto/presence/call_state.h"
 #include "proto/sip/body/dialog_info.h"
 #include "proto/sip/body/pidf_calls.h"
 #include "proto/sip/sip_address.h"
 #include "proto/sip/sip_text.h"
+#include "replication/commit_send.h"
 #include "replication/replica.h"
 
 enum {
@@ -29,7 +28,6 @@ enum {
 
 /* A change that waits for its commit. It outlives the module if that closes first. */
 struct line_commit {
-    struct proposal proposal;
     LIST_ENTRY(line_commit) entry;
     struct sip_incoming *request; /* NULL after the module has closed */
     char etag[2 * LINE_PUBLISH_ETAG_BYTES + 1];
@@ -202,14 +200,12 @@ static bool line_change_stage(struct line_change *c, const struct line_commit *c
     return true;
 }
 
-static void line_commit_answered(struct proposal *proposal, void *owner)
+static void line_commit_answered(int rc, const Store__Result *result, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf headers = {0};
-    struct line_commit *commit = CONTAINER_OF(proposal, struct line_commit, proposal);
-    const bool is_done =
-        proposal->rc == 0 && proposal->result->outcome == STORE__RESULT__OUTCOME__DONE;
+    struct line_commit *commit = arg;
+    const bool is_done = rc == 0 && result->outcome == STORE__RESULT__OUTCOME__DONE;
 
-    (void)owner;
     if (commit->request) {
         LIST_REMOVE(commit, entry);
         sip_text_add_header(&headers, "SIP-ETag", span_text(commit->etag));
@@ -221,7 +217,6 @@ static void line_commit_answered(struct proposal *proposal, void *owner)
         else
             sip_incoming_reply_status(commit->request, 503, "the line state cannot be stored");
     }
-    proposal_release(proposal);
     free(commit);
 }
 
@@ -242,14 +237,8 @@ static void line_commit_begin(struct line_publisher *publisher, struct line_chan
     }
     commit->request = c->request;
     LIST_INSERT_HEAD(&publisher->commits, commit, entry);
-    commit->proposal.home = c->request->context->loop;
-    commit->proposal.answered = line_commit_answered;
-    proposal_fill(&commit->proposal, object_batch_command(&c->batch));
-    const int rc = replica_propose(c->request->context->replica, &commit->proposal);
-    if (rc < 0) {
-        commit->proposal.rc = rc;
-        line_commit_answered(&commit->proposal, NULL);
-    }
+    commit_send(c->request->context->replica, c->request->context->loop,
+                object_batch_command(&c->batch), line_commit_answered, commit);
 }
 
 /* The lines of a number that have the publication which the request modifies. */
@@ -335,7 +324,8 @@ static void line_publish_source_died(void *arg, struct span name, uint64_t serve
     (void)object_store_list(replica_view(replica), &kinds_phone_line_state, SPAN(""), SPAN(""),
                             line_publish_end_call, &dead);
     if (dead.count > 0)
-        sip_store_propose(publisher->context, object_batch_command(&dead.batch));
+        commit_send(publisher->context->replica, publisher->context->loop,
+                    object_batch_command(&dead.batch), NULL, NULL);
     object_batch_done(&dead.batch);
 }
 

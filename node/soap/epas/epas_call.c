@@ -2,11 +2,11 @@
 #include "node/soap/epas/epas_call.h"
 
 #include "base/util/cleanup.h"
-#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "cluster/services/directory/directory_user.h"
 #include "proto/auth/address.h"
 #include "replication/apply/refusal.h"
+#include "replication/commit_send.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -70,28 +70,18 @@ static struct epas_status epas_status_of(int rc, const Store__Result *result)
     return (struct epas_status){EPAS_REFUSED, "The change was refused"};
 }
 
-static void epas_call_answered(struct proposal *proposal, void *owner)
+static void epas_call_answered(int rc, const Store__Result *result, void *arg)
 {
-    struct epas_call *call = CONTAINER_OF(proposal, struct epas_call, proposal);
-    const struct epas_status status = epas_status_of(proposal->rc, proposal->result);
-    (void)owner;
-    proposal_release(proposal);
+    struct epas_call *call = arg;
+    const struct epas_status status = epas_status_of(rc, result);
     call->committed(call, status);
 }
 
-bool epas_call_propose(struct epas_call *call, const Store__Command *command,
-                       void (*committed)(struct epas_call *call, struct epas_status status),
-                       struct epas_status *ret_status)
+void epas_call_propose(struct epas_call *call, const Store__Command *command,
+                       void (*committed)(struct epas_call *call, struct epas_status status))
 {
     call->committed = committed;
-    call->proposal = (struct proposal){.home = call->web->loop, .answered = epas_call_answered};
-    proposal_fill(&call->proposal, command);
-    const int rc = replica_propose(call->web->replica, &call->proposal);
-    if (rc >= 0)
-        return true;
-    proposal_release(&call->proposal);
-    *ret_status = epas_status_of(rc, NULL);
-    return false;
+    commit_send(call->web->replica, call->web->loop, command, epas_call_answered, call);
 }
 
 const char *epas_call_text(struct epas_call *call, const struct xml_node *element)

@@ -6,7 +6,7 @@
 #include "node/auth/auth_token.h"
 #include "node/web/web_context.h"
 #include "proto/soap/soap_envelope.h"
-#include "replication/raft/proposal.h"
+#include "presenced/store/v1/store.pb-c.h"
 
 #define EPAS_CALL_NS "urn:cisco:epas:soap"
 
@@ -20,7 +20,6 @@ struct epas_status {
 
 /* Allocated in the request's arena, so the reply frees it. */
 struct epas_call {
-    struct proposal proposal;
     struct httpd_request *http;
     struct web_context *web;
     const struct statedb_view *view;
@@ -42,11 +41,9 @@ void epas_call_reply(struct epas_call *call);
 void epas_call_fault(struct epas_call *call, enum soap_envelope_fault fault,
                      const char *reason);
 
-/* Proposes a command. Returns true if committed will be called with its status, or false and
- * the status. */
-bool epas_call_propose(struct epas_call *call, const Store__Command *command,
-                       void (*committed)(struct epas_call *call, struct epas_status status),
-                       struct epas_status *ret_status);
+/* Proposes a command, and calls committed later with its status. */
+void epas_call_propose(struct epas_call *call, const Store__Command *command,
+                       void (*committed)(struct epas_call *call, struct epas_status status));
 
 /* The text of an element, which may be NULL, without surrounding white space. Never NULL. */
 const char *epas_call_text(struct epas_call *call, const struct xml_node *element);

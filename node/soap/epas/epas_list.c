@@ -89,9 +89,10 @@ static void list_continue(struct epas_call *call, struct epas_list *list)
     do {
         if (!entry->element)
             continue;
-        if (entry->first && entry->status.code == EPAS_OK &&
-            epas_call_propose(call, &entry->first->command, list_committed, &entry->status))
+        if (entry->first && entry->status.code == EPAS_OK) {
+            epas_call_propose(call, &entry->first->command, list_committed);
             return;
+        }
         list->is_unavailable = entry->status.code == EPAS_UNAVAILABLE;
         xml_builder_open(&call->out, "epas:status");
         list->type->describe(call, entry);

@@ -134,7 +134,6 @@ static void preferences_store(struct epas_call *call, struct span payload)
     Store__ItemOptions options = STORE__ITEM_OPTIONS__INIT;
     Store__ItemStep step = STORE__ITEM_STEP__INIT, *steps = &step;
     Store__ItemsChange change = STORE__ITEMS_CHANGE__INIT;
-    struct epas_status status;
     options.fields = APPLY_ITEM_ACCESS | APPLY_ITEM_ITEMS_MAX;
     options.access = STORE__ITEM_ACCESS__ACCESS_WHITELIST;
     options.items_max = UINT32_MAX;
@@ -152,9 +151,8 @@ static void preferences_store(struct epas_call *call, struct span payload)
     change.items_max = call->settings.items_max;
     change.size_max = call->settings.items_size_max +
                       read_conversation_size(call->view, span_text(call->user));
-    if (!epas_call_propose(call, STORE_COMMAND(ITEMS_CHANGE, items_change, &change),
-                           preferences_stored, &status))
-        preferences_stored(call, status);
+    epas_call_propose(call, STORE_COMMAND(ITEMS_CHANGE, items_change, &change),
+                      preferences_stored);
 }
 
 /* Applies the request to the stored element. Returns false if a property has no name. */

@@ -199,12 +199,10 @@ void epas_session_logout(struct epas_call *call)
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     const struct jwt_claims *claims = &call->session.claims;
     const bool is_application = call->session.account.directory.user_id == NULL;
-    struct epas_status status;
     grant_revocation_stage_id(
         &batch, claims->id,
         claims->expires_s + (is_application ? CHILD_LIFETIME_MAX_S : SINGLE_USE_LIFETIME_S));
-    if (!epas_call_propose(call, object_batch_command(&batch), session_logged_out, &status))
-        session_logged_out(call, status);
+    epas_call_propose(call, object_batch_command(&batch), session_logged_out);
 }
 
 void epas_session_one_time_password(struct epas_call *call)

@@ -10,12 +10,12 @@
 #include "cluster/ha/redirect.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "node/soap/pws/pws_presence.h"
+#include "replication/commit_send.h"
 #include "replication/replica.h"
 
 enum { PWS_SESSIONS_MAX = 500000 };
 
 struct pws_revocation {
-    struct proposal proposal;
     struct pws_service *service;
     struct pws_call *call; /* the logout that waits for it, or NULL */
 };
@@ -101,14 +101,12 @@ void pws_session_authenticate(struct pws_call *call, void (*next)(struct pws_cal
 
 /* ---- Ending ----------------------------------------------------------------------------- */
 
-static void pws_session_revoked(struct proposal *proposal, void *owner)
+static void pws_session_revoked(int rc, const Store__Result *result, void *arg)
 {
-    struct pws_revocation *r = CONTAINER_OF(proposal, struct pws_revocation, proposal);
+    struct pws_revocation *r = arg;
+    (void)result;
     struct pws_service *service = r->service;
     struct pws_call *call = r->call;
-    const int rc = proposal->rc;
-    (void)owner;
-    proposal_release(proposal);
     free(r);
     if (rc < 0)
         log_warn("pws: cannot revoke a session key", LOG_RC(rc));
@@ -127,19 +125,14 @@ static void pws_session_revoke(struct pws_service *service, const char *uid, uin
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     struct pws_revocation *r = mem_zeroed(1, sizeof(*r));
     *r = (struct pws_revocation){
-        .proposal = {.home = service->web.loop, .answered = pws_session_revoked},
-        .service = service,
-        .call = call};
+
+        .service = service, .call = call};
     /* The keys that an application obtained outlast its own by up to one lifetime. */
     grant_revocation_stage_id(&batch, uid,
                               expires_s + service->settings.soap_session_ms / 1000);
-    proposal_fill(&r->proposal, object_batch_command(&batch));
     service->proposal_count++;
-    const int rc = replica_propose(service->web.replica, &r->proposal);
-    if (rc < 0) {
-        r->proposal.rc = rc;
-        pws_session_revoked(&r->proposal, NULL);
-    }
+    commit_send(service->web.replica, service->web.loop, object_batch_command(&batch),
+                pws_session_revoked, r);
 }
 
 void pws_session_end(struct pws_entry *session, void (*done)(void *arg), void *arg)

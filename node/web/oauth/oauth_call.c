@@ -4,13 +4,13 @@
 #include <strings.h>
 
 #include "base/util/cleanup.h"
-#include "base/util/container_of.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/http/http_params.h"
 #include "proto/rpc/object/kinds_oauth.h"
+#include "replication/commit_send.h"
 #include "replication/replica.h"
 
 enum { OAUTH_HOST_MAX = 262 }; /* a DNS name and a port */
@@ -167,14 +167,12 @@ void oauth_call_authenticate(struct oauth_call *call, void (*next)(struct oauth_
 
 /* ---- Writing to the store --------------------------------------------------------------- */
 
-static void oauth_call_committed(struct proposal *proposal, void *owner)
+static void oauth_call_committed(int rc, const Store__Result *result, void *arg)
 {
-    struct oauth_call *call = CONTAINER_OF(proposal, struct oauth_call, proposal);
-    const bool is_applied = proposal->rc == 0;
-    const bool is_done = is_applied && grant_revocation_is_done(proposal->result);
+    struct oauth_call *call = arg;
+    const bool is_applied = rc == 0;
+    const bool is_done = is_applied && grant_revocation_is_done(result);
     void (*refused)(struct oauth_call * call) = STEAL(call->refused);
-    (void)owner;
-    proposal_release(proposal);
     if (is_done)
         call->next(call);
     else if (is_applied && refused)
@@ -188,14 +186,8 @@ void oauth_call_commit(struct oauth_call *call, struct object_batch *batch,
                        void (*next)(struct oauth_call *call))
 {
     call->next = next;
-    call->proposal =
-        (struct proposal){.home = call->web->loop, .answered = oauth_call_committed};
-    proposal_fill(&call->proposal, object_batch_command(batch));
-    const int rc = replica_propose(call->web->replica, &call->proposal);
-    if (rc < 0) {
-        call->proposal.rc = rc;
-        oauth_call_committed(&call->proposal, NULL);
-    }
+    commit_send(call->web->replica, call->web->loop, object_batch_command(batch),
+                oauth_call_committed, call);
 }
 
 static const char *oauth_call_origin(struct httpd_request *http)

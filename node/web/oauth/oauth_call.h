@@ -11,7 +11,6 @@
 #include "node/auth/auth_token.h"
 #include "node/web/web_context.h"
 #include "presenced/admin/v1/oauth.pb-c.h"
-#include "replication/raft/proposal.h"
 
 #define OAUTH_CALL_AUTHORIZE_PATH "/ssosp/oauth/authorize"
 #define OAUTH_CALL_TOKEN_PATH     "/ssosp/oauth/token"
@@ -20,7 +19,6 @@
 
 /* Allocated in the request's arena, so the reply frees it. */
 struct oauth_call {
-    struct proposal proposal;
     struct httpd_request *http;
     struct web_context *web;
     const struct statedb_view *view;

@@ -12,8 +12,8 @@
 #include "cluster/services/push/push_provider.h"
 #include "cluster/services/push/push_room.h"
 #include "node/im/core/im.h"
+#include "node/im/core/im_commit.h"
 #include "node/im/core/packet.h"
-#include "node/im/remote/remote_command.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xml/xml_writer.h"
@@ -65,7 +65,7 @@ static void enable_commit(const struct xmpp_iq *iq, struct object_batch *batch)
     stanza.from = session_info_address(iq->xmpp->session);
     stanza.to = address_full(&iq->to);
     xmpp_iq_ticket(&(struct xmpp_iq){.stanza = &stanza}, &answer->ticket);
-    remote_command_propose(iq->worker, object_batch_command(batch), enable_committed, answer);
+    im_commit(iq->worker, object_batch_command(batch), enable_committed, answer);
     session_handled(iq->xmpp->session, iq->n);
 }
 
@@ -310,6 +310,6 @@ void iq_push_answered(struct im_worker *w, const struct stanza *answer, struct s
             ->row->expires_us = push_device_expiry_us(device);
     }
     if (batch.count)
-        remote_command_propose(w, object_batch_command(&batch),
-                               is_over ? enable_forgotten : enable_noted, NULL);
+        im_commit(w, object_batch_command(&batch), is_over ? enable_forgotten : enable_noted,
+                  NULL);
 }

@@ -11,8 +11,8 @@
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "node/im/core/im.h"
+#include "node/im/core/im_commit.h"
 #include "node/im/core/packet.h"
-#include "node/im/remote/remote_command.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/im/room/rooms.h"
 #include "node/im/stream/input_order.h"
@@ -157,8 +157,8 @@ static void muc_iq_change_for_remote(struct xmpp_iq *iq, Store__RoomChange *chan
     remote->worker = iq->worker;
     xmpp_iq_ticket(iq, &remote->ticket);
     change->requester = muc_iq_text(iq->arena, iq->stanza->from);
-    remote_command_propose(iq->worker, STORE_COMMAND(ROOM_CHANGE, room_change, change),
-                           muc_iq_changed_for_remote, remote);
+    im_commit(iq->worker, STORE_COMMAND(ROOM_CHANGE, room_change, change),
+              muc_iq_changed_for_remote, remote);
 }
 
 void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change)

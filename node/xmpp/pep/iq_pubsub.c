@@ -8,9 +8,9 @@
 #include "base/util/strbuf.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "node/im/core/im.h"
+#include "node/im/core/im_commit.h"
 #include "node/im/core/packet.h"
 #include "node/im/presence/pep_notify.h"
-#include "node/im/remote/remote_command.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/pep/legacy_bookmarks.h"
@@ -261,9 +261,8 @@ static void pubsub_subscribe_remote(const struct xmpp_iq *iq, struct span node,
     subscribe.owner = arena_text(iq->arena, address_full(&iq->to));
     subscribe.node = arena_text(iq->arena, node);
     subscribe.is_cancelled = is_cancelled;
-    remote_command_propose(iq->worker,
-                           STORE_COMMAND(ITEM_SUBSCRIBE, item_subscribe, &subscribe),
-                           pubsub_subscribed_remote, remote);
+    im_commit(iq->worker, STORE_COMMAND(ITEM_SUBSCRIBE, item_subscribe, &subscribe),
+              pubsub_subscribed_remote, remote);
 }
 
 /* The owner and presence subscribers are subscribed implicitly (XEP-0163, 3), so their requests

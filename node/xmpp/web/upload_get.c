@@ -24,8 +24,8 @@
 #include "node/xmpp/web/upload_reply.h"
 #include "proto/auth/upload_slot.h"
 #include "proto/http/http_range.h"
+#include "replication/commit_send.h"
 #include "replication/raft/command.h"
-#include "replication/raft/proposal.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_upload.h"
 #include "replication/replica.h"
@@ -50,7 +50,6 @@ struct upload_get {
     struct http_exchange *x;
     char id[FILE_STORE_ID_SIZE];
     char client[LOGIN_EVENT_ADDRESS_SIZE];
-    struct proposal record; /* of the download, for the compliance record */
     struct file_store_label label;
     int fd;
     uint64_t from, left; /* offset and size of the bytes still to send */
@@ -68,7 +67,6 @@ static void get_free(struct upload_get *g)
     if (g->fd >= 0)
         (void)close(g->fd);
     strbuf_done(&g->piece);
-    proposal_release(&g->record);
     free(g);
     c2s_web_file_count(service, -1);
 }
@@ -207,13 +205,12 @@ static void get_respond(struct upload_get *g)
     upload_get_drained(g);
 }
 
-static void get_recorded(struct proposal *p, void *owner)
+static void get_recorded(int rc, const Store__Result *result, void *arg)
 {
-    struct upload_get *g = CONTAINER_OF(p, struct upload_get, record);
-    (void)owner;
+    struct upload_get *g = arg;
     if (!g->c)
         get_free(g);
-    else if (p->rc < 0 || p->result->outcome != STORE__RESULT__OUTCOME__DONE)
+    else if (rc < 0 || result->outcome != STORE__RESULT__OUTCOME__DONE)
         upload_reply(get_end(g), 503, SPAN("The download cannot be recorded now.\n"));
     else
         get_respond(g);
@@ -239,18 +236,14 @@ static void get_record(struct upload_get *g)
     download.file = &file;
     download.client_address = g->client;
     download.node_id = g->place->node_id;
-    proposal_fill(&g->record,
-                  STORE_COMMAND(COMPLIANCE_DOWNLOAD, compliance_download, &download));
-    g->record.home = g->loop;
-    g->record.answered = get_recorded;
     struct replica_status status;
     replica_status(g->place->replica, &status);
-    const int rc =
-        status.is_ready ? replica_propose(g->place->replica, &g->record) : ERR_NOT_LEADER;
-    if (rc < 0) {
-        g->record.rc = rc;
-        get_recorded(&g->record, NULL);
-    }
+    if (status.is_ready)
+        commit_send(g->place->replica, g->loop,
+                    STORE_COMMAND(COMPLIANCE_DOWNLOAD, compliance_download, &download),
+                    get_recorded, g);
+    else
+        get_recorded(ERR_NOT_LEADER, NULL, g);
 }
 
 /* Whether the file is past upload.keep_days, although a hold may keep its bytes. */
