@@ -7,9 +7,6 @@
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "node/presence_node_core.h"
-#include "node/pws_server.h"
-#include "node/sip_server.h"
-#include "node/web_server.h"
 
 /* All listeners read the same files, so the first refusal stands for the others. */
 void node_reload_certificates(void *arg)
@@ -20,9 +17,10 @@ void node_reload_certificates(void *arg)
 
     for (size_t i = 0; i < C2S_LISTENER_COUNT; i++)
         is_refused |= tls_context_reload(node->tls[i], is_refused ? &repeated : &why) < 0;
-    is_refused |= web_server_reload(node->web, is_refused ? &repeated : &why) < 0;
-    is_refused |= sip_server_reload(node->sip, is_refused ? &repeated : &why) < 0;
-    is_refused |= pws_server_reload(node->pws, is_refused ? &repeated : &why) < 0;
+    is_refused |=
+        service_thread_reload_all(&node->web_threads, is_refused ? &repeated : &why) < 0;
+    is_refused |=
+        service_thread_reload_all(&node->hub_threads, is_refused ? &repeated : &why) < 0;
     is_refused |= admin_server_reload(node->admin, is_refused ? &repeated : &why) < 0;
     if (is_refused)
         log_error("tls: certificate refused, keeping the previous one",

@@ -23,7 +23,6 @@
 #include "node/auth/credentials.h"
 #include "node/calendar/calendar_thread.h"
 #include "node/im/spool/spool.h"
-#include "node/loop_call.h"
 #include "node/node_cluster.h"
 #include "node/node_dir.h"
 #include "node/node_health.h"
@@ -40,6 +39,7 @@
 #include "node/pws_server.h"
 #include "node/sip_server.h"
 #include "node/stop_watchdog.h"
+#include "node/thread/loop_call.h"
 #include "node/web_server.h"
 #include "node/worker_set.h"
 #include "node/xmpp/c2s/c2s.h"
@@ -272,8 +272,7 @@ static void node_front_end_closed(void *arg)
 static void node_hub_closed(void *arg)
 {
     struct presence_node *node = arg;
-    if (--node->hub_count == 0)
-        worker_set_close(node->workers);
+    worker_set_close(node->workers);
 }
 
 /* Ended sessions wait until their end is committed, which needs a leader. Without one, close
@@ -304,11 +303,8 @@ static void node_stop(struct presence_node *node, enum presence_node_exit why)
     stop_watchdog_step(node->watchdog, "client sessions");
     loop_timer_after(node->main, &node->session_teardown_end, NODE_LEADERLESS_MS);
     node->front_end_count = 2;
-    web_server_close(node->web, node->main, node_front_end_closed, node);
-    node->hub_count = 3;
-    calendar_thread_close(node->calendar, node->main, node_hub_closed, node);
-    sip_server_close(node->sip, node->main, node_hub_closed, node);
-    pws_server_close(node->pws, node->main, node_hub_closed, node);
+    service_thread_close_all(&node->web_threads, node->main, node_front_end_closed, node);
+    service_thread_close_all(&node->hub_threads, node->main, node_hub_closed, node);
 }
 
 /* ---- Startup, from the lowest layer up -------------------------------------------------- */
@@ -438,9 +434,11 @@ static int node_open_web(struct presence_node *node, struct strbuf *why)
                                         .admin = node->admin,
                                         .pool = node->pool,
                                         .credentials = node->credentials};
-    const int rc = web_server_open(&context, &node->web, why);
+    const int rc = web_server_open(&context, &node->web_threads, &node->web, why);
     strbuf_add_text(&node->listener_warning, web_server_warning(node->web));
-    return rc < 0 ? rc : pws_server_open(&context, &node->pws, &node->listener_warning, why);
+    return rc < 0 ? rc
+                  : pws_server_open(&context, &node->hub_threads, &node->pws,
+                                    &node->listener_warning, why);
 }
 
 static int node_open_sip(struct presence_node *node, struct strbuf *why)
@@ -450,7 +448,7 @@ static int node_open_sip(struct presence_node *node, struct strbuf *why)
                                         .cluster = node->cluster,
                                         .admin = node->admin,
                                         .credentials = node->credentials};
-    const int rc = sip_server_open(&context, &node->sip, why);
+    const int rc = sip_server_open(&context, &node->hub_threads, &node->sip, why);
     const char *sip = sip_server_warning(node->sip);
     strbuf_printf(&node->listener_warning, "%s%s",
                   node->listener_warning.size && sip[0] ? "; " : "", sip);
@@ -472,6 +470,16 @@ static bool node_is_serving(void *arg)
     return node_phase_of(arg) == NODE_SERVING;
 }
 
+static void node_watch_services(struct presence_node *node,
+                                const struct service_thread_set *set)
+{
+    for (const struct service_thread *t = set->first; t; t = t->next) {
+        node_monitor_add_loop(node->watch, t->loop);
+        if (t->server_tls)
+            node_monitor_add_context(node->watch, t->server_tls);
+    }
+}
+
 static int node_watch_threads(struct presence_node *node)
 {
     const struct node_health_config health = {.main = node->main,
@@ -488,9 +496,8 @@ static int node_watch_threads(struct presence_node *node)
         node_monitor_add_loop(node->watch, cluster_loop(node->cluster));
     for (size_t i = 0; i < C2S_LISTENER_COUNT; i++)
         node_monitor_add_context(node->watch, node->tls[i]);
-    web_server_watch(node->web, node->watch);
-    sip_server_watch(node->sip, node->watch);
-    pws_server_watch(node->pws, node->watch);
+    node_watch_services(node, &node->web_threads);
+    node_watch_services(node, &node->hub_threads);
     return node_health_open(&health, &node->health);
 }
 
@@ -520,7 +527,7 @@ static int node_open(struct presence_node *node, struct strbuf *why)
     if (rc == 0)
         rc = node_open_sip(node, why);
     if (rc == 0)
-        rc = calendar_thread_open(node->replica, &node->calendar);
+        rc = calendar_thread_open(node->replica, &node->hub_threads, &node->calendar);
     if (rc == 0)
         rc = node_watch_threads(node);
     return rc;
@@ -530,10 +537,8 @@ static int node_open(struct presence_node *node, struct strbuf *why)
 static void node_done(struct presence_node *node)
 {
     stop_watchdog_step(node->watchdog, "service threads");
-    web_server_halt(node->web);
-    sip_server_halt(node->sip);
-    calendar_thread_halt(node->calendar);
-    pws_server_halt(node->pws);
+    service_thread_halt_all(&node->web_threads);
+    service_thread_halt_all(&node->hub_threads);
     admin_server_halt(node->admin);
     pool_free(node->pool);               /* a login's job may still return to the admin loop */
     credentials_halt(node->credentials); /* so may a job of an LDAP thread */
@@ -547,6 +552,8 @@ static void node_done(struct presence_node *node)
     cluster_free(node->cluster);
     stop_watchdog_step(node->watchdog, "worker threads");
     worker_set_free(node->workers);
+    service_thread_free_all(&node->web_threads);
+    service_thread_free_all(&node->hub_threads);
     web_server_free(node->web);
     sip_server_free(node->sip);
     calendar_thread_free(node->calendar);

@@ -7,6 +7,7 @@
 #include "node/node_rejoin.h"
 #include "node/node_report.h"
 #include "node/presence_node.h"
+#include "node/thread/service_thread.h"
 #include "node/xmpp/c2s/c2s.h"
 
 enum node_phase {
@@ -49,7 +50,8 @@ struct presence_node {
     struct sip_server *sip;
     struct calendar_thread *calendar;
     struct pws_server *pws;
-    unsigned hub_count;             /* services on a hub that are still closing */
+    struct service_thread_set web_threads;
+    struct service_thread_set hub_threads; /* those that call into the workers */
     struct strbuf listener_warning; /* from web, pws and sip; constant once they are open */
     unsigned front_end_count;       /* worker set and web server, while closing */
     struct node_jobs *jobs;         /* NULL unless serving */

@@ -9,10 +9,10 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
 #include "node/auth/auth_service.h"
-#include "node/loop_call.h"
-#include "node/node_monitor.h"
 #include "node/soap/pws/pws_listing.h"
 #include "node/soap/pws/pws_routes.h"
+#include "node/thread/loop_call.h"
+#include "node/thread/service_thread.h"
 #include "node/web_listener.h"
 #include "replication/replica.h"
 
@@ -26,10 +26,7 @@ struct pws_server {
     struct im *im;
     struct atomic_cell may_serve; /* set by the main thread, after im */
     bool is_opened;               /* on the service's thread */
-    bool is_started, is_closing;
-    struct loop *home;
-    void (*closed)(void *arg);
-    void *arg;
+    struct service_thread thread;
 };
 
 /* ---- On the service's thread ------------------------------------------------------------ */
@@ -73,9 +70,7 @@ static void pws_server_queried(struct message *self, void *owner)
 static void pws_server_service_closed(void *arg)
 {
     struct pws_server *server = arg;
-    loop_stop(server->service.web.loop);
-    if (server->home)
-        loop_call_send(server->home, server->closed, server->arg);
+    service_thread_closed(&server->thread);
 }
 
 static void pws_server_close_service(void *arg)
@@ -107,8 +102,8 @@ static void pws_server_close_ports(void *arg)
 
 /* ---- On the main thread ----------------------------------------------------------------- */
 
-int pws_server_open(const struct web_context *context, struct pws_server **ret_server,
-                    struct strbuf *warning, struct strbuf *why)
+int pws_server_open(const struct web_context *context, struct service_thread_set *threads,
+                    struct pws_server **ret_server, struct strbuf *warning, struct strbuf *why)
 {
     const struct node_config *node = context->node;
     struct pws_server *server = mem_zeroed(1, sizeof(*server));
@@ -118,9 +113,11 @@ int pws_server_open(const struct web_context *context, struct pws_server **ret_s
     if (node->role == NODE_CONFIG_WITNESS || node->kind != NODE_CONFIG_CENTRAL)
         return 0;
     *web = *context;
-    int rc = loop_new("pws", PWS_SERVER_MAILBOX_MAX, &web->loop);
+    server->thread = (struct service_thread){.close = pws_server_close_ports, .arg = server};
+    int rc = service_thread_init(&server->thread, threads, "pws", PWS_SERVER_MAILBOX_MAX);
     if (rc < 0)
         return rc;
+    web->loop = server->thread.loop;
     web->auth = auth_service_new(web->credentials, web->loop);
     struct web_listener listener = {.context = web,
                                     .mounts = &mount,
@@ -136,10 +133,8 @@ int pws_server_open(const struct web_context *context, struct pws_server **ret_s
     if (rc == 0)
         rc = web_listener_open(&listener, "pws_http", &node->listeners.pws_http, NULL,
                                &server->ports[1]);
-    if (rc == 0)
-        rc = loop_start(web->loop);
-    server->is_started = rc == 0;
-    return rc;
+    server->thread.server_tls = server->tls;
+    return rc == 0 ? service_thread_start(&server->thread) : rc;
 }
 
 void pws_server_serve(struct pws_server *server, struct im *im)
@@ -148,19 +143,6 @@ void pws_server_serve(struct pws_server *server, struct im *im)
     atomic_cell_set(&server->may_serve, 1);
     if (server->service.web.loop)
         loop_call_send(server->service.web.loop, pws_server_open_service, server);
-}
-
-void pws_server_watch(struct pws_server *server, struct node_monitor *watch)
-{
-    if (!server->tls)
-        return;
-    node_monitor_add_loop(watch, server->service.web.loop);
-    node_monitor_add_context(watch, server->tls);
-}
-
-int pws_server_reload(struct pws_server *server, struct strbuf *why)
-{
-    return server->tls ? tls_context_reload(server->tls, why) : 0;
 }
 
 int pws_server_ask(struct pws_server *server, struct pws_admin_query *query)
@@ -173,36 +155,10 @@ int pws_server_ask(struct pws_server *server, struct pws_admin_query *query)
     return loop_post(server->service.web.loop, &query->message);
 }
 
-void pws_server_close(struct pws_server *server, struct loop *home, void (*closed)(void *arg),
-                      void *arg)
-{
-    server->is_closing = true;
-    server->home = home;
-    server->closed = closed;
-    server->arg = arg;
-    if (server->service.web.loop)
-        loop_call_send(server->service.web.loop, pws_server_close_ports, server);
-    else if (closed)
-        closed(arg);
-}
-
-void pws_server_halt(struct pws_server *server)
-{
-    if (!server || !server->service.web.loop)
-        return;
-    if (!server->is_closing)
-        pws_server_close(server, NULL, NULL, NULL);
-    if (server->is_started)
-        loop_join(server->service.web.loop);
-    else
-        loop_run(server->service.web.loop);
-}
-
 void pws_server_free(struct pws_server *server)
 {
     if (!server)
         return;
-    loop_free(server->service.web.loop);
     auth_service_free(server->service.web.auth);
     tls_context_free(server->tls);
     free(server);

@@ -11,8 +11,6 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/telephony/phone/phone_users.h"
 #include "node/im/hub/im_hub.h"
-#include "node/loop_call.h"
-#include "node/node_monitor.h"
 #include "node/sip/core/sip_client.h"
 #include "node/sip/core/sip_dispatch.h"
 #include "node/sip/core/sip_random.h"
@@ -22,6 +20,8 @@
 #include "node/sip/transport/sip_connection.h"
 #include "node/sip/transport/sip_locator.h"
 #include "node/sip/transport/sip_transport.h"
+#include "node/thread/loop_call.h"
+#include "node/thread/service_thread.h"
 #include "proto/xml/xml_document.h"
 #include "replication/replica.h"
 
@@ -40,10 +40,7 @@ struct sip_server {
     struct strbuf warning;
     struct atomic_cell may_serve; /* set by the main thread */
     bool is_opened;               /* on the SIP thread: the modules are or were open */
-    bool is_started, is_closing;
-    struct loop *home;
-    void (*closed)(void *arg);
-    void *arg;
+    struct service_thread thread;
 };
 
 /* ---- On the SIP thread ------------------------------------------------------------------ */
@@ -138,9 +135,7 @@ static void sip_server_hub_closed(void *arg)
     sip_locator_free(context->locator);
     sip_transport_close(context->transport);
     sip_dispatch_free(context->dispatch);
-    loop_stop(context->loop);
-    if (server->home)
-        loop_call_send(server->home, server->closed, server->arg);
+    service_thread_closed(&server->thread);
 }
 
 static void sip_server_close_modules(void *arg)
@@ -159,8 +154,8 @@ static void sip_server_close_modules(void *arg)
 
 /* ---- On the main thread ----------------------------------------------------------------- */
 
-int sip_server_open(const struct sip_context *context, struct sip_server **ret_server,
-                    struct strbuf *why)
+int sip_server_open(const struct sip_context *context, struct service_thread_set *threads,
+                    struct sip_server **ret_server, struct strbuf *why)
 {
     const struct node_config *node = context->node;
     struct sip_server *server = mem_zeroed(1, sizeof(*server));
@@ -173,9 +168,11 @@ int sip_server_open(const struct sip_context *context, struct sip_server **ret_s
          !node->listeners.sip_wss.is_enabled))
         return 0;
     *own = *context;
-    int rc = loop_new("sip", SERVER_MAILBOX_MAX, &own->loop);
+    server->thread = (struct service_thread){.close = sip_server_close_modules, .arg = server};
+    int rc = service_thread_init(&server->thread, threads, "sip", SERVER_MAILBOX_MAX);
     if (rc < 0)
         return rc;
+    own->loop = server->thread.loop;
     cluster_settings_reset(&server->settings);
     own->settings = &server->settings;
     own->random = &server->random;
@@ -186,10 +183,11 @@ int sip_server_open(const struct sip_context *context, struct sip_server **ret_s
     own->requests = sip_requests_new(own);
     own->dispatch = sip_dispatch_new(own);
     rc = sip_transport_open(own, &events, &own->transport, &server->warning, why);
-    if (rc == 0)
-        rc = loop_start(own->loop);
-    server->is_started = rc == 0;
-    return rc;
+    if (rc < 0)
+        return rc;
+    server->thread.server_tls = own->transport->server_tls;
+    server->thread.client_tls = own->transport->client_tls;
+    return service_thread_start(&server->thread);
 }
 
 void sip_server_serve(struct sip_server *server, struct im *im, const char *domain)
@@ -199,21 +197,6 @@ void sip_server_serve(struct sip_server *server, struct im *im, const char *doma
     atomic_cell_set(&server->may_serve, 1);
     if (server->context.loop)
         loop_call_send(server->context.loop, sip_server_open_modules, server);
-}
-
-void sip_server_watch(struct sip_server *server, struct node_monitor *watch)
-{
-    if (!server->context.loop)
-        return;
-    node_monitor_add_loop(watch, server->context.loop);
-    node_monitor_add_context(watch, server->context.transport->server_tls);
-}
-
-int sip_server_reload(struct sip_server *server, struct strbuf *why)
-{
-    const struct sip_transport *transport = server->context.transport;
-    const int rc = transport ? tls_context_reload(transport->server_tls, why) : 0;
-    return transport && rc == 0 ? tls_context_reload(transport->client_tls, why) : rc;
 }
 
 const char *sip_server_warning(const struct sip_server *server)
@@ -231,36 +214,10 @@ int sip_server_list(struct sip_server *server, struct sip_admin_query *query)
     return loop_post(server->context.loop, &query->message);
 }
 
-void sip_server_close(struct sip_server *server, struct loop *home, void (*closed)(void *arg),
-                      void *arg)
-{
-    server->is_closing = true;
-    server->home = home;
-    server->closed = closed;
-    server->arg = arg;
-    if (server->context.loop)
-        loop_call_send(server->context.loop, sip_server_close_modules, server);
-    else if (closed)
-        closed(arg);
-}
-
-void sip_server_halt(struct sip_server *server)
-{
-    if (!server || !server->context.loop)
-        return;
-    if (!server->is_closing)
-        sip_server_close(server, NULL, NULL, NULL);
-    if (server->is_started)
-        loop_join(server->context.loop);
-    else
-        loop_run(server->context.loop);
-}
-
 void sip_server_free(struct sip_server *server)
 {
     if (!server)
         return;
-    loop_free(server->context.loop);
     sip_transport_free(server->context.transport);
     phone_users_free(server->context.users);
     xml_document_parser_free(server->context.xml);

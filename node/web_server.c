@@ -10,10 +10,10 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/http/httpd_relay.h"
 #include "node/auth/auth_service.h"
-#include "node/loop_call.h"
-#include "node/node_monitor.h"
 #include "node/soap/axl/axl_routes.h"
 #include "node/soap/epas/epas_routes.h"
+#include "node/thread/loop_call.h"
+#include "node/thread/service_thread.h"
 #include "node/web/edge/edge_service.h"
 #include "node/web/oauth/oauth_routes.h"
 #include "node/web/sso/sso_service.h"
@@ -50,33 +50,35 @@ struct web_thread {
     struct httpd *ports[WEB_PORTS_MAX];
     size_t port_count, closing_count;
     uint64_t opened_ms;
-    bool is_started;
+    struct service_thread base;
 };
 
 struct web_server {
     struct tls_context *tls;
     struct web_thread threads[WEB_THREADS];
-    size_t thread_count, closing_count;
+    size_t thread_count;
     struct httpd_relay relay; /* to the first thread */
     struct strbuf warning;
     struct atomic_cell is_available; /* set by any thread, and never cleared */
-    bool is_closing;
-    struct loop *home;
-    void (*closed)(void *arg);
-    void *arg;
 };
 
 /* ---- Opening ---------------------------------------------------------------------------- */
 
-static int web_add_thread(struct web_server *server, const struct web_context *context,
-                          const char *name, const struct web_service *const *services)
+static void web_close_ports(void *arg);
+
+static int web_add_thread(struct web_server *server, struct service_thread_set *threads,
+                          const struct web_context *context, const char *name,
+                          const struct web_service *const *services)
 {
     struct web_thread *thread = &server->threads[server->thread_count];
-    *thread =
-        (struct web_thread){.server = server, .context = *context, .opened_ms = monoclock_ms()};
-    const int rc = loop_new(name, WEB_MAILBOX_MAX, &thread->context.loop);
+    *thread = (struct web_thread){.server = server,
+                                  .context = *context,
+                                  .opened_ms = monoclock_ms(),
+                                  .base = {.close = web_close_ports, .arg = thread}};
+    const int rc = service_thread_init(&thread->base, threads, name, WEB_MAILBOX_MAX);
     if (rc < 0)
         return rc;
+    thread->context.loop = thread->base.loop;
     server->thread_count++;
     thread->context.auth = auth_service_new(context->credentials, thread->context.loop);
     auth_service_set_services(thread->context.auth, admin_server_services(context->admin));
@@ -164,8 +166,8 @@ static int web_open_public(struct web_thread *thread, struct strbuf *why)
     return rc;
 }
 
-int web_server_open(const struct web_context *context, struct web_server **ret_server,
-                    struct strbuf *why)
+int web_server_open(const struct web_context *context, struct service_thread_set *threads,
+                    struct web_server **ret_server, struct strbuf *why)
 {
     const struct node_config *node = context->node;
     struct web_server *server = mem_zeroed(1, sizeof(*server));
@@ -175,9 +177,9 @@ int web_server_open(const struct web_context *context, struct web_server **ret_s
         return 0;
     int rc = web_listener_new_tls(node, &server->tls, why);
     if (rc == 0)
-        rc = web_add_thread(server, context, "services", web_main_services);
+        rc = web_add_thread(server, threads, context, "services", web_main_services);
     if (rc == 0)
-        rc = web_add_thread(server, context, "profiles", web_profile_services);
+        rc = web_add_thread(server, threads, context, "profiles", web_profile_services);
     if (rc == 0)
         rc = web_listen(services, "services", &node->listeners.services, server->tls, why);
     if (rc == 0)
@@ -186,10 +188,9 @@ int web_server_open(const struct web_context *context, struct web_server **ret_s
         rc = web_listen(profiles, "profiles", &node->listeners.profiles, server->tls, why);
     if (rc == 0)
         rc = web_listen(profiles, "profiles_http", &node->listeners.profiles_http, NULL, why);
-    for (size_t i = 0; i < server->thread_count && rc == 0; i++) {
-        rc = loop_start(server->threads[i].context.loop);
-        server->threads[i].is_started = rc == 0;
-    }
+    services->base.server_tls = server->tls; /* both threads use it */
+    for (size_t i = 0; i < server->thread_count && rc == 0; i++)
+        rc = service_thread_start(&server->threads[i].base);
     return rc;
 }
 
@@ -203,19 +204,6 @@ void web_server_set_available(struct web_server *server)
     atomic_cell_set(&server->is_available, 1);
 }
 
-void web_server_watch(struct web_server *server, struct node_monitor *watch)
-{
-    for (size_t i = 0; i < server->thread_count; i++)
-        node_monitor_add_loop(watch, server->threads[i].context.loop);
-    if (server->tls)
-        node_monitor_add_context(watch, server->tls);
-}
-
-int web_server_reload(struct web_server *server, struct strbuf *why)
-{
-    return server->tls ? tls_context_reload(server->tls, why) : 0;
-}
-
 const char *web_server_warning(const struct web_server *server)
 {
     return strbuf_span(&server->warning).ptr;
@@ -223,23 +211,13 @@ const char *web_server_warning(const struct web_server *server)
 
 /* ---- Closing ---------------------------------------------------------------------------- */
 
-/* Runs on the originating loop. */
-static void web_thread_closed(void *arg)
-{
-    struct web_server *server = arg;
-    if (--server->closing_count == 0)
-        server->closed(server->arg);
-}
-
 static void web_close_services(void *arg)
 {
     struct web_thread *thread = arg;
     for (size_t i = 0; i < thread->service_count; i++)
         if (thread->services[i]->close)
             thread->services[i]->close(thread->mounts[i].context);
-    loop_stop(thread->context.loop);
-    if (thread->server->home)
-        loop_call_send(thread->server->home, web_thread_closed, thread->server);
+    service_thread_closed(&thread->base);
 }
 
 /* The services close in a later loop iteration: this may run inside the last handler's
@@ -262,42 +240,12 @@ static void web_close_ports(void *arg)
     web_port_closed(thread);
 }
 
-void web_server_close(struct web_server *server, struct loop *home, void (*closed)(void *arg),
-                      void *arg)
-{
-    server->is_closing = true;
-    server->home = home;
-    server->closed = closed;
-    server->arg = arg;
-    server->closing_count = server->thread_count;
-    for (size_t i = 0; i < server->thread_count; i++)
-        loop_call_send(server->threads[i].context.loop, web_close_ports, &server->threads[i]);
-    if (server->thread_count == 0 && closed)
-        closed(arg);
-}
-
-void web_server_halt(struct web_server *server)
-{
-    if (!server)
-        return;
-    if (!server->is_closing)
-        web_server_close(server, NULL, NULL, NULL);
-    for (size_t i = 0; i < server->thread_count; i++) {
-        if (server->threads[i].is_started)
-            loop_join(server->threads[i].context.loop);
-        else
-            loop_run(server->threads[i].context.loop);
-    }
-}
-
 void web_server_free(struct web_server *server)
 {
     if (!server)
         return;
-    for (size_t i = 0; i < server->thread_count; i++) {
-        loop_free(server->threads[i].context.loop);
+    for (size_t i = 0; i < server->thread_count; i++)
         auth_service_free(server->threads[i].context.auth);
-    }
     tls_context_free(server->tls);
     strbuf_done(&server->warning);
     free(server);

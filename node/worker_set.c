@@ -18,7 +18,7 @@
 #include "node/im/spool/spool.h"
 #include "node/im/spool/spool_backlog.h"
 #include "node/im/sync/im_peer.h"
-#include "node/loop_call.h"
+#include "node/thread/loop_call.h"
 #include "node/worker.h"
 #include "node/xmpp/c2s/redirect_guard.h"
 #include "node/xmpp/core/upload_config.h"

@@ -12,19 +12,17 @@
 #include "node/calendar/calendar_report.h"
 #include "node/calendar/calendar_user.h"
 #include "node/im/hub/im_hub.h"
+#include "node/thread/loop_call.h"
+#include "node/thread/service_thread.h"
 #include "proto/presence/presence_state.h"
 
 enum { CALENDAR_MAILBOX_MAX = 65536, CALENDAR_TICK_MS = 100, CALENDAR_IDLE_TICK_MS = 500 };
 
 struct calendar_thread {
-    struct message serve, close, closed_message; /* each is sent once */
+    struct service_thread base;
     struct calendar_context context;
     struct wheel_timer tick;
     struct im *im;
-    bool is_started, is_closing;
-    struct loop *home;
-    void (*closed)(void *arg);
-    void *arg;
 };
 
 /* ---- On the calendar thread ------------------------------------------------------------- */
@@ -60,9 +58,9 @@ static void calendar_thread_nodes_changed(void *arg)
     ((struct calendar_context *)arg)->has_nodes_changed = true;
 }
 
-static void calendar_thread_begin(struct message *self, void *owner)
+static void calendar_thread_begin(void *arg)
 {
-    struct calendar_thread *thread = owner;
+    struct calendar_thread *thread = arg;
     struct calendar_context *context = &thread->context;
     const struct record_table_config table = {.kind = RECORD_TABLE_CALENDARS,
                                               .changed = calendar_thread_record_changed,
@@ -71,7 +69,6 @@ static void calendar_thread_begin(struct message *self, void *owner)
     const struct im_hub_observer observer = {.nodes_changed = calendar_thread_nodes_changed,
                                              .arg = context};
 
-    (void)self;
     context->hub = im_hub_open(thread->im, context->loop);
     context->records = im_hub_open_table(context->hub, &table);
     im_hub_observe(context->hub, &observer);
@@ -103,38 +100,19 @@ static void calendar_thread_queried(struct message *self, void *owner)
         calendar_report_answer(context, query);
 }
 
-static void calendar_thread_ignore(struct message *self)
-{
-    (void)self;
-}
-
-static void calendar_thread_report_closed(struct message *self, void *owner)
-{
-    const struct calendar_thread *thread =
-        CONTAINER_OF(self, struct calendar_thread, closed_message);
-
-    (void)owner;
-    thread->closed(thread->arg);
-}
-
 static void calendar_thread_hub_closed(void *arg)
 {
     struct calendar_thread *thread = arg;
 
-    loop_stop(thread->context.loop);
-    thread->closed_message = (struct message){.deliver = calendar_thread_report_closed,
-                                              .discard = calendar_thread_ignore};
-    if (thread->home)
-        loop_reply(thread->home, &thread->closed_message);
+    service_thread_closed(&thread->base);
 }
 
-static void calendar_thread_end(struct message *self, void *owner)
+static void calendar_thread_end(void *arg)
 {
-    struct calendar_thread *thread = owner;
+    struct calendar_thread *thread = arg;
     struct calendar_context *context = &thread->context;
     void *user = NULL;
 
-    (void)self;
     if (!context->hub) {
         calendar_thread_hub_closed(thread);
         return;
@@ -154,7 +132,8 @@ static void calendar_thread_end(struct message *self, void *owner)
 
 /* ---- On other threads ------------------------------------------------------------------- */
 
-int calendar_thread_open(struct replica *replica, struct calendar_thread **ret_thread)
+int calendar_thread_open(struct replica *replica, struct service_thread_set *threads,
+                         struct calendar_thread **ret_thread)
 {
     struct calendar_thread *thread = *ret_thread = mem_zeroed(1, sizeof(*thread));
     struct calendar_context *context = &thread->context;
@@ -170,23 +149,17 @@ int calendar_thread_open(struct replica *replica, struct calendar_thread **ret_t
                          calendar_user_state_names[i]);
     calendar_poller_register_metrics(context);
     thread->tick = (struct wheel_timer){.expired = calendar_thread_tick, .arg = context};
-    int rc = loop_new("calendar", CALENDAR_MAILBOX_MAX, &context->loop);
-    if (rc < 0)
-        return rc;
-    loop_set_owner(context->loop, thread);
-    rc = loop_start(context->loop);
-    thread->is_started = rc == 0;
-    return rc;
+    thread->base = (struct service_thread){.close = calendar_thread_end, .arg = thread};
+    const int rc =
+        service_thread_init(&thread->base, threads, "calendar", CALENDAR_MAILBOX_MAX);
+    context->loop = thread->base.loop;
+    return rc < 0 ? rc : service_thread_start(&thread->base);
 }
 
 void calendar_thread_serve(struct calendar_thread *thread, struct im *im)
 {
-    if (thread->is_closing)
-        return;
     thread->im = im;
-    thread->serve =
-        (struct message){.deliver = calendar_thread_begin, .discard = calendar_thread_ignore};
-    loop_reply(thread->context.loop, &thread->serve);
+    loop_call_send(thread->context.loop, calendar_thread_begin, thread);
 }
 
 int calendar_thread_ask(struct calendar_thread *thread, struct calendar_admin_query *query)
@@ -196,32 +169,10 @@ int calendar_thread_ask(struct calendar_thread *thread, struct calendar_admin_qu
     return loop_post(thread->context.loop, &query->message);
 }
 
-void calendar_thread_close(struct calendar_thread *thread, struct loop *home,
-                           void (*closed)(void *arg), void *arg)
-{
-    thread->is_closing = true;
-    thread->home = home;
-    thread->closed = closed;
-    thread->arg = arg;
-    thread->close =
-        (struct message){.deliver = calendar_thread_end, .discard = calendar_thread_ignore};
-    loop_reply(thread->context.loop, &thread->close);
-}
-
-void calendar_thread_halt(struct calendar_thread *thread)
-{
-    if (!thread || !thread->is_started)
-        return;
-    if (!thread->is_closing)
-        calendar_thread_close(thread, NULL, NULL, NULL);
-    loop_join(thread->context.loop);
-}
-
 void calendar_thread_free(struct calendar_thread *thread)
 {
     if (!thread)
         return;
-    loop_free(thread->context.loop);
     presence_state_unref(thread->context.meeting);
     free(thread);
 }

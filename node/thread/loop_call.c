@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/loop_call.h"
+#include "node/thread/loop_call.h"
 
 #include "base/event/loop.h"
 #include "base/util/container_of.h"
