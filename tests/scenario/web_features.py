@@ -88,6 +88,31 @@ def messages_from_the_admin_api_are_shown():
 
 
 @case
+def no_character_of_a_message_is_lost():
+    node().add_users("paula", "quinn")
+    paula, quinn = f"paula@{DOMAIN}", signed_in(node(), "quinn")
+    texts = ["rm -rf /srv/*/tmp/*", "dir *.*", ">= 5", "*not bold*"]
+    with page_of("paula") as page:
+        for text in texts:
+            hint = "<unstyled xmlns='urn:xmpp:styling:0'/>" if text == texts[-1] else ""
+            quinn.send(f"<message to='{paula}' type='chat'><body>{text}</body>{hint}</message>")
+        chat.open_listed(page, f"quinn@{DOMAIN}")
+        chat.has_once(page, texts)
+        expect(page.texts(".text strong") == ["*.*"], page.texts(".text strong"))
+
+        log = "a line of a long log\n" * 1000
+        chat.say(page, log)
+        page.see(".composer .problem", "too long")
+        chat.picture(page, "long-text")
+        page.click(".composer .problem button")
+        page.see(".drafts", "message.txt")
+        page.click(chat.button("Send"))
+        expect(chat.download(page, "message.txt") == log, "the file has another text")
+        body = quinn.until(lambda e: e.findtext(CLIENT + "body")).findtext(CLIENT + "body")
+        expect(body.endswith("/message.txt"), body[:100])
+
+
+@case
 def search_finds_colleagues_with_their_state():
     n1 = node()
     for name in ("presence.temporary", "roster.auto_accept"):

@@ -33,6 +33,7 @@ export const NS = {
   receipts: "urn:xmpp:receipts",
   reference: "urn:xmpp:reference:0",
   reply: "urn:xmpp:reply:0",
+ styling: "urn:xmpp:styling:0",
   retract: "urn:xmpp:message-retract:1",
   roster: "jabber:iq:roster",
   rsm: "http://jabber.org/protocol/rsm",

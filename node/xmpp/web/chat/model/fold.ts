@@ -54,7 +54,7 @@ class Folder {
     if (!message) return false;
     this.register(item, message); // some clients correct the correction
     if (item.delivery) message.pendingChange = item;
-    if (message.kind === "text" && item.delivery !== "failed") Object.assign(message, { body: item.body, mentions: item.mentions, isEdited: true });
+    if (message.kind === "text" && item.delivery !== "failed") Object.assign(message, { body: item.body, mentions: item.mentions, isUnstyled: item.isUnstyled, isEdited: true });
     return true;
   }
 

@@ -38,6 +38,8 @@ export interface Item {
   emojis?: string[];
   reply?: { id: string; quote: string };
   file?: SharedFile;
+  /** The sender asks that the body is not styled (XEP-0393, 7). */
+  isUnstyled?: boolean;
   mentions?: Mention[];
   /** Of an own item that the server has not confirmed. */
   delivery?: "waiting" | "failed";

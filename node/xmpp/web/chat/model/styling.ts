@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Splits a body into blocks and spans: XEP-0393's styling, links and mentions. The result is only ever
-// shown as text.
+// shown as text. The styling directives stay in it, so no character of a message is lost.
 import type { Mention } from "./item";
 
 export type Span =
@@ -12,8 +12,9 @@ export type Block = { kind: "lines" | "quote"; spans: Span[] } | { kind: "pre"; 
 
 const STYLES = { "*": "bold", _: "italic", "~": "strike" } as const;
 const LINK = String.raw`https?://[^\s<>"]+`;
-// The bound keeps a line of opening marks from taking quadratic time.
-const STYLED = String.raw`(?<![\p{L}\p{N}])(?<mark>[*_~\x60])(?!\s|\k<mark>)(?<inner>[^\n]{0,500}?\S)\k<mark>(?![a-zA-Z0-9])`;
+// A span opens at the start, after white space, or after another opening directive (XEP-0393, 6.2).
+// The bound keeps a line of opening directives from taking quadratic time.
+const STYLED = String.raw`(?<!\S)(?<mark>[*_~\x60])(?!\s|\k<mark>)(?<inner>[^\n]{0,500}?\S)\k<mark>(?![a-zA-Z0-9])`;
 
 export function escapePattern(text: string): string {
   return text.replace(/[.*+?^${}()|[\]\\/]/g, "\\$&");
@@ -27,9 +28,9 @@ function trimLink(link: string): string {
   return link.slice(0, end);
 }
 
-function spansOf(text: string, mentions: Mention[]): Span[] {
+function spansOf(text: string, mentions: Mention[], isStyled = true): Span[] {
   const names = mentions.map((one) => one.text).filter(Boolean).sort((a, b) => b.length - a.length).map(escapePattern);
-  const pattern = new RegExp(`(?<link>${LINK})|${STYLED}${names.length > 0 ? `|${names.join("|")}` : ""}`, "gu");
+  const pattern = new RegExp([`(?<link>${LINK})`, ...(isStyled ? [STYLED] : []), ...names].join("|"), "gu");
   const spans: Span[] = [];
   let position = 0;
   for (let match; (match = pattern.exec(text)); ) {
@@ -37,8 +38,11 @@ function spansOf(text: string, mentions: Mention[]): Span[] {
     const found = link ? trimLink(link) : match[0];
     if (match.index > position) spans.push({ kind: "text", text: text.slice(position, match.index) });
     if (link) spans.push({ kind: "link", text: found });
-    else if (mark === "`") spans.push({ kind: "code", text: inner });
-    else if (mark) spans.push({ kind: STYLES[mark as keyof typeof STYLES], spans: spansOf(inner, mentions) });
+    else if (mark === "`") spans.push({ kind: "code", text: found });
+    else if (mark) {
+ const directive: Span = { kind: "text", text: mark };
+ spans.push({ kind: STYLES[mark as keyof typeof STYLES], spans: [directive, ...spansOf(inner, mentions), directive] });
+}
     else spans.push({ kind: "mention", text: found, jid: mentions.find((one) => one.text === found)!.jid });
     position = pattern.lastIndex = match.index + found.length;
   }
@@ -46,26 +50,23 @@ function spansOf(text: string, mentions: Mention[]): Span[] {
   return spans;
 }
 
-export function blocksOf(body: string, mentions: Mention[] = []): Block[] {
+export function blocksOf(body: string, mentions: Mention[] = [], isUnstyled = false): Block[] {
+if (isUnstyled) return [{ kind: "lines", spans: spansOf(body, mentions, false) }];
   const groups: { kind: Block["kind"]; lines: string[] }[] = [];
   let isInPre = false;
   for (const line of body.split("\n")) {
-    if (isInPre ? line === "```" : /^```[^`]*$/.test(line)) {
-      isInPre = !isInPre;
-      if (isInPre) groups.push({ kind: "pre", lines: [] });
-      continue;
-    }
-    const kind = isInPre ? "pre" : line.startsWith(">") ? "quote" : "lines";
-    if (groups.at(-1)?.kind !== kind) groups.push({ kind, lines: [] });
-    groups.at(-1)!.lines.push(kind === "quote" ? line.replace(/^> ?/, "") : line);
+    const opens: boolean = !isInPre && /^```[^`]*$/.test(line);
+const kind = isInPre || opens ? "pre" : line.startsWith(">") ? "quote" : "lines";
+if (opens || groups.at(-1)?.kind !== kind) groups.push({ kind, lines: [] });
+groups.at(-1)!.lines.push(line);
+isInPre = opens || (isInPre && line !== "```");
   }
   return groups.map(({ kind, lines }) => (kind === "pre" ? { kind, text: lines.join("\n") } : { kind, spans: spansOf(lines.join("\n"), mentions) }));
 }
 
-/** For previews and notifications: one line without the marks. */
+/** For previews and notifications: the beginning, as one line. */
 export function plain(body: string): string {
-  const flatten = (spans: Span[]): string => spans.map((span) => ("spans" in span ? flatten(span.spans) : span.text)).join("");
-  return blocksOf(body.slice(0, 300)).map((block) => ("spans" in block ? flatten(block.spans) : block.text)).join(" ").replace(/\s+/g, " ").trim();
+  return body.slice(0, 300).replace(/\s+/g, " ").trim();
 }
 
 export function isOnlyEmoji(body: string): boolean {

@@ -21,6 +21,7 @@ const RECENT_MAX = 200;
 const SEARCH_PAGES_MAX = 5;
 const SEARCH_AGAIN_MS = 5000;
 const REFLECTION_MS = 10_000;
+const TEXT_MAX = 16_000;
 const QUOTE_MAX = 160;
 
 interface Outgoing {
@@ -180,6 +181,11 @@ export interface TextOptions {
   people?: Named[];
   replyTo?: Message;
   corrects?: Message;
+}
+
+/** Why the text cannot be a message; "" if it can. */
+export function lengthProblem(text: string): string {
+ return text.length > TEXT_MAX ? t("This text is too long for a message. The limit is {0} characters.", TEXT_MAX.toLocaleString()) : "";
 }
 
 export function sendText(conversation: Conversation, body: string, { people = [], replyTo, corrects }: TextOptions = {}): void {

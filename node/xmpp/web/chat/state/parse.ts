@@ -80,7 +80,7 @@ function readContent(message: Element, isRoom: boolean): Partial<Item> {
   const invitation = child(message, "x", NS.conference);
   if (invitation && !isRoom) return { kind: "invitation", target: bare(attribute(invitation, "jid")), body: attribute(invitation, "reason") };
   if (child(message, "propose") ?? child(message, "invite", "urn:xmpp:call-invites:0")) return { kind: "call" };
-  const text = readText(message);
+  const text = { ...readText(message), isUnstyled: Boolean(child(message, "unstyled", NS.styling)) };
   if (!child(message, "body")) return isRoom && child(message, "subject") ? { kind: "subject", body: textOf(message, "subject") } : {};
   const replace = child(message, "replace", NS.correct);
   if (replace) return { ...text, kind: "correction", target: attribute(replace, "id") };

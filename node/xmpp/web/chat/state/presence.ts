@@ -20,7 +20,7 @@ export const INBOX = "urn:presenced:inbox:0";
 export const INBOX_ROOMS = "urn:presenced:inbox:rooms";
 export const FEATURES = [
   NS.caps, NS.chatStates, NS.conference, NS.correct, NS.discoInfo, NS.markers, NS.moderate, NS.muc, NS.oob, NS.reactions, NS.receipts,
-  NS.reference, NS.reply, NS.retract, "urn:xmpp:ping", "urn:xmpp:styling:0",
+  NS.reference, NS.reply, NS.retract, "urn:xmpp:ping", NS.styling,
   ...[NS.bookmarks, NS.displayed, NS.preferences, NS.temporary, INBOX, INBOX_ROOMS].map((node) => `${node}+notify`),
 ].sort();
 export const CLIENT_NAME = "presenced web chat";

@@ -17,10 +17,10 @@ function spanOf(span: Span): ComponentChildren {
   return span.kind === "code" ? <code>{span.text}</code> : span.text;
 }
 
-export function Body({ text, mentions }: { text: string; mentions: Mention[] }) {
+export function Body({ text, mentions, isUnstyled }: { text: string; mentions: Mention[]; isUnstyled?: boolean }) {
   return (
     <div class={isOnlyEmoji(text) ? "text is-emoji" : "text"} dir="auto">
-      {blocksOf(text, mentions).map((block) =>
+      {blocksOf(text, mentions, isUnstyled).map((block) =>
         block.kind === "pre" ? <pre>{block.text}</pre> : block.kind === "quote" ? <blockquote>{block.spans.map(spanOf)}</blockquote> : block.spans.map(spanOf))}
     </div>
   );

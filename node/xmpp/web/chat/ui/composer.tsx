@@ -9,7 +9,7 @@ import { summarize } from "../state/alerts";
 import { me, quietly } from "../state/client";
 import { authorName, type Conversation } from "../state/conversation";
 import { sendFiles } from "../state/files";
-import { sendText, sendTyping } from "../state/outbox";
+import { lengthProblem, sendText, sendTyping } from "../state/outbox";
 import { nameOf, person } from "../state/people";
 import { loadMembers } from "../state/room_admin";
 import { changedNow, toast } from "../state/store";
@@ -18,9 +18,8 @@ import { Avatar } from "./avatar";
 import { showEmojis } from "./emoji";
 import { DraftFile } from "./file";
 import { canEdit } from "./message";
-import { IconButton, isComposing, useOptions } from "./widgets";
+import { IconButton, isComposing, Problem, useOptions } from "./widgets";
 
-const TEXT_MAX = 16_000;
 const FILES_MAX = 10;
 const MENTIONS_SHOWN = 6;
 const PAUSE_MS = 6000; // then the user no longer counts as typing
@@ -145,6 +144,16 @@ function useMentions(conversation: Conversation, field: HTMLTextAreaElement | nu
   };
 }
 
+/** Shown while the text exceeds the limit. */
+function TooLong({ conversation, text, clear }: { conversation: Conversation; text: string; clear?: () => void }) {
+ const attach = () => {
+   const file = new File([text], "message.txt", { type: "text/plain" });
+   addFiles(conversation, [file]);
+   if (conversation.draft.files.includes(file)) clear!();
+ };
+ return <Problem text={lengthProblem(text)}>{clear && <button class="link" onClick={attach}>{t("Attach it as a file")}</button>}</Problem>;
+}
+
 export function Composer(props: Props) {
   const { conversation, context, setContext } = props;
   const { draft, title } = conversation;
@@ -152,7 +161,12 @@ export function Composer(props: Props) {
   const mentions = useMentions(conversation, field.current, insert);
   const typing = useTyping(conversation);
   const chooser = useRef<HTMLInputElement>(null);
+const clear = () => {
+field.current!.value = "";
+changed();
+};
   const submit = () => {
+if (lengthProblem(field.current!.value)) return;
     const text = field.current!.value.replace(/^\s*\n/, "").trimEnd();
     const people = text.includes("@") ? [...draft.mentioned.splice(0), ...mentionable(conversation)] : [];
     if (text && text !== edited?.body) sendText(conversation, text, { people, corrects: edited, replyTo: edited ? undefined : context?.message });
@@ -160,9 +174,8 @@ export function Composer(props: Props) {
     setContext();
     if (edited) return;
     void sendFiles(conversation, draft.files.splice(0));
-    field.current!.value = "";
-    changed();
-    showNewest(conversation);
+clear();
+showNewest(conversation);
   };
   const onKeyDown = (event: KeyboardEvent) => {
     if (isComposing(event) || event.altKey || mentions.onKeyDown(event)) return;
@@ -188,8 +201,9 @@ export function Composer(props: Props) {
       <div class="composer">
         {context && <ContextLine context={context} cancel={() => (setContext(), field.current!.focus())} />}
         {draft.files.length > 0 && <ul class="drafts" aria-label={t("Files to send")}>{draft.files.map((file) => <DraftFile file={file} remove={() => remove(file)} />)}</ul>}
-        <div class="entry">
-          <textarea ref={field} id="composer" rows={1} maxLength={TEXT_MAX} dir="auto" enterkeyhint="send" aria-label={t("Message to {0}", title)} placeholder={t("Message to {0}", title)}
+<TooLong conversation={conversation} text={field.current?.value ?? ""} clear={edited ? undefined : clear} />
+<div class="entry">
+          <textarea ref={field} id="composer" rows={1} dir="auto" enterkeyhint="send" aria-label={t("Message to {0}", title)} placeholder={t("Message to {0}", title)}
             {...mentions.attributes} onInput={() => (changed(), edited ?? typing(true))} onKeyDown={onKeyDown} onPaste={paste} onClick={update} />
           <input ref={chooser} type="file" multiple hidden onChange={({ currentTarget: input }) => (addFiles(conversation, input.files!), (input.value = ""))} />
           <IconButton icon={Paperclip} label={t("Attach files")} onClick={() => chooser.current!.click()} />

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Adding and changing contacts, and writing to several.
+import { Refused } from "../connection/account";
 import { t } from "../i18n";
 import { conversationOf } from "../state/conversation";
-import { sendText } from "../state/outbox";
+import { lengthProblem, sendText } from "../state/outbox";
 import { nameOf } from "../state/people";
 import { contacts, groupNames, saveContact } from "../state/roster";
 import { Field, FormDialog, show } from "./layers";
@@ -45,11 +46,12 @@ export function showEditContact(jid: string): void {
 
 export function showBroadcast(jids: string[]): void {
   const submit = (text: string, data: FormData) => {
+if (lengthProblem(text)) throw new Refused(lengthProblem(text));
     for (const jid of text ? pickedIn(data) : []) sendText(conversationOf({ jid, kind: "chat" }), text);
   };
   show(() => (
     <FormDialog title={t("Write to each of them")} verb={t("Send")} submit={(value, data) => submit(value("text"), data)}>
-      <label class="field">{t("Message")}<textarea name="text" rows={4} maxLength={4000} required /><small>{t("Each gets it in the chat with you, and does not see the others.")}</small></label>
+      <label class="field">{t("Message")}<textarea name="text" rows={4} required /><small>{t("Each gets it in the chat with you, and does not see the others.")}</small></label>
       <Picker label={t("Recipients")} initial={jids} isRequired />
     </FormDialog>
   ));

@@ -104,7 +104,7 @@ function Content({ message, keywords }: { message: Message; keywords: string[] }
   }
   if (kind !== "text") return <p class="notice">{summarize(message)}</p>;
   return <>
-    {body && <div class="body"><Body text={body.replace(/^\/me (?=.)/, () => `${authorName(message)} `)} mentions={[...keywords.map((text) => ({ jid: me, text })), ...mentions.map(({ jid, text }) => ({ jid: keywords.includes(text.slice(1)) && jid.includes("/") ? me : jid, text }))]} />
+    {body && <div class="body"><Body isUnstyled={message.isUnstyled} text={body.replace(/^\/me (?=.)/, () => `${authorName(message)} `)} mentions={[...keywords.map((text) => ({ jid: me, text })), ...mentions.map(({ jid, text }) => ({ jid: keywords.includes(text.slice(1)) && jid.includes("/") ? me : jid, text }))]} />
       {isEdited && <small class="edited">{t("(edited)")}</small>}</div>}
     {file && <FileCard file={file} />}
   </>;

@@ -177,18 +177,32 @@ const markup = (parts) => parts.map((part) =>
   part.kind === "text" ? part.text : part.kind === "lines" ? markup(part.spans) : `${part.kind}(${part.spans ? markup(part.spans) : part.text})`).join("");
 
 table("styling", [
-  ["spans", "*a _b_* ~c~ `*d*`", "bold(a italic(b)) strike(c) code(*d*)"],
+  ["spans", "*a _b_* ~c~ `*d*`", "bold(*a italic(_b_)*) strike(~c~) code(`*d*`)"],
+  ["after another opening directive", "*_a_*", "bold(*italic(_a_)*)"],
+  ...["rm -rf /srv/*/tmp/*", "#*Tr4x*!9", "__init__.py", "count(*), count(*)"].map((text) => [`no span in ${text}`, text, text]),
   ["marks inside words and beside spaces", "a_b_c 2 * 3 * 4 ** _ _", "a_b_c 2 * 3 * 4 ** _ _"],
   ["not across lines", "*a\nb*", "*a\nb*"],
-  ["a Korean particle", "*중요*합니다", "bold(중요)합니다"],
-  ["blocks", "> a\n> b\nc\n```js\n*d*\n```", "quote(a\nb)cpre(*d*)"],
+  ["a Korean particle", "*중요*합니다", "bold(*중요*)합니다"],
+  ["blocks", "> a\n> b\nc\n```js\n*d*\n```", "quote(> a\n> b)cpre(```js\n*d*\n```)"],
   ["a link ends before punctuation", "(see https://a.test/x_y_z).", "(see link(https://a.test/x_y_z))."],
   ["but keeps its own bracket", "https://a.test/C_(x)", "link(https://a.test/C_(x))"],
   ["only web links", "javascript:alert(1) <b>", "javascript:alert(1) <b>"],
   ["a mention", "hi @A. (x)!", "hi mention(@A. (x))!"],
 ], (body) => markup(blocksOf(body, [{ jid: "a", text: "@A. (x)" }, { jid: "b", text: "" }])));
 
-test("a preview is one line without marks", () => assert.equal(plain("> *a*\n\nb"), "a b"));
+test("a preview is one line", () => assert.equal(plain("> *a*\n\nb"), "> *a* b"));
+
+test("an unstyled body keeps only its links", () =>
+  assert.equal(markup(blocksOf("> *a* https://a.test", [], true)), "> *a* link(https://a.test)"));
+
+test("styling keeps every character of every short body", () => {
+  const textOf = (part) => part.spans?.map(textOf).join("") ?? part.text;
+  const extend = (body, depth) => {
+    assert.equal(blocksOf(body).map(textOf).join("\n"), body);
+    for (const next of depth ? ["*", "_", "`", "```", ">", " ", "\n", "a", "http://a"] : []) extend(body + next, depth - 1);
+  };
+  extend("", 5);
+});
 
 const PEOPLE = ["Anna", "Anna Adler", "김민준"].map((name, jid) => ({ jid, name }));
 table("mentions", [
