@@ -26,8 +26,9 @@ from released import PREVIOUS, released_build
 from under_test import ROOT, Place
 
 GROUP = 101  # everybody has 100 contacts
-CPU_TARGETS = {"login": 0.5, "joins": 0.5, "status": 0.45, "chat": 0.65, "room": 0.55}
-LATENCY_FACTOR, FILL_FACTOR, BYSTANDER_FACTOR, CLIENT_KB = 1.1, 0.05, 3, 40
+OPERATIONS = ("login", "joins", "status", "chat", "room")
+CPU_FACTOR = LATENCY_FACTOR = 1.1  # against the release
+BYSTANDER_FACTOR, CLIENT_KB = 3, 40
 BYSTANDERS = 100
 EJABBERD_MODULES = """  mod_caps: {}
   mod_pubsub:
@@ -87,15 +88,15 @@ def day(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]
                 load = {"users": users, "group": group, "count": options.count, "inflight": 8}
                 rounds[side].append(run(cluster, "workday", **load))
     for side, runs in rounds.items():
-        for name in CPU_TARGETS:
+        for name in OPERATIONS:
             for field in (f"{name}_{end}" for end in ("cpu_us", "p50_ms", "p99_ms", "stanzas")):
                 results[side][field] = statistics.median(figures[field] for figures in runs)
     checks: list[Check] = []
     current, before, peer = (results.get(side) for side in ("current", "baseline", "ejabberd"))
-    for name, factor in CPU_TARGETS.items():
+    for name in OPERATIONS:
         cpu = f"{name}_cpu_us"
         if current and before:
-            checks.append((f"{cpu} against the release", current[cpu] / before[cpu], factor))
+            checks.append((f"{cpu} against the release", current[cpu] / before[cpu], CPU_FACTOR))
             checks += [
                 (f"{field} against the release", current[field] / before[field], LATENCY_FACTOR)
                 for field in (f"{name}_p50_ms", f"{name}_p99_ms")
@@ -132,13 +133,12 @@ def large_room(cluster: Any, users: int, figures: Figures) -> list[Check]:
 
 
 def rooms(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
-    """The release can fill a room only with presence broadcast. The users have one contact."""
+    """The users have one contact."""
     checks: list[Check] = []
     for side in options.sides:
         users = options.occupants + BYSTANDERS if side == "current" else 1000
         with started(side, max(users, 1000), 2, options) as cluster:
-            broadcast = "on" if side == "baseline" else "off"
-            filled = run(cluster, "room", users=1000, broadcast=broadcast, count=10, rate=10)
+            filled = run(cluster, "room", users=1000, broadcast="off", count=10, rate=10)
             for field in (
                 "fill_cpu_us",
                 "fill_s",
@@ -151,7 +151,7 @@ def rooms(options: argparse.Namespace, results: dict[str, Figures]) -> list[Chec
                 checks += large_room(cluster, options.occupants, results[side])
     if {"current", "baseline"} <= set(options.sides):
         share = results["current"]["1000_fill_cpu_us"] / results["baseline"]["1000_fill_cpu_us"]
-        checks.append(("CPU to fill a room of 1,000 against the release", share, FILL_FACTOR))
+        checks.append(("CPU to fill a room of 1,000 against the release", share, CPU_FACTOR))
     return checks
 
 

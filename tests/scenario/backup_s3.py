@@ -26,7 +26,7 @@ import debian_root
 import seaweedfs
 from cases import Skip, case, expect, wait_for
 from clusterwork import REFUSED, USAGE, says
-from released import PREVIOUS, released_build
+from released import RELEASE_0_3_0, released_build
 from seaweedfs import ACCESS_KEY, READER_KEY, SECRET_KEY, Request, error
 from server import ROOT, Server, free_address
 from uploads import expect_downloads, upload
@@ -453,7 +453,7 @@ def s3_waits_for_the_end_of_an_upgrade():
         contextlib.closing(Server(name="old")) as old,
         contextlib.closing(Server(name="new", pki=old.pki)) as new,
     ):
-        build, old.build = old.build, released_build(PREVIOUS)
+        build, old.build = old.build, released_build(RELEASE_0_3_0)
         new.join(old.start())
         add = ("backupschedule", "add", "s3", "--target", https("upgraded"), *trusting())
         says(new.ctl(*add, may_fail=True), REFUSED, "on every node", "finish the upgrade")

@@ -15,7 +15,7 @@ from events import PUBSUB, event, until, wish
 from inbox import INBOX, NS, POSITIONS, ROOMS, RSM, entries, entry, unread
 from peers import peer
 from people import bare, chat, close, condition, online, people, server, with_settings
-from released import PREVIOUS, released_build
+from released import RELEASE_0_3_0, released_build
 from server import DOMAIN, Cluster, Server
 from wire import CLIENT, show, signed_in
 
@@ -296,9 +296,9 @@ def a_peer_has_the_contact_and_the_room():
 
 
 @case
-def the_archives_of_the_previous_release_are_listed():
+def the_archives_of_release_0_3_0_are_listed():
     """A replica that diverged would stop."""
-    old = released_build(PREVIOUS)
+    old = released_build(RELEASE_0_3_0)
     with contextlib.closing(Cluster(0)) as cluster:
         for _ in range(3):
             node = cluster.fresh()

@@ -322,14 +322,14 @@ def a_message_to_a_user_who_has_not_moved_bounces():
 
 
 @case
-def a_migration_of_the_last_release_is_continued():
+def a_migration_of_release_0_3_0_is_continued():
     first = tables_of("hr", "Spring", SPRING, membersonly=0)
     second = tables_of("hr", "Spring", AUTUMN, membersonly=1)
     second["enduser"] = "USER ID,LAST NAME\nbob,B\n"
     with contextlib.closing(Cluster(0)) as cluster:
         for _ in range(3):
             earlier = cluster.fresh()
-            newest, earlier.build = (earlier.build, released.released_build(released.PREVIOUS))
+            newest, earlier.build = earlier.build, released.released_build(released.RELEASE_0_3_0)
             earlier.join(cluster.nodes[0]) if cluster.living() else earlier.start()
         cluster.nodes[0].add_users("alice", "bob", "carol")
         migrate(at=cluster.nodes[0], **first)

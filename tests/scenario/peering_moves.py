@@ -25,7 +25,7 @@ from peers import (
 )
 from people import bare, bodies, condition, fence, presence_of, presences, roster, sync
 from provisioning import ctl_json, findings
-from released import PREVIOUS, released_build
+from released import RELEASE_0_3_0, released_build
 from server import PASSWORD, Cluster
 from wire import MAM, signed_in, stream_error
 
@@ -403,9 +403,9 @@ def a_move_continues_under_a_new_leader_and_after_an_outage():
 
 
 @case
-def a_user_moves_to_the_previous_release_and_back():
+def a_user_moves_to_release_0_3_0_and_back():
     new, old = created("new").start(), created("old")
-    old.build = released_build(PREVIOUS)
+    old.build = released_build(RELEASE_0_3_0)
     peer(new, old.start())
     name = new_user(new, "mover", 300)
     mover, alice = signed_in(new, name), signed_in(new, new_user(new, "alice"))

@@ -21,7 +21,7 @@ from peers import back_up, peer, peers_of, wait_drained, wait_state
 from people import bare, bodies, condition, fence
 from provisioning import Telephony, add_app_user, ctl_json, findings
 from push_providers import KEY_ID, TEAM, TOPIC, Providers
-from released import PREVIOUS, RELEASE_0_1_0, RELEASE_0_2_0, released_build
+from released import RELEASE_0_1_0, RELEASE_0_2_0, RELEASES, released_build
 from server import DOMAIN, PASSWORD, Cluster, Server, free_address
 from sip_site import metric
 from upgrade_site import DEVICE, UpgradeSite, admin_call
@@ -303,7 +303,7 @@ def restore_deployment_twice(release):
 
 @case
 def the_deployment_survives_two_restores():
-    for release in (PREVIOUS, RELEASE_0_2_0):
+    for release in RELEASES[1:]:
         restore_deployment_twice(release)
 
 

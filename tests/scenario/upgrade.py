@@ -20,7 +20,7 @@ from identity_provider import Login, OidcProvider, SamlProvider, encrypt_rsa_1_5
 from jobs import document, ended
 from peers import peer, wait_state
 from provisioning import findings
-from released import PREVIOUS, RELEASE_0_1_0, RELEASE_0_2_0, released_build
+from released import PREVIOUS, RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0, released_build
 from server import DOMAIN, PASSWORD, Cluster, Server, free_address
 from upgrade_data import UpgradeData
 from upgrade_site import UpgradeSite, admin_call
@@ -318,9 +318,8 @@ def upgrade_site(site, old, new, after_restart):
     return old_backup
 
 
-@case
-def from_the_previous_release():
-    with cluster_of(PREVIOUS) as (cluster, old, new):
+def upgrade_deployment(release):
+    with cluster_of(release) as (cluster, old, new):
         n1, n2, n3 = cluster.nodes
         with UpgradeSite(cluster) as site:
             site.populate()
@@ -332,13 +331,36 @@ def from_the_previous_release():
                 data.check(node)
                 if node is n2:
                     change_in_mixed_cluster(n1)
+                if node is n2 and release == RELEASE_0_3_0:
                     check_new_setting(cluster, n1, n3)
             old_backup = upgrade_site(site, old, new, after_restart)
             data.check_after_upgrade()
             site.check_every_kind_has_a_sample()
         check_rename(n1)
         new_backup = change_and_restore(cluster, old_backup)
-        check_no_downgrade(cluster, n3, old, new, new_backup, "newer version")
+        if release == RELEASE_0_3_0:
+            check_no_downgrade(cluster, n3, old, new, new_backup, "newer version")
+        else:  # it has this tree's command level and backup format
+            restart(cluster, n3, old)
+            n3.ctl("cluster", "verify", *new_backup)
+            check_removed_node_is_reported(cluster, n3)
+
+
+def check_removed_node_is_reported(cluster, node):
+    """A removed node of release 0.4.0 keeps running."""
+    n1 = cluster.nodes[0]
+    n1.insist("node", "remove", node.name, "--yes")
+    wait_for("finding", lambda: node.name in findings(n1, "node").get("node.removed", ""), 60)
+
+
+@case
+def from_the_previous_release():
+    upgrade_deployment(PREVIOUS)
+
+
+@case
+def from_release_0_3_0():
+    upgrade_deployment(RELEASE_0_3_0)
 
 
 @case

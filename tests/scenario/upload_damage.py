@@ -180,7 +180,7 @@ def full_nodes_delay_the_second_copy():
 
 
 @case
-def files_of_the_previous_release_get_a_checksum():
+def files_of_release_0_3_0_get_a_checksum():
     with contextlib.closing(Cluster(0)) as made:
         old, new = made.fresh(), made.fresh()
         build = new.build
