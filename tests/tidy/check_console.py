@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""tsc and eslint on the console and the web client, and whether their Korean texts are complete."""
+"""tsc, eslint and Prettier on the console and the web client, and whether their Korean texts are
+complete. With --format, it only rewrites the sources with Prettier."""
 
 import json
 import re
@@ -18,12 +19,14 @@ sys.path.insert(0, str(ROOT / "deploy/cmake"))
 import api_types
 from browser import tools
 
+TRANSLATED = re.compile(r'\bt\(\s*"([^"]+)"')
+
 
 def catalog_faults(folder):
     """The English catalog is the texts in t("...") calls; they are the keys of the Korean one."""
     korean = json.loads((folder / "ko.json").read_text())
     sources = [path for path in folder.rglob("*.ts*") if "node_modules" not in path.parts]
-    english = {text for path in sources for text in re.findall(r'\bt\("([^"]+)"', path.read_text())}
+    english = {text for path in sources for text in TRANSLATED.findall(path.read_text())}
     for text in sorted(english - korean.keys()):
         yield f"ko.json lacks: {text}"
     for text, translation in korean.items():
@@ -36,8 +39,18 @@ def catalog_faults(folder):
             yield f"ko.json has an unused text: {text}"
 
 
+def prettier(mode):
+    patterns = [f"{folder.relative_to(ROOT)}/**/*.{{ts,tsx}}" for folder in (WEB, CHAT)]
+    command = [tools() / ".bin/prettier", "--config", WEB / "package.json", "--log-level=warn"]
+    return subprocess.run([*command, mode, *patterns], cwd=ROOT, check=False).returncode
+
+
 def main():
+    if sys.argv[1:] == ["--format"]:
+        return prettier("--write")
     faults = [*catalog_faults(WEB), *catalog_faults(CHAT)]
+    if prettier("--check"):
+        faults.append("to format the sources: tests/tidy/check_console.py --format")
     print("\n".join(faults))
     modules = tools()
     # Both tools look for libraries above the sources.

@@ -8,6 +8,7 @@ export default typescript.config({
   languageOptions: { parserOptions: { projectService: true } },
   rules: {
     eqeqeq: "error",
+    "no-sequences": ["error", { allowInParentheses: false }],
     complexity: ["error", 25],
     "max-lines-per-function": ["error", 70],
     "no-restricted-syntax": ["error", {
@@ -15,4 +16,7 @@ export default typescript.config({
       message: "Text from the server must stay text.",
     }],
   },
+}, {
+  files: ["**/*.tsx"], // formatted markup takes a line for each attribute
+  rules: { "max-lines-per-function": ["error", 150] },
 });

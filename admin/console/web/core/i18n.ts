@@ -6,13 +6,21 @@ import { formatAmount, unitsOfField } from "./units";
 export type Text = keyof typeof ko;
 
 const korean: Record<string, string | undefined> = ko;
-const ACRONYMS = /\b(acl|axl|ca|cti|dn|dnd|ha|https|id|ils|im|ldap|oidc|s3|saml|sip|sso|tls|uc|uds|uri|url|uuid|xmpp)(?=s?\b)/g;
+const ACRONYMS =
+  /\b(acl|axl|ca|cti|dn|dnd|ha|https|id|ils|im|ldap|oidc|s3|saml|sip|sso|tls|uc|uds|uri|url|uuid|xmpp)(?=s?\b)/g;
 /** The durations whose names would be unclear without their unit. */
-const DURATION_NAMES = new Map(Object.entries({
-  expiresSeconds: "expiresAfter", pollSeconds: "pollInterval", staleSeconds: "staleAfter", syncMinutes: "syncInterval", takeoverSeconds: "takeoverAfter",
-}));
+const DURATION_NAMES = new Map(
+  Object.entries({
+    expiresSeconds: "expiresAfter",
+    pollSeconds: "pollInterval",
+    staleSeconds: "staleAfter",
+    syncMinutes: "syncInterval",
+    takeoverSeconds: "takeoverAfter",
+  }),
+);
 
-export let language = localStorage.getItem("language") ?? (navigator.language.startsWith("ko") ? "ko" : "en");
+export let language =
+  localStorage.getItem("language") ?? (navigator.language.startsWith("ko") ? "ko" : "en");
 document.documentElement.lang = language;
 
 export function setLanguage(next: string): void {
@@ -36,7 +44,10 @@ export function capitalize(text: string): string {
 
 /** "bindDn" is "Bind DN", "isDefault" is "Default", and "createdUs" is "Created". */
 export function label(field: string): string {
-  const words = (DURATION_NAMES.get(field) ?? field).replace(/(Us|Seconds|Minutes)$/, "").replace(/[A-Z]/g, (c) => ` ${c.toLowerCase()}`).replace(/^is /, "");
+  const words = (DURATION_NAMES.get(field) ?? field)
+    .replace(/(Us|Seconds|Minutes)$/, "")
+    .replace(/[A-Z]/g, (c) => ` ${c.toLowerCase()}`)
+    .replace(/^is /, "");
   return translate(capitalize(words.replace(ACRONYMS, (word) => word.toUpperCase())));
 }
 

@@ -3,20 +3,50 @@
 import { kinds } from "./api";
 
 /** The page for each noun of presencectl that has no page of the form objects/NOUN. */
-const NOUN_PAGES = new Map(Object.entries({
-  admincert: "access", announce: "announcements", apitoken: "access", audit: "audit", backup: "backups", backupschedule: "backups",
-  bulk: "jobs", calendar: "calendars", check: "checks", cluster: "overview", compliance: "messages", dns: "deployment", enduser: "users",
-  federation: "federation", group: "nodes", idp: "sso", ils: "ils", job: "jobs", ldap: "ldap", login: "logins", node: "nodes",
-  peer: "peers", pws: "pws", remotecluster: "ils", room: "rooms", session: "sessions", setting: "settings", sso: "sso",
-  team: "teams", user: "users",
-}));
+const NOUN_PAGES = new Map(
+  Object.entries({
+    admincert: "access",
+    announce: "announcements",
+    apitoken: "access",
+    audit: "audit",
+    backup: "backups",
+    backupschedule: "backups",
+    bulk: "jobs",
+    calendar: "calendars",
+    check: "checks",
+    cluster: "overview",
+    compliance: "messages",
+    dns: "deployment",
+    enduser: "users",
+    federation: "federation",
+    group: "nodes",
+    idp: "sso",
+    ils: "ils",
+    job: "jobs",
+    ldap: "ldap",
+    login: "logins",
+    node: "nodes",
+    peer: "peers",
+    pws: "pws",
+    remotecluster: "ils",
+    room: "rooms",
+    session: "sessions",
+    setting: "settings",
+    sso: "sso",
+    team: "teams",
+    user: "users",
+  }),
+);
 
 export function href(page: string, argument?: string): string {
   return argument ? `#/${page}/${encodeURIComponent(argument)}` : `#/${page}`;
 }
 
 export function pageOfNoun(noun: string): string | undefined {
-  return NOUN_PAGES.get(noun) ?? (kinds.some((kind) => kind.noun === noun) ? `objects/${noun}` : undefined);
+  return (
+    NOUN_PAGES.get(noun) ??
+    (kinds.some((kind) => kind.noun === noun) ? `objects/${noun}` : undefined)
+  );
 }
 
 /** The titles of the pages that this user can open, by path. The menu fills it. */

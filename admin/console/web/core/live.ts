@@ -36,12 +36,19 @@ export function announce(topics?: string[]): void {
 }
 
 // Not EventSource, which hides the status code and cannot detect a silent connection.
-async function readEvents(after: string, stop: AbortSignal, each: (event: ClusterEvent) => void) {
+async function readEvents(
+  after: string,
+  stop: AbortSignal,
+  each: (event: ClusterEvent) => void,
+) {
   const silence = new AbortController();
   const watch = (ms: number) => setTimeout(() => silence.abort(), ms);
   let timer = watch(CONNECT_MS);
   const signal = AbortSignal.any([stop, silence.signal]);
-  const response = await request(`/v1/events?after=${after}`, { signal, headers: { accept: "text/event-stream" } });
+  const response = await request(`/v1/events?after=${after}`, {
+    signal,
+    headers: { accept: "text/event-stream" },
+  });
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
   for (let chunk = await reader?.read(); chunk && !chunk.done; chunk = await reader?.read()) {
@@ -62,7 +69,10 @@ export function useLive(): { live?: Live; problem?: Problem } {
   const [problem, setProblem] = useState<Problem>();
   useEffect(() => {
     const stop = new AbortController();
-    let after = "0", count = 0, heard = Date.now(), hasGap = false;
+    let after = "0",
+      count = 0,
+      heard = Date.now(),
+      hasGap = false;
     const take = (event: ClusterEvent) => {
       after = event.eventId;
       heard = Date.now();
@@ -100,7 +110,10 @@ export function useLoad<T>(key: string, load: () => Promise<T>, topics: string[]
   const latest = useRef(load);
   latest.current = load;
   useEffect(() => {
-    let isCurrent = true, isBusy = false, isDue = false, pollAt = 0;
+    let isCurrent = true,
+      isBusy = false,
+      isDue = false,
+      pollAt = 0;
     const reload = async () => {
       isDue = true;
       if (isBusy) return;
@@ -110,14 +123,17 @@ export function useLoad<T>(key: string, load: () => Promise<T>, topics: string[]
         const began = Date.now();
         await latest.current().then(
           (data) => isCurrent && setQuery({ data }),
-          (problem: Problem) => isCurrent && setQuery((old) => ({ data: problem.status ? undefined : old.data, problem })),
+          (problem: Problem) =>
+            isCurrent &&
+            setQuery((old) => ({ data: problem.status ? undefined : old.data, problem })),
         );
         pollAt = Date.now() + Math.min((Date.now() - began) * POLL_PAUSE, POLL_PAUSE_MAX_MS);
       }
       isBusy = false;
     };
     const listener = (changed?: string[]) => {
-      const isWanted = (topic: string) => topics.includes(topic) && (topic !== POLL || (!isBusy && Date.now() >= pollAt));
+      const isWanted = (topic: string) =>
+        topics.includes(topic) && (topic !== POLL || (!isBusy && Date.now() >= pollAt));
       if (topics.length && (!changed || changed.some(isWanted))) void reload();
     };
     listeners.add(listener);
@@ -130,6 +146,10 @@ export function useLoad<T>(key: string, load: () => Promise<T>, topics: string[]
   return query;
 }
 
-export function useQuery<Id extends OperationId>(id: Id, values: Request<Id>, topics: string[]): Query<Reply<Id>> {
+export function useQuery<Id extends OperationId>(
+  id: Id,
+  values: Request<Id>,
+  topics: string[],
+): Query<Reply<Id>> {
   return useLoad(id + JSON.stringify(values), () => call(id, values), topics);
 }

@@ -11,22 +11,36 @@ export interface Unit {
 
 /** Both lists begin with the largest unit. */
 export const DURATIONS: Unit[] = [
-  { suffix: "d", factor: 86400, name: "day" }, { suffix: "h", factor: 3600, name: "hour" },
-  { suffix: "m", factor: 60, name: "minute" }, { suffix: "s", factor: 1, name: "second" },
+  { suffix: "d", factor: 86400, name: "day" },
+  { suffix: "h", factor: 3600, name: "hour" },
+  { suffix: "m", factor: 60, name: "minute" },
+  { suffix: "s", factor: 1, name: "second" },
 ];
 export const SIZES: Unit[] = [
-  { suffix: "GiB", factor: 2 ** 30 }, { suffix: "MiB", factor: 2 ** 20 }, { suffix: "KiB", factor: 2 ** 10 }, { suffix: "", factor: 1, name: "byte" },
+  { suffix: "GiB", factor: 2 ** 30 },
+  { suffix: "MiB", factor: 2 ** 20 },
+  { suffix: "KiB", factor: 2 ** 10 },
+  { suffix: "", factor: 1, name: "byte" },
 ];
 
 /** The units of a field whose name ends in Seconds or Minutes, with factors in that unit. */
 export function unitsOfField(field: string): Unit[] | undefined {
   const base = /[sS]econds$/.test(field) ? 1 : field.endsWith("Minutes") ? 60 : 0;
-  return base ? DURATIONS.filter(({ factor }) => factor >= base).map((unit) => ({ ...unit, factor: unit.factor / base })) : undefined;
+  return base
+    ? DURATIONS.filter(({ factor }) => factor >= base).map((unit) => ({
+        ...unit,
+        factor: unit.factor / base,
+      }))
+    : undefined;
 }
 
 /** The units of a setting whose range is "30s..1h" or "0..10GiB". */
 export function unitsOfRange(range: string): Unit[] | undefined {
-  return /\.\.\d+[dhms]$/.test(range) ? DURATIONS : /\.\.\d+.iB$/.test(range) ? SIZES : undefined;
+  return /\.\.\d+[dhms]$/.test(range)
+    ? DURATIONS
+    : /\.\.\d+.iB$/.test(range)
+      ? SIZES
+      : undefined;
 }
 
 /** The largest unit that gives a whole number. */
@@ -40,14 +54,28 @@ export function parseAmount(text: string, units: Unit[]): number {
   return Number(digits) * (units.find((unit) => unit.suffix === suffix)?.factor ?? NaN);
 }
 
-function parts(count: number, { name, suffix }: Unit, language: string): Intl.NumberFormatPart[] {
-  if (name) return new Intl.NumberFormat(language, { style: "unit", unit: name, unitDisplay: "long" }).formatToParts(count);
-  return [{ type: "literal", value: `${count.toLocaleString(language)} ` }, { type: "unit", value: suffix }];
+function parts(
+  count: number,
+  { name, suffix }: Unit,
+  language: string,
+): Intl.NumberFormatPart[] {
+  if (name)
+    return new Intl.NumberFormat(language, {
+      style: "unit",
+      unit: name,
+      unitDisplay: "long",
+    }).formatToParts(count);
+  return [
+    { type: "literal", value: `${count.toLocaleString(language)} ` },
+    { type: "unit", value: suffix },
+  ];
 }
 
 export function formatAmount(amount: number, units: Unit[], language: string): string {
   const unit = unitFor(amount, units);
-  return parts(amount / unit.factor, unit, language).map(({ value }) => value).join("");
+  return parts(amount / unit.factor, unit, language)
+    .map(({ value }) => value)
+    .join("");
 }
 
 export function formatUnit(unit: Unit, language: string): string {

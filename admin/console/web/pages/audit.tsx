@@ -10,15 +10,44 @@ import { PagedTable } from "../ui/table";
 import { Badge, Check, Facts, Search, Section, Viewer } from "../ui/widgets";
 
 const EXPORT_MAX = 100000;
-const EXPORTED = ["caller", "address", "node", "summary", "method", "request", "users", "code", "message"] as const;
+const EXPORTED = [
+  "caller",
+  "address",
+  "node",
+  "summary",
+  "method",
+  "request",
+  "users",
+  "code",
+  "message",
+] as const;
 
 type Filter = Request<"AuditRecordService_List">;
 
 async function exportRecords(filter: Filter) {
-  const { rows, isCut } = await callUpTo("AuditRecordService_List", "records", filter, EXPORT_MAX);
-  if (isCut) throw new Problem(400, t("There are more than {0} records. Choose a shorter time, or use presencectl audit.", formatCount(EXPORT_MAX)));
-  const data = rows.map((row) => [new Date(Number(row.timeUs) / 1000).toISOString(), ...EXPORTED.map((field) => row[field])]);
-  download("audit.csv", `\uFEFF${Papa.unparse({ fields: ["time", ...EXPORTED], data }, { escapeFormulae: /^[=+\-@\t\r]/ })}`, "text/csv");
+  const { rows, isCut } = await callUpTo(
+    "AuditRecordService_List",
+    "records",
+    filter,
+    EXPORT_MAX,
+  );
+  if (isCut)
+    throw new Problem(
+      400,
+      t(
+        "There are more than {0} records. Choose a shorter time, or use presencectl audit.",
+        formatCount(EXPORT_MAX),
+      ),
+    );
+  const data = rows.map((row) => [
+    new Date(Number(row.timeUs) / 1000).toISOString(),
+    ...EXPORTED.map((field) => row[field]),
+  ]);
+  download(
+    "audit.csv",
+    `\uFEFF${Papa.unparse({ fields: ["time", ...EXPORTED], data }, { escapeFormulae: /^[=+\-@\t\r]/ })}`,
+    "text/csv",
+  );
   return { notice: t("Records in the file: {0}", formatCount(rows.length)) };
 }
 
@@ -27,29 +56,64 @@ function Sentence(record: AuditRecord) {
   return (
     <div class="long">
       <strong>{caller && caller !== "anonymous" ? caller : t("Somebody")}</strong> {summary}
-      {code !== "OK" && <small><Badge state="Refused" /> {message}</small>}
-      {code === "OK" && message && <small><Badge state="WARN" /> {message}</small>}
+      {code !== "OK" && (
+        <small>
+          <Badge state="Refused" /> {message}
+        </small>
+      )}
+      {code === "OK" && message && (
+        <small>
+          <Badge state="WARN" /> {message}
+        </small>
+      )}
     </div>
   );
 }
 
 function details(record: AuditRecord) {
   return (
-    <Viewer name={t("Details")} title={formatTime(record.timeUs)}>{() => (
-      <Facts rows={[[t("Caller"), record.caller], [t("Method"), record.method], [t("Request"), <code>{record.request}</code>],
-                    [t("Users"), record.users], [t("Code"), record.code], [t("Message"), record.message]]} />
-    )}</Viewer>
+    <Viewer name={t("Details")} title={formatTime(record.timeUs)}>
+      {() => (
+        <Facts
+          rows={[
+            [t("Caller"), record.caller],
+            [t("Method"), record.method],
+            [t("Request"), <code>{record.request}</code>],
+            [t("Users"), record.users],
+            [t("Code"), record.code],
+            [t("Message"), record.message],
+          ]}
+        />
+      )}
+    </Viewer>
   );
 }
 
 export function Audit() {
   const [filter, setFilter] = useState<Filter>({});
-  const set = (field: keyof Filter) => (value: unknown) => setFilter((old) => ({ ...old, [field]: value }));
+  const set = (field: keyof Filter) => (value: unknown) =>
+    setFilter((old) => ({ ...old, [field]: value }));
   const time = (name: string, field: keyof Filter) => (
-    <label>{name} <input type="datetime-local" aria-label={name} onChange={({ currentTarget: { value } }) => set(field)(value ? new Date(value).getTime() * 1000 : undefined)} /></label>
+    <label>
+      {name}{" "}
+      <input
+        type="datetime-local"
+        aria-label={name}
+        onChange={({ currentTarget: { value } }) =>
+          set(field)(value ? new Date(value).getTime() * 1000 : undefined)
+        }
+      />
+    </label>
   );
-  const tools = <Action id="AuditRecordService_List" name={t("Export")} verb={t("Download")} submit={() => exportRecords(filter)}
-                        text={t("The CSV file has all records that match the filters.")} />;
+  const tools = (
+    <Action
+      id="AuditRecordService_List"
+      name={t("Export")}
+      verb={t("Download")}
+      submit={() => exportRecords(filter)}
+      text={t("The CSV file has all records that match the filters.")}
+    />
+  );
   return (
     <Section title={t("Changes and refusals")} command="audit" tools={tools}>
       <div class="filters">
@@ -59,8 +123,16 @@ export function Audit() {
         {time(t("Until"), "untilUs")}
         <Check name={t("Refused only")} set={set("refusedOnly")} />
       </div>
-      <PagedTable id="AuditRecordService_List" values={filter} list="records" topics={["AuditRecord"]} rowKey={({ name }) => name}
-        columns={["timeUs", [t("Action"), Sentence], "address", "node"]} actions={details} empty={t("No record matches. Widen the filters.")} />
+      <PagedTable
+        id="AuditRecordService_List"
+        values={filter}
+        list="records"
+        topics={["AuditRecord"]}
+        rowKey={({ name }) => name}
+        columns={["timeUs", [t("Action"), Sentence], "address", "node"]}
+        actions={details}
+        empty={t("No record matches. Widen the filters.")}
+      />
     </Section>
   );
 }

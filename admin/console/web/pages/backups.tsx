@@ -11,11 +11,20 @@ import { Collection } from "./objects";
 
 function formatSize(bytes: string): string {
   const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-  const power = Math.min(Math.floor(Math.log2(Math.max(Number(bytes), 1)) / 10), units.length - 1);
+  const power = Math.min(
+    Math.floor(Math.log2(Math.max(Number(bytes), 1)) / 10),
+    units.length - 1,
+  );
   return `${(Number(bytes) / 1024 ** power).toFixed(power ? 1 : 0)} ${units[power] ?? ""}`;
 }
 
-function stateOf({ run, lastBackup, enabled, isOverdue, lastSuccessUs }: BackupScheduleStatus): string {
+function stateOf({
+  run,
+  lastBackup,
+  enabled,
+  isOverdue,
+  lastSuccessUs,
+}: BackupScheduleStatus): string {
   if (run) return run.node ? "running" : "queued";
   if (lastBackup?.error) return lastBackup.isCancelled ? "cancelled" : "failed";
   if (!enabled) return "disabled";
@@ -24,12 +33,31 @@ function stateOf({ run, lastBackup, enabled, isOverdue, lastSuccessUs }: BackupS
 }
 
 function details({ run, lastBackup, lastVerification, damagedBackups }: BackupScheduleStatus) {
-  if (run) return run.node && t("{0}, {1} % on {2}; {3} sent", translate(run.phase), run.percent, run.node, formatSize(run.sentSize));
+  if (run)
+    return (
+      run.node &&
+      t(
+        "{0}, {1} % on {2}; {3} sent",
+        translate(run.phase),
+        run.percent,
+        run.node,
+        formatSize(run.sentSize),
+      )
+    );
   return (
     <>
-      {lastBackup && <div>{lastBackup.error || lastBackup.warning}<div class="muted">{lastBackup.hint}</div></div>}
-      {lastVerification && <div>{t("Last verification: {0}", lastVerification.error || translate("passed"))}</div>}
-      {damagedBackups.length > 0 && <div>{t("Damaged backups: {0}", damagedBackups.join(", "))}</div>}
+      {lastBackup && (
+        <div>
+          {lastBackup.error || lastBackup.warning}
+          <div class="muted">{lastBackup.hint}</div>
+        </div>
+      )}
+      {lastVerification && (
+        <div>{t("Last verification: {0}", lastVerification.error || translate("passed"))}</div>
+      )}
+      {damagedBackups.length > 0 && (
+        <div>{t("Damaged backups: {0}", damagedBackups.join(", "))}</div>
+      )}
     </>
   );
 }
@@ -37,17 +65,36 @@ function details({ run, lastBackup, lastVerification, damagedBackups }: BackupSc
 function scheduleActions({ name, run }: BackupScheduleStatus) {
   return (
     <>
-      <Action id="ScheduledBackupService_Start" name={t("Back up now")} subject={name} values={{ schedule: name }} isHidden={!!run}
-              text={t("Takes a backup in addition to the scheduled ones.")} />
-      <Action id="ScheduledBackupService_Cancel" name={t("Stop")} subject={name} values={{ schedule: name }} isHidden={!run}
-              text={t("What has arrived in the target is not sent again.")} />
+      <Action
+        id="ScheduledBackupService_Start"
+        name={t("Back up now")}
+        subject={name}
+        values={{ schedule: name }}
+        isHidden={!!run}
+        text={t("Takes a backup in addition to the scheduled ones.")}
+      />
+      <Action
+        id="ScheduledBackupService_Cancel"
+        name={t("Stop")}
+        subject={name}
+        values={{ schedule: name }}
+        isHidden={!run}
+        text={t("What has arrived in the target is not sent again.")}
+      />
     </>
   );
 }
 
 function backupActions({ name, schedule }: BackupSummary) {
-  return <Action id="ScheduledBackupService_Verify" name={t("Verify")} subject={name} values={{ schedule, backup: name }}
-                 text={t("Reads the whole backup from the target. The result appears under Status.")} />;
+  return (
+    <Action
+      id="ScheduledBackupService_Verify"
+      name={t("Verify")}
+      subject={name}
+      values={{ schedule, backup: name }}
+      text={t("Reads the whole backup from the target. The result appears under Status.")}
+    />
+  );
 }
 
 export function Backups() {
@@ -56,20 +103,51 @@ export function Backups() {
   return (
     <>
       <Section title={t("Status")} command="backup status">
-        <Loaded query={status}>{({ schedules }) => (
-          <Table rows={schedules} actions={scheduleActions} rowKey={({ name }) => name} empty={t("No backups are scheduled. Add a schedule below.")}
-                 columns={[[t("Schedule"), ({ name }) => name], [t("State"), (s) => <Badge state={stateOf(s)} />],
-                           [t("Newest backup"), (s) => <time>{formatTime(s.lastSuccessUs)}</time>, "lastSuccessUs"], "nextUs", [t("Details"), details]]} />
-        )}</Loaded>
+        <Loaded query={status}>
+          {({ schedules }) => (
+            <Table
+              rows={schedules}
+              actions={scheduleActions}
+              rowKey={({ name }) => name}
+              empty={t("No backups are scheduled. Add a schedule below.")}
+              columns={[
+                [t("Schedule"), ({ name }) => name],
+                [t("State"), (s) => <Badge state={stateOf(s)} />],
+                [
+                  t("Newest backup"),
+                  (s) => <time>{formatTime(s.lastSuccessUs)}</time>,
+                  "lastSuccessUs",
+                ],
+                "nextUs",
+                [t("Details"), details],
+              ]}
+            />
+          )}
+        </Loaded>
       </Section>
       <Collection kind={kindOf("backupschedule")} />
       <Section title={t("Backups")} command="backup list">
-        <Loaded query={list}>{({ backups }) => (
-          <Table rows={[...backups].sort((a, b) => Number(b.takenUs) - Number(a.takenUs))} actions={backupActions}
-                 rowKey={({ schedule, name }) => `${schedule}/${name}`} empty={t("There is none. With a schedule, Back up now takes the first.")}
-                 columns={["name", "schedule", "takenUs", "node", "users", "uploads", [t("Total"), (b) => formatSize(b.totalSize), "totalSize"],
-                           [t("Sent"), (b) => formatSize(b.sentSize), "sentSize"], [t("Details"), (b) => b.error || b.damage || b.warning]]} />
-        )}</Loaded>
+        <Loaded query={list}>
+          {({ backups }) => (
+            <Table
+              rows={[...backups].sort((a, b) => Number(b.takenUs) - Number(a.takenUs))}
+              actions={backupActions}
+              rowKey={({ schedule, name }) => `${schedule}/${name}`}
+              empty={t("There is none. With a schedule, Back up now takes the first.")}
+              columns={[
+                "name",
+                "schedule",
+                "takenUs",
+                "node",
+                "users",
+                "uploads",
+                [t("Total"), (b) => formatSize(b.totalSize), "totalSize"],
+                [t("Sent"), (b) => formatSize(b.sentSize), "sentSize"],
+                [t("Details"), (b) => b.error || b.damage || b.warning],
+              ]}
+            />
+          )}
+        </Loaded>
       </Section>
     </>
   );

@@ -18,28 +18,81 @@ function presenceOf({ hasPresence }: ContactGroup) {
 export function ContactGroups() {
   const [search, setSearch] = useState("");
   return (
-    <Section title={t("Contact groups")} command="contact-group list" tools={<Search name={t("Name")} search={setSearch} />}>
-      <ListTable id="ContactGroupService_List" values={{ search }} list="groups" topics={[POLL]} hasSearch rowKey={keyOf}
-        columns={["name", "directory", "members", [t("Shared"), ({ isShared }) => (isShared ? t("Yes") : t("No"))],
-                  [t("Added by users"), ({ addedBy }) => String(addedBy)], [t("Presence"), presenceOf]]}
-        empty={search ? t("Nothing matches the search.") : t("An LDAP directory with shared contact groups or enterprise groups creates these.")}
+    <Section
+      title={t("Contact groups")}
+      command="contact-group list"
+      tools={<Search name={t("Name")} search={setSearch} />}
+    >
+      <ListTable
+        id="ContactGroupService_List"
+        values={{ search }}
+        list="groups"
+        topics={[POLL]}
+        hasSearch
+        rowKey={keyOf}
+        columns={[
+          "name",
+          "directory",
+          "members",
+          [t("Shared"), ({ isShared }) => (isShared ? t("Yes") : t("No"))],
+          [t("Added by users"), ({ addedBy }) => String(addedBy)],
+          [t("Presence"), presenceOf],
+        ]}
+        empty={
+          search
+            ? t("Nothing matches the search.")
+            : t(
+                "An LDAP directory with shared contact groups or enterprise groups creates these.",
+              )
+        }
         actions={({ name, directory }) => (
-          <Action id="ContactGroupService_Remove" name={t("Remove")} subject={name} look="danger" values={{ name, directory }}
-                  text={t("The group leaves all contact lists. A sync creates it again if the directory still has it.")} />
-        )} />
+          <Action
+            id="ContactGroupService_Remove"
+            name={t("Remove")}
+            subject={name}
+            look="danger"
+            values={{ name, directory }}
+            text={t(
+              "The group leaves all contact lists. A sync creates it again if the directory still has it.",
+            )}
+          />
+        )}
+      />
     </Section>
   );
 }
 
 export function UserContactGroups({ user }: { user: string }) {
-  const add = <Action id="ContactGroupService_Assign" name={t("Add a group")} subject={user} values={{ user }} ask={{ name: { "x-required": true }, directory: {} }} />;
+  const add = (
+    <Action
+      id="ContactGroupService_Assign"
+      name={t("Add a group")}
+      subject={user}
+      values={{ user }}
+      ask={{ name: { "x-required": true }, directory: {} }}
+    />
+  );
   return (
     <Section title={t("Contact groups")} command="contact-group list --user USER" tools={add}>
-      <ListTable id="ContactGroupService_List" values={{ user }} list="groups" topics={[ON_ACTION]} pageRows={10} rowKey={keyOf}
-        columns={["name", "directory", "members", [t("Presence"), presenceOf]]} empty={t("None")}
+      <ListTable
+        id="ContactGroupService_List"
+        values={{ user }}
+        list="groups"
+        topics={[ON_ACTION]}
+        pageRows={10}
+        rowKey={keyOf}
+        columns={["name", "directory", "members", [t("Presence"), presenceOf]]}
+        empty={t("None")}
         actions={({ name, directory }) => (
-          <Action id="ContactGroupService_Assign" name={t("Remove")} subject={name} look="danger" values={{ name, directory, user, isRemoved: true }} />
-        )} />
+          <Action
+            id="ContactGroupService_Assign"
+            name={t("Remove")}
+            subject={name}
+            look="danger"
+            values={{ name, directory, user, isRemoved: true }}
+          />
+        )}
+      />
     </Section>
   );
 }

@@ -14,13 +14,28 @@ import { Badge, Loaded, Section, Viewer } from "../ui/widgets";
 export function Progress({ job }: { job?: Job }) {
   if (!job) return null;
   if (job.state === "uploading") return <>{t("Lines received: {0}", formatCount(job.total))}</>;
-  const value = job.total ? job.processed / job.total : job.finishedUs === "0" ? undefined : Number(job.state === "succeeded");
+  const value = job.total
+    ? job.processed / job.total
+    : job.finishedUs === "0"
+      ? undefined
+      : Number(job.state === "succeeded");
   return (
     <div class="progress">
-      <progress aria-label={t("Progress")} {...(value === undefined ? {} : { value })} /> {formatCount(job.processed)} / {formatCount(job.total)}
-      <small>{job.type === "search-messages" ? t("{0} found", formatCount(job.found))
-              : job.type === "delete-users" ? t("{0} deleted, {1} failed", job.deleted, job.failed)
-              : t("{0} created, {1} updated, {2} disabled, {3} failed", job.created, job.updated, job.disabled, job.failed)}</small>
+      <progress aria-label={t("Progress")} {...(value === undefined ? {} : { value })} />{" "}
+      {formatCount(job.processed)} / {formatCount(job.total)}
+      <small>
+        {job.type === "search-messages"
+          ? t("{0} found", formatCount(job.found))
+          : job.type === "delete-users"
+            ? t("{0} deleted, {1} failed", job.deleted, job.failed)
+            : t(
+                "{0} created, {1} updated, {2} disabled, {3} failed",
+                job.created,
+                job.updated,
+                job.disabled,
+                job.failed,
+              )}
+      </small>
       <small>{job.message}</small>
     </div>
   );
@@ -28,21 +43,36 @@ export function Progress({ job }: { job?: Job }) {
 
 export function Report({ name }: { name: string }) {
   return (
-    <Viewer name={t("Report")} title={`${t("Report")}: ${name}`}>{() => (
-      <ListTable id="JobService_GetReport" values={{ name }} list="lines" topics={["Job"]} max={Infinity}
-                         columns={["line", "kind", "subject", "message"]} empty={t("The job has reported no errors or warnings.")} />
-    )}</Viewer>
+    <Viewer name={t("Report")} title={`${t("Report")}: ${name}`}>
+      {() => (
+        <ListTable
+          id="JobService_GetReport"
+          values={{ name }}
+          list="lines"
+          topics={["Job"]}
+          max={Infinity}
+          columns={["line", "kind", "subject", "message"]}
+          empty={t("The job has reported no errors or warnings.")}
+        />
+      )}
+    </Viewer>
   );
 }
 
 function JobState({ name }: { name: string }) {
   return (
-    <Loaded query={useQuery("JobService_Get", { name }, ["Job"])}>{(job) => (
-      <>
-        <Badge state={job.state} /> <Progress job={job} />
-        <p><a href={href("jobs")}>{t("The job goes on if you close this. Jobs has its report.")}</a></p>
-      </>
-    )}</Loaded>
+    <Loaded query={useQuery("JobService_Get", { name }, ["Job"])}>
+      {(job) => (
+        <>
+          <Badge state={job.state} /> <Progress job={job} />
+          <p>
+            <a href={href("jobs")}>
+              {t("The job goes on if you close this. Jobs has its report.")}
+            </a>
+          </p>
+        </>
+      )}
+    </Loaded>
   );
 }
 
@@ -53,28 +83,68 @@ export function showJob({ name }: Job) {
 
 function BulkUpdate() {
   const { fields } = kindOf("enduser");
-  const settable = ["homeCluster", "imEnabled", "disabled", "serviceProfile", "presenceServer", "department"];
+  const settable = [
+    "homeCluster",
+    "imEnabled",
+    "disabled",
+    "serviceProfile",
+    "presenceServer",
+    "department",
+  ];
   const ask: Record<string, Schema> = {
-    where: { type: "array", description: "FIELD=PATTERN or FIELD!=PATTERN, such as department=Sales or name=*", "x-required": true },
+    where: {
+      type: "array",
+      description: "FIELD=PATTERN or FIELD!=PATTERN, such as department=Sales or name=*",
+      "x-required": true,
+    },
     // A check box could not tell "off" from "leave unchanged".
-    ...Object.fromEntries(settable.map((field) =>
-      [field, fields[field]?.type === "boolean" ? { enum: ["true", "false"] } : { ...fields[field], default: undefined, "x-section": undefined }])),
+    ...Object.fromEntries(
+      settable.map((field) => [
+        field,
+        fields[field]?.type === "boolean"
+          ? { enum: ["true", "false"] }
+          : { ...fields[field], default: undefined, "x-section": undefined },
+      ]),
+    ),
     dryRun: { type: "boolean" },
   };
-  const submit = ({ where, dryRun, ...edited }: { where: string[]; dryRun?: boolean } & Values) => {
+  const submit = ({
+    where,
+    dryRun,
+    ...edited
+  }: { where: string[]; dryRun?: boolean } & Values) => {
     const conditions = where.map((text) => {
       const [, field, negate, pattern] = /^(\w+)(!?)=(.*)$/.exec(text) ?? [];
       if (!field) throw new Problem(400, t("{0} is not FIELD=PATTERN.", text));
       return { field, pattern, negate: !!negate };
     });
     if (!conditions.length) throw new Problem(400, t("{0} is not FIELD=PATTERN.", '""'));
-    const values = Object.entries(edited).filter(([, value]) => value !== undefined)
-      .map(([field, value]) => [snakeCase(field), fields[field]?.type === "boolean" ? value === "true" : value] as const);
-    return call("BulkService_UpdateUsers",
-                { where: conditions, dryRun, values: Object.fromEntries(values), fields: values.map(([field]) => field) });
+    const values = Object.entries(edited)
+      .filter(([, value]) => value !== undefined)
+      .map(
+        ([field, value]) =>
+          [
+            snakeCase(field),
+            fields[field]?.type === "boolean" ? value === "true" : value,
+          ] as const,
+      );
+    return call("BulkService_UpdateUsers", {
+      where: conditions,
+      dryRun,
+      values: Object.fromEntries(values),
+      fields: values.map(([field]) => field),
+    });
   };
-  return <Action id="BulkService_UpdateUsers" name={t("Update users")} ask={ask} submit={submit} result={showJob}
-                 text={t("Only the fields that you fill in are changed.")} />;
+  return (
+    <Action
+      id="BulkService_UpdateUsers"
+      name={t("Update users")}
+      ask={ask}
+      submit={submit}
+      result={showJob}
+      text={t("Only the fields that you fill in are changed.")}
+    />
+  );
 }
 
 interface UploadProps {
@@ -87,10 +157,25 @@ interface UploadProps {
 }
 
 function Upload({ id, name, columns, more, danger }: UploadProps) {
-  const file: Schema = { type: "file", description: t("CSV, with columns such as {0}.", columns), "x-required": true };
-  return <Action id={id} name={name} verb={t("Upload")} result={showJob} text={danger} look={danger ? "danger" : undefined}
-                 ask={{ file, ...more, dryRun: { type: "boolean" } }}
-                 submit={({ file, ...options }: BulkRowsRequestInput & { file: File }, progress) => uploadCsv(id, file, progress, options)} />;
+  const file: Schema = {
+    type: "file",
+    description: t("CSV, with columns such as {0}.", columns),
+    "x-required": true,
+  };
+  return (
+    <Action
+      id={id}
+      name={name}
+      verb={t("Upload")}
+      result={showJob}
+      text={danger}
+      look={danger ? "danger" : undefined}
+      ask={{ file, ...more, dryRun: { type: "boolean" } }}
+      submit={({ file, ...options }: BulkRowsRequestInput & { file: File }, progress) =>
+        uploadCsv(id, file, progress, options)
+      }
+    />
+  );
 }
 
 function ExportUsers() {
@@ -105,28 +190,65 @@ function ExportUsers() {
     download("users.csv", new Blob(pages), "text/csv");
     return {};
   };
-  return <Action id="BulkService_ExportUsers" name={t("Export users")} submit={submit}
-                 text={t("Saves all users as a CSV file, without their passwords.")} />;
+  return (
+    <Action
+      id="BulkService_ExportUsers"
+      name={t("Export users")}
+      submit={submit}
+      text={t("Saves all users as a CSV file, without their passwords.")}
+    />
+  );
 }
 
 export function InsertUsers() {
-  const featureGroupTemplate = { ...writableFields(kindOf("enduser"), true).featureGroupTemplate, "x-section": undefined };
-  return <Upload id="BulkService_InsertUsers" name={t("Insert users")} columns="USER ID, FIRST NAME, LAST NAME, PASSWORD" more={{ featureGroupTemplate }} />;
+  const featureGroupTemplate = {
+    ...writableFields(kindOf("enduser"), true).featureGroupTemplate,
+    "x-section": undefined,
+  };
+  return (
+    <Upload
+      id="BulkService_InsertUsers"
+      name={t("Insert users")}
+      columns="USER ID, FIRST NAME, LAST NAME, PASSWORD"
+      more={{ featureGroupTemplate }}
+    />
+  );
 }
 
 export function Jobs({ live }: { live: Live }) {
-  const jobs = useLoad("jobs", async () => (await callAll("JobService_List", "objects", {})).reverse(), ["Job"]);
+  const jobs = useLoad(
+    "jobs",
+    async () => (await callAll("JobService_List", "objects", {})).reverse(),
+    ["Job"],
+  );
   const tools = (
     <>
       <InsertUsers />
       {live.kind === "central" && (
-        <Upload id="BulkService_ImportContacts" name={t("Import contacts")} columns="User ID, User Domain, Contact ID, Contact Domain, Nickname, Group Name" />
+        <Upload
+          id="BulkService_ImportContacts"
+          name={t("Import contacts")}
+          columns="User ID, User Domain, Contact ID, Contact Domain, Nickname, Group Name"
+        />
       )}
       <BulkUpdate />
-      <Upload id="BulkService_UpdateListedUsers" name={t("Update from a file")} columns="USER ID, DEPARTMENT, STATUS"
-              more={{ keepEmpty: { type: "boolean", description: t("Otherwise an empty cell clears its field.") } }} />
-      <Upload id="BulkService_DeleteUsers" name={t("Delete users")} columns="USER ID"
-              danger={t("Each user in the file is removed. This cannot be undone.")} />
+      <Upload
+        id="BulkService_UpdateListedUsers"
+        name={t("Update from a file")}
+        columns="USER ID, DEPARTMENT, STATUS"
+        more={{
+          keepEmpty: {
+            type: "boolean",
+            description: t("Otherwise an empty cell clears its field."),
+          },
+        }}
+      />
+      <Upload
+        id="BulkService_DeleteUsers"
+        name={t("Delete users")}
+        columns="USER ID"
+        danger={t("Each user in the file is removed. This cannot be undone.")}
+      />
       <ExportUsers />
     </>
   );
@@ -134,16 +256,35 @@ export function Jobs({ live }: { live: Live }) {
     <Section title={t("Jobs of the last 30 days")} command="job list" tools={tools}>
       <Loaded query={jobs}>
         {(rows) => (
-          <Table rows={rows} rowKey={(job) => job.name} empty={t("There is none. An LDAP sync, or one of the buttons above, starts a job.")}
-            columns={["submittedUs", [t("Type"), (job) => translate(job.type) + (job.dryRun ? ` (${t("Preview")})` : "")],
-                      "subject", "state", [t("Progress"), (job) => <Progress job={job} />, "total"]]}
+          <Table
+            rows={rows}
+            rowKey={(job) => job.name}
+            empty={t("There is none. An LDAP sync, or one of the buttons above, starts a job.")}
+            columns={[
+              "submittedUs",
+              [
+                t("Type"),
+                (job) => translate(job.type) + (job.dryRun ? ` (${t("Preview")})` : ""),
+              ],
+              "subject",
+              "state",
+              [t("Progress"), (job) => <Progress job={job} />, "total"],
+            ]}
             actions={({ name, finishedUs }) => (
               <>
                 <Report name={name} />
-                <Action id="JobService_Cancel" name={t("Stop")} subject={name} values={{ name }} isHidden={finishedUs !== "0"} look="danger"
-                        text={t("What the job has already changed stays changed.")} />
+                <Action
+                  id="JobService_Cancel"
+                  name={t("Stop")}
+                  subject={name}
+                  values={{ name }}
+                  isHidden={finishedUs !== "0"}
+                  look="danger"
+                  text={t("What the job has already changed stays changed.")}
+                />
               </>
-            )} />
+            )}
+          />
         )}
       </Loaded>
     </Section>

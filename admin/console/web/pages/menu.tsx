@@ -56,47 +56,152 @@ export function objectPage(kind: Kind): Page {
 }
 
 function fullMenu(cluster: string): Group[] {
-  const page = (path: string, title: string, View: Page["View"], needs: OperationId | StreamId = "EventService_Watch") =>
-    (may(needs) ? [{ path, title, View }] : []);
+  const page = (
+    path: string,
+    title: string,
+    View: Page["View"],
+    needs: OperationId | StreamId = "EventService_Watch",
+  ) => (may(needs) ? [{ path, title, View }] : []);
   const on = (wanted: string, ...pages: Page[][]) => (cluster === wanted ? pages.flat() : []);
   // The kinds that no other page shows. Settings gets those that no entry before it names.
-  const unplaced = new Map(kinds.filter(({ noun, clusters }) => clusters.includes(cluster) && pageOfNoun(noun) === `objects/${noun}`)
-    .map((kind) => [kind.noun, objectPage(kind)]));
-  const objects = (...nouns: string[]) => nouns.flatMap((noun) => {
-    const found = unplaced.get(noun);
-    unplaced.delete(noun);
-    return found ? [found] : [];
-  });
+  const unplaced = new Map(
+    kinds
+      .filter(
+        ({ noun, clusters }) =>
+          clusters.includes(cluster) && pageOfNoun(noun) === `objects/${noun}`,
+      )
+      .map((kind) => [kind.noun, objectPage(kind)]),
+  );
+  const objects = (...nouns: string[]) =>
+    nouns.flatMap((noun) => {
+      const found = unplaced.get(noun);
+      unplaced.delete(noun);
+      return found ? [found] : [];
+    });
   const entry = (title: string, ...pages: Page[][]) => ({ title, pages: pages.flat() });
   return [
-    ["", [entry(t("Overview"), page("overview", t("Overview"), Overview), page("deployment", t("Deployment"), Deployment))]],
-    [t("People"), [
-      entry(t("Users"), page("users", t("Users"), Users), page("user", "", UserPage), page("logins", t("Logins"), Logins, "LoginService_List"),
-            on("central", page("sessions", t("Sessions"), Sessions)), objects("domain", "template")),
-      entry(t("Teams"), on("central", page("teams", t("Teams"), Teams), page("team", "", TeamPage), page("contact-groups", t("Contact groups"), ContactGroups))),
-      entry(t("Rooms"), on("central", page("rooms", t("Rooms"), Rooms), page("room", "", RoomPage))),
-      entry(t("Announcements"), on("central", page("announcements", t("Announcements"), Announcements))),
-    ]],
-    [t("Cluster"), [
-      entry(t("Nodes"), page("nodes", t("Nodes"), Nodes)),
-      entry(t("Checks"), page("checks", t("Checks"), Checks), page("expiry", t("Expiry dates"), Expiries), page("logs", t("Logs"), Logs, "DiagService_ListLogs")),
-      entry(t("Jobs"), page("jobs", t("Jobs"), Jobs)),
-      entry(t("Backups"), page("backups", t("Backups"), Backups)),
-    ]],
-    [t("Connections"), [
-      entry(t("LDAP"), page("ldap", t("Directories"), Ldap), objects("ldapauth", "ldapfilter", "ldapsystem")),
-      entry(t("Telephony"), objects("telephony"), on("telephony", page("ils", t("ILS"), Ils)),
-            objects("profile", "ucservice", "centralprofile", "jabberconfig", "trunk", "gateway", "line", "acl", "tlspeer", "tlscontext")),
-      entry(t("Calendars"), on("central", page("calendars", t("Calendars"), Calendars))),
-      entry(t("Peers"), on("central", page("peers", t("Peer clusters"), Peers), page("federation", t("XMPP federation"), Federation))),
-      entry(t("Applications"), objects("appuser", "oauthclient"), on("central", page("pws", t("Presence Web Service"), Applications)), objects("push-app", "push")),
-    ]],
-    [t("Administration"), [
-      entry(t("Access"), page("access", t("Tokens and certificates"), Access, "ApiTokenService_List"), page("sso", t("Single sign-on"), SingleSignOn), objects("edge")),
-      entry(t("Audit"), page("audit", t("Audit trail"), Audit, "AuditRecordService_List"), objects("syslog", "feed").filter(() => may("AuditRecordService_List"))),
-      entry(t("Message search"), on("central", page("messages", t("Message search"), Compliance, "ComplianceService_Search"))),
-      entry(t("Settings"), page("settings", t("Settings"), Settings), objects("proxy"), [...unplaced.values()]),
-    ]],
+    [
+      "",
+      [
+        entry(
+          t("Overview"),
+          page("overview", t("Overview"), Overview),
+          page("deployment", t("Deployment"), Deployment),
+        ),
+      ],
+    ],
+    [
+      t("People"),
+      [
+        entry(
+          t("Users"),
+          page("users", t("Users"), Users),
+          page("user", "", UserPage),
+          page("logins", t("Logins"), Logins, "LoginService_List"),
+          on("central", page("sessions", t("Sessions"), Sessions)),
+          objects("domain", "template"),
+        ),
+        entry(
+          t("Teams"),
+          on(
+            "central",
+            page("teams", t("Teams"), Teams),
+            page("team", "", TeamPage),
+            page("contact-groups", t("Contact groups"), ContactGroups),
+          ),
+        ),
+        entry(
+          t("Rooms"),
+          on("central", page("rooms", t("Rooms"), Rooms), page("room", "", RoomPage)),
+        ),
+        entry(
+          t("Announcements"),
+          on("central", page("announcements", t("Announcements"), Announcements)),
+        ),
+      ],
+    ],
+    [
+      t("Cluster"),
+      [
+        entry(t("Nodes"), page("nodes", t("Nodes"), Nodes)),
+        entry(
+          t("Checks"),
+          page("checks", t("Checks"), Checks),
+          page("expiry", t("Expiry dates"), Expiries),
+          page("logs", t("Logs"), Logs, "DiagService_ListLogs"),
+        ),
+        entry(t("Jobs"), page("jobs", t("Jobs"), Jobs)),
+        entry(t("Backups"), page("backups", t("Backups"), Backups)),
+      ],
+    ],
+    [
+      t("Connections"),
+      [
+        entry(
+          t("LDAP"),
+          page("ldap", t("Directories"), Ldap),
+          objects("ldapauth", "ldapfilter", "ldapsystem"),
+        ),
+        entry(
+          t("Telephony"),
+          objects("telephony"),
+          on("telephony", page("ils", t("ILS"), Ils)),
+          objects(
+            "profile",
+            "ucservice",
+            "centralprofile",
+            "jabberconfig",
+            "trunk",
+            "gateway",
+            "line",
+            "acl",
+            "tlspeer",
+            "tlscontext",
+          ),
+        ),
+        entry(t("Calendars"), on("central", page("calendars", t("Calendars"), Calendars))),
+        entry(
+          t("Peers"),
+          on(
+            "central",
+            page("peers", t("Peer clusters"), Peers),
+            page("federation", t("XMPP federation"), Federation),
+          ),
+        ),
+        entry(
+          t("Applications"),
+          objects("appuser", "oauthclient"),
+          on("central", page("pws", t("Presence Web Service"), Applications)),
+          objects("push-app", "push"),
+        ),
+      ],
+    ],
+    [
+      t("Administration"),
+      [
+        entry(
+          t("Access"),
+          page("access", t("Tokens and certificates"), Access, "ApiTokenService_List"),
+          page("sso", t("Single sign-on"), SingleSignOn),
+          objects("edge"),
+        ),
+        entry(
+          t("Audit"),
+          page("audit", t("Audit trail"), Audit, "AuditRecordService_List"),
+          objects("syslog", "feed").filter(() => may("AuditRecordService_List")),
+        ),
+        entry(
+          t("Message search"),
+          on(
+            "central",
+            page("messages", t("Message search"), Compliance, "ComplianceService_Search"),
+          ),
+        ),
+        entry(t("Settings"), page("settings", t("Settings"), Settings), objects("proxy"), [
+          ...unplaced.values(),
+        ]),
+      ],
+    ],
   ];
 }
 
@@ -114,6 +219,9 @@ export function isForRole({ pages }: Entry): boolean {
 export function menuOf(cluster: string): Group[] {
   const groups = fullMenu(cluster);
   pageTitles.clear();
-  for (const { path, title } of groups.flatMap(([, entries]) => entries.flatMap(({ pages }) => pages))) pageTitles.set(path, title);
+  for (const { path, title } of groups.flatMap(([, entries]) =>
+    entries.flatMap(({ pages }) => pages),
+  ))
+    pageTitles.set(path, title);
   return groups.map(([title, entries]) => [title, entries.filter(({ pages }) => pages.length)]);
 }

@@ -4,8 +4,12 @@ import { t, translate } from "../core/i18n";
 import { POLL, useQuery } from "../core/live";
 import { Badge, toneOf } from "../ui/widgets";
 
-const WIDTH = 720, MARGIN_X = 110, MARGIN_Y = 30;
-const NAME_MAX = 22, LETTER_WIDTH = 8, PROBLEMS_MAX = 20;
+const WIDTH = 720,
+  MARGIN_X = 110,
+  MARGIN_Y = 30;
+const NAME_MAX = 22,
+  LETTER_WIDTH = 8,
+  PROBLEMS_MAX = 20;
 
 export function Mesh() {
   const { clusters = [], links = [] } = useQuery("PeerService_GetMesh", {}, [POLL]).data ?? {};
@@ -21,11 +25,26 @@ export function Mesh() {
   const problems = links.filter(({ state }) => state !== "up");
   return (
     <figure class="mesh">
-      <figcaption>{t("Mesh")} <code>presencectl peer mesh</code></figcaption>
-      <svg viewBox={`0 0 ${WIDTH} ${height}`} role="img"
-           aria-label={t("Clusters: {0}. Links that are not up: {1}.", clusters.length, problems.length)}>
+      <figcaption>
+        {t("Mesh")} <code>presencectl peer mesh</code>
+      </figcaption>
+      <svg
+        viewBox={`0 0 ${WIDTH} ${height}`}
+        role="img"
+        aria-label={t(
+          "Clusters: {0}. Links that are not up: {1}.",
+          clusters.length,
+          problems.length,
+        )}
+      >
         {links.map(({ one, other, state }) => (
-          <line class={toneOf(state)} x1={place(one).x} y1={place(one).y} x2={place(other).x} y2={place(other).y}>
+          <line
+            class={toneOf(state)}
+            x1={place(one).x}
+            y1={place(one).y}
+            x2={place(other).x}
+            y2={place(other).y}
+          >
             <title>{`${one} – ${other}: ${translate(state)}`}</title>
           </line>
         ))}
@@ -37,12 +56,18 @@ export function Mesh() {
             <g class={n ? "" : "own"}>
               <title>{n ? name : t("This cluster")}</title>
               <rect x={x - width / 2} y={y - 16} width={width} height={32} rx={8} />
-              <text x={x} y={y}>{text}</text>
+              <text x={x} y={y}>
+                {text}
+              </text>
             </g>
           );
         })}
       </svg>
-      {problems.slice(0, PROBLEMS_MAX).map(({ one, other, state }) => <p>{one} – {other} <Badge state={state} /></p>)}
+      {problems.slice(0, PROBLEMS_MAX).map(({ one, other, state }) => (
+        <p>
+          {one} – {other} <Badge state={state} />
+        </p>
+      ))}
     </figure>
   );
 }

@@ -15,23 +15,39 @@ import { Facts, Loaded, Search, Section, Viewer } from "../ui/widgets";
 function purposeOf(noun: string): string {
   const texts: Record<string, string | undefined> = {
     acl: t("Add the address of a PBX or proxy whose SIP requests need no password."),
-    appuser: t("Add an application user for each program that uses AXL or the Presence Web Service."),
-    backupschedule: t("Add a schedule with a directory, an SFTP server or an S3 bucket as its target."),
-    calendar: t("Add Microsoft 365, Exchange or a CalDAV server, so that meetings show as presence."),
-    centralprofile: t("A central cluster writes its profile here, once this cluster is added there."),
-    domain: t("The default domain needs no entry. Add any other domain that users' addresses have."),
+    appuser: t(
+      "Add an application user for each program that uses AXL or the Presence Web Service.",
+    ),
+    backupschedule: t(
+      "Add a schedule with a directory, an SFTP server or an S3 bucket as its target.",
+    ),
+    calendar: t(
+      "Add Microsoft 365, Exchange or a CalDAV server, so that meetings show as presence.",
+    ),
+    centralprofile: t(
+      "A central cluster writes its profile here, once this cluster is added there.",
+    ),
+    domain: t(
+      "The default domain needs no entry. Add any other domain that users' addresses have.",
+    ),
     feed: t("Add a PostgreSQL database, and each recorded message is copied to it."),
     gateway: t("Add each PBX that supplies phone presence."),
     idp: t("Add a SAML or OpenID Connect provider for single sign-on."),
-    jabberconfig: t("Add jabber-config.xml, and Jabber fetches it from the service profile port."),
+    jabberconfig: t(
+      "Add jabber-config.xml, and Jabber fetches it from the service profile port.",
+    ),
     ldap: t("Add a directory, and its users are synced to this cluster."),
     ldapfilter: t("Add a filter to sync only some of a directory's users or groups."),
     line: t("Add a number with its users, so that its calls show as their presence."),
     oauthclient: t("Add each client application that logs in with OAuth."),
-    profile: t("Add a service profile, which tells clients their servers. Add its UC services first."),
+    profile: t(
+      "Add a service profile, which tells clients their servers. Add its UC services first.",
+    ),
     "push-app": t("Add a mobile app to notify it through Apple or Google directly."),
     remotecluster: t("Add a cluster in which users are looked up, unless ILS finds it."),
-    telephony: t("Add each telephony cluster whose users log in here. From an ILS hub, the others are learned."),
+    telephony: t(
+      "Add each telephony cluster whose users log in here. From an ILS hub, the others are learned.",
+    ),
     template: t("Add a template with the settings that new users get."),
     tlspeer: t("Add the name in the certificate of a PBX that connects with TLS."),
     trunk: t("Add a trunk to publish phone presence to the central cluster."),
@@ -46,40 +62,69 @@ function removalOf(noun: string): string {
     appuser: t("Its sessions end, and programs that use it can no longer log in."),
     backupschedule: t("No more backups are taken. Those in the target stay."),
     calendar: t("Its users' meetings no longer show as presence."),
-    feed: t("No more messages are copied, and retention no longer waits for it. The rows in the database stay."),
+    feed: t(
+      "No more messages are copied, and retention no longer waits for it. The rows in the database stay.",
+    ),
     gateway: t("Its phones' state no longer shows as presence."),
     ldap: t("Its users stay, but are no longer synced: a leaver is not disabled."),
     oauthclient: t("Its tokens are revoked, and the application can no longer log in."),
     "push-app": t("Its devices get no more notifications."),
-    telephony: t("Its tokens are refused from now on. Its incoming ACL, its TLS peer subject and the clusters learned from it are removed too."),
+    telephony: t(
+      "Its tokens are refused from now on. Its incoming ACL, its TLS peer subject and the clusters learned from it are removed too.",
+    ),
     trunk: t("Phone presence is no longer published through it."),
   };
   return `${texts[noun] ?? t("Its settings are lost.")} ${t("The removal is refused while something else refers to it.")}`;
 }
 
 function Details({ kind, object }: { kind: Kind; object: StoredObject }) {
-  const isShown = (key: string) => !["uuid", "version", "notice", "name"].includes(key) && !kind.fields[key]?.writeOnly && formatValue(key, object[key]);
-  const sections = sectionsOf(kind.fields).map(([title, keys]) => ({ title, keys: keys.filter(isShown) })).filter(({ keys }) => keys.length);
-  return <>{sections.map(({ title, keys }) => (
+  const isShown = (key: string) =>
+    !["uuid", "version", "notice", "name"].includes(key) &&
+    !kind.fields[key]?.writeOnly &&
+    formatValue(key, object[key]);
+  const sections = sectionsOf(kind.fields)
+    .map(([title, keys]) => ({ title, keys: keys.filter(isShown) }))
+    .filter(({ keys }) => keys.length);
+  return (
     <>
-      {title && <h3>{translate(title)}</h3>}
-      <Facts rows={keys.map((key) => [label(key), formatValue(key, object[key])])} />
+      {sections.map(({ title, keys }) => (
+        <>
+          {title && <h3>{translate(title)}</h3>}
+          <Facts rows={keys.map((key) => [label(key), formatValue(key, object[key])])} />
+        </>
+      ))}
     </>
-  ))}</>;
+  );
 }
 
 function TestResult({ kind, name }: { kind: Kind; name: string }) {
-  return <Loaded query={useLoad(name, () => testConnection(kind, name, {}), [])}>{(result) => result}</Loaded>;
+  return (
+    <Loaded query={useLoad(name, () => testConnection(kind, name, {}), [])}>
+      {(result) => result}
+    </Loaded>
+  );
 }
 
 function TestObject({ kind, name }: { kind: Kind; name: string }) {
   if (!kind.test || !may(`${kind.service}_Test`)) return null;
-  return <Viewer name={t("Test")} title={`${t("Test connection")}: ${kind.singleton ? titleOf(kind) : name}`}>{() => <TestResult kind={kind} name={name} />}</Viewer>;
+  return (
+    <Viewer
+      name={t("Test")}
+      title={`${t("Test connection")}: ${kind.singleton ? titleOf(kind) : name}`}
+    >
+      {() => <TestResult kind={kind} name={name} />}
+    </Viewer>
+  );
 }
 
 export function Singleton({ kind }: { kind: Kind }) {
   const query = useQuery(`${kind.service}_Get`, {}, [kind.type]);
-  const tools = query.data && <><TestObject kind={kind} name={query.data.name} /><EditObject kind={kind} object={query.data} /></>;
+  const tools = query.data && (
+    <>
+      <TestObject kind={kind} name={query.data.name} />
+      <EditObject kind={kind} object={query.data} />
+    </>
+  );
   return (
     <Section title={titleOf(kind)} command={`${kind.noun} show`} tools={tools}>
       <Loaded query={query}>{(object) => <Details kind={kind} object={object} />}</Loaded>
@@ -87,32 +132,67 @@ export function Singleton({ kind }: { kind: Kind }) {
   );
 }
 
-export function Collection({ kind, extraActions }: { kind: Kind; extraActions?: (object: StoredObject) => ComponentChildren }) {
+export function Collection({
+  kind,
+  extraActions,
+}: {
+  kind: Kind;
+  extraActions?: (object: StoredObject) => ComponentChildren;
+}) {
   const [prefix, setPrefix] = useState("");
-  const columns = Object.keys(kind.fields).filter((field) => field !== "name" && kind.fields[field]?.["x-column"]);
-  const name = (object: StoredObject) => <Viewer name={object.name} title={object.name} look="link">{() => <Details kind={kind} object={object} />}</Viewer>;
+  const columns = Object.keys(kind.fields).filter(
+    (field) => field !== "name" && kind.fields[field]?.["x-column"],
+  );
+  const name = (object: StoredObject) => (
+    <Viewer name={object.name} title={object.name} look="link">
+      {() => <Details kind={kind} object={object} />}
+    </Viewer>
+  );
   const tools = (
     <>
-      {["line", "enduser"].includes(kind.noun) && <Search name={t("Name begins with")} search={setPrefix} />}
+      {["line", "enduser"].includes(kind.noun) && (
+        <Search name={t("Name begins with")} search={setPrefix} />
+      )}
       <CreateObject kind={kind} look="primary" />
     </>
   );
   return (
     <Section title={pluralOf(kind)} command={`${kind.noun} list`} tools={tools}>
-      <ListTable id={`${kind.service}_List`} values={{ prefix }} list="objects" topics={[kind.type]}
-        rowKey={(object) => object.uuid || object.name} columns={[[t("Name"), name, "name"], ...columns]}
-        empty={prefix ? t("Nothing matches the search.") : `${t("There is none.")} ${purposeOf(kind.noun)}`}
+      <ListTable
+        id={`${kind.service}_List`}
+        values={{ prefix }}
+        list="objects"
+        topics={[kind.type]}
+        rowKey={(object) => object.uuid || object.name}
+        columns={[[t("Name"), name, "name"], ...columns]}
+        empty={
+          prefix
+            ? t("Nothing matches the search.")
+            : `${t("There is none.")} ${purposeOf(kind.noun)}`
+        }
         actions={(object) => (
           <>
-            <Action id={`${kind.service}_Sync`} name={t("Sync")} subject={object.name} values={{ name: object.name }}
-                    text={t("Fetches its token keys now.")} />
+            <Action
+              id={`${kind.service}_Sync`}
+              name={t("Sync")}
+              subject={object.name}
+              values={{ name: object.name }}
+              text={t("Fetches its token keys now.")}
+            />
             {extraActions?.(object)}
             <TestObject kind={kind} name={object.name} />
             <EditObject kind={kind} object={object} />
-            <Action id={`${kind.service}_Delete`} name={t("Remove")} subject={object.name} values={{ name: object.name }}
-                    look="danger" text={removalOf(kind.noun)} />
+            <Action
+              id={`${kind.service}_Delete`}
+              name={t("Remove")}
+              subject={object.name}
+              values={{ name: object.name }}
+              look="danger"
+              text={removalOf(kind.noun)}
+            />
           </>
-        )} />
+        )}
+      />
     </Section>
   );
 }

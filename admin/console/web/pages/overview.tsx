@@ -14,28 +14,78 @@ export function Overview({ live }: { live: Live }) {
   const problems = useContext(Problems);
   const failures = problems.filter(isFailure);
   const warningCount = problems.length - failures.length;
-  const health = status.isQuorumLost ? t("No quorum") : status.isDegraded ? "DEGRADED" : status.nodes.some((each) => each.isDrained) ? t("Drained") : "Healthy";
+  const health = status.isQuorumLost
+    ? t("No quorum")
+    : status.isDegraded
+      ? "DEGRADED"
+      : status.nodes.some((each) => each.isDrained)
+        ? t("Drained")
+        : "Healthy";
   const state = health === "Healthy" && failures.length ? t("Checks fail") : health;
   const tone = status.isQuorumLost ? "bad" : state === "Healthy" ? "good" : "warn";
   return (
     <>
-      <Section title={t("Topology")} command="cluster status" tools={<Badge state={state} tone={tone} />}>
-        {status.isDegraded && <p role="status" class={`notice ${tone}`}>{capitalize(status.reason)} <Hint text={status.hint} /></p>}
-        {status.capacityAlarms.map((alarm) => <p role="status" class="notice warn">{capitalize(alarm.text)} <Hint text={alarm.hint} /></p>)}
+      <Section
+        title={t("Topology")}
+        command="cluster status"
+        tools={<Badge state={state} tone={tone} />}
+      >
+        {status.isDegraded && (
+          <p role="status" class={`notice ${tone}`}>
+            {capitalize(status.reason)} <Hint text={status.hint} />
+          </p>
+        )}
+        {status.capacityAlarms.map((alarm) => (
+          <p role="status" class="notice warn">
+            {capitalize(alarm.text)} <Hint text={alarm.hint} />
+          </p>
+        ))}
         <ProblemNotices findings={failures} />
         <Topology live={live} />
         <p class="muted">{capacityText(status.capacity)}</p>
-        {warningCount > 0 && <p><a href={href("checks")}>{t("Warnings: {0}", warningCount)}</a></p>}
-        {status.notes.map((note) => <p class="muted">{capitalize(note.text)} <Hint text={note.hint} /></p>)}
+        {warningCount > 0 && (
+          <p>
+            <a href={href("checks")}>{t("Warnings: {0}", warningCount)}</a>
+          </p>
+        )}
+        {status.notes.map((note) => (
+          <p class="muted">
+            {capitalize(note.text)} <Hint text={note.hint} />
+          </p>
+        ))}
       </Section>
       <Section title={t("Last 10 minutes")}>
         <div class="charts">
-          <Chart title={t("Sessions in the cluster")} samples={samples} value={(s) => Number(s.sessions)} />
-          <Chart title={t("Commits per second in the cluster")} samples={samples} value={(s) => s.commitRate} />
-          <Chart title={t("Stanzas per second on {0}", node)} samples={samples} value={(s) => s.stanzaRate} />
-          <Chart title={t("Logins per second on {0}", node)} samples={samples} value={(s) => s.loginRate} />
-          <Chart title={t("CPU on {0}, % of a core", node)} samples={samples} value={(s) => s.cpuPercent} />
-          <Chart title={t("Memory on {0}, MiB", node)} samples={samples} value={(s) => s.residentBytes / 2 ** 20} />
+          <Chart
+            title={t("Sessions in the cluster")}
+            samples={samples}
+            value={(s) => Number(s.sessions)}
+          />
+          <Chart
+            title={t("Commits per second in the cluster")}
+            samples={samples}
+            value={(s) => s.commitRate}
+          />
+          <Chart
+            title={t("Stanzas per second on {0}", node)}
+            samples={samples}
+            value={(s) => s.stanzaRate}
+          />
+          <Chart
+            title={t("Logins per second on {0}", node)}
+            samples={samples}
+            value={(s) => s.loginRate}
+          />
+          <Chart
+            title={t("CPU on {0}, % of a core", node)}
+            samples={samples}
+            value={(s) => s.cpuPercent}
+          />
+          <Chart
+            title={t("Memory on {0}, MiB", node)}
+            samples={samples}
+            value={(s) => s.residentBytes / 2 ** 20}
+          />
         </div>
       </Section>
     </>

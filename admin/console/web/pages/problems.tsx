@@ -12,22 +12,58 @@ import { Hint } from "../ui/widgets";
 const SHOWN_MAX = 5;
 
 /** The pages of a finding, by its ID or else its family. Checks shows all of them, and Overview the failures. */
-const PAGES = new Map(Object.entries({
-  raft: ["nodes"], node: ["nodes"], config: ["nodes"], ports: ["nodes"], clock: ["nodes"], disk: ["nodes"], limits: ["nodes"], capacity: ["nodes"],
-  certs: ["expiry"], credentials: ["expiry"], dns: ["deployment"], endpoints: ["deployment"], backup: ["backups"], restore: ["backups"], jobs: ["jobs"],
-  audit: ["objects/syslog"], feed: ["objects/feed"], users: ["users"], passwords: ["settings"], auth: ["settings"], ldap: ["ldap"], sso: ["sso"],
-  telephony: ["objects/telephony"], phone: ["objects/gateway", "objects/trunk"], calendar: ["calendars"], peers: ["peers"], ils: ["ils"],
-  federation: ["federation"], push: ["objects/push-app"], pws: ["pws"], edge: ["objects/edge"],
-  "ldap.authentication": ["ldap", "objects/ldapauth"], "endpoints.profile": ["objects/profile", "objects/ucservice"], "endpoints.edge": ["objects/edge"],
-  "endpoints.uds": ["objects/telephony"], "endpoints.sso": ["sso"], "endpoints.calls": ["settings"], "endpoints.sip": ["settings"],
-}));
+const PAGES = new Map(
+  Object.entries({
+    raft: ["nodes"],
+    node: ["nodes"],
+    config: ["nodes"],
+    ports: ["nodes"],
+    clock: ["nodes"],
+    disk: ["nodes"],
+    limits: ["nodes"],
+    capacity: ["nodes"],
+    certs: ["expiry"],
+    credentials: ["expiry"],
+    dns: ["deployment"],
+    endpoints: ["deployment"],
+    backup: ["backups"],
+    restore: ["backups"],
+    jobs: ["jobs"],
+    audit: ["objects/syslog"],
+    feed: ["objects/feed"],
+    users: ["users"],
+    passwords: ["settings"],
+    auth: ["settings"],
+    ldap: ["ldap"],
+    sso: ["sso"],
+    telephony: ["objects/telephony"],
+    phone: ["objects/gateway", "objects/trunk"],
+    calendar: ["calendars"],
+    peers: ["peers"],
+    ils: ["ils"],
+    federation: ["federation"],
+    push: ["objects/push-app"],
+    pws: ["pws"],
+    edge: ["objects/edge"],
+    "ldap.authentication": ["ldap", "objects/ldapauth"],
+    "endpoints.profile": ["objects/profile", "objects/ucservice"],
+    "endpoints.edge": ["objects/edge"],
+    "endpoints.uds": ["objects/telephony"],
+    "endpoints.sso": ["sso"],
+    "endpoints.calls": ["settings"],
+    "endpoints.sip": ["settings"],
+  }),
+);
 
 export const Problems = createContext<Finding[]>([]);
 
 export const isFailure = ({ state }: Finding) => state === "FAIL";
 
 export function useProblems(): Finding[] {
-  const { data } = useLoad("problems", () => call("CheckService_ListProblems", {}), [POLL, ON_ACTION]);
+  const { data } = useLoad("problems", () => call("CheckService_ListProblems", {}), [
+    POLL,
+    ON_ACTION,
+  ]);
   const text = JSON.stringify(data?.findings ?? []);
   const [findings, setFindings] = useState<Finding[]>([]);
   useEffect(() => setFindings(JSON.parse(text) as Finding[]), [text]);
@@ -35,7 +71,11 @@ export function useProblems(): Finding[] {
 }
 
 export function problemsOf(all: Finding[], paths: string[]): Finding[] {
-  return all.filter(({ id, family }) => paths.includes("checks") || (PAGES.get(id) ?? PAGES.get(family))?.some((path) => paths.includes(path)));
+  return all.filter(
+    ({ id, family }) =>
+      paths.includes("checks") ||
+      (PAGES.get(id) ?? PAGES.get(family))?.some((path) => paths.includes(path)),
+  );
 }
 
 /** The number of failures, or else of warnings. */
@@ -43,28 +83,53 @@ export function ProblemCount({ findings }: { findings: Finding[] }) {
   const failed = findings.filter(isFailure).length;
   if (!findings.length) return null;
   const label = failed ? t("Failed checks: {0}", failed) : t("Warnings: {0}", findings.length);
-  return <span class={`badge count ${failed ? "bad" : "warn"}`} role="img" title={label} aria-label={label} data-count={failed || findings.length} />;
+  return (
+    <span
+      class={`badge count ${failed ? "bad" : "warn"}`}
+      role="img"
+      title={label}
+      aria-label={label}
+      data-count={failed || findings.length}
+    />
+  );
 }
 
 /** Failures first. A finding that several nodes share is shown once. */
 export function ProblemNotices({ findings }: { findings: Finding[] }) {
-  const distinct = [...new Map(findings.map((finding) => [finding.seen, finding])).values()].toSorted((a, b) => Number(isFailure(b)) - Number(isFailure(a)));
+  const distinct = [
+    ...new Map(findings.map((finding) => [finding.seen, finding])).values(),
+  ].toSorted((a, b) => Number(isFailure(b)) - Number(isFailure(a)));
   if (!distinct.length) return null;
   return (
     <div class="problems" role="status">
       {distinct.slice(0, SHOWN_MAX).map((finding) => (
         <div class={`notice ${isFailure(finding) ? "bad" : "warn"}`}>
-          <a href={href("checks")}>{isFailure(finding) ? t("Check {0} failed", finding.id) : t("Check {0} warns", finding.id)}</a>
-          {finding.isClusterWide ? "" : ` (${finding.node})`}: {capitalize(finding.seen)} <Hint text={finding.fix} />
+          <a href={href("checks")}>
+            {isFailure(finding)
+              ? t("Check {0} failed", finding.id)
+              : t("Check {0} warns", finding.id)}
+          </a>
+          {finding.isClusterWide ? "" : ` (${finding.node})`}: {capitalize(finding.seen)}{" "}
+          <Hint text={finding.fix} />
         </div>
       ))}
-      {distinct.length > SHOWN_MAX && <p><a href={href("checks")}>{t("More findings: {0}", distinct.length - SHOWN_MAX)}</a></p>}
+      {distinct.length > SHOWN_MAX && (
+        <p>
+          <a href={href("checks")}>{t("More findings: {0}", distinct.length - SHOWN_MAX)}</a>
+        </p>
+      )}
     </div>
   );
 }
 
 /** The failures that keep the users of a directory from logging in with their passwords. */
 export function useLdapFailures(directory?: string): Finding[] {
-  return useContext(Problems).filter((finding) => directory && isFailure(finding) &&
-    (finding.id === "ldap.authentication" || (finding.id === "ldap.directory" && finding.seen.startsWith(`directory ${directory}:`))));
+  return useContext(Problems).filter(
+    (finding) =>
+      directory &&
+      isFailure(finding) &&
+      (finding.id === "ldap.authentication" ||
+        (finding.id === "ldap.directory" &&
+          finding.seen.startsWith(`directory ${directory}:`))),
+  );
 }

@@ -21,8 +21,14 @@ function Suggestions({ search, close }: { search: string; close: () => void }) {
           <LoginState state={user.state} />
         </a>
       ))}
-      {data?.users.length === 0 && <p><NoUserFound search={search} /></p>}
-      {Number(data?.total) > SUGGESTIONS && <a href={href("users", search)}>{t("Show all {0}", formatCount(data?.total ?? 0))}</a>}
+      {data?.users.length === 0 && (
+        <p>
+          <NoUserFound search={search} />
+        </p>
+      )}
+      {Number(data?.total) > SUGGESTIONS && (
+        <a href={href("users", search)}>{t("Show all {0}", formatCount(data?.total ?? 0))}</a>
+      )}
     </div>
   );
 }
@@ -36,14 +42,28 @@ export function UserSearch() {
   };
   const submit = async (form: HTMLFormElement) => {
     const text = form.querySelector("input")?.value.trim() ?? "";
-    const users = await findUsers(text).then((found) => found.users, () => []);
+    const users = await findUsers(text).then(
+      (found) => found.users,
+      () => [],
+    );
     location.hash = users.length === 1 ? href("user", users[0]?.user) : href("users", text);
     close();
   };
   return (
-    <form role="search" class="finder" onKeyDown={(e) => e.key === "Escape" && close()}
-          onSubmit={(e) => { e.preventDefault(); void submit(e.currentTarget); }}>
-      <Search key={round} name={t("Find a user by name, mail address or number")} search={setSearch} />
+    <form
+      role="search"
+      class="finder"
+      onKeyDown={(e) => e.key === "Escape" && close()}
+      onSubmit={(e) => {
+        e.preventDefault();
+        void submit(e.currentTarget);
+      }}
+    >
+      <Search
+        key={round}
+        name={t("Find a user by name, mail address or number")}
+        search={setSearch}
+      />
       {search && <Suggestions search={search} close={close} />}
     </form>
   );

@@ -10,22 +10,45 @@ import { Badge, Search, Section } from "../ui/widgets";
 
 export function sessionColumns(): Column<Session>[] {
   const state = ({ isOnline, show }: Session) =>
-    (isOnline ? <Badge state={translate(show) || t("Connected")} tone="good" /> : <Badge state={t("Disconnected")} tone="warn" />);
+    isOnline ? (
+      <Badge state={translate(show) || t("Connected")} tone="good" />
+    ) : (
+      <Badge state={t("Disconnected")} tone="warn" />
+    );
   return ["resource", [t("State"), state], "protocol", "address", "node", "sinceUs"];
 }
 
 export function EndSession({ user, resource }: Session) {
-  return <Action id="SessionService_End" name={t("End")} subject={`${user}/${resource}`} look="danger" values={{ user, resource }}
-                 text={t("The client is disconnected. It may log in again at once.")} />;
+  return (
+    <Action
+      id="SessionService_End"
+      name={t("End")}
+      subject={`${user}/${resource}`}
+      look="danger"
+      values={{ user, resource }}
+      text={t("The client is disconnected. It may log in again at once.")}
+    />
+  );
 }
 
 export function Sessions({ argument }: { argument: string }) {
   const [user, setUser] = useState(argument);
   return (
-    <Section title={t("XMPP sessions")} command="session list" tools={<Search name={t("Address begins with")} initial={argument} search={setUser} />}>
-      <ListTable id="SessionService_List" values={{ user }} list="sessions" topics={[POLL]} rowKey={(row) => row.sessionId}
-        columns={[[t("User"), (row) => <Person user={row.user} />], ...sessionColumns()]} actions={EndSession}
-        empty={t("No client is logged in. If one has tried, Logins shows why it failed.")} />
+    <Section
+      title={t("XMPP sessions")}
+      command="session list"
+      tools={<Search name={t("Address begins with")} initial={argument} search={setUser} />}
+    >
+      <ListTable
+        id="SessionService_List"
+        values={{ user }}
+        list="sessions"
+        topics={[POLL]}
+        rowKey={(row) => row.sessionId}
+        columns={[[t("User"), (row) => <Person user={row.user} />], ...sessionColumns()]}
+        actions={EndSession}
+        empty={t("No client is logged in. If one has tried, Logins shows why it failed.")}
+      />
     </Section>
   );
 }

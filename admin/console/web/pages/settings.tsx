@@ -28,7 +28,9 @@ function groups(): [title: string, prefixes: string][] {
 
 function groupOf({ currentName }: Setting): string {
   const all = groups();
-  return (all.find(([, prefixes]) => prefixes.split(" ").includes(currentName.replace(/\..*/, ""))) ?? all.at(-1)!)[0];
+  return (all.find(([, prefixes]) =>
+    prefixes.split(" ").includes(currentName.replace(/\..*/, "")),
+  ) ?? all.at(-1)!)[0];
 }
 
 /** "5m" is "5 minutes". Other values stay as they are. */
@@ -38,43 +40,102 @@ function inWords(value: string, range: string): string {
   return units && !Number.isNaN(amount) ? formatAmount(amount, units, language) : value;
 }
 
-export function EditSetting({ setting: { name, currentName, value, range, help, isSecret } }: { setting: Setting }) {
+export function EditSetting({
+  setting: { name, currentName, value, range, help, isSecret },
+}: {
+  setting: Setting;
+}) {
   const units = unitsOfRange(range);
   const amount = units ? parseAmount(value, units) : NaN;
-  const common = { id: "SettingService_Set", name: t("Edit"), subject: currentName, text: help } as const;
+  const common = {
+    id: "SettingService_Set",
+    name: t("Edit"),
+    subject: currentName,
+    text: help,
+  } as const;
   if (units && !Number.isNaN(amount)) {
     const [least = "", most = ""] = range.split("..").map((limit) => inWords(limit, range));
     const submit = ({ value: edited = String(amount) }: { value?: string }) => {
       const { factor, suffix } = unitFor(Number(edited), units);
       return call("SettingService_Set", { name, value: `${Number(edited) / factor}${suffix}` });
     };
-    return <Action {...common} submit={submit}
-                   ask={{ value: { description: t("From {0} to {1}", least, most), default: amount, "x-units": units, "x-required": true } }} />;
+    return (
+      <Action
+        {...common}
+        submit={submit}
+        ask={{
+          value: {
+            description: t("From {0} to {1}", least, most),
+            default: amount,
+            "x-units": units,
+            "x-required": true,
+          },
+        }}
+      />
+    );
   }
   const choices = /^[\w-]+(, [\w-]+)+$/.test(range) ? range.split(", ") : undefined;
   // A secret's value is a mask. An empty one would reset it, so the field is required.
-  const field = isSecret ? { "x-secret": true, "x-required": true } : { default: value, "x-choices": choices };
-  return <Action {...common} values={{ name, value: isSecret ? undefined : value }} ask={{ value: { description: range, ...field } }} />;
+  const field = isSecret
+    ? { "x-secret": true, "x-required": true }
+    : { default: value, "x-choices": choices };
+  return (
+    <Action
+      {...common}
+      values={{ name, value: isSecret ? undefined : value }}
+      ask={{ value: { description: range, ...field } }}
+    />
+  );
 }
 
 function settingActions(setting: Setting) {
   const { name, currentName, standard, range, isSet } = setting;
   return (
     <>
-      <Action id="SettingService_Set" name={t("Reset")} subject={currentName} isHidden={!isSet} values={{ name, value: "" }}
-              text={standard ? t("The value becomes {0} on all nodes at once.", inWords(standard, range)) : t("The value is removed on all nodes at once.")} />
+      <Action
+        id="SettingService_Set"
+        name={t("Reset")}
+        subject={currentName}
+        isHidden={!isSet}
+        values={{ name, value: "" }}
+        text={
+          standard
+            ? t("The value becomes {0} on all nodes at once.", inWords(standard, range))
+            : t("The value is removed on all nodes at once.")
+        }
+      />
       <EditSetting setting={setting} />
     </>
   );
 }
 
 function Group({ title, settings }: { title: string; settings: Setting[] }) {
-  const value = (s: Setting) => (s.isSet ? <strong>{inWords(s.value, s.range)}</strong> : inWords(s.value, s.range));
+  const value = (s: Setting) =>
+    s.isSet ? <strong>{inWords(s.value, s.range)}</strong> : inWords(s.value, s.range);
   return (
     <Section title={title}>
       <div class="settings">
-        <Table rows={settings} rowKey={({ name }) => name} hasSearch pageRows={settings.length} empty="" actions={settingActions}
-          columns={[[t("Name"), (s) => <>{s.currentName}<small lang="en">{s.help}</small></>], [t("Value"), value], [t("Default"), (s) => inWords(s.standard, s.range)]]} />
+        <Table
+          rows={settings}
+          rowKey={({ name }) => name}
+          hasSearch
+          pageRows={settings.length}
+          empty=""
+          actions={settingActions}
+          columns={[
+            [
+              t("Name"),
+              (s) => (
+                <>
+                  {s.currentName}
+                  <small lang="en">{s.help}</small>
+                </>
+              ),
+            ],
+            [t("Value"), value],
+            [t("Default"), (s) => inWords(s.standard, s.range)],
+          ]}
+        />
       </div>
     </Section>
   );
@@ -87,21 +148,40 @@ export function Settings({ argument }: { argument: string }) {
   const query = useQuery("SettingService_List", {}, ["Setting"]);
   const titles = groups().map(([title]) => title);
   const matches = ({ name, currentName, help, isSet }: Setting) =>
-    (isSet || !isSetOnly) && `${name} ${currentName} ${help}`.toLowerCase().includes(text.toLowerCase());
+    (isSet || !isSetOnly) &&
+    `${name} ${currentName} ${help}`.toLowerCase().includes(text.toLowerCase());
   return (
     <>
       <Section title={t("Cluster settings")} command="setting list">
         <div class="filters">
-          <Select name={t("Area")} choose={setGroup} choices={[["", t("All areas")], ...titles.map((title): [string, string] => [title, title])]} />
+          <Select
+            name={t("Area")}
+            choose={setGroup}
+            choices={[
+              ["", t("All areas")],
+              ...titles.map((title): [string, string] => [title, title]),
+            ]}
+          />
           <Search name={t("Contains")} initial={argument} search={setText} />
           <Check name={t("Changed only")} set={setSetOnly} />
         </div>
       </Section>
-      <Loaded query={query}>{({ settings }) => {
-        const shown = titles.filter((title) => !group || title === group)
-          .map((title) => ({ title, settings: settings.filter((each) => matches(each) && groupOf(each) === title) })).filter((each) => each.settings.length);
-        return shown.length ? shown.map((each) => <Group key={each.title} {...each} />) : <p class="empty">{t("Nothing matches the search.")}</p>;
-      }}</Loaded>
+      <Loaded query={query}>
+        {({ settings }) => {
+          const shown = titles
+            .filter((title) => !group || title === group)
+            .map((title) => ({
+              title,
+              settings: settings.filter((each) => matches(each) && groupOf(each) === title),
+            }))
+            .filter((each) => each.settings.length);
+          return shown.length ? (
+            shown.map((each) => <Group key={each.title} {...each} />)
+          ) : (
+            <p class="empty">{t("Nothing matches the search.")}</p>
+          );
+        }}
+      </Loaded>
     </>
   );
 }

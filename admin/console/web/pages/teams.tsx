@@ -14,7 +14,12 @@ import { ArchivePolicy, policyText } from "./archive";
 import { RoomTable } from "./rooms";
 
 function usersField(): Schema {
-  return { type: "array", "x-person": true, title: t("Users"), description: t("Names, user IDs or addresses; at most 1,000 at a time.") };
+  return {
+    type: "array",
+    "x-person": true,
+    title: t("Users"),
+    description: t("Names, user IDs or addresses; at most 1,000 at a time."),
+  };
 }
 
 function groupsText({ ldapGroups }: Team): string {
@@ -31,16 +36,41 @@ export function Teams() {
   const tools = (
     <>
       <Search name={t("Name")} search={setSearch} />
-      <Action id="TeamService_Change" name={t("Add")} subject={t("Team")} look="primary" submit={add}
-              ask={{ team: { title: t("Name"), "x-required": true }, joining: usersField() }} />
+      <Action
+        id="TeamService_Change"
+        name={t("Add")}
+        subject={t("Team")}
+        look="primary"
+        submit={add}
+        ask={{ team: { title: t("Name"), "x-required": true }, joining: usersField() }}
+      />
     </>
   );
   return (
     <Section title={t("Teams")} command="team list" tools={tools}>
-      <ListTable id="TeamService_List" values={{ search }} list="teams" topics={[POLL]} hasSearch rowKey={({ team }) => team}
-        columns={[[t("Name"), ({ team }) => <a href={href("team", team)}>{team}</a>], "users", "rooms", [t("Archive"), ({ archive }) => policyText(archive)],
-                  "role", [t("LDAP groups"), groupsText]]}
-        empty={search ? t("Nothing matches the search.") : t("A team's users share rooms and an archive policy. Add a team, or let an LDAP directory sync its groups.")} />
+      <ListTable
+        id="TeamService_List"
+        values={{ search }}
+        list="teams"
+        topics={[POLL]}
+        hasSearch
+        rowKey={({ team }) => team}
+        columns={[
+          [t("Name"), ({ team }) => <a href={href("team", team)}>{team}</a>],
+          "users",
+          "rooms",
+          [t("Archive"), ({ archive }) => policyText(archive)],
+          "role",
+          [t("LDAP groups"), groupsText],
+        ]}
+        empty={
+          search
+            ? t("Nothing matches the search.")
+            : t(
+                "A team's users share rooms and an archive policy. Add a team, or let an LDAP directory sync its groups.",
+              )
+        }
+      />
     </Section>
   );
 }
@@ -50,18 +80,39 @@ function Members({ team }: { team: string }) {
   const tools = (
     <>
       <Search name={t("Address")} search={setSearch} />
-      <Action id="TeamService_Change" name={t("Add users")} subject={team} values={{ team }} ask={{ joining: { ...usersField(), "x-required": true } }} />
+      <Action
+        id="TeamService_Change"
+        name={t("Add users")}
+        subject={team}
+        values={{ team }}
+        ask={{ joining: { ...usersField(), "x-required": true } }}
+      />
     </>
   );
   return (
     <Section title={t("Users")} command="team show NAME" tools={tools}>
-      <ListTable id="TeamService_ListUsers" values={{ team, search }} list="users" topics={[POLL]} hasSearch
-        columns={[[t("User"), ({ user }) => <Person user={user} />]]} rowKey={({ user }) => user}
+      <ListTable
+        id="TeamService_ListUsers"
+        values={{ team, search }}
+        list="users"
+        topics={[POLL]}
+        hasSearch
+        columns={[[t("User"), ({ user }) => <Person user={user} />]]}
+        rowKey={({ user }) => user}
         empty={search ? t("Nothing matches the search.") : t("The team is empty. Add users.")}
         actions={({ user }) => (
-          <Action id="TeamService_Change" name={t("Remove")} subject={user} look="danger" values={{ team, leaving: [user] }}
-                  text={t("The user leaves the team, its members-only rooms, its role and its archive policy. A legal hold stays with the user.")} />
-        )} />
+          <Action
+            id="TeamService_Change"
+            name={t("Remove")}
+            subject={user}
+            look="danger"
+            values={{ team, leaving: [user] }}
+            text={t(
+              "The user leaves the team, its members-only rooms, its role and its archive policy. A legal hold stays with the user.",
+            )}
+          />
+        )}
+      />
     </Section>
   );
 }
@@ -70,25 +121,54 @@ function Groups({ found }: { found: Team }) {
   const { team, role, ldapGroups } = found;
   const tools = (
     <>
-      <Action id="TeamService_Link" name={t("Link")} subject={team} values={{ team }} ask={{ other: { title: t("Team"), "x-required": true } }}
-              text={t("That team is merged into this one, which gets its LDAP groups, users and rooms.")} />
-      <Action id="TeamService_Unlink" name={t("Unlink")} subject={team} look="danger" values={{ team }} isHidden={ldapGroups.length === 0}
-              text={t("The team keeps its users, and its LDAP groups get new teams at their next sync.")} />
-      <Action id="TeamService_SetRole" name={t("Set role")} subject={team} values={{ team, role: role || "none" }}
-              ask={{ role: { "x-choices": ["none", ...ROLES], default: role || "none" } }}
-              text={t("Users without a role of their own have the highest role of their teams.")} />
+      <Action
+        id="TeamService_Link"
+        name={t("Link")}
+        subject={team}
+        values={{ team }}
+        ask={{ other: { title: t("Team"), "x-required": true } }}
+        text={t(
+          "That team is merged into this one, which gets its LDAP groups, users and rooms.",
+        )}
+      />
+      <Action
+        id="TeamService_Unlink"
+        name={t("Unlink")}
+        subject={team}
+        look="danger"
+        values={{ team }}
+        isHidden={ldapGroups.length === 0}
+        text={t(
+          "The team keeps its users, and its LDAP groups get new teams at their next sync.",
+        )}
+      />
+      <Action
+        id="TeamService_SetRole"
+        name={t("Set role")}
+        subject={team}
+        values={{ team, role: role || "none" }}
+        ask={{ role: { "x-choices": ["none", ...ROLES], default: role || "none" } }}
+        text={t("Users without a role of their own have the highest role of their teams.")}
+      />
     </>
   );
   return (
     <Section title={t("LDAP groups and role")} command="team list" tools={tools}>
-      <Facts rows={[[t("LDAP groups"), groupsText(found)], [t("Role"), role]]} />
+      <Facts
+        rows={[
+          [t("LDAP groups"), groupsText(found)],
+          [t("Role"), role],
+        ]}
+      />
     </Section>
   );
 }
 
 export function TeamPage({ argument: team }: { argument: string }) {
   const query = useLoad(team, async () => {
-    const found = (await callAll("TeamService_List", "teams", { search: team })).find((each) => each.team === team);
+    const found = (await callAll("TeamService_List", "teams", { search: team })).find(
+      (each) => each.team === team,
+    );
     if (!found) throw new Problem(404, t("There is no such team."), "presencectl team list");
     return found;
   }, [POLL]);
@@ -98,25 +178,44 @@ export function TeamPage({ argument: team }: { argument: string }) {
     return response;
   };
   return (
-    <Loaded query={query}>{(found) => (
-      <>
-        <header class="subject">
-          <h1>{team}</h1>
-          <div class="tools">
-            <SendMessage to={{ team }} />
-            <Action id="TeamService_Remove" name={t("Remove")} subject={team} look="danger" submit={remove} confirm={team}
-              text={t("The users stay, but lose the team's rooms, role and archive policy. A legal hold stays with them. Users: {0}; rooms: {1}.", found.users, found.rooms)} />
-          </div>
-        </header>
-        <Section title={t("Archive")} tools={<ArchivePolicy subject={team} values={{ teams: [team] }} />}>
-          <Facts rows={[[t("Policy"), policyText(found.archive)]]} />
-        </Section>
-        <Groups found={found} />
-        <Members team={team} />
-        <Section title={t("Rooms")} command="room list --team NAME">
-          <RoomTable values={{ team }} empty={t("The team is a member of no room. Add it on a room's page.")} />
-        </Section>
-      </>
-    )}</Loaded>
+    <Loaded query={query}>
+      {(found) => (
+        <>
+          <header class="subject">
+            <h1>{team}</h1>
+            <div class="tools">
+              <SendMessage to={{ team }} />
+              <Action
+                id="TeamService_Remove"
+                name={t("Remove")}
+                subject={team}
+                look="danger"
+                submit={remove}
+                confirm={team}
+                text={t(
+                  "The users stay, but lose the team's rooms, role and archive policy. A legal hold stays with them. Users: {0}; rooms: {1}.",
+                  found.users,
+                  found.rooms,
+                )}
+              />
+            </div>
+          </header>
+          <Section
+            title={t("Archive")}
+            tools={<ArchivePolicy subject={team} values={{ teams: [team] }} />}
+          >
+            <Facts rows={[[t("Policy"), policyText(found.archive)]]} />
+          </Section>
+          <Groups found={found} />
+          <Members team={team} />
+          <Section title={t("Rooms")} command="room list --team NAME">
+            <RoomTable
+              values={{ team }}
+              empty={t("The team is a member of no room. Add it on a room's page.")}
+            />
+          </Section>
+        </>
+      )}
+    </Loaded>
   );
 }

@@ -5,7 +5,9 @@ import type { Capacity, Group, NodeStatus } from "../core/messages";
 import { Badge, toneOf } from "../ui/widgets";
 
 export function capacityText(capacity?: Capacity) {
-  return capacity && Number(capacity.total) ? t("Capacity: {0} of {1} client sessions", capacity.used, capacity.total) : "";
+  return capacity && Number(capacity.total)
+    ? t("Capacity: {0} of {1} client sessions", capacity.used, capacity.total)
+    : "";
 }
 
 export function modeText(mode: string): string {
@@ -25,8 +27,20 @@ function NodeCard({ node }: { node: NodeStatus }) {
   const isDown = node.health === "DOWN";
   return (
     <a href="#/nodes" class={`card ${toneOf(healthOf(node))}`} data-node={node.name}>
-      <span class="title"><strong>{node.name}</strong> <NodeHealth node={node} /></span>
-      <span>{[node.host, node.site, node.isLeader && t("Leader"), node.role === "witness" && t("Witness"), node.vote === "standby" && t("No vote")].filter(Boolean).join(" · ")}</span>
+      <span class="title">
+        <strong>{node.name}</strong> <NodeHealth node={node} />
+      </span>
+      <span>
+        {[
+          node.host,
+          node.site,
+          node.isLeader && t("Leader"),
+          node.role === "witness" && t("Witness"),
+          node.vote === "standby" && t("No vote"),
+        ]
+          .filter(Boolean)
+          .join(" · ")}
+      </span>
       <span>{[node.state, node.stateReason].filter(Boolean).map(translate).join(": ")}</span>
       <span>{node.reason || (!isDown && t("Sessions: {0}", node.sessions))}</span>
       <span>{capacityText(node.capacity)}</span>
@@ -40,14 +54,26 @@ interface Remote {
   detail: string;
 }
 
-function Remotes({ title, link, side, rows }: { title: string; link: string; side: string; rows: Remote[] }) {
+function Remotes({
+  title,
+  link,
+  side,
+  rows,
+}: {
+  title: string;
+  link: string;
+  side: string;
+  rows: Remote[];
+}) {
   if (!rows.length) return null;
   return (
     <div class={`remotes ${side}`}>
       <h3>{title}</h3>
       {rows.map(({ name, state, detail }) => (
         <a href={link} class={`card ${toneOf(state)}`}>
-          <span class="title"><strong>{name}</strong> <Badge state={state} /></span>
+          <span class="title">
+            <strong>{name}</strong> <Badge state={state} />
+          </span>
           <span>{detail}</span>
         </a>
       ))}
@@ -58,26 +84,51 @@ function Remotes({ title, link, side, rows }: { title: string; link: string; sid
 export function Topology({ live: { status, kind } }: { live: Live }) {
   const groups = useQuery("GroupService_List", {}, [POLL]).data?.groups ?? [];
   const peers = useQuery("PeerService_List", {}, [POLL]).data?.peers ?? [];
-  const telephony = useQuery("TelephonyClusterService_List", {}, ["TelephonyCluster"]).data?.objects ?? [];
-  const groupOf = (node: NodeStatus) => groups.find((group) => group.nodes.some(({ name }) => name === node.name));
+  const telephony =
+    useQuery("TelephonyClusterService_List", {}, ["TelephonyCluster"]).data?.objects ?? [];
+  const groupOf = (node: NodeStatus) =>
+    groups.find((group) => group.nodes.some(({ name }) => name === node.name));
   const cards = (group?: Group) =>
-    status.nodes.filter((node) => groupOf(node) === group).map((node) => <NodeCard key={node.name} node={node} />);
+    status.nodes
+      .filter((node) => groupOf(node) === group)
+      .map((node) => <NodeCard key={node.name} node={node} />);
   return (
     <div class="topology">
-      <Remotes title={t("Telephony clusters")} link="#/objects/telephony" side="left"
-               rows={telephony.map((c) => ({ name: c.name, state: c.status, detail: c.reason || c.address }))} />
+      <Remotes
+        title={t("Telephony clusters")}
+        link="#/objects/telephony"
+        side="left"
+        rows={telephony.map((c) => ({
+          name: c.name,
+          state: c.status,
+          detail: c.reason || c.address,
+        }))}
+      />
       <div class="cluster">
-        <h3>{kind === "telephony" ? t("Telephony cluster") : t("Central cluster")} · {status.domain}</h3>
+        <h3>
+          {kind === "telephony" ? t("Telephony cluster") : t("Central cluster")} ·{" "}
+          {status.domain}
+        </h3>
         {groups.map((group) => (
           <div class="pair">
-            <h4>{group.name} · {modeText(group.mode)}</h4>
+            <h4>
+              {group.name} · {modeText(group.mode)}
+            </h4>
             <div>{cards(group)}</div>
           </div>
         ))}
         <div class="single">{cards()}</div>
       </div>
-      <Remotes title={t("Peers")} link="#/peers" side="right"
-               rows={peers.map((p) => ({ name: p.name, state: p.state, detail: p.error || t("Users: {0}", p.userCount) }))} />
+      <Remotes
+        title={t("Peers")}
+        link="#/peers"
+        side="right"
+        rows={peers.map((p) => ({
+          name: p.name,
+          state: p.state,
+          detail: p.error || t("Users: {0}", p.userCount),
+        }))}
+      />
     </div>
   );
 }

@@ -3,72 +3,200 @@
 import { call, kindOf, may, ROLES, session } from "../core/api";
 import { t } from "../core/i18n";
 import { href } from "../core/links";
-import type { EndUserInput, RemoveUserRequestInput, SetUserRoleRequestInput } from "../core/messages";
+import type {
+  EndUserInput,
+  RemoveUserRequestInput,
+  SetUserRoleRequestInput,
+} from "../core/messages";
 import { Action } from "../ui/action";
 import { EditObject } from "../ui/object";
 import { ListTable } from "../ui/table";
 import { Viewer } from "../ui/widgets";
 import type { Person } from "./user";
 
-export function LoginActions({ person: { account, entry, login, history, ldap } }: { person: Person }) {
+export function LoginActions({
+  person: { account, entry, login, history, ldap },
+}: {
+  person: Person;
+}) {
   const { user, isDisabled } = account;
   const common = { subject: user, values: { user } };
   const isImOff = ["im-disabled", "not-home-cluster"].includes(login.state);
   return (
     <>
-      <Action {...common} id="LoginService_Unblock" name={t("Unblock")} look="primary" isHidden={!history?.throttles.length}
-              text={t("Ends the delay that follows failed logins, on all nodes. A device with an old password starts it again.")} />
-      <Action {...common} id="UserService_SetDisabled" name={t("Enable")} look="primary" values={{ user, isDisabled: false }}
-              isHidden={!isDisabled || entry.ldapMissing === true} text={t("The user can log in again.")} />
-      <Action id="EndUserService_Update" name={t("Turn on IM")} subject={user} look="primary" isHidden={!isImOff}
-              text={t("This becomes the user's home cluster, with IM and presence on. A user must have only one home cluster.")}
-              submit={() => call("EndUserService_Update", { name: entry.name }, { homeCluster: true, imEnabled: true })} />
-      <Action {...common} id="UserService_SetPassword" name={t("Set password")} isHidden={ldap?.checksPassword}
-              look={login.state === "no-password" ? "primary" : undefined} ask={{ password: { "x-required": true } }} />
-      <Action {...common} id="SessionService_End" name={t("Log out everywhere")} look="danger" values={{ user, revoke: true }}
-              text={t("All sessions end and all tokens are revoked. Every client needs the password again.")} />
+      <Action
+        {...common}
+        id="LoginService_Unblock"
+        name={t("Unblock")}
+        look="primary"
+        isHidden={!history?.throttles.length}
+        text={t(
+          "Ends the delay that follows failed logins, on all nodes. A device with an old password starts it again.",
+        )}
+      />
+      <Action
+        {...common}
+        id="UserService_SetDisabled"
+        name={t("Enable")}
+        look="primary"
+        values={{ user, isDisabled: false }}
+        isHidden={!isDisabled || entry.ldapMissing === true}
+        text={t("The user can log in again.")}
+      />
+      <Action
+        id="EndUserService_Update"
+        name={t("Turn on IM")}
+        subject={user}
+        look="primary"
+        isHidden={!isImOff}
+        text={t(
+          "This becomes the user's home cluster, with IM and presence on. A user must have only one home cluster.",
+        )}
+        submit={() =>
+          call(
+            "EndUserService_Update",
+            { name: entry.name },
+            { homeCluster: true, imEnabled: true },
+          )
+        }
+      />
+      <Action
+        {...common}
+        id="UserService_SetPassword"
+        name={t("Set password")}
+        isHidden={ldap?.checksPassword}
+        look={login.state === "no-password" ? "primary" : undefined}
+        ask={{ password: { "x-required": true } }}
+      />
+      <Action
+        {...common}
+        id="SessionService_End"
+        name={t("Log out everywhere")}
+        look="danger"
+        values={{ user, revoke: true }}
+        text={t(
+          "All sessions end and all tokens are revoked. Every client needs the password again.",
+        )}
+      />
     </>
   );
 }
 
-export function ProfileActions({ person: { account: { user, role }, entry, ldap } }: { person: Person }) {
+export function ProfileActions({
+  person: {
+    account: { user, role },
+    entry,
+    ldap,
+  },
+}: {
+  person: Person;
+}) {
   const current = role || "none";
-  const syncedFields = (ldap?.readOnlyFields ?? []).map((field) => field.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase()));
+  const syncedFields = (ldap?.readOnlyFields ?? []).map((field) =>
+    field.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase()),
+  );
   const rename = async ({ address }: EndUserInput) => {
     const renamed = await call("EndUserService_Update", { name: entry.name }, { address });
     history.replaceState(null, "", href("user", renamed.address));
     return renamed;
   };
-  const losesRights = ({ role: next = current }: SetUserRoleRequestInput) => user === session.user && next !== "admin" &&
-    t("This is your own role. You cannot give it back to yourself; another admin, or presencectl on a node, can.");
+  const losesRights = ({ role: next = current }: SetUserRoleRequestInput) =>
+    user === session.user &&
+    next !== "admin" &&
+    t(
+      "This is your own role. You cannot give it back to yourself; another admin, or presencectl on a node, can.",
+    );
   return (
     <>
-      <EditObject kind={kindOf("enduser")} object={entry} without={["address", "password", "disabled", ...(ldap ? syncedFields : ["convertToLocal"])]} />
-      <Action id="EndUserService_Update" name={t("Rename")} subject={user} submit={rename} verb={t("Rename")}
-              ask={{ address: { title: t("New address"), "x-required": true } }}
-              text={t("Contacts, rooms and history stay with the user. Sessions and tokens end, and clients must log in with the new name.")} />
-      <Action id="UserService_SetRole" name={t("Set role")} subject={user} values={{ user, role: current }} warn={losesRights}
-              ask={{ role: { "x-choices": ["none", ...ROLES], default: current } }}
-              text={t("A role opens the console and the admin API. Each role includes those before it, but the help desk cannot read messages.")} />
+      <EditObject
+        kind={kindOf("enduser")}
+        object={entry}
+        without={[
+          "address",
+          "password",
+          "disabled",
+          ...(ldap ? syncedFields : ["convertToLocal"]),
+        ]}
+      />
+      <Action
+        id="EndUserService_Update"
+        name={t("Rename")}
+        subject={user}
+        submit={rename}
+        verb={t("Rename")}
+        ask={{ address: { title: t("New address"), "x-required": true } }}
+        text={t(
+          "Contacts, rooms and history stay with the user. Sessions and tokens end, and clients must log in with the new name.",
+        )}
+      />
+      <Action
+        id="UserService_SetRole"
+        name={t("Set role")}
+        subject={user}
+        values={{ user, role: current }}
+        warn={losesRights}
+        ask={{ role: { "x-choices": ["none", ...ROLES], default: current } }}
+        text={t(
+          "A role opens the console and the admin API. Each role includes those before it, but the help desk cannot read messages.",
+        )}
+      />
     </>
   );
 }
 
-export function AccountActions({ person: { account: { user, isDisabled }, ldap, isOnHold } }: { person: Person }) {
+export function AccountActions({
+  person: {
+    account: { user, isDisabled },
+    ldap,
+    isOnHold,
+  },
+}: {
+  person: Person;
+}) {
   const remove = async (edited: RemoveUserRequestInput) => {
     const response = await call("UserService_Remove", { user, ...edited });
     location.hash = href("users");
     return response;
   };
   const own = () => user === session.user && t("This is you. You are logged out at once.");
-  const removal = t("The user's contacts, archive and other data are deleted, and cannot be brought back. To keep them, disable the user instead.");
+  const removal = t(
+    "The user's contacts, archive and other data are deleted, and cannot be brought back. To keep them, disable the user instead.",
+  );
   return (
     <>
-      <Action id="UserService_SetDisabled" name={t("Disable")} subject={user} look="danger" values={{ user, isDisabled: true }} isHidden={isDisabled}
-              text={t("Sessions end, and the user cannot log in. All data is kept.")} warn={own} />
-      <Action id="UserService_Remove" name={t("Remove")} subject={user} look="danger" isHidden={isOnHold} confirm={user} submit={remove} warn={own}
-              text={ldap ? `${removal} ${t("The next sync adds the user again, if LDAP still has the entry.")}` : removal}
-              ask={{ erase: { type: "boolean", description: t("Also erase the colleagues' copies of the conversations, except under a legal hold.") } }} />
+      <Action
+        id="UserService_SetDisabled"
+        name={t("Disable")}
+        subject={user}
+        look="danger"
+        values={{ user, isDisabled: true }}
+        isHidden={isDisabled}
+        text={t("Sessions end, and the user cannot log in. All data is kept.")}
+        warn={own}
+      />
+      <Action
+        id="UserService_Remove"
+        name={t("Remove")}
+        subject={user}
+        look="danger"
+        isHidden={isOnHold}
+        confirm={user}
+        submit={remove}
+        warn={own}
+        text={
+          ldap
+            ? `${removal} ${t("The next sync adds the user again, if LDAP still has the entry.")}`
+            : removal
+        }
+        ask={{
+          erase: {
+            type: "boolean",
+            description: t(
+              "Also erase the colleagues' copies of the conversations, except under a legal hold.",
+            ),
+          },
+        }}
+      />
     </>
   );
 }
@@ -76,11 +204,30 @@ export function AccountActions({ person: { account: { user, isDisabled }, ldap, 
 export function Trace({ user }: { user: string }) {
   if (!may("UserService_Trace")) return null;
   return (
-    <Viewer name={t("Trace messages")} title={`${t("Trace messages")}: ${user}`}>{() => (
-      <ListTable id="UserService_Trace" values={{ subject: user }} list="steps" topics={[]}
-        columns={["timeUs", [t("Sender"), (step) => step.from], [t("Recipient"), (step) => step.to],
-                  [t("Step"), (step) => <>{step.what}<small>{[step.resource, step.node].filter(Boolean).join(" · ")}</small></>]]}
-        empty={t("There are no recent messages. Have one sent, and look again.")} />
-    )}</Viewer>
+    <Viewer name={t("Trace messages")} title={`${t("Trace messages")}: ${user}`}>
+      {() => (
+        <ListTable
+          id="UserService_Trace"
+          values={{ subject: user }}
+          list="steps"
+          topics={[]}
+          columns={[
+            "timeUs",
+            [t("Sender"), (step) => step.from],
+            [t("Recipient"), (step) => step.to],
+            [
+              t("Step"),
+              (step) => (
+                <>
+                  {step.what}
+                  <small>{[step.resource, step.node].filter(Boolean).join(" · ")}</small>
+                </>
+              ),
+            ],
+          ]}
+          empty={t("There are no recent messages. Have one sent, and look again.")}
+        />
+      )}
+    </Viewer>
   );
 }

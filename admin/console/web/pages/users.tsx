@@ -12,53 +12,142 @@ import { Badge, Search, Section, Select, UserLink } from "../ui/widgets";
 import { InsertUsers } from "./jobs";
 import { NoUserFound } from "./logins";
 
-const SORTS = new Map([["user", "address"], ["name", "name"], ["lastSeenUs", "last-seen"]]);
+const SORTS = new Map([
+  ["user", "address"],
+  ["name", "name"],
+  ["lastSeenUs", "last-seen"],
+]);
 
 /** The values of User.state; the user's own page knows three more. */
 function states(): [string, string][] {
   return [
-    ["active", t("Can log in")], ["disabled", t("Disabled")], ["ldap-missing", t("Missing from LDAP")], ["ldap-expired", t("Expired in LDAP")],
-    ["no-password", t("No password")], ["im-disabled", t("IM is off")], ["not-home-cluster", t("Other home cluster")],
+    ["active", t("Can log in")],
+    ["disabled", t("Disabled")],
+    ["ldap-missing", t("Missing from LDAP")],
+    ["ldap-expired", t("Expired in LDAP")],
+    ["no-password", t("No password")],
+    ["im-disabled", t("IM is off")],
+    ["not-home-cluster", t("Other home cluster")],
   ];
 }
 
 export function LoginState({ state }: { state: string }) {
-  const all = new Map([...states(), ["throttled", t("Throttled")], ["ldap-unavailable", t("LDAP is unavailable")],
-    ["telephony-unavailable", t("No login at the telephony cluster")]]);
+  const all = new Map([
+    ...states(),
+    ["throttled", t("Throttled")],
+    ["ldap-unavailable", t("LDAP is unavailable")],
+    ["telephony-unavailable", t("No login at the telephony cluster")],
+  ]);
   return <Badge state={all.get(state) ?? state} tone={state === "active" ? "good" : "bad"} />;
 }
 
 function AddUser() {
   const fields = writableFields(kindOf("enduser"), true);
-  const asked: (keyof EndUser)[] = ["name", "password", "firstName", "lastName", "mail", "telephoneNumber", "department", "featureGroupTemplate"];
-  const ask = Object.fromEntries(asked.map((key): [string, Schema] =>
-    [key, { ...fields[key], "x-section": undefined, ...(key === "name" && { title: t("User ID") }) }]));
+  const asked: (keyof EndUser)[] = [
+    "name",
+    "password",
+    "firstName",
+    "lastName",
+    "mail",
+    "telephoneNumber",
+    "department",
+    "featureGroupTemplate",
+  ];
+  const ask = Object.fromEntries(
+    asked.map((key): [string, Schema] => [
+      key,
+      {
+        ...fields[key],
+        "x-section": undefined,
+        ...(key === "name" && { title: t("User ID") }),
+      },
+    ]),
+  );
   const submit = async (edited: EndUserInput) => {
     const user = await call("EndUserService_Create", edited);
     location.hash = href("user", user.address);
     return user;
   };
-  return <Action id="EndUserService_Create" name={t("Add")} subject={t("User")} look="primary" ask={ask} submit={submit} />;
+  return (
+    <Action
+      id="EndUserService_Create"
+      name={t("Add")}
+      subject={t("User")}
+      look="primary"
+      ask={ask}
+      submit={submit}
+    />
+  );
 }
 
 export function Users({ argument }: { argument: string }) {
-  const [filter, setFilter] = useState<ListUsersRequestInput>({ search: argument, state: "", role: "" });
-  const set = (field: keyof ListUsersRequestInput) => (value: string) => setFilter((old) => ({ ...old, [field]: value }));
-  const empty = filter.state || filter.role ? t("No user matches these filters.")
-    : filter.search ? <NoUserFound search={filter.search} />
-    : <>{t("There are no users yet. Add one, or insert them from a file.")} <a href={href("ldap")}>{t("Sync them from LDAP")}</a></>;
+  const [filter, setFilter] = useState<ListUsersRequestInput>({
+    search: argument,
+    state: "",
+    role: "",
+  });
+  const set = (field: keyof ListUsersRequestInput) => (value: string) =>
+    setFilter((old) => ({ ...old, [field]: value }));
+  const empty =
+    filter.state || filter.role ? (
+      t("No user matches these filters.")
+    ) : filter.search ? (
+      <NoUserFound search={filter.search} />
+    ) : (
+      <>
+        {t("There are no users yet. Add one, or insert them from a file.")}{" "}
+        <a href={href("ldap")}>{t("Sync them from LDAP")}</a>
+      </>
+    );
   return (
-    <Section title={t("Users")} command="user list" tools={<><InsertUsers /><AddUser /></>}>
+    <Section
+      title={t("Users")}
+      command="user list"
+      tools={
+        <>
+          <InsertUsers />
+          <AddUser />
+        </>
+      }
+    >
       <div class="filters">
         <Search name={t("Name, address or number")} initial={argument} search={set("search")} />
-        <Select name={t("State")} choose={set("state")} choices={[["", t("Any state")], ["blocked", t("Cannot log in")], ...states()]} />
-        <Select name={t("Role")} choose={set("role")}
-                choices={[["", t("With or without a role")], ["any", t("With a role")], ...ROLES.map((role): [string, string] => [role, role])]} />
+        <Select
+          name={t("State")}
+          choose={set("state")}
+          choices={[["", t("Any state")], ["blocked", t("Cannot log in")], ...states()]}
+        />
+        <Select
+          name={t("Role")}
+          choose={set("role")}
+          choices={[
+            ["", t("With or without a role")],
+            ["any", t("With a role")],
+            ...ROLES.map((role): [string, string] => [role, role]),
+          ]}
+        />
       </div>
-      <PagedTable id="UserService_List" values={filter} list="users" topics={[POLL]} empty={empty} rowKey={(row) => row.user}
-        sortBy={(field, descending) => (SORTS.has(field) ? { sort: SORTS.get(field), descending } : undefined)}
-        columns={[[t("Address"), ({ user }) => <UserLink user={user} />, "user"], "name", [t("State"), ({ state }) => <LoginState state={state} />],
-                  "department", "number", "role", [t("Source"), (row) => row.ldapDirectory || t("Local")], "lastSeenUs"]} />
+      <PagedTable
+        id="UserService_List"
+        values={filter}
+        list="users"
+        topics={[POLL]}
+        empty={empty}
+        rowKey={(row) => row.user}
+        sortBy={(field, descending) =>
+          SORTS.has(field) ? { sort: SORTS.get(field), descending } : undefined
+        }
+        columns={[
+          [t("Address"), ({ user }) => <UserLink user={user} />, "user"],
+          "name",
+          [t("State"), ({ state }) => <LoginState state={state} />],
+          "department",
+          "number",
+          "role",
+          [t("Source"), (row) => row.ldapDirectory || t("Local")],
+          "lastSeenUs",
+        ]}
+      />
     </Section>
   );
 }

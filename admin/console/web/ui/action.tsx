@@ -2,7 +2,17 @@
 // Buttons that change something: each opens a form, or a confirmation if it has no fields.
 import { createContext, type ComponentChildren } from "preact";
 import { useContext, useState } from "preact/hooks";
-import { call, may, requestFields, type OperationId, type Problem, type Reply, type Request, type Schema, type Values } from "../core/api";
+import {
+  call,
+  may,
+  requestFields,
+  type OperationId,
+  type Problem,
+  type Reply,
+  type Request,
+  type Schema,
+  type Values,
+} from "../core/api";
 import { capitalize, formatCount, t } from "../core/i18n";
 import { announce } from "../core/live";
 import { Fields, toRequest, withAddresses } from "./field";
@@ -51,23 +61,54 @@ interface FormState {
   tested?: ComponentChildren;
 }
 
-function ActionForm({ action, close, show }: { action: AnyAction; close: () => void; show: (shown: ComponentChildren) => void }) {
-  const { id, name, text, look, verb, confirm, values, ask = [], initial = {}, warn, submit, test, result } = action;
+function ActionForm({
+  action,
+  close,
+  show,
+}: {
+  action: AnyAction;
+  close: () => void;
+  show: (shown: ComponentChildren) => void;
+}) {
+  const {
+    id,
+    name,
+    text,
+    look,
+    verb,
+    confirm,
+    values,
+    ask = [],
+    initial = {},
+    warn,
+    submit,
+    test,
+    result,
+  } = action;
   const [edited, setEdited] = useState<Values>({});
   const [typed, setTyped] = useState("");
   const [state, setState] = useState<FormState>({});
   const known: Ask<Values> = requestFields(id);
-  const fields = Array.isArray(ask) ? Object.fromEntries(ask.map((key) => [key, known[key] ?? {}])) : (ask as Record<string, Schema>);
-  const request = Object.fromEntries(Object.entries(edited).map(([key, value]) => [key, toRequest(fields[key] ?? {}, value)]));
+  const fields = Array.isArray(ask)
+    ? Object.fromEntries(ask.map((key) => [key, known[key] ?? {}]))
+    : (ask as Record<string, Schema>);
+  const request = Object.fromEntries(
+    Object.entries(edited).map(([key, value]) => [key, toRequest(fields[key] ?? {}, value)]),
+  );
   const attempt = (work: () => Promise<void>) => {
     setState({ isBusy: true });
     work().catch((problem: Problem) => setState({ problem }));
   };
   const send = async () => {
-    const progress: Progress = (done, total) => setState({ isBusy: true, progress: [done, total] });
+    const progress: Progress = (done, total) =>
+      setState({ isBusy: true, progress: [done, total] });
     const resolved = await withAddresses(fields, request);
-    const response: Values = await (submit ? submit(resolved, progress) : call(id, { ...values, ...resolved }));
-    const shown = result ? result(response) : capitalize([response.notice, response.warning].join(" ").trim());
+    const response: Values = await (submit
+      ? submit(resolved, progress)
+      : call(id, { ...values, ...resolved }));
+    const shown = result
+      ? result(response)
+      : capitalize([response.notice, response.warning].join(" ").trim());
     if (shown) show(shown);
     else close();
     announce();
@@ -75,12 +116,26 @@ function ActionForm({ action, close, show }: { action: AnyAction; close: () => v
   const warning = warn?.(request);
   const standardVerb = Object.keys(fields).length ? t("Save") : t("Confirm");
   return (
-    <form onSubmit={(event) => { event.preventDefault(); attempt(send); }}>
+    <form
+      onSubmit={(event) => {
+        event.preventDefault();
+        attempt(send);
+      }}
+    >
       {text && <p>{text}</p>}
-      <Fields fields={fields} values={{ ...initial, ...edited }} set={(key, value) => setEdited((old) => ({ ...old, [key]: value }))} />
+      <Fields
+        fields={fields}
+        values={{ ...initial, ...edited }}
+        set={(key, value) => setEdited((old) => ({ ...old, [key]: value }))}
+      />
       {confirm && (
-        <label class="confirm">{t("Type {0} to confirm", confirm)}
-          <input autocomplete="off" spellcheck={false} onInput={(e) => setTyped(e.currentTarget.value.trim())} />
+        <label class="confirm">
+          {t("Type {0} to confirm", confirm)}
+          <input
+            autocomplete="off"
+            spellcheck={false}
+            onInput={(e) => setTyped(e.currentTarget.value.trim())}
+          />
         </label>
       )}
       <footer>
@@ -90,15 +145,32 @@ function ActionForm({ action, close, show }: { action: AnyAction; close: () => v
         <div class="tools">
           {state.progress && (
             <span class="progress">
-              <progress aria-label={t("Progress")} value={state.progress[0]} max={state.progress[1]} /> {state.progress.map(formatCount).join(" / ")}
+              <progress
+                aria-label={t("Progress")}
+                value={state.progress[0]}
+                max={state.progress[1]}
+              />{" "}
+              {state.progress.map(formatCount).join(" / ")}
             </span>
           )}
           {test && (
-            <button type="button" class="test" disabled={state.isBusy}
-                    onClick={() => attempt(async () => setState({ tested: await test(request) }))}>{t("Test connection")}</button>
+            <button
+              type="button"
+              class="test"
+              disabled={state.isBusy}
+              onClick={() => attempt(async () => setState({ tested: await test(request) }))}
+            >
+              {t("Test connection")}
+            </button>
           )}
-          <button type="button" onClick={close}>{t("Cancel")}</button>
-          <button type="submit" class={look ?? "primary"} disabled={state.isBusy === true || typed !== (confirm ?? "")}>
+          <button type="button" onClick={close}>
+            {t("Cancel")}
+          </button>
+          <button
+            type="submit"
+            class={look ?? "primary"}
+            disabled={state.isBusy === true || typed !== (confirm ?? "")}
+          >
             {verb ?? (look === "danger" ? name : standardVerb)}
           </button>
         </div>
@@ -110,13 +182,22 @@ function ActionForm({ action, close, show }: { action: AnyAction; close: () => v
 function ActionDialog({ action, close }: { action: AnyAction; close: () => void }) {
   const [shown, setShown] = useState<ComponentChildren>();
   return (
-    <Dialog title={action.subject ? `${action.name}: ${action.subject}` : action.name} close={close}>
+    <Dialog
+      title={action.subject ? `${action.name}: ${action.subject}` : action.name}
+      close={close}
+    >
       {shown ? (
         <>
-          <div role="status" class="notice">{shown}</div>
-          <footer class="tools"><button onClick={close}>{t("Close")}</button></footer>
+          <div role="status" class="notice">
+            {shown}
+          </div>
+          <footer class="tools">
+            <button onClick={close}>{t("Close")}</button>
+          </footer>
         </>
-      ) : <ActionForm action={action} close={close} show={setShown} />}
+      ) : (
+        <ActionForm action={action} close={close} show={setShown} />
+      )}
     </Dialog>
   );
 }
@@ -132,13 +213,28 @@ export function ActionHost({ children }: { children: ComponentChildren }) {
   return (
     <OpenAction.Provider value={setAction}>
       {children}
-      {action && <ActionDialog action={action} close={() => setAction((open) => (open === action ? undefined : open))} />}
+      {action && (
+        <ActionDialog
+          action={action}
+          close={() => setAction((open) => (open === action ? undefined : open))}
+        />
+      )}
     </OpenAction.Provider>
   );
 }
 
-export function Action<Id extends OperationId, Form = Request<Id>, Result = Reply<Id>>(props: ActionProps<Id, Form, Result> & { isHidden?: boolean }) {
+export function Action<Id extends OperationId, Form = Request<Id>, Result = Reply<Id>>(
+  props: ActionProps<Id, Form, Result> & { isHidden?: boolean },
+) {
   const open = useContext(OpenAction);
   if (props.isHidden || !may(props.id)) return null;
-  return <button class={props.look === "danger" ? "risky" : props.look} data-action={props.id} onClick={() => open(props as AnyAction)}>{props.name}</button>;
+  return (
+    <button
+      class={props.look === "danger" ? "risky" : props.look}
+      data-action={props.id}
+      onClick={() => open(props as AnyAction)}
+    >
+      {props.name}
+    </button>
+  );
 }

@@ -25,28 +25,52 @@ function textOf(value: unknown): string {
 /** What the API takes for the value of an input. */
 export function toRequest(schema: Schema, value: unknown): unknown {
   if (typeof value !== "string") return value;
-  if (schema.type === "array") return value.split("\n").map((line) => line.trim()).filter(Boolean);
+  if (schema.type === "array")
+    return value
+      .split("\n")
+      .map((line) => line.trim())
+      .filter(Boolean);
   if (schema.type === "integer") return Number(value);
   return schema.format?.endsWith("int64") ? value || "0" : value;
 }
 
 /** The request with addresses in place of the names that were typed. */
-export async function withAddresses(fields: Record<string, Schema>, request: Values): Promise<Values> {
+export async function withAddresses(
+  fields: Record<string, Schema>,
+  request: Values,
+): Promise<Values> {
   const resolved = { ...request };
-  for (const [key, value] of Object.entries(request).filter(([each]) => fields[each]?.["x-person"]))
-    resolved[key] = Array.isArray(value) ? await Promise.all((value as string[]).map(addressOf)) : await addressOf(textOf(value).trim());
+  for (const [key, value] of Object.entries(request).filter(
+    ([each]) => fields[each]?.["x-person"],
+  ))
+    resolved[key] = Array.isArray(value)
+      ? await Promise.all((value as string[]).map(addressOf))
+      : await addressOf(textOf(value).trim());
   return resolved;
 }
 
 /** Suggests the names of the objects that the field may refer to. */
 function Reference({ schema, value, set, common }: InputProps) {
   const path = `${schema["x-refers"]}?pageSize=20&prefix=${encodeURIComponent(textOf(value))}`;
-  const { data } = useLoad(path, async () => (await (await request(path)).json()) as Reply<"<kind>_List">, []);
+  const { data } = useLoad(
+    path,
+    async () => (await (await request(path)).json()) as Reply<"<kind>_List">,
+    [],
+  );
   return (
     <>
-      <input {...common} list={`${common.id}-names`} autocomplete="off" value={textOf(value)}
-             onInput={(e) => set(e.currentTarget.value)} />
-      <datalist id={`${common.id}-names`}>{data?.objects.map((object) => <option value={object.name} />)}</datalist>
+      <input
+        {...common}
+        list={`${common.id}-names`}
+        autocomplete="off"
+        value={textOf(value)}
+        onInput={(e) => set(e.currentTarget.value)}
+      />
+      <datalist id={`${common.id}-names`}>
+        {data?.objects.map((object) => (
+          <option value={object.name} />
+        ))}
+      </datalist>
     </>
   );
 }
@@ -55,16 +79,34 @@ function Choice({ schema, value, set, common, choices }: InputProps & { choices:
   if (schema.type === "array") {
     const chosen = Array.isArray(value) ? value : [];
     return (
-      <select {...common} multiple size={choices.length}
-              onChange={(e) => set([...e.currentTarget.selectedOptions].map((option) => option.value))}>
-        {choices.map((choice) => <option value={choice} selected={chosen.includes(choice)}>{choice}</option>)}
+      <select
+        {...common}
+        multiple
+        size={choices.length}
+        onChange={(e) =>
+          set([...e.currentTarget.selectedOptions].map((option) => option.value))
+        }
+      >
+        {choices.map((choice) => (
+          <option value={choice} selected={chosen.includes(choice)}>
+            {choice}
+          </option>
+        ))}
       </select>
     );
   }
   return (
-    <select {...common} value={textOf(value)} onChange={(e) => set(e.currentTarget.value || (schema.enum ? undefined : ""))}>
+    <select
+      {...common}
+      value={textOf(value)}
+      onChange={(e) => set(e.currentTarget.value || (schema.enum ? undefined : ""))}
+    >
       {!choices.includes(textOf(schema.default)) && <option value="" />}
-      {choices.map((choice, i) => <option value={choice}>{schema["x-labels"]?.[i] ?? (schema.enum ? enumLabel(choice) : choice)}</option>)}
+      {choices.map((choice, i) => (
+        <option value={choice}>
+          {schema["x-labels"]?.[i] ?? (schema.enum ? enumLabel(choice) : choice)}
+        </option>
+      ))}
     </select>
   );
 }
@@ -72,25 +114,82 @@ function Choice({ schema, value, set, common, choices }: InputProps & { choices:
 function Input(props: InputProps) {
   const { name, title, schema, value, set, common } = props;
   const units = schema["x-units"] ?? unitsOfField(name);
-  const choices = schema["x-choices"] ?? schema.enum?.filter((choice) => !choice.endsWith("UNSPECIFIED"));
+  const choices =
+    schema["x-choices"] ?? schema.enum?.filter((choice) => !choice.endsWith("UNSPECIFIED"));
   if (schema.type === "boolean")
-    return <input {...common} required={false} type="checkbox" checked={value === true} onChange={(e) => set(e.currentTarget.checked)} />;
-  if (schema.type === "file") return <input {...common} type="file" onChange={(e) => set(e.currentTarget.files?.[0])} />;
+    return (
+      <input
+        {...common}
+        required={false}
+        type="checkbox"
+        checked={value === true}
+        onChange={(e) => set(e.currentTarget.checked)}
+      />
+    );
+  if (schema.type === "file")
+    return <input {...common} type="file" onChange={(e) => set(e.currentTarget.files?.[0])} />;
   if (choices) return <Choice {...props} choices={choices} />;
-  if (units) return <AmountInput common={common} title={title} units={units} amount={textOf(value)} minimum={schema.minimum} set={set} />;
+  if (units)
+    return (
+      <AmountInput
+        common={common}
+        title={title}
+        units={units}
+        amount={textOf(value)}
+        minimum={schema.minimum}
+        set={set}
+      />
+    );
   if (schema["x-person"]) {
-    const placeholder = schema.type === "array" ? t("One per line") : t("Name, address or number");
-    return <PersonInput common={{ ...common, placeholder }} text={textOf(value)} set={set} separator={schema.type === "array" ? "\n" : undefined} />;
+    const placeholder =
+      schema.type === "array" ? t("One per line") : t("Name, address or number");
+    return (
+      <PersonInput
+        common={{ ...common, placeholder }}
+        text={textOf(value)}
+        set={set}
+        separator={schema.type === "array" ? "\n" : undefined}
+      />
+    );
   }
-  if (schema["x-multiline"] && schema["x-order"] !== undefined) // of an object: a certificate, a key or a document
-    return <FileInput common={{ ...common, placeholder: schema.placeholder }} title={title} text={textOf(value)} set={set} />;
+  if (schema["x-multiline"] && schema["x-order"] !== undefined)
+    // of an object: a certificate, a key or a document
+    return (
+      <FileInput
+        common={{ ...common, placeholder: schema.placeholder }}
+        title={title}
+        text={textOf(value)}
+        set={set}
+      />
+    );
   if (schema.type === "array" || schema["x-multiline"])
-    return <textarea {...common} rows={schema.type === "array" ? 2 : 4} spellcheck={false} value={textOf(value)}
-                     placeholder={schema.type === "array" ? t("One per line") : schema.placeholder} onInput={(e) => set(e.currentTarget.value)} />;
+    return (
+      <textarea
+        {...common}
+        rows={schema.type === "array" ? 2 : 4}
+        spellcheck={false}
+        value={textOf(value)}
+        placeholder={schema.type === "array" ? t("One per line") : schema.placeholder}
+        onInput={(e) => set(e.currentTarget.value)}
+      />
+    );
   if (schema["x-refers"]) return <Reference {...props} />;
-  const text = { ...common, value: textOf(value), onInput: (e: Event) => set((e.target as HTMLInputElement).value) };
-  if (schema["x-secret"] ?? /^(password|token)$/.test(name)) return <input {...text} type="password" autocomplete="new-password" placeholder={schema.placeholder} />;
-  if (schema.type === "integer" || schema.format?.endsWith("int64")) return <input {...text} type="number" min={schema.minimum} />;
+  const text = {
+    ...common,
+    value: textOf(value),
+    onInput: (e: Event) => set((e.target as HTMLInputElement).value),
+  };
+  if (schema["x-secret"] ?? /^(password|token)$/.test(name))
+    return (
+      <input
+        {...text}
+        type="password"
+        autocomplete="new-password"
+        placeholder={schema.placeholder}
+      />
+    );
+  if (schema.type === "integer" || schema.format?.endsWith("int64"))
+    return <input {...text} type="number" min={schema.minimum} />;
   return <input {...text} autocomplete="off" spellcheck={false} />;
 }
 
@@ -102,11 +201,18 @@ function isHelpful(help: string, title: string): boolean {
 function Field(props: FieldProps) {
   const id = useId();
   const schema = resolve(props.schema);
-  const common = { id, name: props.name, required: schema["x-required"], "aria-describedby": `${id}-help` };
+  const common = {
+    id,
+    name: props.name,
+    required: schema["x-required"],
+    "aria-describedby": `${id}-help`,
+  };
   const { title = label(props.name), description = "" } = schema;
   return (
     <div class="field">
-      <label for={id} class={common.required ? "required" : ""}>{title}</label>
+      <label for={id} class={common.required ? "required" : ""}>
+        {title}
+      </label>
       <div>
         <Input {...props} schema={schema} common={common} title={title} />
         <small id={`${id}-help`}>{isHelpful(description, title) && description}</small>
@@ -125,10 +231,36 @@ export function sectionsOf(fields: Record<string, Schema>): [title: string, keys
   return [...sections];
 }
 
-export function Fields({ fields, values, set }: { fields: Record<string, Schema>; values: Values; set: (key: string, value: unknown) => void }) {
+export function Fields({
+  fields,
+  values,
+  set,
+}: {
+  fields: Record<string, Schema>;
+  values: Values;
+  set: (key: string, value: unknown) => void;
+}) {
   const field = (key: string) => (
-    <Field key={key} name={key} schema={fields[key] ?? {}} value={key in values ? values[key] : fields[key]?.default} set={(value) => set(key, value)} />
+    <Field
+      key={key}
+      name={key}
+      schema={fields[key] ?? {}}
+      value={key in values ? values[key] : fields[key]?.default}
+      set={(value) => set(key, value)}
+    />
   );
-  return <>{sectionsOf(fields).map(([title, keys]) =>
-    title ? <fieldset><legend>{translate(title)}</legend>{keys.map(field)}</fieldset> : keys.map(field))}</>;
+  return (
+    <>
+      {sectionsOf(fields).map(([title, keys]) =>
+        title ? (
+          <fieldset>
+            <legend>{translate(title)}</legend>
+            {keys.map(field)}
+          </fieldset>
+        ) : (
+          keys.map(field)
+        ),
+      )}
+    </>
+  );
 }

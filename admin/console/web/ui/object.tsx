@@ -17,26 +17,48 @@ export function pluralOf(kind: Kind): string {
 
 /** The fields of a kind that a form shows. A stored secret need not be entered again. */
 export function writableFields(kind: Kind, isNew: boolean): Record<string, Schema> {
-  const shown = Object.entries(kind.fields).filter(([key, schema]) =>
-    !schema.readOnly && key !== "version" && schema.format !== "byte" &&
-    (isNew || !schema["x-create-only"]) && !(kind.singleton && key === "name"));
-  return Object.fromEntries(shown.map(([key, schema]) => [key, {
-    ...schema, "x-required": key === "name" || (schema["x-required"] && (isNew || !schema.writeOnly)),
-    placeholder: !isNew && schema.writeOnly && schema["x-secret"] ? t("Unchanged") : undefined,
-  }]));
+  const shown = Object.entries(kind.fields).filter(
+    ([key, schema]) =>
+      !schema.readOnly &&
+      key !== "version" &&
+      schema.format !== "byte" &&
+      (isNew || !schema["x-create-only"]) &&
+      !(kind.singleton && key === "name"),
+  );
+  return Object.fromEntries(
+    shown.map(([key, schema]) => [
+      key,
+      {
+        ...schema,
+        "x-required": key === "name" || (schema["x-required"] && (isNew || !schema.writeOnly)),
+        placeholder:
+          !isNew && schema.writeOnly && schema["x-secret"] ? t("Unchanged") : undefined,
+      },
+    ]),
+  );
 }
 
 /** Tests the stored object of that name, if there is one, with the changes of the form. */
 export async function testConnection(kind: Kind, name: string, edited: Values) {
-  const { isPassed, node, notice, steps } = await call(`${kind.service}_Test`, { name }, edited);
+  const { isPassed, node, notice, steps } = await call(
+    `${kind.service}_Test`,
+    { name },
+    edited,
+  );
   return (
     <div class={`notice ${isPassed ? "good" : "bad"} tested`} aria-live="polite">
-      <strong>{isPassed ? t("The connection from {0} works.", node) : t("The connection from {0} does not work.", node)}</strong>
+      <strong>
+        {isPassed
+          ? t("The connection from {0} works.", node)
+          : t("The connection from {0} does not work.", node)}
+      </strong>
       {notice && <div>{capitalize(notice)}</div>}
       {steps.map((step, i) => (
         <>
           {step.server !== steps[i - 1]?.server && <code>{step.server}</code>}
-          <div><Badge state={step.isPassed ? "PASS" : "FAIL"} /> {capitalize(step.text)}</div>
+          <div>
+            <Badge state={step.isPassed ? "PASS" : "FAIL"} /> {capitalize(step.text)}
+          </div>
         </>
       ))}
     </div>
@@ -46,24 +68,81 @@ export async function testConnection(kind: Kind, name: string, edited: Values) {
 /** A backup target is first used at night, so it is tested once it is saved. */
 async function withTargetTest(kind: Kind, saved: StoredObject): Promise<Values> {
   if (kind.noun !== "backupschedule") return saved;
-  const test = await call(`${kind.service}_Test`, { name: saved.name }, {}).catch(() => undefined);
+  const test = await call(`${kind.service}_Test`, { name: saved.name }, {}).catch(
+    () => undefined,
+  );
   const failure = test?.steps.find(({ isPassed }) => !isPassed);
-  return failure ? { warning: t("The schedule is saved, but its target does not work on {0}: {1}", test?.node ?? "", failure.text) } : saved;
+  return failure
+    ? {
+        warning: t(
+          "The schedule is saved, but its target does not work on {0}: {1}",
+          test?.node ?? "",
+          failure.text,
+        ),
+      }
+    : saved;
 }
 
-export function CreateObject({ kind, values, look }: { kind: Kind; values?: Values; look?: "primary" }) {
-  const test = (edited: Values) => testConnection(kind, (edited.name as string | undefined) || "new", { ...values, ...edited });
-  const save = async (edited: Values) => withTargetTest(kind, await call(`${kind.service}_Create`, { ...values, ...edited }));
-  return <Action id={`${kind.service}_Create`} name={t("Add")} subject={titleOf(kind)} look={look} submit={save}
-                 ask={writableFields(kind, true)} values={values} initial={values} test={kind.test ? test : undefined} />;
-}
-
-export function EditObject({ kind, object, without = [] }: { kind: Kind; object: StoredObject; without?: string[] }) {
-  const id = `${kind.service}_Update` as const;
-  const ask = Object.fromEntries(Object.entries(writableFields(kind, false)).filter(([key]) => !without.includes(key)));
+export function CreateObject({
+  kind,
+  values,
+  look,
+}: {
+  kind: Kind;
+  values?: Values;
+  look?: "primary";
+}) {
+  const test = (edited: Values) =>
+    testConnection(kind, (edited.name as string | undefined) || "new", {
+      ...values,
+      ...edited,
+    });
   const save = async (edited: Values) =>
-    (Object.keys(edited).length ? withTargetTest(kind, await call(id, { name: object.name }, { ...edited, version: object.version })) : {});
-  return <Action id={id} name={t("Edit")} subject={kind.singleton ? titleOf(kind) : object.name} ask={ask} initial={object}
-                 test={kind.test ? (edited) => testConnection(kind, object.name, edited) : undefined}
-                 submit={save} />;
+    withTargetTest(kind, await call(`${kind.service}_Create`, { ...values, ...edited }));
+  return (
+    <Action
+      id={`${kind.service}_Create`}
+      name={t("Add")}
+      subject={titleOf(kind)}
+      look={look}
+      submit={save}
+      ask={writableFields(kind, true)}
+      values={values}
+      initial={values}
+      test={kind.test ? test : undefined}
+    />
+  );
+}
+
+export function EditObject({
+  kind,
+  object,
+  without = [],
+}: {
+  kind: Kind;
+  object: StoredObject;
+  without?: string[];
+}) {
+  const id = `${kind.service}_Update` as const;
+  const ask = Object.fromEntries(
+    Object.entries(writableFields(kind, false)).filter(([key]) => !without.includes(key)),
+  );
+  const save = async (edited: Values) =>
+    Object.keys(edited).length
+      ? withTargetTest(
+          kind,
+          await call(id, { name: object.name }, { ...edited, version: object.version }),
+        )
+      : {};
+  return (
+    <Action
+      id={id}
+      name={t("Edit")}
+      subject={kind.singleton ? titleOf(kind) : object.name}
+      ask={ask}
+      initial={object}
+      test={kind.test ? (edited) => testConnection(kind, object.name, edited) : undefined}
+      submit={save}
+    />
+  );
 }

@@ -3,7 +3,15 @@
 // PagedTable leaves all three to the server, for lists that are too long to read.
 import { isValidElement, type ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { callUpTo, type ListField, type ListPage, type OperationId, type Request, type Row, type Values } from "../core/api";
+import {
+  callUpTo,
+  type ListField,
+  type ListPage,
+  type OperationId,
+  type Request,
+  type Row,
+  type Values,
+} from "../core/api";
 import { formatCount, formatValue, label, language, t, translate } from "../core/i18n";
 import { useLoad, useQuery } from "../core/live";
 import { Badge, Loaded, Search, SilentNodes } from "./widgets";
@@ -31,16 +39,20 @@ interface Order {
 function cell<T>(row: T, column: Column<T>): ComponentChildren {
   if (typeof column !== "string") return column[1](row);
   const text = formatValue(column, row[column]);
-  if (["state", "status", "health", "code", "kind"].includes(column)) return <Badge state={text} />;
+  if (["state", "status", "health", "code", "kind"].includes(column))
+    return <Badge state={text} />;
   return /(Us|Seconds|Minutes)$/.test(column) ? <time>{text}</time> : text;
 }
 
 function textOf(node: unknown): string {
   if (Array.isArray(node)) return node.map(textOf).join(" ");
-  if (!isValidElement(node)) return typeof node === "string" || typeof node === "number" ? String(node) : "";
+  if (!isValidElement(node))
+    return typeof node === "string" || typeof node === "number" ? String(node) : "";
   // Badge, UserLink, Hint and Viewer have their text in another property.
   const { children, state, user, text, name } = node.props as Values;
-  return typeof state === "string" ? translate(state) : textOf([children, user, text, name]).trim();
+  return typeof state === "string"
+    ? translate(state)
+    : textOf([children, user, text, name]).trim();
 }
 
 function sortField<T>(column: Column<T> | undefined): string | undefined {
@@ -58,8 +70,13 @@ function arrange<T>(rows: T[], columns: Column<T>[], filter: string, order?: Ord
   if (!column) return found;
   const field = sortField(column);
   const collator = new Intl.Collator(language, { numeric: true });
-  const keyed = found.map((row) => ({ row, key: field ? String((row as Values)[field]) : textOf(cell(row, column)) }));
-  return keyed.sort((a, b) => collator.compare(a.key, b.key) * (order.isDescending ? -1 : 1)).map(({ row }) => row);
+  const keyed = found.map((row) => ({
+    row,
+    key: field ? String((row as Values)[field]) : textOf(cell(row, column)),
+  }));
+  return keyed
+    .sort((a, b) => collator.compare(a.key, b.key) * (order.isDescending ? -1 : 1))
+    .map(({ row }) => row);
 }
 
 interface GridProps<T> extends Omit<TableProps<T>, "empty"> {
@@ -72,9 +89,20 @@ interface GridProps<T> extends Omit<TableProps<T>, "empty"> {
 function Grid<T>({ rows, columns, actions, rowKey, order, setOrder, canSort }: GridProps<T>) {
   const heading = (column: Column<T>, index: number) => {
     const text = typeof column === "string" ? label(column) : column[0];
-    const direction = order?.column === index ? (order.isDescending ? "descending" : "ascending") : undefined;
+    const direction =
+      order?.column === index ? (order.isDescending ? "descending" : "ascending") : undefined;
     const sort = () => setOrder({ column: index, isDescending: direction === "ascending" });
-    return <th scope="col" aria-sort={direction}>{canSort(column) ? <button class="sort" onClick={sort}>{text}</button> : text}</th>;
+    return (
+      <th scope="col" aria-sort={direction}>
+        {canSort(column) ? (
+          <button class="sort" onClick={sort}>
+            {text}
+          </button>
+        ) : (
+          text
+        )}
+      </th>
+    );
   };
   return (
     <div class="scroll" tabIndex={0}>
@@ -82,13 +110,19 @@ function Grid<T>({ rows, columns, actions, rowKey, order, setOrder, canSort }: G
         <thead>
           <tr>
             {columns.map(heading)}
-            {actions && <th scope="col" class="actions">{t("Actions")}</th>}
+            {actions && (
+              <th scope="col" class="actions">
+                {t("Actions")}
+              </th>
+            )}
           </tr>
         </thead>
         <tbody>
           {rows.map((row, i) => (
             <tr key={rowKey?.(row) ?? i}>
-              {columns.map((column) => <td>{cell(row, column)}</td>)}
+              {columns.map((column) => (
+                <td>{cell(row, column)}</td>
+              ))}
               {actions && <td class="actions">{actions(row)}</td>}
             </tr>
           ))}
@@ -115,14 +149,22 @@ interface PagerProps {
 function Pager({ skipped, count, total, previous, next }: PagerProps) {
   const range = `${formatCount(skipped + Math.min(count, 1))}–${formatCount(skipped + count)}`;
   const isPaged = !!(previous ?? next);
-  const text = !isPaged ? t("Total: {0}", formatCount(count)) : total === undefined ? range : t("{0} of {1}", range, formatCount(total));
+  const text = !isPaged
+    ? t("Total: {0}", formatCount(count))
+    : total === undefined
+      ? range
+      : t("{0} of {1}", range, formatCount(total));
   return (
     <div class="pager">
       <span class="muted total">{text}</span>
       {isPaged && (
         <div class="tools">
-          <button disabled={!previous} onClick={previous}>{t("Previous")}</button>
-          <button disabled={!next} onClick={next}>{t("Next")}</button>
+          <button disabled={!previous} onClick={previous}>
+            {t("Previous")}
+          </button>
+          <button disabled={!next} onClick={next}>
+            {t("Next")}
+          </button>
         </div>
       )}
     </div>
@@ -135,27 +177,62 @@ interface ViewProps {
   pageRows?: number;
 }
 
-export function Table<T>({ rows, empty, hasSearch, pageRows = PAGE_ROWS, ...grid }: TableProps<T> & ViewProps & { rows: T[] }) {
-  const [view, setView] = useState<{ filter: string; order?: Order; page: number }>({ filter: "", page: 0 });
-  const found = useMemo(() => arrange(rows, grid.columns, view.filter, view.order), [rows, view.filter, view.order]);
+export function Table<T>({
+  rows,
+  empty,
+  hasSearch,
+  pageRows = PAGE_ROWS,
+  ...grid
+}: TableProps<T> & ViewProps & { rows: T[] }) {
+  const [view, setView] = useState<{ filter: string; order?: Order; page: number }>({
+    filter: "",
+    page: 0,
+  });
+  const found = useMemo(
+    () => arrange(rows, grid.columns, view.filter, view.order),
+    [rows, view.filter, view.order],
+  );
   if (!rows.length) return <p class="empty">{empty}</p>;
   const last = Math.max(Math.ceil(found.length / pageRows) - 1, 0);
   const page = Math.min(view.page, last);
   const shown = found.slice(page * pageRows, (page + 1) * pageRows);
-  const turn = (to: number) => (to < 0 || to > last ? undefined : () => setView({ ...view, page: to }));
+  const turn = (to: number) =>
+    to < 0 || to > last ? undefined : () => setView({ ...view, page: to });
   return (
     <>
       {!hasSearch && (rows.length > FILTER_FROM_ROWS || view.filter) && (
-        <div class="filters"><Search name={t("Filter")} initial={view.filter} search={(filter) => setView((old) => ({ ...old, filter, page: 0 }))} /></div>
+        <div class="filters">
+          <Search
+            name={t("Filter")}
+            initial={view.filter}
+            search={(filter) => setView((old) => ({ ...old, filter, page: 0 }))}
+          />
+        </div>
       )}
       {last > 0 && <Count total={found.length} />}
-      <Grid {...grid} rows={shown} order={view.order} setOrder={(order) => setView({ ...view, order, page: 0 })} canSort={() => rows.length > 1} />
-      {rows.length > 1 && <Pager skipped={page * pageRows} count={shown.length} total={found.length} previous={turn(page - 1)} next={turn(page + 1)} />}
+      <Grid
+        {...grid}
+        rows={shown}
+        order={view.order}
+        setOrder={(order) => setView({ ...view, order, page: 0 })}
+        canSort={() => rows.length > 1}
+      />
+      {rows.length > 1 && (
+        <Pager
+          skipped={page * pageRows}
+          count={shown.length}
+          total={found.length}
+          previous={turn(page - 1)}
+          next={turn(page + 1)}
+        />
+      )}
     </>
   );
 }
 
-interface ListProps<Id extends OperationId, F extends ListField<Id>> extends TableProps<NoInfer<Row<Id, F>>> {
+interface ListProps<Id extends OperationId, F extends ListField<Id>> extends TableProps<
+  NoInfer<Row<Id, F>>
+> {
   id: Id;
   values?: NoInfer<Request<Id>>;
   /** The field of the response that has the rows. */
@@ -163,22 +240,38 @@ interface ListProps<Id extends OperationId, F extends ListField<Id>> extends Tab
   topics: string[];
 }
 
-export function ListTable<Id extends OperationId, F extends ListField<Id>>(props: ListProps<Id, F> & ViewProps & { max?: number }) {
+export function ListTable<Id extends OperationId, F extends ListField<Id>>(
+  props: ListProps<Id, F> & ViewProps & { max?: number },
+) {
   const { id, values = {}, list, topics, max = LIST_ROWS_MAX, ...table } = props;
-  const query = useLoad(id + JSON.stringify(values), () => callUpTo(id, list, values, max), topics);
+  const query = useLoad(
+    id + JSON.stringify(values),
+    () => callUpTo(id, list, values, max),
+    topics,
+  );
   return (
-    <Loaded query={query}>{({ rows, isCut, total, last }) => (
-      <>
-        <SilentNodes nodes={last.silentNodes} />
-        {isCut && (
-          <p class="notice warn">
-            {total ? t("Only {0} of {1} are shown. Search to find the others.", formatCount(rows.length), formatCount(total))
-                   : t("Only the first {0} are shown. Search to find the others.", formatCount(rows.length))}
-          </p>
-        )}
-        <Table rows={rows} {...table} />
-      </>
-    )}</Loaded>
+    <Loaded query={query}>
+      {({ rows, isCut, total, last }) => (
+        <>
+          <SilentNodes nodes={last.silentNodes} />
+          {isCut && (
+            <p class="notice warn">
+              {total
+                ? t(
+                    "Only {0} of {1} are shown. Search to find the others.",
+                    formatCount(rows.length),
+                    formatCount(total),
+                  )
+                : t(
+                    "Only the first {0} are shown. Search to find the others.",
+                    formatCount(rows.length),
+                  )}
+            </p>
+          )}
+          <Table rows={rows} {...table} />
+        </>
+      )}
+    </Loaded>
   );
 }
 
@@ -188,28 +281,67 @@ interface PagedProps<Id extends OperationId, F extends ListField<Id>> extends Li
 }
 
 /** Other values, or another order, start at the first page. */
-export function PagedTable<Id extends OperationId, F extends ListField<Id>>({ id, values = {}, list, topics, sortBy, empty, ...grid }: PagedProps<Id, F>) {
+export function PagedTable<Id extends OperationId, F extends ListField<Id>>({
+  id,
+  values = {},
+  list,
+  topics,
+  sortBy,
+  empty,
+  ...grid
+}: PagedProps<Id, F>) {
   const [order, setOrder] = useState<Order>();
-  const sorting = (column?: Column<Row<Id, F>>, isDescending = false) => sortBy?.(sortField(column) ?? "", isDescending);
-  const request = { ...values, ...(order && sorting(grid.columns[order.column], order.isDescending)), pageSize: PAGE_ROWS };
+  const sorting = (column?: Column<Row<Id, F>>, isDescending = false) =>
+    sortBy?.(sortField(column) ?? "", isDescending);
+  const request = {
+    ...values,
+    ...(order && sorting(grid.columns[order.column], order.isDescending)),
+    pageSize: PAGE_ROWS,
+  };
   const key = JSON.stringify(request);
-  const [position, setPosition] = useState({ key, pages: [] as { token: string; skipped: number }[] });
+  const [position, setPosition] = useState({
+    key,
+    pages: [] as { token: string; skipped: number }[],
+  });
   const pages = position.key === key ? position.pages : [];
   const { token, skipped = 0 } = pages.at(-1) ?? {};
   const query = useQuery(id, { ...request, pageToken: token }, topics);
   return (
-    <Loaded query={query}>{(page) => {
-      const rows = page[list] as Row<Id, F>[], { nextPageToken: next, total } = page as ListPage;
-      if (!rows.length && !next && !token) return <p class="empty">{empty}</p>;
-      return (
-        <>
-          {(next || token) && <Count total={Number(total)} />}
-          <Grid {...grid} rows={rows} order={order} setOrder={setOrder} canSort={(column) => !!sorting(column)} />
-          <Pager skipped={skipped} count={rows.length} total={Number(total) || undefined}
-            previous={token ? () => setPosition({ key, pages: pages.slice(0, -1) }) : undefined}
-            next={next && next !== token ? () => setPosition({ key, pages: [...pages, { token: next, skipped: skipped + rows.length }] }) : undefined} />
-        </>
-      );
-    }}</Loaded>
+    <Loaded query={query}>
+      {(page) => {
+        const rows = page[list] as Row<Id, F>[],
+          { nextPageToken: next, total } = page as ListPage;
+        if (!rows.length && !next && !token) return <p class="empty">{empty}</p>;
+        return (
+          <>
+            {(next || token) && <Count total={Number(total)} />}
+            <Grid
+              {...grid}
+              rows={rows}
+              order={order}
+              setOrder={setOrder}
+              canSort={(column) => !!sorting(column)}
+            />
+            <Pager
+              skipped={skipped}
+              count={rows.length}
+              total={Number(total) || undefined}
+              previous={
+                token ? () => setPosition({ key, pages: pages.slice(0, -1) }) : undefined
+              }
+              next={
+                next && next !== token
+                  ? () =>
+                      setPosition({
+                        key,
+                        pages: [...pages, { token: next, skipped: skipped + rows.length }],
+                      })
+                  : undefined
+              }
+            />
+          </>
+        );
+      }}
+    </Loaded>
   );
 }

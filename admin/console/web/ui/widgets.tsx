@@ -12,10 +12,19 @@ export type Tone = "good" | "warn" | "bad" | "plain";
 const TYPING_PAUSE_MS = 200;
 
 const TONES: [RegExp, Tone][] = [
-  [/^(OK|ok|PASS|VALID|Healthy|Done|Normal|Synchronized|Up to Date|succeeded|passed|free|up|Up)$/, "good"],
+  [
+    /^(OK|ok|PASS|VALID|Healthy|Done|Normal|Synchronized|Up to Date|succeeded|passed|free|up|Up)$/,
+    "good",
+  ],
   [/^(DEGRADED|EXPIRING)$/, "warn"],
-  [/^(DOWN|FAIL|Unreachable|Refused|failed|failing|Failing|down|Down|error|.*Failed Mode|[A-Z_]{7,})$/, "bad"],
-  [/^(Optional|To do|Local|never|cancelled|queued|running|uploading|waiting|meeting|create|update|info|debug|idle)$/, "plain"],
+  [
+    /^(DOWN|FAIL|Unreachable|Refused|failed|failing|Failing|down|Down|error|.*Failed Mode|[A-Z_]{7,})$/,
+    "bad",
+  ],
+  [
+    /^(Optional|To do|Local|never|cancelled|queued|running|uploading|waiting|meeting|create|update|info|debug|idle)$/,
+    "plain",
+  ],
 ];
 
 export function toneOf(state: string): Tone {
@@ -33,7 +42,12 @@ export function Hint({ text }: { text: string }) {
   if (!title) return text ? <small>{text}</small> : null;
   const isListing = /^presencectl [\w-]+( (list|show|status))?$/.test(text);
   const isHere = location.hash === href(page);
-  return <small>{!isListing && `${text} `}{!isHere && <a href={href(page)}>{t("Open {0}", title)}</a>}</small>;
+  return (
+    <small>
+      {!isListing && `${text} `}
+      {!isHere && <a href={href(page)}>{t("Open {0}", title)}</a>}
+    </small>
+  );
 }
 
 export function ProblemNotice({ problem }: { problem?: Problem }) {
@@ -46,14 +60,32 @@ export function ProblemNotice({ problem }: { problem?: Problem }) {
 }
 
 export function SilentNodes({ nodes = [] }: { nodes?: SilentNode[] }) {
-  return <>{nodes.map(({ node, reason }) => <p class="notice warn">{t("The part of {0} is missing: {1}.", node, reason)}</p>)}</>;
+  return (
+    <>
+      {nodes.map(({ node, reason }) => (
+        <p class="notice warn">{t("The part of {0} is missing: {1}.", node, reason)}</p>
+      ))}
+    </>
+  );
 }
 
-export function Loaded<T>({ query, children }: { query: Query<T>; children: (data: T) => ComponentChildren }) {
+export function Loaded<T>({
+  query,
+  children,
+}: {
+  query: Query<T>;
+  children: (data: T) => ComponentChildren;
+}) {
   return (
     <>
       <ProblemNotice problem={query.problem} />
-      {query.data !== undefined ? children(query.data) : !query.problem && <p class="muted" aria-busy>{t("Loading…")}</p>}
+      {query.data !== undefined
+        ? children(query.data)
+        : !query.problem && (
+            <p class="muted" aria-busy>
+              {t("Loading…")}
+            </p>
+          )}
     </>
   );
 }
@@ -81,10 +113,29 @@ export function Section({ title, command, tools, children }: SectionProps) {
 
 /** Leaves out the facts that have no value. */
 export function Facts({ rows }: { rows: [name: string, value: ComponentChildren][] }) {
-  return <dl>{rows.filter(([, value]) => value).map(([name, value]) => <><dt>{name}</dt><dd>{value}</dd></>)}</dl>;
+  return (
+    <dl>
+      {rows
+        .filter(([, value]) => value)
+        .map(([name, value]) => (
+          <>
+            <dt>{name}</dt>
+            <dd>{value}</dd>
+          </>
+        ))}
+    </dl>
+  );
 }
 
-export function Dialog({ title, close, children }: { title: string; close: () => void; children: ComponentChildren }) {
+export function Dialog({
+  title,
+  close,
+  children,
+}: {
+  title: string;
+  close: () => void;
+  children: ComponentChildren;
+}) {
   const dialog = useRef<HTMLDialogElement>(null);
   const id = useId();
   useEffect(() => dialog.current?.showModal(), []);
@@ -97,15 +148,29 @@ export function Dialog({ title, close, children }: { title: string; close: () =>
 }
 
 /** A button that opens a dialog to read. The content is rendered, and so loaded, only then. */
-export function Viewer({ name, title, look, children }: { name: string; title: string; look?: "link"; children: () => ComponentChildren }) {
+export function Viewer({
+  name,
+  title,
+  look,
+  children,
+}: {
+  name: string;
+  title: string;
+  look?: "link";
+  children: () => ComponentChildren;
+}) {
   const [isOpen, setOpen] = useState(false);
   return (
     <>
-      <button class={look} onClick={() => setOpen(true)}>{name}</button>
+      <button class={look} onClick={() => setOpen(true)}>
+        {name}
+      </button>
       {isOpen && (
         <Dialog title={title} close={() => setOpen(false)}>
           {children()}
-          <footer class="tools"><button onClick={() => setOpen(false)}>{t("Close")}</button></footer>
+          <footer class="tools">
+            <button onClick={() => setOpen(false)}>{t("Close")}</button>
+          </footer>
         </Dialog>
       )}
     </>
@@ -113,13 +178,29 @@ export function Viewer({ name, title, look, children }: { name: string; title: s
 }
 
 /** Calls `search` when the user pauses. */
-export function Search({ name, initial, search }: { name: string; initial?: string; search: (text: string) => void }) {
+export function Search({
+  name,
+  initial,
+  search,
+}: {
+  name: string;
+  initial?: string;
+  search: (text: string) => void;
+}) {
   const timer = useRef<ReturnType<typeof setTimeout>>();
   const typed = (text: string) => {
     clearTimeout(timer.current);
     timer.current = setTimeout(() => search(text.trim()), TYPING_PAUSE_MS);
   };
-  return <input type="search" aria-label={name} placeholder={name} defaultValue={initial} onInput={(e) => typed(e.currentTarget.value)} />;
+  return (
+    <input
+      type="search"
+      aria-label={name}
+      placeholder={name}
+      defaultValue={initial}
+      onInput={(e) => typed(e.currentTarget.value)}
+    />
+  );
 }
 
 interface SelectProps {
@@ -131,13 +212,19 @@ interface SelectProps {
 export function Select({ name, choices, choose }: SelectProps) {
   return (
     <select aria-label={name} onChange={(e) => choose(e.currentTarget.value)}>
-      {choices.map(([value, text]) => <option value={value}>{text}</option>)}
+      {choices.map(([value, text]) => (
+        <option value={value}>{text}</option>
+      ))}
     </select>
   );
 }
 
 export function Check({ name, set }: { name: string; set: (isOn: boolean) => void }) {
-  return <label><input type="checkbox" onChange={(e) => set(e.currentTarget.checked)} /> {name}</label>;
+  return (
+    <label>
+      <input type="checkbox" onChange={(e) => set(e.currentTarget.checked)} /> {name}
+    </label>
+  );
 }
 
 export function Refresh() {
@@ -150,6 +237,14 @@ export function UserLink({ user }: { user: string }) {
 
 export function CopyButton({ text }: { text: string }) {
   const [outcome, setOutcome] = useState("");
-  const copy = () => void navigator.clipboard.writeText(text).then(() => setOutcome(t("Copied")), () => setOutcome(t("Not copied")));
-  return <button type="button" onClick={copy}>{outcome || t("Copy")}</button>;
+  const copy = () =>
+    void navigator.clipboard.writeText(text).then(
+      () => setOutcome(t("Copied")),
+      () => setOutcome(t("Not copied")),
+    );
+  return (
+    <button type="button" onClick={copy}>
+      {outcome || t("Copy")}
+    </button>
+  );
 }

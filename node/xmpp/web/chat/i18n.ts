@@ -4,7 +4,11 @@ import ko from "./ko.json";
 
 export type Language = "en" | "ko";
 
-export let language: Language = (localStorage.getItem("language") ?? navigator.language).startsWith("ko") ? "ko" : "en";
+export let language: Language = (
+  localStorage.getItem("language") ?? navigator.language
+).startsWith("ko")
+  ? "ko"
+  : "en";
 document.documentElement.lang = language;
 
 export function setLanguage(next: Language): void {
@@ -14,9 +18,15 @@ export function setLanguage(next: Language): void {
 
 /** For dates and numbers: the browser's variant of the language, such as en-GB. */
 export function locale(): string {
-  return navigator.languages.find((one) => /^[a-z]+(-[A-Z]{2})?$/.test(one) && one.startsWith(language)) ?? language;
+  return (
+    navigator.languages.find(
+      (one) => /^[a-z]+(-[A-Z]{2})?$/.test(one) && one.startsWith(language),
+    ) ?? language
+  );
 }
 
 export function t(text: keyof typeof ko, ...values: (string | number)[]): string {
-  return (language === "ko" ? ko[text] : text).replace(/\{(\d)\}/g, (_, n: string) => String(values[Number(n)]));
+  return (language === "ko" ? ko[text] : text).replace(/\{(\d)\}/g, (_, n: string) =>
+    String(values[Number(n)]),
+  );
 }

@@ -14,7 +14,9 @@ import "./style/dialogs.css";
 
 document.title = t("Chat");
 deleteOldDatabases().catch(() => {});
-const page = document.body.appendChild(Object.assign(document.createElement("div"), { id: "page" }));
+const page = document.body.appendChild(
+  Object.assign(document.createElement("div"), { id: "page" }),
+);
 startSession(await logIn(page));
 onChange(() => render(<App />, page));
 render(<App />, page);

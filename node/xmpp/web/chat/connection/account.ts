@@ -49,25 +49,40 @@ export const logouts = new BroadcastChannel("logout");
 
 /** A tab's account counts only while localStorage has its marker, so a logout also ends tabs that the browser has discarded. */
 export function saveAccount(account: Account): void {
-  if (!account.marker) localStorage.setItem("marker", (account.marker = localStorage.getItem("marker") ?? crypto.randomUUID()));
+  if (!account.marker)
+    localStorage.setItem(
+      "marker",
+      (account.marker = localStorage.getItem("marker") ?? crypto.randomUUID()),
+    );
   if (account.marker !== localStorage.getItem("marker")) return;
   save("account", account, account.isKept ? localStorage : sessionStorage);
 }
 
 export function loadAccount(): Account | undefined {
   const account = load<Account>("account") ?? load<Account>("account", localStorage);
-  if (account?.marker && account.marker !== localStorage.getItem("marker")) return void sessionStorage.clear();
+  if (account?.marker && account.marker !== localStorage.getItem("marker"))
+    return void sessionStorage.clear();
   // Release 0.3 stored the user agent's ID apart.
-  return account && { ...account, id: account.id || (sessionStorage.getItem("user-agent") ?? crypto.randomUUID()) };
+  return (
+    account && {
+      ...account,
+      id: account.id || (sessionStorage.getItem("user-agent") ?? crypto.randomUUID()),
+    }
+  );
 }
 
 export function forgetAccount(account: Account | undefined): void {
   sessionStorage.clear();
-  if (load<Account>("account", localStorage)?.id === account?.id) localStorage.removeItem("account");
+  if (load<Account>("account", localStorage)?.id === account?.id)
+    localStorage.removeItem("account");
 }
 
 /** Runs an action that may replace a token, in one tab at a time and with the newest tokens. */
-export async function withTokens<T>(account: Account, lock: string, action: () => Promise<T>): Promise<T> {
+export async function withTokens<T>(
+  account: Account,
+  lock: string,
+  action: () => Promise<T>,
+): Promise<T> {
   if (!account.isKept) return action();
   return await navigator.locks.request(lock, () => {
     const stored = load<Account>("account", localStorage);
@@ -90,7 +105,8 @@ export function returnToLogin(account: Account, notice: string): void {
 
 /** The page of release 0.3 kept messages in IndexedDB. */
 export async function deleteOldDatabases(): Promise<void> {
-  for (const { name } of await indexedDB.databases()) if (name?.startsWith("converse")) indexedDB.deleteDatabase(name);
+  for (const { name } of await indexedDB.databases())
+    if (name?.startsWith("converse")) indexedDB.deleteDatabase(name);
 }
 
 export function base64(value: string | Uint8Array): string {

@@ -1,7 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // The authorization code grant with PKCE (RFC 6749, RFC 7636), and refreshing its tokens.
 import { language, t } from "../i18n";
-import { type Account, base64, type Cluster, loadAccount, Refused, save, saveAccount, take, withTokens } from "./account";
+import {
+  type Account,
+  base64,
+  type Cluster,
+  loadAccount,
+  Refused,
+  save,
+  saveAccount,
+  take,
+  withTokens,
+} from "./account";
 import { requestAny } from "./site";
 import { CLIENT_ID, readUser } from "./uds";
 
@@ -29,12 +39,19 @@ function base64url(bytes: Uint8Array): string {
   return base64(bytes).replaceAll("=", "").replaceAll("+", "-").replaceAll("/", "_");
 }
 
-function post(home: Cluster, endpoint: string, form: Record<string, string>): Promise<Response> {
+function post(
+  home: Cluster,
+  endpoint: string,
+  form: Record<string, string>,
+): Promise<Response> {
   const body = new URLSearchParams({ client_id: CLIENT_ID, ...form });
   return requestAny(home.bases, `/ssosp/oauth/${endpoint}`, { method: "POST", body });
 }
 
-async function grant(home: Cluster, form: Record<string, string>): Promise<NonNullable<Account["oauth"]>> {
+async function grant(
+  home: Cluster,
+  form: Record<string, string>,
+): Promise<NonNullable<Account["oauth"]>> {
   const response = await post(home, "token", form);
   const reply = (await response.json()) as TokenReply;
   if (response.status === 429) throw new Error(reply.error_description);
@@ -47,10 +64,18 @@ async function grant(home: Cluster, form: Record<string, string>): Promise<NonNu
 }
 
 /** Leaves the page. */
-export async function begin(jid: string, home: Cluster, typed: string, isKept: boolean): Promise<void> {
+export async function begin(
+  jid: string,
+  home: Cluster,
+  typed: string,
+  isKept: boolean,
+): Promise<void> {
   const random = () => base64url(crypto.getRandomValues(new Uint8Array(32)));
   const pending: Pending = { jid, isKept, home, state: random(), verifier: random() };
-  const digest = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(pending.verifier));
+  const digest = await crypto.subtle.digest(
+    "SHA-256",
+    new TextEncoder().encode(pending.verifier),
+  );
   save("authorization", pending);
   const query = new URLSearchParams({
     response_type: "code",
@@ -72,13 +97,31 @@ export async function finish(): Promise<Account | undefined> {
   history.replaceState(null, "", location.pathname);
   const pending = take<Pending>("authorization");
   if (!pending && loadAccount()) return undefined; // the Back button has repeated the login
-  if (pending?.state !== query.get("state") || query.get("iss") !== new URL(pending.home.bases[0]!).href.replace(/\/$/, ""))
+  if (
+    pending?.state !== query.get("state") ||
+    query.get("iss") !== new URL(pending.home.bases[0]!).href.replace(/\/$/, "")
+  )
     throw new Refused(t("This sign-in has expired. Try again."));
   const code = query.get("code");
-  if (!code) throw new Refused(query.get("error_description") ?? t("This sign-in has expired. Try again."));
+  if (!code)
+    throw new Refused(
+      query.get("error_description") ?? t("This sign-in has expired. Try again."),
+    );
   const { jid, isKept, home, verifier } = pending;
-  const oauth = await grant(home, { grant_type: "authorization_code", code, code_verifier: verifier, redirect_uri: REDIRECT_URI });
-  return { id: crypto.randomUUID(), jid, isKept, home, oauth, ...(await readUser(home, `Bearer ${oauth.access}`)) };
+  const oauth = await grant(home, {
+    grant_type: "authorization_code",
+    code,
+    code_verifier: verifier,
+    redirect_uri: REDIRECT_URI,
+  });
+  return {
+    id: crypto.randomUUID(),
+    jid,
+    isKept,
+    home,
+    oauth,
+    ...(await readUser(home, `Bearer ${oauth.access}`)),
+  };
 }
 
 let refreshing: Promise<void> | undefined;
@@ -87,11 +130,15 @@ let refreshing: Promise<void> | undefined;
 export function refresh(account: Account): Promise<void> {
   const { home, oauth: old } = account;
   const token = old?.refresh;
-  if (!token || !home) return Promise.reject(new Refused(t("Your session has ended. Sign in again.")));
+  if (!token || !home)
+    return Promise.reject(new Refused(t("Your session has ended. Sign in again.")));
   refreshing ??= withTokens(account, "refresh", async () => {
     const newest = account.oauth ?? old;
     if (newest.access !== old.access && newest.refreshAtMs > Date.now()) return; // another tab has refreshed them
-    account.oauth = await grant(home, { grant_type: "refresh_token", refresh_token: newest.refresh ?? token });
+    account.oauth = await grant(home, {
+      grant_type: "refresh_token",
+      refresh_token: newest.refresh ?? token,
+    });
     saveAccount(account);
   }).finally(() => (refreshing = undefined));
   return refreshing;
@@ -103,7 +150,11 @@ export function keepFresh(account: Account): void {
   const leftMs = account.oauth.refreshAtMs - Date.now();
   const later = (ms: number) => setTimeout(() => keepFresh(account), ms);
   if (leftMs > 0) later(Math.min(leftMs, CHECK_MS));
-  else refresh(account).then(() => keepFresh(account), (error) => error instanceof Refused || later(CHECK_MS));
+  else
+    refresh(account).then(
+      () => keepFresh(account),
+      (error) => error instanceof Refused || later(CHECK_MS),
+    );
 }
 
 export async function revoke({ oauth, home }: Account): Promise<void> {

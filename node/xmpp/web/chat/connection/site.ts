@@ -60,14 +60,19 @@ export function xmppServers(profile: string[]): string[] {
   if (edge) return [location.host];
   const known = site.nodes.map(({ host }) => host);
   const hosts = new Set([...profile.filter((host) => known.includes(host)), ...known]);
-  return [...hosts].map((host) => (host === location.hostname ? location.host : `${host}:${site.webPort}`));
+  return [...hosts].map((host) =>
+    host === location.hostname ? location.host : `${host}:${site.webPort}`,
+  );
 }
 
 /**
  * The first successful attempt. The next server is tried when one fails or is slow, and the
  * others are then aborted.
  */
-export function firstOf<S, R>(servers: S[], attempt: (server: S, signal: AbortSignal) => Promise<R>): Promise<R> {
+export function firstOf<S, R>(
+  servers: S[],
+  attempt: (server: S, signal: AbortSignal) => Promise<R>,
+): Promise<R> {
   return new Promise((resolve, reject) => {
     const started: AbortController[] = [];
     let failures = 0;
@@ -81,29 +86,44 @@ export function firstOf<S, R>(servers: S[], attempt: (server: S, signal: AbortSi
       const own = new AbortController();
       started.push(own);
       timer = window.setTimeout(next, NEXT_SERVER_MS);
-      attempt(server, own.signal).then((result) => {
-        if (own.signal.aborted) return;
-        isDone = true;
-        for (const other of started) if (other !== own) other.abort();
-        resolve(result);
-      }, () => {
-        failures++;
-        next();
-      });
+      attempt(server, own.signal).then(
+        (result) => {
+          if (own.signal.aborted) return;
+          isDone = true;
+          for (const other of started) if (other !== own) other.abort();
+          resolve(result);
+        },
+        () => {
+          failures++;
+          next();
+        },
+      );
     };
     next();
   });
 }
 
 /** Rejects if the server is unreachable or not ready. Without credentials, 401 opens no dialog. */
-export async function request(url: string, options: RequestInit = {}, limitMs = REQUEST_MS): Promise<Response> {
-  const response = await fetch(url, { ...options, credentials: "omit", signal: AbortSignal.timeout(limitMs) });
+export async function request(
+  url: string,
+  options: RequestInit = {},
+  limitMs = REQUEST_MS,
+): Promise<Response> {
+  const response = await fetch(url, {
+    ...options,
+    credentials: "omit",
+    signal: AbortSignal.timeout(limitMs),
+  });
   if (response.status >= 500) throw new Error(`${url}: ${response.status}`);
   return response;
 }
 
 /** Tries the base URLs strictly in turn, for requests that must not run twice at once. */
-export async function requestAny(bases: string[], path: string, options?: RequestInit): Promise<Response> {
+export async function requestAny(
+  bases: string[],
+  path: string,
+  options?: RequestInit,
+): Promise<Response> {
   for (const base of bases) {
     const response = await request(base + path, options).catch(() => undefined);
     if (response) return response;

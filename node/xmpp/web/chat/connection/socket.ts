@@ -26,9 +26,14 @@ export class Socket {
     const [to, from] = [jid.replace(/.*@/, ""), jid].map((text) => Strophe.xmlescape(text));
     signal.onabort = () => self.close();
     self.socket.onopen = () =>
-      self.send(`<open xmlns="urn:ietf:params:xml:ns:xmpp-framing" version="1.0" to="${to}" from="${from}"/>`);
+      self.send(
+        `<open xmlns="urn:ietf:params:xml:ns:xmpp-framing" version="1.0" to="${to}" from="${from}"/>`,
+      );
     self.features = await self.expect(["features", "error"], OPEN_MS);
-    if (self.features.localName === "error" && !self.features.querySelector("host-unknown, invalid-from")) {
+    if (
+      self.features.localName === "error" &&
+      !self.features.querySelector("host-unknown, invalid-from")
+    ) {
       self.close();
       throw new Error(`${server} does not accept clients`);
     }
@@ -48,7 +53,8 @@ export class Socket {
 
   /** The next element's text. Rejects at the end of the connection. */
   async read(): Promise<string> {
-    while (this.queue.length === 0 && !this.isClosed) await new Promise<void>((resolve) => (this.wake = resolve));
+    while (this.queue.length === 0 && !this.isClosed)
+      await new Promise<void>((resolve) => (this.wake = resolve));
     const text = this.queue.shift();
     if (text === undefined || /^<close[ />]/.test(text)) {
       this.close();

@@ -49,7 +49,10 @@ export class Stream {
   private isAckDue = false;
   private timer = 0;
 
-  constructor(readonly account: Account, private readonly password?: string) {}
+  constructor(
+    readonly account: Account,
+    private readonly password?: string,
+  ) {}
 
   get jid(): string {
     return this.session?.jid ?? this.account.jid;
@@ -58,8 +61,12 @@ export class Stream {
   /** One attempt at all servers; the one that has just failed comes last. Returns whether the session was resumed. */
   async connect(): Promise<boolean> {
     const last = (this.socket as Socket | undefined)?.server;
-    const servers = xmppServers(this.account.profile).sort((a, b) => Number(a === last) - Number(b === last));
-    const socket = await firstOf(servers, (server, signal) => Socket.open(server, this.account.jid, signal)).catch((error: unknown) => {
+    const servers = xmppServers(this.account.profile).sort(
+      (a, b) => Number(a === last) - Number(b === last),
+    );
+    const socket = await firstOf(servers, (server, signal) =>
+      Socket.open(server, this.account.jid, signal),
+    ).catch((error: unknown) => {
       this.unreachable = servers;
       throw error;
     });
@@ -86,8 +93,11 @@ export class Stream {
   /** Not Bind 2, which would choose another resource. */
   private async bind(): Promise<void> {
     const { socket } = this;
-    socket.send(stx`<iq xmlns="jabber:client" type="set" id="bind"><bind xmlns="urn:ietf:params:xml:ns:xmpp-bind"><resource>${
-      this.resource}</resource></bind></iq>`.toString());
+    socket.send(
+      stx`<iq xmlns="jabber:client" type="set" id="bind"><bind xmlns="urn:ietf:params:xml:ns:xmpp-bind"><resource>${
+        this.resource
+      }</resource></bind></iq>`.toString(),
+    );
     const jid = child(child(await socket.expect(["iq"]), "bind"), "jid")?.textContent;
     socket.send(`<enable ${SM} resume="true"/>`);
     const id = jid && (await socket.expect(["enabled", "failed"])).getAttribute("id");
@@ -104,11 +114,16 @@ export class Stream {
       this.socket.close();
     });
     addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
-    for (const event of ["online", "focus"]) addEventListener(event, () => (this.isConnected ? this.requestAnswer() : this.retry()));
+    for (const event of ["online", "focus"])
+      addEventListener(event, () => (this.isConnected ? this.requestAnswer() : this.retry()));
     listener.started();
     while (!this.isEnded) {
       this.requestAnswer();
-      for (let text; (text = await this.socket.read().catch(() => undefined)) !== undefined && !this.isEnded; ) this.receive(text, listener);
+      for (
+        let text;
+        (text = await this.socket.read().catch(() => undefined)) !== undefined && !this.isEnded;
+      )
+        this.receive(text, listener);
       clearTimeout(this.timer);
       this.isConnected = this.isAwaitingAnswer = this.isAckRequested = false;
       await this.reconnect(listener);
@@ -116,7 +131,11 @@ export class Stream {
   }
 
   private async reconnect(listener: Listener): Promise<void> {
-    for (let waitMs = RETRY_MS.first; !this.isEnded; waitMs = Math.min(waitMs * 2, RETRY_MS.max)) {
+    for (
+      let waitMs = RETRY_MS.first;
+      !this.isEnded;
+      waitMs = Math.min(waitMs * 2, RETRY_MS.max)
+    ) {
       listener.changed();
       try {
         if (await this.connect()) listener.resumed();
@@ -145,7 +164,10 @@ export class Stream {
       this.acknowledge(Number(parseXml(text).getAttribute("h")));
     }
     // A burst sets the timer once.
-    if (this.isAwaitingAnswer || name === "a") this.watch(session.unacknowledged.some(({ done }) => done) ? ASK_AGAIN_MS : IDLE_MS, () => this.requestAnswer());
+    if (this.isAwaitingAnswer || name === "a")
+      this.watch(session.unacknowledged.some(({ done }) => done) ? ASK_AGAIN_MS : IDLE_MS, () =>
+        this.requestAnswer(),
+      );
     this.isAwaitingAnswer = false;
     if (name === "a" && this.isAckDue) this.requestAnswer();
     if (!["iq", "message", "presence"].includes(name)) return;
@@ -192,7 +214,11 @@ export class Stream {
     this.isEnded = true;
     this.socket.send('<close xmlns="urn:ietf:params:xml:ns:xmpp-framing"/>');
     if (!this.account.fastToken) return;
-    const socket = await Socket.open(this.socket.server, this.account.jid, new AbortController().signal);
+    const socket = await Socket.open(
+      this.socket.server,
+      this.account.jid,
+      new AbortController().signal,
+    );
     await withFastToken(socket, this.account, "", true).finally(() => socket.close());
   }
 }

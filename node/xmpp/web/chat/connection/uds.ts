@@ -2,7 +2,17 @@
 // User Data Services: the home cluster, the service profile and the password.
 import { t } from "../i18n";
 import { type Account, base64, type Cluster, Refused } from "./account";
-import { firstOf, isOutside, LOOKUP_MS, type Node, request, requestAny, serviceUrl, site, Unreachable } from "./site";
+import {
+  firstOf,
+  isOutside,
+  LOOKUP_MS,
+  type Node,
+  request,
+  requestAny,
+  serviceUrl,
+  site,
+  Unreachable,
+} from "./site";
 import { child, parseXml, Strophe } from "./xml";
 
 export const CLIENT_ID = "web-chat";
@@ -39,7 +49,11 @@ function serverOf(url: URL): { host: string; port: number } {
 
 async function lookUp(bases: string[], name: string): Promise<Lookup | undefined> {
   const [base, reply] = await firstOf(bases, async (one) => {
-    const response = await request(`${one}/cucm-uds/clusterUser?email=${encodeURIComponent(name)}`, {}, LOOKUP_MS);
+    const response = await request(
+      `${one}/cucm-uds/clusterUser?email=${encodeURIComponent(name)}`,
+      {},
+      LOOKUP_MS,
+    );
     if (!response.ok) throw new Error(`clusterUser: ${response.status}`);
     return [one, parseXml(await response.text())] as const;
   });
@@ -72,7 +86,8 @@ async function ask(nodes: Node[], bases: string[], name: string): Promise<Answer
   try {
     return { found: await lookUp(bases, name), silent: [] };
   } catch {
-    const matters = nodes.some(({ hasOauth }) => hasOauth) && (await offersOauth(bases).catch(() => true));
+    const matters =
+      nodes.some(({ hasOauth }) => hasOauth) && (await offersOauth(bases).catch(() => true));
     return { silent: matters ? bases : [] };
   }
 }
@@ -86,17 +101,23 @@ async function findTelephonyCluster(name: string): Promise<Answer> {
   }
   const silent: string[] = [];
   const numbers = new Set(site.telephony.map(({ cluster }) => cluster));
-  return Promise.any([...numbers].map(async (number) => {
-    const nodes = site.telephony.filter(({ cluster }) => cluster === number);
-    const answer = await ask(nodes, nodes.map(serviceUrl), name);
-    if (answer.found?.isHome) return answer;
-    silent.push(...answer.silent);
-    throw new Error("not the home cluster");
-  })).catch(() => ({ silent }));
+  return Promise.any(
+    [...numbers].map(async (number) => {
+      const nodes = site.telephony.filter(({ cluster }) => cluster === number);
+      const answer = await ask(nodes, nodes.map(serviceUrl), name);
+      if (answer.found?.isHome) return answer;
+      silent.push(...answer.silent);
+      throw new Error("not the home cluster");
+    }),
+  ).catch(() => ({ silent }));
 }
 
 /** The home cluster if it offers OAuth. If it does not answer, it is added to `silent`. */
-async function findIssuer(home: Cluster | undefined, nodes: Node[], silent: string[]): Promise<Cluster | undefined> {
+async function findIssuer(
+  home: Cluster | undefined,
+  nodes: Node[],
+  silent: string[],
+): Promise<Cluster | undefined> {
   if (!home) return undefined;
   try {
     return (await offersOauth(home.bases)) ? home : undefined;
@@ -113,13 +134,25 @@ export async function discover(name: string): Promise<Discovery> {
     ask(site.nodes, site.nodes.map(serviceUrl), name),
   ]);
   const central = found?.isHome ? found.cluster : undefined;
-  const clusters = [telephony.found?.cluster, central].filter((cluster) => cluster !== undefined);
+  const clusters = [telephony.found?.cluster, central].filter(
+    (cluster) => cluster !== undefined,
+  );
   const silent = telephony.found ? [] : [...telephony.silent, ...own.silent];
-  const issuer = await findIssuer(clusters[0], telephony.found ? [...site.telephony, ...site.edge] : site.nodes, silent);
+  const issuer = await findIssuer(
+    clusters[0],
+    telephony.found ? [...site.telephony, ...site.edge] : site.nodes,
+    silent,
+  );
   const isAtPeer = found && !central && !isOutside;
-  if (isAtPeer && site.isPublic) throw new Refused(t("Your account is on another cluster. Ask your administrator for the address of its chat."));
+  if (isAtPeer && site.isPublic)
+    throw new Refused(
+      t(
+        "Your account is on another cluster. Ask your administrator for the address of its chat.",
+      ),
+    );
   return {
-    jid: found?.imAddress ?? (name.includes("@") ? name : `${name}@${site.domain}`).toLowerCase(),
+    jid:
+      found?.imAddress ?? (name.includes("@") ? name : `${name}@${site.domain}`).toLowerCase(),
     clusters,
     central,
     issuer,
@@ -135,25 +168,44 @@ export function basic(cluster: Cluster, password: string): string {
 async function readProfile(base: string, uri: string): Promise<string[]> {
   const url = new URL(uri);
   const server = { ...serverOf(url), host: new URL(base).hostname };
-  const profile = parseXml(await (await request(serviceUrl(server) + url.pathname, {}, LOOKUP_MS)).text());
-  return [...profile.querySelectorAll("IMandPresence Address")].map((address) => address.textContent).filter(Boolean);
+  const profile = parseXml(
+    await (await request(serviceUrl(server) + url.pathname, {}, LOOKUP_MS)).text(),
+  );
+  return [...profile.querySelectorAll("IMandPresence Address")]
+    .map((address) => address.textContent)
+    .filter(Boolean);
 }
 
 /** Reads the user's entry and service profile. Without a profile any node serves the user, and behind a proxy that chooses. */
-export async function readUser(cluster: Cluster, authorization: string): Promise<Pick<Account, "profile" | "canChangePassword">> {
-  const response = await requestAny(cluster.bases, cluster.userPath, { headers: { authorization } });
+export async function readUser(
+  cluster: Cluster,
+  authorization: string,
+): Promise<Pick<Account, "profile" | "canChangePassword">> {
+  const response = await requestAny(cluster.bases, cluster.userPath, {
+    headers: { authorization },
+  });
   const user = parseXml(await response.text());
   if (response.status === 401) throw new Refused(t("The address or the password is wrong."));
-  if (response.status === 403) throw new Refused(t("You signed in with another account than the address that you entered."));
+  if (response.status === 403)
+    throw new Refused(
+      t("You signed in with another account than the address that you entered."),
+    );
   if (!response.ok) throw new Error(user.textContent);
   const uri = child(child(user, "serviceProfile"), "uri")?.textContent;
   return {
-    profile: uri && !isOutside && !site.isPublic ? await readProfile(response.url, uri).catch(() => []) : [],
+    profile:
+      uri && !isOutside && !site.isPublic
+        ? await readProfile(response.url, uri).catch(() => [])
+        : [],
     canChangePassword: child(user, "accountType")?.getAttribute("useLdapAuth") === "false",
   };
 }
 
-export async function changePassword(cluster: Cluster, current: string, next: string): Promise<void> {
+export async function changePassword(
+  cluster: Cluster,
+  current: string,
+  next: string,
+): Promise<void> {
   const response = await requestAny(cluster.bases, `${cluster.userPath}/credentials`, {
     method: "PUT",
     headers: { authorization: basic(cluster, current), "content-type": "application/xml" },
@@ -161,5 +213,7 @@ export async function changePassword(cluster: Cluster, current: string, next: st
   });
   if (response.ok) return;
   const reason = parseXml(await response.text()).textContent;
-  throw new Refused(response.status === 401 && !isOutside ? t("The current password is wrong.") : reason);
+  throw new Refused(
+    response.status === 401 && !isOutside ? t("The current password is wrong.") : reason,
+  );
 }

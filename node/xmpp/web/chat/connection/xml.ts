@@ -33,7 +33,7 @@ export const NS = {
   receipts: "urn:xmpp:receipts",
   reference: "urn:xmpp:reference:0",
   reply: "urn:xmpp:reply:0",
- styling: "urn:xmpp:styling:0",
+  styling: "urn:xmpp:styling:0",
   retract: "urn:xmpp:message-retract:1",
   roster: "jabber:iq:roster",
   rsm: "http://jabber.org/protocol/rsm",
@@ -54,13 +54,15 @@ type Parent = Element | undefined;
 export function children(parent: Parent, name?: string, namespace?: string): Element[] {
   const found = [];
   for (let one = parent?.firstElementChild; one; one = one.nextElementSibling)
-    if ((!name || one.localName === name) && (!namespace || one.namespaceURI === namespace)) found.push(one);
+    if ((!name || one.localName === name) && (!namespace || one.namespaceURI === namespace))
+      found.push(one);
   return found;
 }
 
 export function child(parent: Parent, name?: string, namespace?: string): Element | undefined {
   for (let one = parent?.firstElementChild; one; one = one.nextElementSibling)
-    if ((!name || one.localName === name) && (!namespace || one.namespaceURI === namespace)) return one;
+    if ((!name || one.localName === name) && (!namespace || one.namespaceURI === namespace))
+      return one;
   return undefined;
 }
 
@@ -80,10 +82,18 @@ export function isTrue(value: string | undefined): boolean {
 
 /** A submitted data form (XEP-0004). */
 export function form(type: string, fields: Record<string, string | string[]>): Stanza {
-  return stx`<x xmlns="${NS.data}" type="submit">${Object.entries({ FORM_TYPE: type, ...fields }).map(([name, values]) =>
-    stx`<field var="${name}">${[values].flat().map((value) => stx`<value>${value}</value>`)}</field>`)}</x>`;
+  return stx`<x xmlns="${NS.data}" type="submit">${Object.entries({
+    FORM_TYPE: type,
+    ...fields,
+  }).map(
+    ([name, values]) =>
+      stx`<field var="${name}">${[values].flat().map((value) => stx`<value>${value}</value>`)}</field>`,
+  )}</x>`;
 }
 
 export function formValue(dataForm: Parent, name: string): string {
-  return textOf(children(dataForm, "field").find((field) => attribute(field, "var") === name), "value");
+  return textOf(
+    children(dataForm, "field").find((field) => attribute(field, "var") === name),
+    "value",
+  );
 }

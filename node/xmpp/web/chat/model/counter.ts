@@ -43,11 +43,15 @@ export class Counter {
   private cached?: Summary;
 
   /** mentionsUser: undefined if only the server can tell. */
-  constructor(private readonly isRoom: boolean, private readonly mentionsUser: (item: Item) => boolean | undefined) {}
+  constructor(
+    private readonly isRoom: boolean,
+    private readonly mentionsUser: (item: Item) => boolean | undefined,
+  ) {}
 
   setSnapshot(snapshot: Snapshot): void {
     // Without a quorum a message is delivered first, and archived later.
-    if (this.unarchived.last && this.unarchived.last.id === snapshot.last?.id) this.unarchived = { count: 0, last: undefined };
+    if (this.unarchived.last && this.unarchived.last.id === snapshot.last?.id)
+      this.unarchived = { count: 0, last: undefined };
     this.snapshot = snapshot;
     this.since = this.since.filter(({ stanzaId }) => index(stanzaId) > index(snapshot.id));
     this.cached = undefined;
@@ -56,19 +60,38 @@ export class Counter {
   /** For a room that the server does not list: what the page has counted becomes the snapshot. */
   settle(): void {
     const { unread, mentions, time, last, newestId } = this.summary;
-    this.setSnapshot({ id: newestId, displayed: String(this.position), unread: unread - this.unarchived.count, mentions, time, last: last?.stanzaId ? last : undefined });
+    this.setSnapshot({
+      id: newestId,
+      displayed: String(this.position),
+      unread: unread - this.unarchived.count,
+      mentions,
+      time,
+      last: last?.stanzaId ? last : undefined,
+    });
   }
 
   add(item: Item): void {
     const own = indexOf(item.stanzaId);
     this.cached = undefined;
     if (own === undefined) {
-      if (isContent(item)) this.unarchived = { count: item.author === ME ? 0 : this.unarchived.count + 1, last: item };
+      if (isContent(item))
+        this.unarchived = {
+          count: item.author === ME ? 0 : this.unarchived.count + 1,
+          last: item,
+        };
       return;
     }
     if (this.unarchived.last?.id === item.id) this.unarchived = { count: 0, last: undefined };
-    if (own <= index(this.snapshot?.id) || this.since.some(({ stanzaId }) => stanzaId === item.stanzaId)) return;
-    this.since.splice(this.since.findLastIndex(({ stanzaId }) => index(stanzaId) < own) + 1, 0, item);
+    if (
+      own <= index(this.snapshot?.id) ||
+      this.since.some(({ stanzaId }) => stanzaId === item.stanzaId)
+    )
+      return;
+    this.since.splice(
+      this.since.findLastIndex(({ stanzaId }) => index(stanzaId) < own) + 1,
+      0,
+      item,
+    );
   }
 
   /** Positions only advance. Returns whether this one did. */
@@ -80,7 +103,8 @@ export class Counter {
 
   /** The user has given up a message that could not be sent. */
   discard(id: string): void {
-    if (this.unarchived.last?.id === id) [this.unarchived.last, this.cached] = [undefined, undefined];
+    if (this.unarchived.last?.id === id)
+      [this.unarchived.last, this.cached] = [undefined, undefined];
   }
 
   readUnarchived(): void {
@@ -97,8 +121,15 @@ export class Counter {
   }
 
   private lastMessage(base: Item | undefined): Item | undefined {
-    const first = base?.kind === "correction" ? { ...base, kind: "text" as const, id: base.target ?? "", originId: undefined } : base;
-    const archived = fold(first ? [first, ...this.since] : this.since, this.isRoom, false).findLast(({ kind }) => kind !== "subject");
+    const first =
+      base?.kind === "correction"
+        ? { ...base, kind: "text" as const, id: base.target ?? "", originId: undefined }
+        : base;
+    const archived = fold(
+      first ? [first, ...this.since] : this.since,
+      this.isRoom,
+      false,
+    ).findLast(({ kind }) => kind !== "subject");
     const { last } = this.unarchived;
     return last && (!archived || last.time >= archived.time) ? last : archived;
   }
@@ -106,12 +137,24 @@ export class Counter {
   private summarize(): Summary {
     const { snapshot: base = { unread: 0, mentions: 0, time: 0 }, since } = this;
     // What the user sends marks all before it as read.
-    const position = Math.max(this.position, index(base.displayed), index(since.findLast(({ author, kind }) => author === ME && WRITTEN.includes(kind))?.stanzaId));
+    const position = Math.max(
+      this.position,
+      index(base.displayed),
+      index(
+        since.findLast(({ author, kind }) => author === ME && WRITTEN.includes(kind))?.stanzaId,
+      ),
+    );
     const isBaseRead = position >= index(base.id);
     const messages = fold(since, this.isRoom, false);
-    const unread = messages.filter((one) => one.author !== ME && isContent(one) && index(one.stanzaId) > position);
+    const unread = messages.filter(
+      (one) => one.author !== ME && isContent(one) && index(one.stanzaId) > position,
+    );
     const mentions = unread.map(({ original }) => this.mentionsUser(original));
-    const retractsOlder = since.some(({ kind, id }) => kind === "retraction" && !messages.some((one) => one.kind === "tombstone" && one.target === id));
+    const retractsOlder = since.some(
+      ({ kind, id }) =>
+        kind === "retraction" &&
+        !messages.some((one) => one.kind === "tombstone" && one.target === id),
+    );
     const isPartlyRead = !isBaseRead && base.unread > 0 && position > index(base.displayed);
     return {
       unread: (isBaseRead ? 0 : base.unread) + unread.length + this.unarchived.count,
@@ -119,7 +162,12 @@ export class Counter {
       time: Math.max(base.time, since.at(-1)?.time ?? 0, this.unarchived.last?.time ?? 0),
       last: this.lastMessage(base.last),
       newestId: since.at(-1)?.stanzaId ?? base.id,
-      isInDoubt: !this.snapshot || retractsOlder || isPartlyRead || mentions.includes(undefined) || since.length > SINCE_MAX ||
+      isInDoubt:
+        !this.snapshot ||
+        retractsOlder ||
+        isPartlyRead ||
+        mentions.includes(undefined) ||
+        since.length > SINCE_MAX ||
         since.some(({ author, kind }) => author === ME && kind === "encrypted"), // only the server knows whether it had a payload
     };
   }

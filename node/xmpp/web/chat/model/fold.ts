@@ -35,15 +35,21 @@ class Folder {
   }
 
   private register(item: Item, message: Message): void {
-    for (const id of [item.id, item.originId]) if (id) this.byAuthorAndId.set(`${item.author} ${id}`, message);
-    for (const id of this.isRoom ? [item.stanzaId] : [item.id, item.originId]) if (id) this.byReference.set(id, message);
+    for (const id of [item.id, item.originId])
+      if (id) this.byAuthorAndId.set(`${item.author} ${id}`, message);
+    for (const id of this.isRoom ? [item.stanzaId] : [item.id, item.originId])
+      if (id) this.byReference.set(id, message);
   }
 
   begin(item: Item): void {
     // A client that has lost its session sends again. Some number their messages from 1 in each session.
     const twin = item.originId ? this.ownedBy(item, item.originId)?.original : undefined;
     if (twin && twin.body === item.body && item.originId!.length > 8) return;
-    const message: Message = { ...item, original: item, repliesTo: item.reply && this.byReference.get(item.reply.id) };
+    const message: Message = {
+      ...item,
+      original: item,
+      repliesTo: item.reply && this.byReference.get(item.reply.id),
+    };
     this.messages.push(message);
     this.register(item, message);
   }
@@ -54,18 +60,38 @@ class Folder {
     if (!message) return false;
     this.register(item, message); // some clients correct the correction
     if (item.delivery) message.pendingChange = item;
-    if (message.kind === "text" && item.delivery !== "failed") Object.assign(message, { body: item.body, mentions: item.mentions, isUnstyled: item.isUnstyled, isEdited: true });
+    if (message.kind === "text" && item.delivery !== "failed")
+      Object.assign(message, {
+        body: item.body,
+        mentions: item.mentions,
+        isUnstyled: item.isUnstyled,
+        isEdited: true,
+      });
     return true;
   }
 
   retract(item: Item): void {
-    const message = this.isRoom ? this.byReference.get(item.target ?? "") : this.ownedBy(item, item.target);
+    const message = this.isRoom
+      ? this.byReference.get(item.target ?? "")
+      : this.ownedBy(item, item.target);
     if (!message) this.unmatched.add(`${item.author} ${item.id}`);
     if (!message || (message.author !== item.author && !item.isModerated)) return;
     if (item.delivery) message.pendingChange = item;
     if (item.delivery === "failed" || message.kind === "tombstone") return;
-    const gone = { body: "", file: undefined, reply: undefined, repliesTo: undefined, mentions: undefined, reactions: undefined, isEdited: false };
-    Object.assign(message, gone, { kind: "tombstone", target: item.id, isModerated: item.isModerated });
+    const gone = {
+      body: "",
+      file: undefined,
+      reply: undefined,
+      repliesTo: undefined,
+      mentions: undefined,
+      reactions: undefined,
+      isEdited: false,
+    };
+    Object.assign(message, gone, {
+      kind: "tombstone",
+      target: item.id,
+      isModerated: item.isModerated,
+    });
   }
 
   react(item: Item): void {
@@ -83,7 +109,8 @@ export function fold(items: Item[], isRoom: boolean, isWhole: boolean): Message[
     if (item.kind === "retraction") folder.retract(item);
     else if (item.kind === "reactions") folder.react(item);
     else if (item.kind === "correction") {
-      if (!folder.correct(item) && isWhole) folder.begin({ ...item, kind: "text", originId: item.target });
+      if (!folder.correct(item) && isWhole)
+        folder.begin({ ...item, kind: "text", originId: item.target });
     } else if (item.kind !== "other") folder.begin(item);
   }
   // The archive also has a tombstone for each correction of a retracted message.
@@ -99,6 +126,7 @@ export function fold(items: Item[], isRoom: boolean, isWhole: boolean): Message[
 export function tally(message: Message): [emoji: string, items: Item[]][] {
   const result = new Map<string, Item[]>();
   for (const item of message.reactions?.values() ?? [])
-    for (const emoji of new Set(item.emojis)) result.set(emoji, [...(result.get(emoji) ?? []), item]);
+    for (const emoji of new Set(item.emojis))
+      result.set(emoji, [...(result.get(emoji) ?? []), item]);
   return [...result];
 }

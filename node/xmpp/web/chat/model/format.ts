@@ -11,7 +11,10 @@ function format(time: number, locale: string, options: Intl.DateTimeFormatOption
 
 /** Calendar days in the local time zone. */
 export function daysBetween(earlier: number, later: number): number {
-  return Math.round((new Date(later).setHours(12, 0, 0, 0) - new Date(earlier).setHours(12, 0, 0, 0)) / 86_400_000);
+  return Math.round(
+    (new Date(later).setHours(12, 0, 0, 0) - new Date(earlier).setHours(12, 0, 0, 0)) /
+      86_400_000,
+  );
 }
 
 function relativeDay(days: number, locale: string): string {
@@ -29,7 +32,9 @@ export function fullTime(time: number, locale: string): string {
 
 export function dayHeading(time: number, now: number, locale: string): string {
   const days = daysBetween(time, now);
-  return days === 0 || days === 1 ? relativeDay(days, locale) : format(time, locale, { dateStyle: "full" });
+  return days === 0 || days === 1
+    ? relativeDay(days, locale)
+    : format(time, locale, { dateStyle: "full" });
 }
 
 /** For the list of conversations: the shorter, the more recent. */
@@ -37,7 +42,15 @@ export function shortTime(time: number, now: number, locale: string): string {
   const days = daysBetween(time, now);
   if (days <= 0) return clockTime(time, locale);
   if (days === 1) return relativeDay(days, locale);
-  return format(time, locale, days < 7 ? { weekday: "short" } : days < 300 ? { month: "short", day: "numeric" } : { dateStyle: "short" });
+  return format(
+    time,
+    locale,
+    days < 7
+      ? { weekday: "short" }
+      : days < 300
+        ? { month: "short", day: "numeric" }
+        : { dateStyle: "short" },
+  );
 }
 
 export function fileSize(bytes: number, locale: string): string {
@@ -49,7 +62,11 @@ export function fileSize(bytes: number, locale: string): string {
 /** The first letters of the first and last word; of a Korean name, the given name. */
 export function initials(name: string): string {
   if (/^[가-힣] ?[가-힣]{1,3}$/.test(name)) return name.slice(-2).trim();
-  const letters = name.replace(/@.*/, "").split(/[\s._-]+/).map((word) => /^[\p{L}\p{N}]/u.exec(word)?.[0]).filter(Boolean);
+  const letters = name
+    .replace(/@.*/, "")
+    .split(/[\s._-]+/)
+    .map((word) => /^[\p{L}\p{N}]/u.exec(word)?.[0])
+    .filter(Boolean);
   return `${letters[0] ?? "?"}${letters.length > 1 ? letters.at(-1) : ""}`.toUpperCase();
 }
 
@@ -62,7 +79,10 @@ export function colorIndex(text: string, count: number): number {
 
 /** RFC 3966. The trunk prefix in "+49 (0)30" is not dialled. */
 export function telUrl(number: string): string {
-  return `tel:${number.replace(/^(\+\d+) ?\(0\)/, "$1").replace(/[^\d+*#]/g, "").replaceAll("#", "%23")}`;
+  return `tel:${number
+    .replace(/^(\+\d+) ?\(0\)/, "$1")
+    .replace(/[^\d+*#]/g, "")
+    .replaceAll("#", "%23")}`;
 }
 
 export function fileNameOf(url: string): string {

@@ -19,7 +19,17 @@ export const ME = "";
 
 export interface Item {
   /** The first six are shown, the next three change the message `target`, and "other" only has a place in the archive. */
-  kind: "text" | "tombstone" | "subject" | "invitation" | "encrypted" | "call" | "correction" | "retraction" | "reactions" | "other";
+  kind:
+    | "text"
+    | "tombstone"
+    | "subject"
+    | "invitation"
+    | "encrypted"
+    | "call"
+    | "correction"
+    | "retraction"
+    | "reactions"
+    | "other";
   /** The archive's ID (XEP-0359). A message that is not archived has none, and neither has an own chat message until it is read back. */
   stanzaId?: string;
   /** The sender's IDs. */

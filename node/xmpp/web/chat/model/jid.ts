@@ -24,5 +24,13 @@ export function isAddress(text: string): boolean {
 
 /** A local part for a room of that name; empty if the name has no letters or digits. */
 export function slug(name: string): string {
-  return [...name.normalize("NFKC").toLowerCase().replace(/[^a-z0-9가-힣]+/g, "-")].slice(0, 40).join("").replace(/^-|-$/g, "");
+  return [
+    ...name
+      .normalize("NFKC")
+      .toLowerCase()
+      .replace(/[^a-z0-9가-힣]+/g, "-"),
+  ]
+    .slice(0, 40)
+    .join("")
+    .replace(/^-|-$/g, "");
 }

@@ -24,19 +24,34 @@ export function codePoints(text: string): number {
 
 /** Finds "@Name" for each of these people. The longest name wins. */
 export function findMentions(body: string, people: Named[]): Reference[] {
-  const present = people.filter(({ name }) => name && body.includes(`@${name}`)).sort((a, b) => b.name.length - a.name.length);
+  const present = people
+    .filter(({ name }) => name && body.includes(`@${name}`))
+    .sort((a, b) => b.name.length - a.name.length);
   if (present.length === 0) return [];
-  const pattern = new RegExp(`${WORD_START}@(${present.map(({ name }) => escapePattern(name)).join("|")})${WORD_END}`, "gu");
+  const pattern = new RegExp(
+    `${WORD_START}@(${present.map(({ name }) => escapePattern(name)).join("|")})${WORD_END}`,
+    "gu",
+  );
   return [...body.matchAll(pattern)].map((match) => {
     const begin = codePoints(body.slice(0, match.index));
-    return { jid: present.find(({ name }) => name === match[1])!.jid, begin, end: begin + codePoints(match[0]) };
+    return {
+      jid: present.find(({ name }) => name === match[1])!.jid,
+      begin,
+      end: begin + codePoints(match[0]),
+    };
   });
 }
 
 /** The keywords that occur in the body, as they are written there. */
 export function findKeywords(body: string, keywords: string[]): string[] {
   const words = keywords.filter(Boolean).map(escapePattern);
-  return words.length > 0 ? [...new Set(body.match(new RegExp(`${WORD_START}(?:${words.join("|")})${WORD_END}`, "giu")))] : [];
+  return words.length > 0
+    ? [
+        ...new Set(
+          body.match(new RegExp(`${WORD_START}(?:${words.join("|")})${WORD_END}`, "giu")),
+        ),
+      ]
+    : [];
 }
 
 /** What has been typed after an "@" before the caret. */
@@ -52,5 +67,11 @@ function normalize(text: string): string {
 export function matches(name: string, typed: string): boolean {
   const text = normalize(name);
   const words = text.split(/[\s\p{P}]+/u);
-  return normalize(typed).split(/[\s\p{P}]+/u).every((word) => (/\p{Script=Hangul}/u.test(word) ? text.includes(word) : words.some((one) => one.startsWith(word))));
+  return normalize(typed)
+    .split(/[\s\p{P}]+/u)
+    .every((word) =>
+      /\p{Script=Hangul}/u.test(word)
+        ? text.includes(word)
+        : words.some((one) => one.startsWith(word)),
+    );
 }

@@ -29,21 +29,36 @@ function trimLink(link: string): string {
 }
 
 function spansOf(text: string, mentions: Mention[], isStyled = true): Span[] {
-  const names = mentions.map((one) => one.text).filter(Boolean).sort((a, b) => b.length - a.length).map(escapePattern);
-  const pattern = new RegExp([`(?<link>${LINK})`, ...(isStyled ? [STYLED] : []), ...names].join("|"), "gu");
+  const names = mentions
+    .map((one) => one.text)
+    .filter(Boolean)
+    .sort((a, b) => b.length - a.length)
+    .map(escapePattern);
+  const pattern = new RegExp(
+    [`(?<link>${LINK})`, ...(isStyled ? [STYLED] : []), ...names].join("|"),
+    "gu",
+  );
   const spans: Span[] = [];
   let position = 0;
-  for (let match; (match = pattern.exec(text)); ) {
+  for (let match; (match = pattern.exec(text));) {
     const { link, mark, inner = "" } = match.groups!;
     const found = link ? trimLink(link) : match[0];
-    if (match.index > position) spans.push({ kind: "text", text: text.slice(position, match.index) });
+    if (match.index > position)
+      spans.push({ kind: "text", text: text.slice(position, match.index) });
     if (link) spans.push({ kind: "link", text: found });
     else if (mark === "`") spans.push({ kind: "code", text: found });
     else if (mark) {
- const directive: Span = { kind: "text", text: mark };
- spans.push({ kind: STYLES[mark as keyof typeof STYLES], spans: [directive, ...spansOf(inner, mentions), directive] });
-}
-    else spans.push({ kind: "mention", text: found, jid: mentions.find((one) => one.text === found)!.jid });
+      const directive: Span = { kind: "text", text: mark };
+      spans.push({
+        kind: STYLES[mark as keyof typeof STYLES],
+        spans: [directive, ...spansOf(inner, mentions), directive],
+      });
+    } else
+      spans.push({
+        kind: "mention",
+        text: found,
+        jid: mentions.find((one) => one.text === found)!.jid,
+      });
     position = pattern.lastIndex = match.index + found.length;
   }
   if (position < text.length) spans.push({ kind: "text", text: text.slice(position) });
@@ -51,17 +66,21 @@ function spansOf(text: string, mentions: Mention[], isStyled = true): Span[] {
 }
 
 export function blocksOf(body: string, mentions: Mention[] = [], isUnstyled = false): Block[] {
-if (isUnstyled) return [{ kind: "lines", spans: spansOf(body, mentions, false) }];
+  if (isUnstyled) return [{ kind: "lines", spans: spansOf(body, mentions, false) }];
   const groups: { kind: Block["kind"]; lines: string[] }[] = [];
   let isInPre = false;
   for (const line of body.split("\n")) {
     const opens: boolean = !isInPre && /^```[^`]*$/.test(line);
-const kind = isInPre || opens ? "pre" : line.startsWith(">") ? "quote" : "lines";
-if (opens || groups.at(-1)?.kind !== kind) groups.push({ kind, lines: [] });
-groups.at(-1)!.lines.push(line);
-isInPre = opens || (isInPre && line !== "```");
+    const kind = isInPre || opens ? "pre" : line.startsWith(">") ? "quote" : "lines";
+    if (opens || groups.at(-1)?.kind !== kind) groups.push({ kind, lines: [] });
+    groups.at(-1)!.lines.push(line);
+    isInPre = opens || (isInPre && line !== "```");
   }
-  return groups.map(({ kind, lines }) => (kind === "pre" ? { kind, text: lines.join("\n") } : { kind, spans: spansOf(lines.join("\n"), mentions) }));
+  return groups.map(({ kind, lines }) =>
+    kind === "pre"
+      ? { kind, text: lines.join("\n") }
+      : { kind, spans: spansOf(lines.join("\n"), mentions) },
+  );
 }
 
 /** For previews and notifications: the beginning, as one line. */
@@ -70,5 +89,8 @@ export function plain(body: string): string {
 }
 
 export function isOnlyEmoji(body: string): boolean {
-  return body.length <= 24 && /^(?:\p{Extended_Pictographic}|\p{Emoji_Modifier}|\u200d|\ufe0f| )+$/u.test(body);
+  return (
+    body.length <= 24 &&
+    /^(?:\p{Extended_Pictographic}|\p{Emoji_Modifier}|\u200d|\ufe0f| )+$/u.test(body)
+  );
 }

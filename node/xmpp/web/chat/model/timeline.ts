@@ -17,7 +17,12 @@ export interface Page {
 
 /** Whether two items are one stanza, although one lacks the stanza ID. */
 function isTwin(a: Item, b: Item): boolean {
-  return a.id !== "" && a.id === b.id && a.author === b.author && (a.author === ME || a.body === b.body || a.kind === "tombstone" || b.kind === "tombstone");
+  return (
+    a.id !== "" &&
+    a.id === b.id &&
+    a.author === b.author &&
+    (a.author === ME || a.body === b.body || a.kind === "tombstone" || b.kind === "tombstone")
+  );
 }
 
 export class Timeline {
@@ -36,7 +41,10 @@ export class Timeline {
   private folded?: Message[];
 
   /** wasReturned: tells the own messages that were returned to another page. Call invalidate() when that changes. */
-  constructor(readonly isRoom: boolean, private readonly wasReturned: (id: string) => boolean = () => false) {}
+  constructor(
+    readonly isRoom: boolean,
+    private readonly wasReturned: (id: string) => boolean = () => false,
+  ) {}
 
   invalidate(): void {
     this.folded = undefined;
@@ -53,24 +61,40 @@ export class Timeline {
   get messages(): Message[] {
     if (this.folded) return this.folded;
     const items = [...this.range, ...this.tail].map((item): Item =>
-      (item.author === ME && (this.returned.has(item.id) || this.wasReturned(item.id)) ? { ...item, delivery: "failed", problem: this.returned.get(item.id) } : item));
+      item.author === ME && (this.returned.has(item.id) || this.wasReturned(item.id))
+        ? { ...item, delivery: "failed", problem: this.returned.get(item.id) }
+        : item,
+    );
     const hidden = new Set(this.hasNewer ? items.slice(this.range.length) : []);
     for (const item of this.loose.filter(({ delivery }) => !delivery)) {
       items.splice(items.findLastIndex(({ time }) => time <= item.time) + 1, 0, item);
-      if ((this.hasOlder && item.time < this.range[0]!.time) || (this.hasNewer && item.time >= this.range.at(-1)!.time)) hidden.add(item);
+      if (
+        (this.hasOlder && item.time < this.range[0]!.time) ||
+        (this.hasNewer && item.time >= this.range.at(-1)!.time)
+      )
+        hidden.add(item);
     }
     items.push(...this.loose.filter(({ delivery }) => delivery));
-    this.folded = fold(items, this.isRoom, this.isLoaded && !this.hasOlder).filter(({ original }) => !hidden.has(original));
+    this.folded = fold(items, this.isRoom, this.isLoaded && !this.hasOlder).filter(
+      ({ original }) => !hidden.has(original),
+    );
     return this.folded;
   }
 
   /** Drops the live items that the range has, or that precede it. */
   private prune(): void {
     const ids = new Set(this.range.map(({ stanzaId }) => stanzaId));
-    const horizon = this.hasNewer ? 0 : this.range.reduce((most, { stanzaId }) => Math.max(most, indexOf(stanzaId) ?? 0), 0);
+    const horizon = this.hasNewer
+      ? 0
+      : this.range.reduce((most, { stanzaId }) => Math.max(most, indexOf(stanzaId) ?? 0), 0);
     const start = this.range[0]?.time ?? 0;
-    this.tail = this.tail.filter(({ stanzaId, time }) => !ids.has(stanzaId) && (indexOf(stanzaId) ?? (time < start ? 0 : Infinity)) > horizon);
-    this.loose = this.loose.filter((item) => ![this.range, this.tail].some((list) => list.some((one) => isTwin(one, item))));
+    this.tail = this.tail.filter(
+      ({ stanzaId, time }) =>
+        !ids.has(stanzaId) && (indexOf(stanzaId) ?? (time < start ? 0 : Infinity)) > horizon,
+    );
+    this.loose = this.loose.filter(
+      (item) => ![this.range, this.tail].some((list) => list.some((one) => isTwin(one, item))),
+    );
     this.folded = undefined;
   }
 
@@ -80,25 +104,46 @@ export class Timeline {
 
   /** An item from the live stream, or one that the user sends. Returns whether it is new. */
   add(item: Item): boolean {
-    if (item.stanzaId && this.tail.some(({ stanzaId }) => stanzaId === item.stanzaId)) return false;
+    if (item.stanzaId && this.tail.some(({ stanzaId }) => stanzaId === item.stanzaId))
+      return false;
     const twin = this.loose.find((one) => isTwin(one, item));
     if (!item.stanzaId) {
       if (twin && !twin.delivery) return false;
       // A room that archives nothing reflects a message without a stanza ID.
-      this.loose = [...this.loose.filter((one) => one !== twin), (item = { ...item, time: this.notBeforeNewest(item.time) })];
+      this.loose = [
+        ...this.loose.filter((one) => one !== twin),
+        (item = { ...item, time: this.notBeforeNewest(item.time) }),
+      ];
     } else {
       const index = indexOf(item.stanzaId) ?? Infinity;
-      this.tail.splice(this.tail.findLastIndex(({ stanzaId }) => (indexOf(stanzaId) ?? 0) <= index) + 1, 0, item);
+      this.tail.splice(
+        this.tail.findLastIndex(({ stanzaId }) => (indexOf(stanzaId) ?? 0) <= index) + 1,
+        0,
+        item,
+      );
     }
     this.prune();
     return !twin && (this.tail.includes(item) || this.loose.includes(item));
   }
 
   /** Changes the state of an own item. isReturned: by a server, so it has failed even if the archive has it. */
-  setDelivery(id: string, delivery: Item["delivery"], problem?: string, isReturned = false): void {
-    if (delivery === "failed" && (isReturned || !this.loose.some((item) => item.id === id && item.delivery))) this.returned.set(id, problem);
+  setDelivery(
+    id: string,
+    delivery: Item["delivery"],
+    problem?: string,
+    isReturned = false,
+  ): void {
+    if (
+      delivery === "failed" &&
+      (isReturned || !this.loose.some((item) => item.id === id && item.delivery))
+    )
+      this.returned.set(id, problem);
     else this.returned.delete(id);
-    this.loose = this.loose.map((item) => (item.id === id ? { ...item, delivery, problem, time: this.notBeforeNewest(item.time) } : item));
+    this.loose = this.loose.map((item) =>
+      item.id === id
+        ? { ...item, delivery, problem, time: this.notBeforeNewest(item.time) }
+        : item,
+    );
     this.folded = undefined;
   }
 
@@ -139,7 +184,8 @@ export class Timeline {
 
   /** With more than twice `count` archived items, forgets all but the newest `count`. */
   trim(count: number): void {
-    if (this.loose.length > LOOSE_MAX) [this.loose, this.folded] = [this.loose.slice(-LOOSE_MAX), undefined];
+    if (this.loose.length > LOOSE_MAX)
+      [this.loose, this.folded] = [this.loose.slice(-LOOSE_MAX), undefined];
     if (this.hasNewer) this.tail = this.tail.slice(-count); // the pages to come have the others
     if (this.range.length + this.tail.length <= 2 * count || this.hasNewer) return;
     const kept = [...this.range, ...this.tail].slice(-count);

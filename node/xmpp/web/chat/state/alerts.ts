@@ -24,7 +24,10 @@ export let spoken = "";
 
 /** One line that stands for a message. */
 export function summarize({ kind, body, file, isModerated }: Item): string {
-  if (kind === "tombstone") return isModerated ? t("A moderator removed this message.") : t("This message was deleted.");
+  if (kind === "tombstone")
+    return isModerated
+      ? t("A moderator removed this message.")
+      : t("This message was deleted.");
   if (kind === "encrypted") return t("This message is encrypted, and cannot be shown here.");
   if (kind === "call") return t("A call, which the web chat cannot answer.");
   if (kind === "invitation") return t("An invitation to a room");
@@ -38,7 +41,10 @@ export function playSound(): void {
     const start = context.currentTime + index * 0.11;
     const tone = new OscillatorNode(context, { frequency });
     const gain = new GainNode(context, { gain: 0 });
-    gain.gain.setValueAtTime(0, start).linearRampToValueAtTime(0.16, start + 0.01).exponentialRampToValueAtTime(0.001, start + 0.4);
+    gain.gain
+      .setValueAtTime(0, start)
+      .linearRampToValueAtTime(0.16, start + 0.01)
+      .exponentialRampToValueAtTime(0.001, start + 0.4);
     tone.connect(gain).connect(context.destination);
     tone.start(start);
     tone.stop(start + 0.4);
@@ -50,10 +56,19 @@ function alert(address: Address, title: string, body: string): void {
   if (preferences.show === "dnd" || (own.show === "dnd" && !activityOf(own))) return;
   // A tab that the user has never touched may not play.
   if (preferences.hasSound && navigator.userActivation.hasBeenActive)
-    void navigator.locks.request("sound", { ifAvailable: true }, (lock) => lock && (playSound(), new Promise((resolve) => setTimeout(resolve, QUIET_MS))));
+    void navigator.locks.request("sound", { ifAvailable: true }, async (lock) => {
+      if (!lock) return;
+      playSound();
+      await new Promise((resolve) => setTimeout(resolve, QUIET_MS));
+    });
   if (window.Notification?.permission !== "granted" || document.hasFocus()) return;
   try {
-    const notification = new Notification(title, { body, tag: address.jid, icon: "icon.svg", silent: true });
+    const notification = new Notification(title, {
+      body,
+      tag: address.jid,
+      icon: "icon.svg",
+      silent: true,
+    });
     shown.set(address.jid, notification);
     notification.onclick = () => {
       focus();
@@ -76,12 +91,22 @@ export async function alertMessage(conversation: Conversation, item: Item): Prom
   const name = authorName(item);
   if (isReading(conversation)) return void (spoken = `${name}: ${summarize(item)}`);
   const isMention = conversation.refersToUser(item);
-  if (!isMention && room && preferences.roomAlerts !== "all" && findKeywords(item.body, ownKeywords(conversation)).length === 0) return;
+  if (
+    !isMention &&
+    room &&
+    preferences.roomAlerts !== "all" &&
+    findKeywords(item.body, ownKeywords(conversation)).length === 0
+  )
+    return;
   await new Promise((resolve) => setTimeout(resolve, NAME_MS));
   // Whether it is muted may not be known yet.
   if (counter.summary.isInDoubt && !room) await refresh(conversation.jid).catch(() => {});
   if (counter.summary.unread > 0 && (isMention || !conversation.isMuted))
-    alert(conversation, room ? t("{0} in {1}", authorName(item), conversation.title) : conversation.title, summarize(item));
+    alert(
+      conversation,
+      room ? t("{0} in {1}", authorName(item), conversation.title) : conversation.title,
+      summarize(item),
+    );
 }
 
 /** After every change. */
@@ -94,7 +119,8 @@ export function updateAlerts(): void {
     toast(t("{0} is available.", nameOf(jid)));
     alert({ jid, kind: "chat" }, t("{0} is available.", nameOf(jid)), "");
   }
-  if (arrived.length > 0) setPreferences({ awaited: preferences.awaited.filter((jid) => !arrived.includes(jid)) });
+  if (arrived.length > 0)
+    setPreferences({ awaited: preferences.awaited.filter((jid) => !arrived.includes(jid)) });
 }
 
 export function closeNotifications(): void {

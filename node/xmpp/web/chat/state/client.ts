@@ -3,7 +3,16 @@
 import { Refused } from "../connection/account";
 import { Unreachable } from "../connection/site";
 import type { Stream } from "../connection/stream";
-import { attribute, child, children, form, NS, type Stanza, stx, textOf } from "../connection/xml";
+import {
+  attribute,
+  child,
+  children,
+  form,
+  NS,
+  type Stanza,
+  stx,
+  textOf,
+} from "../connection/xml";
 import { t } from "../i18n";
 import { domainOf } from "../model/jid";
 import { toast } from "./store";
@@ -24,7 +33,9 @@ export class StanzaError extends Error {
 
   constructor(stanza: Element) {
     const error = child(stanza, "error");
-    const condition = children(error, undefined, NS.stanzas).find(({ localName }) => localName !== "text")?.localName ?? "undefined-condition";
+    const condition =
+      children(error, undefined, NS.stanzas).find(({ localName }) => localName !== "text")
+        ?.localName ?? "undefined-condition";
     super(condition);
     this.condition = condition;
     this.element = error;
@@ -63,11 +74,19 @@ export function newId(): string {
 
 export function send(stanza: Stanza, done?: () => void): void {
   // Removes the templates' line breaks. Values cannot match, because their angle brackets are escaped.
-  stream.send(stanza.toString().replace(/(?<!<(?:body|subject|value|status))>\s*\n\s*</g, "><"), done);
+  stream.send(
+    stanza.toString().replace(/(?<!<(?:body|subject|value|status))>\s*\n\s*</g, "><"),
+    done,
+  );
 }
 
 /** payload: may be a function of the request's ID. While the connection is down, the request waits. */
-export function iq(type: "get" | "set", to: string, payload: Stanza | ((id: string) => Stanza), onResult?: Request["onResult"]): Promise<Element> {
+export function iq(
+  type: "get" | "set",
+  to: string,
+  payload: Stanza | ((id: string) => Stanza),
+  onResult?: Request["onResult"],
+): Promise<Element> {
   return new Promise((resolve, reject) => {
     const id = newId().slice(0, 13);
     let wasConnected = true;
@@ -82,7 +101,9 @@ export function iq(type: "get" | "set", to: string, payload: Stanza | ((id: stri
       else reject(answer ? new StanzaError(answer) : new NoAnswer());
     };
     requests.set(id, { to, onResult, settle });
-    send(stx`<iq xmlns="jabber:client" type="${type}" id="${id}" to="${to}">${typeof payload === "function" ? payload(id) : payload}</iq>`);
+    send(
+      stx`<iq xmlns="jabber:client" type="${type}" id="${id}" to="${to}">${typeof payload === "function" ? payload(id) : payload}</iq>`,
+    );
   });
 }
 
@@ -94,7 +115,11 @@ export async function insist<T>(request: () => Promise<T>): Promise<T> {
       return await request();
     } catch (error) {
       const waitMs = RETRY_MS[attempt];
-      if (!waitMs || !(error instanceof NoAnswer || (error instanceof StanzaError && error.isTemporary))) throw error;
+      if (
+        !waitMs ||
+        !(error instanceof NoAnswer || (error instanceof StanzaError && error.isTemporary))
+      )
+        throw error;
       await new Promise((resolve) => setTimeout(resolve, waitMs));
       if (session !== sessionNumber) throw new NoAnswer();
     }
@@ -104,7 +129,9 @@ export async function insist<T>(request: () => Promise<T>): Promise<T> {
 /** Only the addressee may answer. */
 function requestOf(id: string, stanza: Element): Request | undefined {
   const request = requests.get(id);
-  return request?.to.toLowerCase() === (attribute(stanza, "from") || me).toLowerCase() ? request : undefined;
+  return request?.to.toLowerCase() === (attribute(stanza, "from") || me).toLowerCase()
+    ? request
+    : undefined;
 }
 
 export function receiveAnswer(stanza: Element): void {
@@ -123,23 +150,31 @@ export function publish(node: string, id: string, payload: Stanza): Promise<Elem
     "pubsub#send_last_published_item": "never",
     "pubsub#access_model": "whitelist",
   });
-  return iq("set", me, stx`<pubsub xmlns="${NS.pubsub}"><publish node="${node}"><item id="${id}">${payload}</item></publish>
-    <publish-options>${options}</publish-options></pubsub>`);
+  return iq(
+    "set",
+    me,
+    stx`<pubsub xmlns="${NS.pubsub}"><publish node="${node}"><item id="${id}">${payload}</item></publish>
+    <publish-options>${options}</publish-options></pubsub>`,
+  );
 }
 
 export async function readItems(node: string): Promise<Element[]> {
   try {
-    const answer = await insist(() => iq("get", me, stx`<pubsub xmlns="${NS.pubsub}"><items node="${node}"/></pubsub>`));
+    const answer = await insist(() =>
+      iq("get", me, stx`<pubsub xmlns="${NS.pubsub}"><items node="${node}"/></pubsub>`),
+    );
     return children(child(child(answer, "pubsub"), "items"), "item");
   } catch (error) {
-    if (hasCondition(error, "item-not-found", "service-unavailable", "feature-not-implemented")) return [];
+    if (hasCondition(error, "item-not-found", "service-unavailable", "feature-not-implemented"))
+      return [];
     throw error;
   }
 }
 
 /** A sentence for the user. */
 export function explain(error: unknown): string {
-  if (error instanceof Unreachable) return `${t("The sign-in service cannot be reached:")} ${error.hosts}`;
+  if (error instanceof Unreachable)
+    return `${t("The sign-in service cannot be reached:")} ${error.hosts}`;
   if (error instanceof Refused) return error.message;
   if (!(error instanceof StanzaError)) return t("The server cannot be reached. Try again.");
   const known: Record<string, string | undefined> = {
@@ -151,7 +186,12 @@ export function explain(error: unknown): string {
     "remote-server-timeout": t("The other server cannot be reached."),
     "resource-constraint": t("The server is busy, or a limit is reached. Try again later."),
   };
-  return [known[error.condition] ?? t("The server refused it ({0}).", error.condition), error.text].join(" ").trim();
+  return [
+    known[error.condition] ?? t("The server refused it ({0}).", error.condition),
+    error.text,
+  ]
+    .join(" ")
+    .trim();
 }
 
 /** For an action without a form of its own. */
@@ -161,5 +201,8 @@ export function report(action: Promise<unknown>): void {
 
 /** For work that the next session or change repeats anyway. */
 export function quietly(action: Promise<unknown>): void {
-  action.catch((error: unknown) => error instanceof StanzaError || error instanceof NoAnswer || reportError(error));
+  action.catch(
+    (error: unknown) =>
+      error instanceof StanzaError || error instanceof NoAnswer || reportError(error),
+  );
 }

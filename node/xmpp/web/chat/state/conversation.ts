@@ -51,7 +51,10 @@ export class Conversation implements Address {
   private session = 0;
   private queue = Promise.resolve();
 
-  constructor(readonly jid: string, readonly kind: Kind) {
+  constructor(
+    readonly jid: string,
+    readonly kind: Kind,
+  ) {
     this.room = kind === "room" ? roomOf(jid) : undefined;
     this.timeline = new Timeline(kind === "room", wasReturned);
     this.counter = new Counter(kind === "room", (item) => this.mentionsUser(item));
@@ -59,7 +62,8 @@ export class Conversation implements Address {
 
   get title(): string {
     if (this.room) return this.room.info?.name || this.name || localOf(this.jid);
-    if (this.kind === "private") return t("{0} in {1}", resourceOf(this.jid), localOf(bare(this.jid)));
+    if (this.kind === "private")
+      return t("{0} in {1}", resourceOf(this.jid), localOf(bare(this.jid)));
     return this.jid === me ? t("{0} (you)", nameOf(me)) : nameOf(this.jid);
   }
 
@@ -76,7 +80,9 @@ export class Conversation implements Address {
   private mentionsUser(item: Item): boolean | undefined {
     if (!this.room) return false;
     if (this.refersToUser(item)) return true;
-    return findKeywords(item.body, [this.room.nick, localOf(me), person(me).name]).length > 0 ? undefined : false;
+    return findKeywords(item.body, [this.room.nick, localOf(me), person(me).name]).length > 0
+      ? undefined
+      : false;
   }
 
   /** The live stream had a hole. */
@@ -99,11 +105,22 @@ export class Conversation implements Address {
 
   private async readLatest(): Promise<void> {
     const session = sessionNumber;
-    this.timeline.showLatest(await readPage(this, { before: "" }).catch((error: unknown) => {
-      // There is no archive, so the live stream is all.
-      if (hasCondition(error, "service-unavailable", "feature-not-implemented", "item-not-found", "forbidden")) return { items: [], isComplete: true };
-      throw error;
-    }));
+    this.timeline.showLatest(
+      await readPage(this, { before: "" }).catch((error: unknown) => {
+        // There is no archive, so the live stream is all.
+        if (
+          hasCondition(
+            error,
+            "service-unavailable",
+            "feature-not-implemented",
+            "item-not-found",
+            "forbidden",
+          )
+        )
+          return { items: [], isComplete: true };
+        throw error;
+      }),
+    );
     this.session = session;
   }
 
@@ -118,11 +135,17 @@ export class Conversation implements Address {
   private async extend(isOlder: boolean): Promise<Item[]> {
     const { timeline } = this;
     const { generation, firstId, lastId } = timeline;
-    const page = firstId && lastId && await readPage(this, isOlder ? { before: firstId } : { after: lastId }).catch((error: unknown) => {
-      if (!hasCondition(error, "item-not-found")) throw error;
-    });
+    const page =
+      firstId &&
+      lastId &&
+      (await readPage(this, isOlder ? { before: firstId } : { after: lastId }).catch(
+        (error: unknown) => {
+          if (!hasCondition(error, "item-not-found")) throw error;
+        },
+      ));
     if (!page) await this.readLatest();
-    else if (generation === timeline.generation) timeline[isOlder ? "addOlder" : "addNewer"](page);
+    else if (generation === timeline.generation)
+      timeline[isOlder ? "addOlder" : "addNewer"](page);
     return page ? page.items : [];
   }
 
@@ -136,7 +159,7 @@ export class Conversation implements Address {
   readBack(): Promise<void> {
     return this.run(async () => {
       if (!this.isCurrent || this.timeline.hasNewer) return;
-      for (let items; (items = await this.extend(false)).length > 0; ) {
+      for (let items; (items = await this.extend(false)).length > 0;) {
         for (const item of items) if (item.author === ME) this.counter.add(item);
         if (items.length < CONTEXT) break;
       }
@@ -147,14 +170,32 @@ export class Conversation implements Address {
     const id = (this.target = item.stanzaId!);
     return this.run(async () => {
       const session = sessionNumber;
-      const [older, newer] = await Promise.all([readPage(this, { before: id }, CONTEXT), readPage(this, { after: id }, CONTEXT)]);
+      const [older, newer] = await Promise.all([
+        readPage(this, { before: id }, CONTEXT),
+        readPage(this, { after: id }, CONTEXT),
+      ]);
       // A correction is shown in the place of its original.
-      const original = () => (item.kind === "correction" ? older.items.findLast((one) => one.id === item.target && one.author === item.author) : item);
-      while (!original() && !older.isComplete && older.items[0] && older.items.length < ORIGINAL_MAX) {
+      const original = () =>
+        item.kind === "correction"
+          ? older.items.findLast((one) => one.id === item.target && one.author === item.author)
+          : item;
+      while (
+        !original() &&
+        !older.isComplete &&
+        older.items[0] &&
+        older.items.length < ORIGINAL_MAX
+      ) {
         const page = await readPage(this, { before: older.items[0].stanzaId! });
-        Object.assign(older, { items: [...page.items, ...older.items], isComplete: page.isComplete || page.items.length === 0 });
+        Object.assign(older, {
+          items: [...page.items, ...older.items],
+          isComplete: page.isComplete || page.items.length === 0,
+        });
       }
-      this.timeline.show([...older.items, original() ? item : { ...item, kind: "text" }, ...newer.items], !older.isComplete, !newer.isComplete);
+      this.timeline.show(
+        [...older.items, original() ? item : { ...item, kind: "text" }, ...newer.items],
+        !older.isComplete,
+        !newer.isComplete,
+      );
       this.target = original()?.stanzaId ?? id;
       this.session = session;
     });
@@ -164,7 +205,8 @@ export class Conversation implements Address {
 export const conversations = new Map<string, Conversation>();
 
 export function conversationOf({ jid, kind }: Address): Conversation {
-  if (conversations.get(jid)?.kind !== kind && (kind === "room" || !conversations.has(jid))) conversations.set(jid, new Conversation(jid, kind));
+  if (conversations.get(jid)?.kind !== kind && (kind === "room" || !conversations.has(jid)))
+    conversations.set(jid, new Conversation(jid, kind));
   return conversations.get(jid)!;
 }
 

@@ -26,7 +26,9 @@ export function localUrl(url: string): string | undefined {
   const current = `https://${stream.socket.server}/upload/`;
   const base = [...bases.add(current)].find((one) => url.startsWith(one));
   const moved = base && current + url.slice(base.length);
-  return moved && URL.canParse(moved) && new URL(moved).pathname.startsWith("/upload/") ? moved : undefined;
+  return moved && URL.canParse(moved) && new URL(moved).pathname.startsWith("/upload/")
+    ? moved
+    : undefined;
 }
 
 export interface Preview {
@@ -44,21 +46,37 @@ async function fetchPreview(url: string): Promise<Preview> {
   const head = await fetch(url, { method: "HEAD", cache: "no-store", credentials: "omit" });
   if (head.status === 404) return { isGone: true };
   if (!head.ok) throw new Error(`${url}: ${head.status}`);
-  const preview = { size: Number(head.headers.get("content-length")), type: head.headers.get("content-type") ?? "" };
-  if (!/^image\/(png|jpeg|gif|webp|avif)$/.test(preview.type) || preview.size > PREVIEW_BYTES_MAX) return preview;
+  const preview = {
+    size: Number(head.headers.get("content-length")),
+    type: head.headers.get("content-type") ?? "",
+  };
+  if (
+    !/^image\/(png|jpeg|gif|webp|avif)$/.test(preview.type) ||
+    preview.size > PREVIEW_BYTES_MAX
+  )
+    return preview;
   const data = await (await fetch(url, { cache: "no-store", credentials: "omit" })).blob();
   return { ...preview, image: URL.createObjectURL(new Blob([data], { type: preview.type })) };
 }
 
 /** An object URL, which the caller revokes. A player's own requests would stay in the browser's cache too. */
 export async function fetchMedia(url: string, type: string): Promise<string> {
-  return URL.createObjectURL(new Blob([await (await fetch(url, { cache: "no-store", credentials: "omit" })).blob()], { type }));
+  return URL.createObjectURL(
+    new Blob([await (await fetch(url, { cache: "no-store", credentials: "omit" })).blob()], {
+      type,
+    }),
+  );
 }
 
 export function previewOf({ url }: SharedFile): Promise<Preview> {
   const local = localUrl(url);
   if (!local) return Promise.resolve({});
-  const preview = previews.get(url) ?? fetchPreview(local).catch((): Preview => (previews.delete(url), {}));
+  const preview =
+    previews.get(url) ??
+    fetchPreview(local).catch((): Preview => {
+      previews.delete(url);
+      return {};
+    });
   previews.delete(url); // the most recently used comes last
   previews.set(url, preview);
   for (const [key, oldest] of previews) {
@@ -82,10 +100,21 @@ export const uploads = new Set<Upload>();
 
 async function requestSlot(file: File, type: string): Promise<Element | undefined> {
   try {
-    return child(await iq("get", `upload.${site.domain}`, stx`<request xmlns="${NS.upload}" filename="${file.name}" size="${String(file.size)}" content-type="${type}"/>`), "slot");
+    return child(
+      await iq(
+        "get",
+        `upload.${site.domain}`,
+        stx`<request xmlns="${NS.upload}" filename="${file.name}" size="${String(file.size)}" content-type="${type}"/>`,
+      ),
+      "slot",
+    );
   } catch (error) {
-    const limit = error instanceof StanzaError && error.element?.querySelector("max-file-size")?.textContent;
-    throw limit ? new Refused(t("The file is larger than {0}.", fileSize(Number(limit), locale()))) : error;
+    const limit =
+      error instanceof StanzaError &&
+      error.element?.querySelector("max-file-size")?.textContent;
+    throw limit
+      ? new Refused(t("The file is larger than {0}.", fileSize(Number(limit), locale())))
+      : error;
   }
 }
 
@@ -98,7 +127,10 @@ function put(upload: Upload, target: Element | undefined, type: string): Promise
       upload.progress = loaded / total;
       changed();
     };
-    request.onloadend = () => (request.status >= 200 && request.status < 300 ? resolve() : reject(new Refused(t("The upload failed."))));
+    request.onloadend = () =>
+      request.status >= 200 && request.status < 300
+        ? resolve()
+        : reject(new Refused(t("The upload failed.")));
     request.send(upload.file);
   });
 }
@@ -112,7 +144,13 @@ export async function runUpload(upload: Upload): Promise<void> {
     if (file.size === 0) throw new Refused(t("The file is empty."));
     const slot = await requestSlot(file, type);
     if (uploads.has(upload)) await put(upload, child(slot, "put"), type);
-    if (uploads.delete(upload)) sendFile(conversation, { url: attribute(child(slot, "get"), "url"), name: file.name, size: file.size, type });
+    if (uploads.delete(upload))
+      sendFile(conversation, {
+        url: attribute(child(slot, "get"), "url"),
+        name: file.name,
+        size: file.size,
+        type,
+      });
   } catch (error) {
     upload.problem = explain(error);
   }

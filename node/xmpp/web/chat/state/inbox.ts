@@ -2,7 +2,17 @@
 // The server's list of conversations (XEP-0430), with read positions (XEP-0490), muting and hiding.
 import { attribute, child, isTrue, NS, type Stanza, stx, textOf } from "../connection/xml";
 import { t } from "../i18n";
-import { explain, hasCondition, insist, iq, me, publish, quietly, sessionNumber, StanzaError } from "./client";
+import {
+  explain,
+  hasCondition,
+  insist,
+  iq,
+  me,
+  publish,
+  quietly,
+  sessionNumber,
+  StanzaError,
+} from "./client";
 import { type Conversation, conversationOf, conversations } from "./conversation";
 import { type Kind, parseResult } from "./parse";
 import { INBOX } from "./presence";
@@ -14,7 +24,12 @@ const PAGE_MAX = 100;
 const PAGES_MAX = 5; // of the rooms, and of the conversations with unread messages
 const NOTHING = { unread: 0, mentions: 0, time: 0 };
 
-export const list = { isLoaded: false, problem: "", next: undefined as string | undefined, isLoadingMore: false };
+export const list = {
+  isLoaded: false,
+  problem: "",
+  next: undefined as string | undefined,
+  isLoadingMore: false,
+};
 
 /** The value says whether to ask even if the counts are clear by then. */
 const doubted = new Map<Conversation, boolean>();
@@ -31,7 +46,10 @@ function receiveEntry(message: Element, hasMessages: boolean): Conversation {
   const entry = child(message, "entry");
   const details = child(entry, "conversation", INBOX);
   const result = child(message, "result", NS.mam);
-  const conversation = conversationOf({ jid: attribute(entry, "jid"), kind: attribute(details, "type") as Kind });
+  const conversation = conversationOf({
+    jid: attribute(entry, "jid"),
+    kind: attribute(details, "type") as Kind,
+  });
   Object.assign(conversation, {
     name: attribute(details, "name") || conversation.name,
     affiliation: attribute(details, "affiliation"),
@@ -45,7 +63,9 @@ function receiveEntry(message: Element, hasMessages: boolean): Conversation {
     unread: Number(attribute(entry, "unread")),
     mentions: Number(attribute(details, "mentions")),
     time: Date.parse(attribute(details, "stamp")) || 0,
-    last: hasMessages ? result && parseResult(result, conversation) : conversation.counter.summary.last,
+    last: hasMessages
+      ? result && parseResult(result, conversation)
+      : conversation.counter.summary.last,
   });
   return conversation;
 }
@@ -60,13 +80,23 @@ interface Query {
 
 async function ask({ max, after, only, isUnreadOnly = false, hasMessages = true }: Query) {
   const found: Conversation[] = [];
-  const answer = await insist(() => iq("get", me, stx`<inbox xmlns="${XEP_0430}" unread-only="${String(isUnreadOnly)}" messages="${String(hasMessages)}">
+  const answer = await insist(() =>
+    iq(
+      "get",
+      me,
+      stx`<inbox xmlns="${XEP_0430}" unread-only="${String(isUnreadOnly)}" messages="${String(hasMessages)}">
     <set xmlns="${NS.rsm}"><max>${String(max)}</max>${after ? stx`<after>${after}</after>` : ""}</set>${only ?? ""}</inbox>`,
-  (message) => found.push(receiveEntry(message, hasMessages))));
+      (message) => found.push(receiveEntry(message, hasMessages)),
+    ),
+  );
   const fin = child(answer, "fin");
   const isComplete = isTrue(attribute(child(fin, "totals"), "complete"));
   changed();
-  return { found, next: isComplete ? undefined : textOf(child(fin, "set"), "last") || undefined, unread: Number(attribute(fin, "unread")) };
+  return {
+    found,
+    next: isComplete ? undefined : textOf(child(fin, "set"), "last") || undefined,
+    unread: Number(attribute(fin, "unread")),
+  };
 }
 
 async function askAll(query: Omit<Query, "max">): Promise<Conversation[]> {
@@ -87,18 +117,25 @@ export function listRooms(hasMessages: boolean): Promise<Conversation[]> {
 /** The first page, and all conversations with unread messages, so that their sum is known. */
 export async function loadList(): Promise<void> {
   const session = sessionNumber;
-  const before = [...conversations.values()].filter(({ room, isListed, counter }) => !room && isListed && counter.summary.newestId)
+  const before = [...conversations.values()]
+    .filter(({ room, isListed, counter }) => !room && isListed && counter.summary.newestId)
     .map((conversation) => [conversation, conversation.counter.summary.newestId] as const);
   try {
     const { found, next, unread } = await ask({ max: FIRST_PAGE });
     Object.assign(list, { isLoaded: true, problem: "", next });
-    if (next && unread > found.filter(({ counter }) => counter.summary.unread > 0).length) found.push(...(await askAll({ isUnreadOnly: true })));
+    if (next && unread > found.filter(({ counter }) => counter.summary.unread > 0).length)
+      found.push(...(await askAll({ isUnreadOnly: true })));
     // They are on later pages, or gone, unless a message has overtaken the answer.
-    for (const [one, newestId] of before) if (!found.includes(one) && one.counter.summary.newestId === newestId) one.isListed = false;
+    for (const [one, newestId] of before)
+      if (!found.includes(one) && one.counter.summary.newestId === newestId)
+        one.isListed = false;
     refreshDoubted();
   } catch (error) {
     if (session !== sessionNumber) return;
-    Object.assign(list, { isLoaded: true, problem: `${t("The list of conversations could not be loaded.")} ${hasCondition(error, "service-unavailable") ? "" : explain(error)}` });
+    Object.assign(list, {
+      isLoaded: true,
+      problem: `${t("The list of conversations could not be loaded.")} ${hasCondition(error, "service-unavailable") ? "" : explain(error)}`,
+    });
     setTimeout(() => session === sessionNumber && void loadList(), 15_000);
   }
   changed();
@@ -108,12 +145,17 @@ export function loadNextPage(): void {
   const after = list.next;
   if (!after || list.isLoadingMore) return;
   list.isLoadingMore = true;
-  quietly(ask({ max: FIRST_PAGE, after }).then(({ next }) => list.next === after && (list.next = next)).finally(() => (list.isLoadingMore = false)));
+  quietly(
+    ask({ max: FIRST_PAGE, after })
+      .then(({ next }) => list.next === after && (list.next = next))
+      .finally(() => (list.isLoadingMore = false)),
+  );
 }
 
 /** Asks for one entry, and returns its conversation if the server has it. */
 export async function refresh(jid: string): Promise<Conversation | undefined> {
-  const [found] = (await ask({ max: 1, only: stx`<only xmlns="${INBOX}" jid="${jid}"/>` })).found;
+  const [found] = (await ask({ max: 1, only: stx`<only xmlns="${INBOX}" jid="${jid}"/>` }))
+    .found;
   const conversation = found ?? conversations.get(jid);
   if (!conversation) return undefined;
   if (!found && conversation.room) conversation.counter.settle();
@@ -124,7 +166,8 @@ export async function refresh(jid: string): Promise<Conversation | undefined> {
 
 const refreshDoubted = batched(200, () => {
   if (!list.isLoaded) return;
-  for (const [{ jid, counter }, isUnknown] of doubted) if (isUnknown || counter.summary.isInDoubt) quietly(refresh(jid));
+  for (const [{ jid, counter }, isUnknown] of doubted)
+    if (isUnknown || counter.summary.isInDoubt) quietly(refresh(jid));
   doubted.clear();
 });
 
@@ -139,7 +182,7 @@ export function check(conversation: Conversation): void {
 async function publishPositions(conversation: Conversation): Promise<void> {
   const { jid, room } = conversation;
   try {
-    for (let id; (id = positions.get(conversation)); ) {
+    for (let id; (id = positions.get(conversation));) {
       const payload = stx`<displayed xmlns="${NS.displayed}"><stanza-id xmlns="${NS.sid}" by="${room ? jid : me}" id="${id}"/></displayed>`;
       positions.set(conversation, undefined);
       await insist(() => publish(NS.displayed, jid, payload));
@@ -148,7 +191,8 @@ async function publishPositions(conversation: Conversation): Promise<void> {
     }
   } catch (error) {
     // It counts as unread again, and is published again when the user sees it.
-    if (!(error instanceof StanzaError) || error.isTemporary) conversation.counter.forgetPosition();
+    if (!(error instanceof StanzaError) || error.isTemporary)
+      conversation.counter.forgetPosition();
     changed();
   } finally {
     positions.delete(conversation);
@@ -179,7 +223,11 @@ export function receivePosition(item: Element): void {
 }
 
 export async function setMuted(conversation: Conversation, isMuted: boolean): Promise<void> {
-  await publish(INBOX, conversation.jid, stx`<conversation xmlns="${INBOX}" muted="${String(isMuted)}"/>`);
+  await publish(
+    INBOX,
+    conversation.jid,
+    stx`<conversation xmlns="${INBOX}" muted="${String(isMuted)}"/>`,
+  );
   conversation.isMuted = isMuted;
   changed();
 }
@@ -188,19 +236,26 @@ export async function setMuted(conversation: Conversation, isMuted: boolean): Pr
 export async function hide(conversation: Conversation): Promise<void> {
   const { jid, isMuted, counter } = conversation;
   markRead(conversation);
-  await publish(INBOX, jid, stx`<conversation xmlns="${INBOX}" muted="${String(isMuted)}" hidden="${counter.summary.newestId ?? "0"}"/>`);
+  await publish(
+    INBOX,
+    jid,
+    stx`<conversation xmlns="${INBOX}" muted="${String(isMuted)}" hidden="${counter.summary.newestId ?? "0"}"/>`,
+  );
   conversation.isListed = false;
   changed();
 }
 
 /** Newest first. */
 export function listed(): Conversation[] {
-  return [...conversations.values()].filter(({ isListed }) => isListed).sort((a, b) => b.counter.summary.time - a.counter.summary.time);
+  return [...conversations.values()]
+    .filter(({ isListed }) => isListed)
+    .sort((a, b) => b.counter.summary.time - a.counter.summary.time);
 }
 
 /** Of a muted conversation, only the mentions count. */
 export function unreadTotal(): number {
   let total = 0;
-  for (const { isListed, isMuted, counter } of conversations.values()) if (isListed) total += isMuted ? counter.summary.mentions : counter.summary.unread;
+  for (const { isListed, isMuted, counter } of conversations.values())
+    if (isListed) total += isMuted ? counter.summary.mentions : counter.summary.unread;
   return total;
 }

@@ -4,7 +4,18 @@ import { Refused } from "../connection/account";
 import { attribute, child, children, form, isTrue, NS, stx, textOf } from "../connection/xml";
 import { t } from "../i18n";
 import { domainOf, localOf, slug } from "../model/jid";
-import { hasCondition, iq, me, newId, publish, quietly, readItems, report, send, sessionNumber } from "./client";
+import {
+  hasCondition,
+  iq,
+  me,
+  newId,
+  publish,
+  quietly,
+  readItems,
+  report,
+  send,
+  sessionNumber,
+} from "./client";
 import { type Conversation, conversationOf, conversations } from "./conversation";
 import { listed, listRooms, refresh } from "./inbox";
 import { flushOutbox } from "./outbox";
@@ -26,7 +37,10 @@ interface Bookmark {
 
 const bookmarks = new Map<string, Bookmark>();
 /** Invitations to rooms that are not in the list, by room. */
-export const invitations = new Map<string, { inviter: string; name: string; password: string }>();
+export const invitations = new Map<
+  string,
+  { inviter: string; name: string; password: string }
+>();
 
 function ownNick(jid: string): string {
   return bookmarks.get(jid)?.nick || person(me).name || localOf(me);
@@ -49,7 +63,13 @@ export async function enter(conversation: Conversation, isAlone = true): Promise
 
 export function rejoinLater(conversation: Conversation): void {
   const session = sessionNumber;
-  setTimeout(() => session === sessionNumber && (conversation.isListed || view.open === conversation) && void enter(conversation), REJOIN_MS * (0.5 + Math.random()));
+  setTimeout(
+    () =>
+      session === sessionNumber &&
+      (conversation.isListed || view.open === conversation) &&
+      void enter(conversation),
+    REJOIN_MS * (0.5 + Math.random()),
+  );
 }
 
 function readBookmark(item: Element): void {
@@ -71,7 +91,8 @@ export function receiveBookmarks(items: Element): void {
   children(items, "item").forEach(readBookmark);
   for (const gone of children(items, "retract")) bookmarks.delete(attribute(gone, "id"));
   for (const jid of children(items).map((item) => attribute(item, "id"))) {
-    if (isForeignBookmark(jid)) conversationOf({ jid, kind: "room" }).name ||= bookmarks.get(jid)!.name;
+    if (isForeignBookmark(jid))
+      conversationOf({ jid, kind: "room" }).name ||= bookmarks.get(jid)!.name;
     quietly(refresh(jid));
   }
 }
@@ -85,7 +106,11 @@ export function followEntry(conversation: Conversation, isPresent: boolean): voi
   if (conversation.isListed) {
     invitations.delete(jid);
     // After a kick, only the user decides to return.
-    if (bookmarks.get(jid)?.isAutojoin !== false && ["", "registration-required"].includes(room.condition)) void enter(conversation);
+    if (
+      bookmarks.get(jid)?.isAutojoin !== false &&
+      ["", "registration-required"].includes(room.condition)
+    )
+      void enter(conversation);
   } else if (wasListed && !isPresent) {
     // If the user is looking at it, the reason stays on the screen.
     if (view.open === conversation && room.phase === "in") closeConversation();
@@ -98,17 +123,29 @@ export function followEntry(conversation: Conversation, isPresent: boolean): voi
 /** For a new session, and after a resumption. */
 export async function joinRooms(): Promise<void> {
   // During an upgrade the node may have no list yet.
-  const fromList = listRooms(false).catch((error: unknown) => (hasCondition(error, "service-unavailable") ? undefined : Promise.reject(error as Error)));
+  const fromList = listRooms(false).catch((error: unknown) =>
+    hasCondition(error, "service-unavailable") ? undefined : Promise.reject(error as Error),
+  );
   const [items, entries] = await Promise.all([readItems(NS.bookmarks), fromList, ownName()]);
   const found = entries ?? listed().filter(({ room }) => room);
   bookmarks.clear();
   items.forEach(readBookmark);
   for (const [jid, { name, isAutojoin }] of bookmarks) {
-    if (!(entries ? isForeignBookmark(jid) : isAutojoin) || found.some((one) => one.jid === jid)) continue;
+    if (
+      !(entries ? isForeignBookmark(jid) : isAutojoin) ||
+      found.some((one) => one.jid === jid)
+    )
+      continue;
     found.push(Object.assign(conversationOf({ jid, kind: "room" }), { name, isListed: true }));
   }
-  for (const conversation of conversations.values()) if (conversation.room && !found.includes(conversation)) followEntry(conversation, false);
-  const wanted = found.filter(({ jid, room }) => bookmarks.get(jid)?.isAutojoin !== false && room?.condition !== "removed").slice(0, JOINED_MAX);
+  for (const conversation of conversations.values())
+    if (conversation.room && !found.includes(conversation)) followEntry(conversation, false);
+  const wanted = found
+    .filter(
+      ({ jid, room }) =>
+        bookmarks.get(jid)?.isAutojoin !== false && room?.condition !== "removed",
+    )
+    .slice(0, JOINED_MAX);
   if (view.open?.room && view.open.room.condition !== "removed") wanted.unshift(view.open);
   const isLocal = ({ room }: Conversation) => room?.isLocal;
   for (const conversation of wanted) if (!isLocal(conversation)) void enter(conversation);
@@ -118,10 +155,20 @@ export async function joinRooms(): Promise<void> {
 
 export async function saveBookmark(conversation: Conversation): Promise<void> {
   const { jid, title, room } = conversation;
-  const bookmark = { name: title, nick: room!.nick, password: room!.password, isAutojoin: true };
+  const bookmark = {
+    name: title,
+    nick: room!.nick,
+    password: room!.password,
+    isAutojoin: true,
+  };
   bookmarks.set(jid, bookmark);
-  await publish(NS.bookmarks, jid, stx`<conference xmlns="${NS.bookmarks}" name="${title}" autojoin="true"><nick>${bookmark.nick}</nick>${
-    bookmark.password && stx`<password>${bookmark.password}</password>`}</conference>`);
+  await publish(
+    NS.bookmarks,
+    jid,
+    stx`<conference xmlns="${NS.bookmarks}" name="${title}" autojoin="true"><nick>${bookmark.nick}</nick>${
+      bookmark.password && stx`<password>${bookmark.password}</password>`
+    }</conference>`,
+  );
   conversation.isListed = true;
   quietly(refresh(jid));
 }
@@ -138,7 +185,9 @@ export async function joinAndKeep(conversation: Conversation, password = ""): Pr
 
 export function openRoom(jid: string, password = ""): Promise<void> {
   const conversation = conversationOf({ jid, kind: "room" });
-  const joined = conversation.isListed ? enter(conversation) : joinAndKeep(conversation, password);
+  const joined = conversation.isListed
+    ? enter(conversation)
+    : joinAndKeep(conversation, password);
   invitations.delete(jid);
   openConversation(conversation);
   return joined;
@@ -146,15 +195,21 @@ export function openRoom(jid: string, password = ""): Promise<void> {
 
 /** XEP-0249. Its sender can name any address. */
 export async function acceptInvitation(jid: string): Promise<void> {
-  if (domainOf(jid) !== SERVICE && !(await readInfo(jid)).features.has(NS.muc)) throw new Refused(t("This room does not exist any more."));
+  if (domainOf(jid) !== SERVICE && !(await readInfo(jid)).features.has(NS.muc))
+    throw new Refused(t("This room does not exist any more."));
   await openRoom(jid);
 }
 
 export async function leaveRoom(conversation: Conversation): Promise<void> {
   const { jid, affiliation, room } = conversation;
-  if (affiliation) await iq("set", jid, stx`<query xmlns="jabber:iq:register"><remove/></query>`);
+  if (affiliation)
+    await iq("set", jid, stx`<query xmlns="jabber:iq:register"><remove/></query>`);
   if (bookmarks.delete(jid))
-    await iq("set", me, stx`<pubsub xmlns="${NS.pubsub}"><retract node="${NS.bookmarks}" notify="true"><item id="${jid}"/></retract></pubsub>`);
+    await iq(
+      "set",
+      me,
+      stx`<pubsub xmlns="${NS.pubsub}"><retract node="${NS.bookmarks}" notify="true"><item id="${jid}"/></retract></pubsub>`,
+    );
   exit(room!);
   Object.assign(room!, { problem: "", condition: "" });
   conversation.isListed = false;
@@ -171,7 +226,12 @@ export interface NewRoom {
 
 async function freeAddress(name: string): Promise<string> {
   const plain = `${slug(name)}@${SERVICE}`;
-  const isFree = slug(name) !== "" && await readInfo(plain).then(() => false, (error: unknown) => hasCondition(error, "item-not-found"));
+  const isFree =
+    slug(name) !== "" &&
+    (await readInfo(plain).then(
+      () => false,
+      (error: unknown) => hasCondition(error, "item-not-found"),
+    ));
   return isFree ? plain : randomAddress(name);
 }
 
@@ -179,7 +239,12 @@ function randomAddress(name: string): string {
   return `${slug(name) || "room"}-${newId().slice(0, 6)}@${SERVICE}`;
 }
 
-export async function createRoom({ name, description, isPrivate, members }: NewRoom): Promise<Conversation> {
+export async function createRoom({
+  name,
+  description,
+  isPrivate,
+  members,
+}: NewRoom): Promise<Conversation> {
   let room = roomOf(await freeAddress(name));
   // The address may belong to a hidden or a deleted room.
   if (room.phase !== "out" || !(await join(room, ownNick(room.jid), true))) {
@@ -187,9 +252,22 @@ export async function createRoom({ name, description, isPrivate, members }: NewR
     room = roomOf(randomAddress(name));
     if (!(await join(room, ownNick(room.jid), true))) throw new Refused(room.problem);
   }
-  const options = { roomname: name, roomdesc: description, persistentroom: "1", whois: "anyone", allowinvites: "1", changesubject: "1",
-    membersonly: isPrivate ? "1" : "0", publicroom: isPrivate ? "0" : "1" };
-  await configure(room, Object.fromEntries(Object.entries(options).map(([key, value]) => [`muc#roomconfig_${key}`, value]))).catch((error: unknown) => {
+  const options = {
+    roomname: name,
+    roomdesc: description,
+    persistentroom: "1",
+    whois: "anyone",
+    allowinvites: "1",
+    changesubject: "1",
+    membersonly: isPrivate ? "1" : "0",
+    publicroom: isPrivate ? "0" : "1",
+  };
+  await configure(
+    room,
+    Object.fromEntries(
+      Object.entries(options).map(([key, value]) => [`muc#roomconfig_${key}`, value]),
+    ),
+  ).catch((error: unknown) => {
     exit(room);
     throw error;
   });
@@ -204,13 +282,22 @@ export async function createRoom({ name, description, isPrivate, members }: NewR
 /** XEP-0045, 7.8.2. One that made the user a member needs no answer. */
 export async function receiveInvitation(jid: string, x: Element): Promise<void> {
   if (await refresh(jid).catch(() => undefined)) return;
-  const name = await readInfo(jid).then((info) => info.name, () => "");
-  invitations.set(jid, { inviter: attribute(child(x, "invite"), "from"), name: name || localOf(jid), password: textOf(x, "password") });
+  const name = await readInfo(jid).then(
+    (info) => info.name,
+    () => "",
+  );
+  invitations.set(jid, {
+    inviter: attribute(child(x, "invite"), "from"),
+    name: name || localOf(jid),
+    password: textOf(x, "password"),
+  });
   changed();
 }
 
 export function declineInvitation(jid: string): void {
-  send(stx`<message xmlns="jabber:client" to="${jid}"><x xmlns="${NS.mucUser}"><decline to="${invitations.get(jid)?.inviter ?? ""}"/></x></message>`);
+  send(
+    stx`<message xmlns="jabber:client" to="${jid}"><x xmlns="${NS.mucUser}"><decline to="${invitations.get(jid)?.inviter ?? ""}"/></x></message>`,
+  );
   invitations.delete(jid);
   changed();
 }
@@ -224,9 +311,17 @@ export interface FoundRoom {
 /** The public rooms (XEP-0433); without words, the first of all. */
 export async function searchRooms(words: string): Promise<FoundRoom[]> {
   const search = "urn:xmpp:channel-search:0:search";
-  const answer = await iq("get", SERVICE, stx`<search xmlns="${search}">${form(`${search}-params`, words ? { q: words } : { all: "true" })}</search>`);
+  const answer = await iq(
+    "get",
+    SERVICE,
+    stx`<search xmlns="${search}">${form(`${search}-params`, words ? { q: words } : { all: "true" })}</search>`,
+  );
   return children(child(answer, "result"), "item").map((item) => {
     const jid = attribute(item, "address");
-    return { jid, name: textOf(item, "name") || localOf(jid), description: textOf(item, "description") };
+    return {
+      jid,
+      name: textOf(item, "name") || localOf(jid),
+      description: textOf(item, "description"),
+    };
   });
 }

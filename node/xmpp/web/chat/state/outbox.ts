@@ -9,7 +9,17 @@ import { bare, domainOf } from "../model/jid";
 import { codePoints, findMentions, type Named } from "../model/mentions";
 import { plain } from "../model/styling";
 import { readPage } from "./archive";
-import { domain, explain, me, newId, quietly, send, sessionNumber, StanzaError, stream } from "./client";
+import {
+  domain,
+  explain,
+  me,
+  newId,
+  quietly,
+  send,
+  sessionNumber,
+  StanzaError,
+  stream,
+} from "./client";
 import type { Conversation } from "./conversation";
 import { check, refresh } from "./inbox";
 import { isPageId, setReturned } from "./returned";
@@ -44,29 +54,53 @@ const outbox = new Map<string, Outgoing>();
 
 function envelope({ jid, kind }: Conversation, id: string, payload: (Stanza | "")[]): Stanza {
   return stx`<message xmlns="jabber:client" to="${jid}" type="${kind === "room" ? "groupchat" : "chat"}" id="${id}">${payload}${
-    kind === "private" ? stx`<x xmlns="${NS.mucUser}"/>` : ""}</message>`;
+    kind === "private" ? stx`<x xmlns="${NS.mucUser}"/>` : ""
+  }</message>`;
 }
 
-function setPhase(outgoing: Outgoing, phase: Outgoing["phase"], problem?: string, isReturned = false): void {
+function setPhase(
+  outgoing: Outgoing,
+  phase: Outgoing["phase"],
+  problem?: string,
+  isReturned = false,
+): void {
   outgoing.returned = outgoing.phase === "stored" && phase === "failed" ? "new" : undefined;
   outgoing.phase = phase;
-  outgoing.conversation.timeline.setDelivery(outgoing.item.id, phase === "stored" ? undefined : phase, problem, isReturned);
+  outgoing.conversation.timeline.setDelivery(
+    outgoing.item.id,
+    phase === "stored" ? undefined : phase,
+    problem,
+    isReturned,
+  );
   changed();
 }
 
 function acknowledged(outgoing: Outgoing): void {
   const { conversation, phase } = outgoing;
   // A room does not reflect a copy of what it has already.
-  if (conversation.room && outgoing.sessions.length > 1) setTimeout(() => outgoing.phase === "waiting" && setPhase(outgoing, "stored"), REFLECTION_MS);
+  if (conversation.room && outgoing.sessions.length > 1)
+    setTimeout(
+      () => outgoing.phase === "waiting" && setPhase(outgoing, "stored"),
+      REFLECTION_MS,
+    );
   if (conversation.room || phase !== "waiting") return;
   setPhase(outgoing, "stored");
-  if (conversation.isCurrent && conversation.timeline.lastId && !conversation.timeline.hasNewer) void conversation.readBack();
+  if (conversation.isCurrent && conversation.timeline.lastId && !conversation.timeline.hasNewer)
+    void conversation.readBack();
   else quietly(conversation.readBack().then(() => refresh(conversation.jid)));
 }
 
-async function isArchived(conversation: Conversation, id: string, after?: string): Promise<boolean> {
+async function isArchived(
+  conversation: Conversation,
+  id: string,
+  after?: string,
+): Promise<boolean> {
   for (let count = 0; count < SEARCH_PAGES_MAX; count++) {
-    const { items, isComplete } = await readPage(conversation, after ? { after } : { before: "" }, 100);
+    const { items, isComplete } = await readPage(
+      conversation,
+      after ? { after } : { before: "" },
+      100,
+    );
     if (items.some((item) => item.id === id && item.author === ME)) return true;
     if (isComplete || !after) break;
     after = items.at(-1)?.stanzaId;
@@ -78,10 +112,19 @@ async function isArchived(conversation: Conversation, id: string, after?: string
 async function seek(outgoing: Outgoing): Promise<void> {
   const search = { session: sessionNumber, isRunning: true };
   outgoing.search = search;
-  const isFound = await isArchived(outgoing.conversation, outgoing.item.id, outgoing.after)
-    .catch((error: unknown) => (error instanceof StanzaError && !error.isTemporary ? false : undefined));
+  const isFound = await isArchived(
+    outgoing.conversation,
+    outgoing.item.id,
+    outgoing.after,
+  ).catch((error: unknown) =>
+    error instanceof StanzaError && !error.isTemporary ? false : undefined,
+  );
   if (outgoing.search !== search) return;
-  if (isFound === undefined && outgoing.phase === "waiting") return void setTimeout(() => outgoing.search === search && void seek(outgoing), SEARCH_AGAIN_MS);
+  if (isFound === undefined && outgoing.phase === "waiting")
+    return void setTimeout(
+      () => outgoing.search === search && void seek(outgoing),
+      SEARCH_AGAIN_MS,
+    );
   if (isFound && outgoing.phase === "waiting") setPhase(outgoing, "stored");
   search.isRunning = false;
   if (search.session === sessionNumber) flushOutbox();
@@ -89,15 +132,21 @@ async function seek(outgoing: Outgoing): Promise<void> {
 
 /** Returns false if the later items of its conversation must wait. */
 function transmit(outgoing: Outgoing): boolean {
-  const { conversation: { room }, sessions, phase } = outgoing;
+  const {
+    conversation: { room },
+    sessions,
+    phase,
+  } = outgoing;
   if (phase !== "waiting" || sessions.includes(sessionNumber)) return true;
   if (room && room.phase !== "in") {
-    if (room.phase === "out" && room.condition && room.condition !== "wait") setPhase(outgoing, "failed", room.problem);
+    if (room.phase === "out" && room.condition && room.condition !== "wait")
+      setPhase(outgoing, "failed", room.problem);
     return true;
   }
   if (sessions.length > 0 && outgoing.search?.session !== sessionNumber) void seek(outgoing);
   if (outgoing.search?.isRunning) return false;
-  if (sessions.push(sessionNumber) > SESSIONS_MAX) setPhase(outgoing, "failed", t("The server cannot be reached. Try again."));
+  if (sessions.push(sessionNumber) > SESSIONS_MAX)
+    setPhase(outgoing, "failed", t("The server cannot be reached. Try again."));
   else send(outgoing.stanza, () => acknowledged(outgoing));
   return true;
 }
@@ -105,12 +154,16 @@ function transmit(outgoing: Outgoing): boolean {
 /** In order. Call it after a new session has begun, and after an attempt to join a room. */
 export function flushOutbox(): void {
   const held = new Set<Conversation>();
-  for (const outgoing of outbox.values()) if (!held.has(outgoing.conversation) && !transmit(outgoing)) held.add(outgoing.conversation);
+  for (const outgoing of outbox.values())
+    if (!held.has(outgoing.conversation) && !transmit(outgoing))
+      held.add(outgoing.conversation);
 }
 
 /** What is waiting or was refused. */
 export function unsent(): Pick<Outgoing, "conversation" | "item" | "phase">[] {
-  return [...outbox.values()].filter(({ phase, returned }) => phase !== "stored" && returned !== "seen");
+  return [...outbox.values()].filter(
+    ({ phase, returned }) => phase !== "stored" && returned !== "seen",
+  );
 }
 
 export function receiveReflection({ id }: Item): void {
@@ -124,9 +177,13 @@ export function receiveBounce(message: Element): Conversation | undefined {
   const from = attribute(message, "from") || me;
   if (!outgoing) return undefined;
   const { jid, kind } = outgoing.conversation;
-  if (![jid, bare(jid), domainOf(jid), me, domain].includes(kind === "chat" ? bare(from) : from)) return undefined;
+  if (
+    ![jid, bare(jid), domainOf(jid), me, domain].includes(kind === "chat" ? bare(from) : from)
+  )
+    return undefined;
   setPhase(outgoing, "failed", explain(new StanzaError(message)), true);
-  if (kind !== "room" && outgoing.returned) setReturned(outgoing.item.id, true); // a room does not archive what it refuses
+  if (kind !== "room" && outgoing.returned)
+    setReturned(outgoing.item.id, true); // a room does not archive what it refuses
   else if (kind === "chat") quietly(rememberReturned(outgoing.conversation, outgoing.item.id));
   return outgoing.conversation;
 }
@@ -156,13 +213,39 @@ export function discard(id: string): void {
   changedNow();
 }
 
-function submit(conversation: Conversation, content: Partial<Item>, payload: (Stanza | "")[]): void {
+function submit(
+  conversation: Conversation,
+  content: Partial<Item>,
+  payload: (Stanza | "")[],
+): void {
   const id = newId();
-  const item: Item = { kind: "text", body: "", ...content, id, originId: id, time: Date.now(), author: ME, jid: me, delivery: "waiting" };
-  const stanza = envelope(conversation, id, [...payload, stx`<origin-id xmlns="${NS.sid}" id="${id}"/>`]);
-  const outgoing: Outgoing = { conversation, item, stanza, sessions: [], after: conversation.counter.summary.newestId, phase: "waiting" };
-  for (const [key, { phase }] of outbox) if (outbox.size > RECENT_MAX && phase === "stored") outbox.delete(key);
-  for (const one of outbox.values()) if (one.returned && one.conversation === conversation) one.returned = "seen";
+  const item: Item = {
+    kind: "text",
+    body: "",
+    ...content,
+    id,
+    originId: id,
+    time: Date.now(),
+    author: ME,
+    jid: me,
+    delivery: "waiting",
+  };
+  const stanza = envelope(conversation, id, [
+    ...payload,
+    stx`<origin-id xmlns="${NS.sid}" id="${id}"/>`,
+  ]);
+  const outgoing: Outgoing = {
+    conversation,
+    item,
+    stanza,
+    sessions: [],
+    after: conversation.counter.summary.newestId,
+    phase: "waiting",
+  };
+  for (const [key, { phase }] of outbox)
+    if (outbox.size > RECENT_MAX && phase === "stored") outbox.delete(key);
+  for (const one of outbox.values())
+    if (one.returned && one.conversation === conversation) one.returned = "seen";
   outbox.set(id, outgoing);
   conversation.timeline.add(item);
   conversation.counter.add(item);
@@ -173,7 +256,10 @@ function submit(conversation: Conversation, content: Partial<Item>, payload: (St
 }
 
 function requests({ room }: Conversation): (Stanza | "")[] {
-  return [stx`<active xmlns="${NS.chatStates}"/>`, room ? "" : stx`<request xmlns="${NS.receipts}"/><markable xmlns="${NS.markers}"/>`];
+  return [
+    stx`<active xmlns="${NS.chatStates}"/>`,
+    room ? "" : stx`<request xmlns="${NS.receipts}"/><markable xmlns="${NS.markers}"/>`,
+  ];
 }
 
 export interface TextOptions {
@@ -185,24 +271,60 @@ export interface TextOptions {
 
 /** Why the text cannot be a message; "" if it can. */
 export function lengthProblem(text: string): string {
- return text.length > TEXT_MAX ? t("This text is too long for a message. The limit is {0} characters.", TEXT_MAX.toLocaleString()) : "";
+  return text.length > TEXT_MAX
+    ? t(
+        "This text is too long for a message. The limit is {0} characters.",
+        TEXT_MAX.toLocaleString(),
+      )
+    : "";
 }
 
-export function sendText(conversation: Conversation, body: string, { people = [], replyTo, corrects }: TextOptions = {}): void {
-  const replyId = corrects ? corrects.reply?.id : replyTo && referenceOf(replyTo, conversation.kind === "room");
-  const quote = corrects?.reply?.quote ?? [...plain(replyTo?.body || (replyTo?.file?.name ?? ""))].slice(0, QUOTE_MAX).join("");
+export function sendText(
+  conversation: Conversation,
+  body: string,
+  { people = [], replyTo, corrects }: TextOptions = {},
+): void {
+  const replyId = corrects
+    ? corrects.reply?.id
+    : replyTo && referenceOf(replyTo, conversation.kind === "room");
+  const quote =
+    corrects?.reply?.quote ??
+    [...plain(replyTo?.body || (replyTo?.file?.name ?? ""))].slice(0, QUOTE_MAX).join("");
   const fallback = replyId && quote ? `> ${quote}\n` : "";
   const points = [...(fallback + body)];
   const offset = codePoints(fallback);
-  const references = findMentions(body, people).map(({ jid, begin, end }) => ({ jid, begin: begin + offset, end: end + offset }));
-  const mentions = references.map(({ jid, begin, end }) => ({ jid, text: points.slice(begin, end).join("") }));
-  submit(conversation, { kind: corrects ? "correction" : "text", target: corrects?.id, body, mentions, reply: replyId ? { id: replyId, quote } : undefined }, [
-    stx`<body>${fallback}${body}</body>`,
-    ...references.map(({ jid, begin, end }) => stx`<reference xmlns="${NS.reference}" type="mention" uri="xmpp:${jid}" begin="${String(begin)}" end="${String(end)}"/>`),
-    replyId ? stx`<reply xmlns="${NS.reply}" id="${replyId}"/>` : "",
-    fallback && stx`<fallback xmlns="${NS.fallback}" for="${NS.reply}"><body start="0" end="${String(offset)}"/></fallback>`,
-    ...(corrects ? [stx`<replace xmlns="${NS.correct}" id="${corrects.id}"/>`] : requests(conversation)),
-  ]);
+  const references = findMentions(body, people).map(({ jid, begin, end }) => ({
+    jid,
+    begin: begin + offset,
+    end: end + offset,
+  }));
+  const mentions = references.map(({ jid, begin, end }) => ({
+    jid,
+    text: points.slice(begin, end).join(""),
+  }));
+  submit(
+    conversation,
+    {
+      kind: corrects ? "correction" : "text",
+      target: corrects?.id,
+      body,
+      mentions,
+      reply: replyId ? { id: replyId, quote } : undefined,
+    },
+    [
+      stx`<body>${fallback}${body}</body>`,
+      ...references.map(
+        ({ jid, begin, end }) =>
+          stx`<reference xmlns="${NS.reference}" type="mention" uri="xmpp:${jid}" begin="${String(begin)}" end="${String(end)}"/>`,
+      ),
+      replyId ? stx`<reply xmlns="${NS.reply}" id="${replyId}"/>` : "",
+      fallback &&
+        stx`<fallback xmlns="${NS.fallback}" for="${NS.reply}"><body start="0" end="${String(offset)}"/></fallback>`,
+      ...(corrects
+        ? [stx`<replace xmlns="${NS.correct}" id="${corrects.id}"/>`]
+        : requests(conversation)),
+    ],
+  );
 }
 
 export function sendFile(conversation: Conversation, file: Required<SharedFile>): void {
@@ -224,10 +346,16 @@ export function sendRetraction(conversation: Conversation, message: Message): vo
   ]);
 }
 
-export function toggleReaction(conversation: Conversation, message: Message, emoji: string): void {
+export function toggleReaction(
+  conversation: Conversation,
+  message: Message,
+  emoji: string,
+): void {
   const target = referenceOf(message, conversation.kind === "room") ?? "";
   const former = message.reactions?.get(ME)?.emojis ?? [];
-  const emojis = former.includes(emoji) ? former.filter((one) => one !== emoji) : [...former, emoji];
+  const emojis = former.includes(emoji)
+    ? former.filter((one) => one !== emoji)
+    : [...former, emoji];
   submit(conversation, { kind: "reactions", target, emojis }, [
     stx`<reactions xmlns="${NS.reactions}" id="${target}">${emojis.map((one) => stx`<reaction>${one}</reaction>`)}</reactions><store xmlns="${NS.hints}"/>`,
   ]);
@@ -235,19 +363,34 @@ export function toggleReaction(conversation: Conversation, message: Message, emo
 
 /** XEP-0249 */
 export function sendInvitation(conversation: Conversation, room: string): void {
-  submit(conversation, { kind: "invitation", target: room }, [stx`<x xmlns="${NS.conference}" jid="${room}"/>`]);
+  submit(conversation, { kind: "invitation", target: room }, [
+    stx`<x xmlns="${NS.conference}" jid="${room}"/>`,
+  ]);
 }
 
 export function sendTyping(conversation: Conversation, isTyping: boolean): void {
-  if (!stream.isConnected || conversation.jid === me || (conversation.room && conversation.room.phase !== "in")) return;
-  send(envelope(conversation, newId(), [isTyping ? stx`<composing xmlns="${NS.chatStates}"/>` : stx`<paused xmlns="${NS.chatStates}"/>`]));
+  if (
+    !stream.isConnected ||
+    conversation.jid === me ||
+    (conversation.room && conversation.room.phase !== "in")
+  )
+    return;
+  send(
+    envelope(conversation, newId(), [
+      isTyping
+        ? stx`<composing xmlns="${NS.chatStates}"/>`
+        : stx`<paused xmlns="${NS.chatStates}"/>`,
+    ]),
+  );
 }
 
 /** Receipts and markers reveal that the user is online, so only those who see that anyway get them. */
 export function sendReceipt(conversation: Conversation, { id }: Item): void {
-  if (id && showsPresenceTo(conversation.jid)) send(envelope(conversation, newId(), [stx`<received xmlns="${NS.receipts}" id="${id}"/>`]));
+  if (id && showsPresenceTo(conversation.jid))
+    send(envelope(conversation, newId(), [stx`<received xmlns="${NS.receipts}" id="${id}"/>`]));
 }
 
 export function sendDisplayed(conversation: Conversation, { id }: Item): void {
-  if (id && showsPresenceTo(conversation.jid)) send(envelope(conversation, newId(), [stx`<displayed xmlns="${NS.markers}" id="${id}"/>`]));
+  if (id && showsPresenceTo(conversation.jid))
+    send(envelope(conversation, newId(), [stx`<displayed xmlns="${NS.markers}" id="${id}"/>`]));
 }

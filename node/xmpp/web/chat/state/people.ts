@@ -2,7 +2,15 @@
 // Names, cards and photos from the directory. Only those that the page shows are fetched, many in one request.
 import { base64 } from "../connection/account";
 import { site } from "../connection/site";
-import { attribute, child, children, type Stanza, Strophe, stx, textOf } from "../connection/xml";
+import {
+  attribute,
+  child,
+  children,
+  type Stanza,
+  Strophe,
+  stx,
+  textOf,
+} from "../connection/xml";
 import { t } from "../i18n";
 import { domainOf } from "../model/jid";
 import type { Named } from "../model/mentions";
@@ -12,7 +20,16 @@ import { batched, changed } from "./store";
 
 const PEOPLE = "urn:presenced:people:0";
 const BATCH_MAX = 200;
-const FIELDS = ["name", "title", "department", "email", "work", "mobile", "home", "photo"] as const;
+const FIELDS = [
+  "name",
+  "title",
+  "department",
+  "email",
+  "work",
+  "mobile",
+  "home",
+  "photo",
+] as const;
 const PHOTO_PIXELS = 192;
 
 /** Unknown fields are empty. photo: its hash. */
@@ -35,10 +52,24 @@ function updated(): void {
 }
 
 async function fetchPeople(jids: string[]): Promise<void> {
-  const answer = await insist(() => iq("get", me, stx`<people xmlns="${PEOPLE}">${jids.map((jid) => stx`<person jid="${jid}"/>`)}</people>`));
+  const answer = await insist(() =>
+    iq(
+      "get",
+      me,
+      stx`<people xmlns="${PEOPLE}">${jids.map((jid) => stx`<person jid="${jid}"/>`)}</people>`,
+    ),
+  );
   for (const one of children(child(answer, "people"), "person")) {
     const jid = attribute(one, "jid");
-    people.set(jid, Object.fromEntries(FIELDS.map((field) => [field, attribute(one, field) || (people.get(jid)?.[field] ?? "")])) as Person);
+    people.set(
+      jid,
+      Object.fromEntries(
+        FIELDS.map((field) => [
+          field,
+          attribute(one, field) || (people.get(jid)?.[field] ?? ""),
+        ]),
+      ) as Person,
+    );
     if (one.hasAttribute("name")) directoryDomains.add(domainOf(jid));
   }
   updated();
@@ -47,7 +78,8 @@ async function fetchPeople(jids: string[]): Promise<void> {
 const fetchWanted = batched(0, () => {
   const jids = [...wanted];
   wanted.clear();
-  for (let i = 0; i < jids.length; i += BATCH_MAX) quietly(fetchPeople(jids.slice(i, i + BATCH_MAX)));
+  for (let i = 0; i < jids.length; i += BATCH_MAX)
+    quietly(fetchPeople(jids.slice(i, i + BATCH_MAX)));
 });
 
 /** What is known now. The rest is fetched. */
@@ -72,7 +104,9 @@ export function isServer(jid: string): boolean {
 }
 
 export function nameOf(jid: string): string {
-  return isServer(jid) ? t("Announcements") : contacts.get(jid)?.name || person(jid).name || jid;
+  return isServer(jid)
+    ? t("Announcements")
+    : contacts.get(jid)?.name || person(jid).name || jid;
 }
 
 /** The name by which others know the user. */
@@ -104,7 +138,14 @@ async function fetchPhoto(jid: string, key: string): Promise<void> {
   const data = textOf(photo, "BINVAL").replace(/\s/g, "");
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(data) || data.length % 4 !== 0) return;
   // The browser finds the real format. This type keeps the URL from being opened as a page.
-  photos.set(key, URL.createObjectURL(new Blob([Uint8Array.from(atob(data), (byte) => byte.charCodeAt(0))], { type: "image/png" })));
+  photos.set(
+    key,
+    URL.createObjectURL(
+      new Blob([Uint8Array.from(atob(data), (byte) => byte.charCodeAt(0))], {
+        type: "image/png",
+      }),
+    ),
+  );
   updated();
 }
 
@@ -121,7 +162,13 @@ export function photoOf(jid: string, hash = person(jid).photo): string {
 /** Of users at peers and other servers, only the vCard has the details. */
 export async function completeCard(jid: string): Promise<void> {
   const card = await readCard(jid);
-  const number = (kind: string) => textOf(children(card, "TEL").find((tel) => child(tel, kind) && (kind === "CELL" || !child(tel, "CELL"))), "NUMBER");
+  const number = (kind: string) =>
+    textOf(
+      children(card, "TEL").find(
+        (tel) => child(tel, kind) && (kind === "CELL" || !child(tel, "CELL")),
+      ),
+      "NUMBER",
+    );
   const found = {
     name: textOf(card, "FN"),
     title: textOf(card, "TITLE"),
@@ -133,16 +180,24 @@ export async function completeCard(jid: string): Promise<void> {
   };
   // An external sender must not choose a colleague's name.
   if (!isColleague(jid)) found.name = "";
-  people.set(jid, { ...person(jid), ...Object.fromEntries(Object.entries(found).filter(([, value]) => value)) });
+  people.set(jid, {
+    ...person(jid),
+    ...Object.fromEntries(Object.entries(found).filter(([, value]) => value)),
+  });
   updated();
 }
 
 /** XEP-0055 */
 export async function searchPeople(text: string): Promise<Named[]> {
-  const answer = await iq("set", domain, stx`<query xmlns="jabber:iq:search"><name>${text}</name></query>`);
+  const answer = await iq(
+    "set",
+    domain,
+    stx`<query xmlns="jabber:iq:search"><name>${text}</name></query>`,
+  );
   return children(child(answer, "query"), "item").map((item) => {
     const jid = attribute(item, "jid");
-    const name = textOf(item, "name") || `${textOf(item, "first")} ${textOf(item, "last")}`.trim();
+    const name =
+      textOf(item, "name") || `${textOf(item, "first")} ${textOf(item, "last")}`.trim();
     directoryDomains.add(domainOf(jid));
     if (!people.has(jid)) people.set(jid, { ...NOBODY, name });
     return { jid, name: name || jid };
@@ -151,15 +206,27 @@ export async function searchPeople(text: string): Promise<Named[]> {
 
 /** Replaces these elements of the user's vCard, and keeps the others. */
 async function changeCard(elements: Record<string, Stanza | "">): Promise<void> {
-  const card = await readCard(me).catch((error: unknown) => (hasCondition(error, "item-not-found") ? undefined : Promise.reject(error as Error)));
+  const card = await readCard(me).catch((error: unknown) =>
+    hasCondition(error, "item-not-found") ? undefined : Promise.reject(error as Error),
+  );
   const kept = children(card).filter(({ localName }) => !(localName in elements));
-  const unchanged = Strophe.Stanza.unsafeXML(kept.map((one) => new XMLSerializer().serializeToString(one)).join(""));
-  await iq("set", me, stx`<vCard xmlns="vcard-temp">${unchanged}${Object.values(elements)}</vCard>`);
+  const unchanged = Strophe.Stanza.unsafeXML(
+    kept.map((one) => new XMLSerializer().serializeToString(one)).join(""),
+  );
+  await iq(
+    "set",
+    me,
+    stx`<vCard xmlns="vcard-temp">${unchanged}${Object.values(elements)}</vCard>`,
+  );
   people.delete(me);
   await fetchPeople([me]);
 }
 
-export function saveProfile({ name, title, email }: Pick<Person, "name" | "title" | "email">): Promise<void> {
+export function saveProfile({
+  name,
+  title,
+  email,
+}: Pick<Person, "name" | "title" | "email">): Promise<void> {
   return changeCard({
     FN: name && stx`<FN>${name}</FN>`,
     TITLE: title && stx`<TITLE>${title}</TITLE>`,
@@ -175,7 +242,21 @@ export async function savePhoto(image: ImageBitmap): Promise<void> {
   context.fillStyle = "white";
   context.fillRect(0, 0, PHOTO_PIXELS, PHOTO_PIXELS);
   context.imageSmoothingQuality = "high";
-  context.drawImage(image, (image.width - side) / 2, (image.height - side) / 2, side, side, 0, 0, PHOTO_PIXELS, PHOTO_PIXELS);
-  const bytes = new Uint8Array(await (await canvas.convertToBlob({ type: "image/jpeg", quality: 0.88 })).arrayBuffer());
-  await changeCard({ PHOTO: stx`<PHOTO><TYPE>image/jpeg</TYPE><BINVAL>${base64(bytes)}</BINVAL></PHOTO>` });
+  context.drawImage(
+    image,
+    (image.width - side) / 2,
+    (image.height - side) / 2,
+    side,
+    side,
+    0,
+    0,
+    PHOTO_PIXELS,
+    PHOTO_PIXELS,
+  );
+  const bytes = new Uint8Array(
+    await (await canvas.convertToBlob({ type: "image/jpeg", quality: 0.88 })).arrayBuffer(),
+  );
+  await changeCard({
+    PHOTO: stx`<PHOTO><TYPE>image/jpeg</TYPE><BINVAL>${base64(bytes)}</BINVAL></PHOTO>`,
+  });
 }

@@ -35,7 +35,8 @@ export function onPreferences(next: () => void): void {
 function apply(next: Preferences): void {
   preferences = next;
   document.documentElement.dataset.theme = next.theme;
-  if ((next.language === "en" || next.language === "ko") && next.language !== language) setLanguage(next.language);
+  if ((next.language === "en" || next.language === "ko") && next.language !== language)
+    setLanguage(next.language);
   listener();
   changedNow();
 }
@@ -43,8 +44,13 @@ function apply(next: Preferences): void {
 export function receivePreferences(item: Element | undefined): void {
   if (unconfirmed > 0) return; // a later change of this tab replaces it
   try {
-    const stored = JSON.parse(child(item, "preferences")?.textContent ?? "{}") as Record<string, unknown>;
-    const valid = Object.entries(DEFAULTS).filter(([key, value]) => stored[key]?.constructor === value.constructor);
+    const stored = JSON.parse(child(item, "preferences")?.textContent ?? "{}") as Record<
+      string,
+      unknown
+    >;
+    const valid = Object.entries(DEFAULTS).filter(
+      ([key, value]) => stored[key]?.constructor === value.constructor,
+    );
     apply({ ...DEFAULTS, ...Object.fromEntries(valid.map(([key]) => [key, stored[key]])) });
   } catch {
     apply(DEFAULTS);

@@ -19,15 +19,37 @@ const ACTIVITIES = { "On the phone": "phone", "In a meeting": "meeting" } as con
 export const INBOX = "urn:presenced:inbox:0";
 export const INBOX_ROOMS = "urn:presenced:inbox:rooms";
 export const FEATURES = [
-  NS.caps, NS.chatStates, NS.conference, NS.correct, NS.discoInfo, NS.markers, NS.moderate, NS.muc, NS.oob, NS.reactions, NS.receipts,
-  NS.reference, NS.reply, NS.retract, "urn:xmpp:ping", NS.styling,
-  ...[NS.bookmarks, NS.displayed, NS.preferences, NS.temporary, INBOX, INBOX_ROOMS].map((node) => `${node}+notify`),
+  NS.caps,
+  NS.chatStates,
+  NS.conference,
+  NS.correct,
+  NS.discoInfo,
+  NS.markers,
+  NS.moderate,
+  NS.muc,
+  NS.oob,
+  NS.reactions,
+  NS.receipts,
+  NS.reference,
+  NS.reply,
+  NS.retract,
+  "urn:xmpp:ping",
+  NS.styling,
+  ...[NS.bookmarks, NS.displayed, NS.preferences, NS.temporary, INBOX, INBOX_ROOMS].map(
+    (node) => `${node}+notify`,
+  ),
 ].sort();
 export const CLIENT_NAME = "presenced web chat";
 
 /** XEP-0115 */
-const capsHash = base64(new Uint8Array(
-  await crypto.subtle.digest("SHA-1", new TextEncoder().encode(`client/web//${CLIENT_NAME}<${FEATURES.join("<")}<`))));
+const capsHash = base64(
+  new Uint8Array(
+    await crypto.subtle.digest(
+      "SHA-1",
+      new TextEncoder().encode(`client/web//${CLIENT_NAME}<${FEATURES.join("<")}<`),
+    ),
+  ),
+);
 
 export interface State {
   show: (typeof SHOWS)[number];
@@ -47,7 +69,10 @@ let hasTemporary = false;
 
 export function readState(presence: Element): State {
   const show = textOf(presence, "show");
-  return { show: show === "dnd" ? "dnd" : show === "away" || show === "xa" ? "away" : "online", status: textOf(presence, "status") };
+  return {
+    show: show === "dnd" ? "dnd" : show === "away" || show === "xa" ? "away" : "online",
+    status: textOf(presence, "status"),
+  };
 }
 
 function record(table: Table, presence: Element): void {
@@ -70,7 +95,8 @@ export function receivePresence(presence: Element): void {
 
 export function receiveTemporary(sender: string, items: Element): void {
   for (const presence of children(items, "item").flatMap((item) => children(item, "presence")))
-    if (bare(attribute(presence, "from")) === sender && watched.has(sender)) record(temporary, presence);
+    if (bare(attribute(presence, "from")) === sender && watched.has(sender))
+      record(temporary, presence);
 }
 
 /** Undefined if the user may not see it. */
@@ -78,20 +104,34 @@ export function stateOf(jid: string): State | undefined {
   if (jid === me) {
     // A call or a meeting, or Do Not Disturb on the desk phone.
     const published = ordinary.get(me)?.get(`${me}/published`);
-    return published?.show === "dnd" && (activityOf(published) || preferences.show !== "dnd") ? published : preferences;
+    return published?.show === "dnd" && (activityOf(published) || preferences.show !== "dnd")
+      ? published
+      : preferences;
   }
   const resources = seesPresenceOf(jid) ? (ordinary.get(jid) ?? []) : temporary.get(jid);
   if (!resources) return undefined;
   const states = [...resources.values()];
-  return states.sort((a, b) => SHOWS.indexOf(a.show) - SHOWS.indexOf(b.show) || b.status.length - a.status.length)[0] ?? OFFLINE;
+  return (
+    states.sort(
+      (a, b) =>
+        SHOWS.indexOf(a.show) - SHOWS.indexOf(b.show) || b.status.length - a.status.length,
+    )[0] ?? OFFLINE
+  );
 }
 
 export function activityOf({ show, status }: State): "phone" | "meeting" | undefined {
-  return show === "dnd" && Object.hasOwn(ACTIVITIES, status) ? ACTIVITIES[status as keyof typeof ACTIVITIES] : undefined;
+  return show === "dnd" && Object.hasOwn(ACTIVITIES, status)
+    ? ACTIVITIES[status as keyof typeof ACTIVITIES]
+    : undefined;
 }
 
 export function showName(show: State["show"]): string {
-  return { dnd: t("Do Not Disturb"), online: t("Available"), away: t("Away"), offline: t("Offline") }[show];
+  return {
+    dnd: t("Do Not Disturb"),
+    online: t("Available"),
+    away: t("Away"),
+    offline: t("Offline"),
+  }[show];
 }
 
 export function describe(state: State): string {
@@ -106,7 +146,9 @@ export function ownPayload(hasCaps = true): (Stanza | "")[] {
   return [
     show === "online" ? "" : stx`<show>${show}</show>`,
     status && stx`<status>${status}</status>`,
-    hasCaps ? stx`<c xmlns="${NS.caps}" hash="sha-1" node="${NS.preferences}" ver="${capsHash}"/>` : "",
+    hasCaps
+      ? stx`<c xmlns="${NS.caps}" hash="sha-1" node="${NS.preferences}" ver="${capsHash}"/>`
+      : "",
   ];
 }
 
@@ -121,14 +163,21 @@ export function broadcast(): void {
 
 /** A subscription reveals the user's own presence, so lists in which anybody can appear unasked make none. */
 export const updateSubscriptions = batched(150, () => {
-  const wanted = new Set([...preferences.awaited, ...shown.keys()].filter((jid) => hasTemporary && jid !== me && !seesPresenceOf(jid) && isColleague(jid)));
+  const wanted = new Set(
+    [...preferences.awaited, ...shown.keys()].filter(
+      (jid) => hasTemporary && jid !== me && !seesPresenceOf(jid) && isColleague(jid),
+    ),
+  );
   for (const jid of watched) {
     if (wanted.has(jid)) continue;
     watched.delete(jid);
     temporary.delete(jid);
     // A user who is subscribed to us must not see us go offline.
-    send(showsPresenceTo(jid) ? stx`<presence xmlns="jabber:client" to="${jid}">${ownPayload(false)}</presence>`
-      : stx`<presence xmlns="jabber:client" to="${jid}" type="unavailable"/>`);
+    send(
+      showsPresenceTo(jid)
+        ? stx`<presence xmlns="jabber:client" to="${jid}">${ownPayload(false)}</presence>`
+        : stx`<presence xmlns="jabber:client" to="${jid}" type="unavailable"/>`,
+    );
   }
   for (const jid of wanted) {
     if (watched.has(jid) || watched.size >= WATCHED_MAX) continue;
@@ -141,11 +190,12 @@ export const updateSubscriptions = batched(150, () => {
 export function watch(jid: string): () => void {
   shown.set(jid, (shown.get(jid) ?? 0) + 1);
   updateSubscriptions();
-  return () => setTimeout(() => {
-    if (shown.get(jid) === 1) shown.delete(jid);
-    else shown.set(jid, shown.get(jid)! - 1);
-    updateSubscriptions();
-  }, 2000);
+  return () =>
+    setTimeout(() => {
+      if (shown.get(jid) === 1) shown.delete(jid);
+      else shown.set(jid, shown.get(jid)! - 1);
+      updateSubscriptions();
+    }, 2000);
 }
 
 export function forgetPresence(): void {
@@ -156,7 +206,9 @@ export function forgetPresence(): void {
 /** After the initial presence. */
 export async function startSubscriptions(): Promise<void> {
   const info = child(await iq("get", domain, stx`<query xmlns="${NS.discoInfo}"/>`), "query");
-  hasTemporary = children(info, "feature").some((feature) => attribute(feature, "var") === NS.temporary);
+  hasTemporary = children(info, "feature").some(
+    (feature) => attribute(feature, "var") === NS.temporary,
+  );
   updateSubscriptions();
 }
 

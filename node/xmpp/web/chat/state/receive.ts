@@ -5,14 +5,36 @@ import { t } from "../i18n";
 import { isContent, type Item, ME } from "../model/item";
 import { bare, resourceOf } from "../model/jid";
 import { alertMessage } from "./alerts";
-import { explain, me, quietly, receiveAnswer, receiveResult, send, StanzaError } from "./client";
+import {
+  explain,
+  me,
+  quietly,
+  receiveAnswer,
+  receiveResult,
+  send,
+  StanzaError,
+} from "./client";
 import { type Conversation, conversationOf, conversations } from "./conversation";
 import { check, receivePosition, refresh } from "./inbox";
 import { enter, receiveBookmarks, receiveInvitation, rejoinLater } from "./membership";
-import { flushOutbox, isInOutbox, receiveBounce, receiveReflection, rememberReturned, sendReceipt } from "./outbox";
+import {
+  flushOutbox,
+  isInOutbox,
+  receiveBounce,
+  receiveReflection,
+  rememberReturned,
+  sendReceipt,
+} from "./outbox";
 import { addressOf, parseLive } from "./parse";
 import { receivePreferences } from "./preferences";
-import { CLIENT_NAME, FEATURES, INBOX, INBOX_ROOMS, receivePresence, receiveTemporary } from "./presence";
+import {
+  CLIENT_NAME,
+  FEATURES,
+  INBOX,
+  INBOX_ROOMS,
+  receivePresence,
+  receiveTemporary,
+} from "./presence";
 import { exit, loadInfo, receiveOccupant, type Room, rooms, statusCodes } from "./room";
 import { blocked, receiveBlocking, receiveRoster, requests } from "./roster";
 import { changed, toast } from "./store";
@@ -27,7 +49,8 @@ function receiveEvent(from: string, items: Element): void {
   if (node === NS.displayed) children(items, "item").forEach(receivePosition);
   if (node === NS.preferences) receivePreferences(child(items, "item"));
   if (node === NS.bookmarks) receiveBookmarks(items);
-  if (node === INBOX || node === INBOX_ROOMS) for (const item of children(items)) quietly(refresh(attribute(item, "id")));
+  if (node === INBOX || node === INBOX_ROOMS)
+    for (const item of children(items)) quietly(refresh(attribute(item, "id")));
 }
 
 /** Chat states, receipts and markers. */
@@ -38,7 +61,14 @@ function receiveSignals({ typing, seen }: Conversation, message: Element, item: 
     clearTimeout(typing.get(author)?.timer);
     typing.delete(author);
   }
-  if (state === "composing") typing.set(author, { item, timer: window.setTimeout(() => (typing.delete(author), changed()), TYPING_MS) });
+  if (state === "composing")
+    typing.set(author, {
+      item,
+      timer: window.setTimeout(() => {
+        typing.delete(author);
+        changed();
+      }, TYPING_MS),
+    });
   seen.received = attribute(child(message, "received", NS.receipts), "id") || seen.received;
   seen.displayed = attribute(child(message, "displayed", NS.markers), "id") || seen.displayed;
 }
@@ -74,20 +104,28 @@ function receiveContent(message: Element, isCarbon: boolean): void {
   const conversation = conversationOf(address);
   changed();
   if (item.author !== ME) receiveSignals(conversation, message, item);
-  if ((conversation.room && receiveRoomNotice(conversation.room, message, item)) || item.kind === "other") return;
+  if (
+    (conversation.room && receiveRoomNotice(conversation.room, message, item)) ||
+    item.kind === "other"
+  )
+    return;
   if (conversation.room && item.author === ME) receiveReflection(item);
   // Another server's history may have been read before, which the page cannot know.
-  if (conversation.room?.isLocal === false && child(message, "delay")) return void conversation.timeline.add(item);
+  if (conversation.room?.isLocal === false && child(message, "delay"))
+    return void conversation.timeline.add(item);
   if (!record(conversation, item) || item.author === ME) return;
   if (!isCarbon && child(message, "request", NS.receipts)) sendReceipt(conversation, item);
-  if (!child(message, "delay") || address.kind === "announcement") void alertMessage(conversation, item);
+  if (!child(message, "delay") || address.kind === "announcement")
+    void alertMessage(conversation, item);
 }
 
 /** The error for a message of an earlier page. Those for typing notices and receipts do not wait on the server. */
 function receiveLateBounce(message: Element, problem: string): Conversation | undefined {
   const [id, from] = [attribute(message, "id"), bare(attribute(message, "from"))];
   if (!id || isInOutbox(id) || !from.includes("@") || rooms.has(from)) return undefined;
-  const isShown = conversations.get(from)?.timeline.messages.some((one) => one.author === ME && one.id === id);
+  const isShown = conversations
+    .get(from)
+    ?.timeline.messages.some((one) => one.author === ME && one.id === id);
   if (!isShown && !child(message, "delay")) return undefined;
   const conversation = conversationOf({ jid: from, kind: "chat" });
   conversation.timeline.setDelivery(id, "failed", problem, true);
@@ -97,9 +135,14 @@ function receiveLateBounce(message: Element, problem: string): Conversation | un
 
 function receiveError(message: Element): void {
   const error = new StanzaError(message);
-  if (/^(invite|subject)-/.test(attribute(message, "id")) && rooms.has(attribute(message, "from"))) toast(explain(error), true);
+  if (
+    /^(invite|subject)-/.test(attribute(message, "id")) &&
+    rooms.has(attribute(message, "from"))
+  )
+    toast(explain(error), true);
   const conversation = receiveBounce(message) ?? receiveLateBounce(message, explain(error));
-  if (conversation && conversation !== view.open) toast(t("A message to {0} was not sent.", conversation.title), true);
+  if (conversation && conversation !== view.open)
+    toast(t("A message to {0} was not sent.", conversation.title), true);
   // The room no longer knows the occupant, as after a restart of its server.
   if (conversation?.room?.phase === "in" && error.condition === "not-acceptable") {
     exit(conversation.room);
@@ -109,7 +152,9 @@ function receiveError(message: Element): void {
 
 function receiveMessage(message: Element): void {
   const from = attribute(message, "from") || me;
-  const queryId = attribute(child(child(message, "entry"), "conversation"), "queryid") || attribute(child(message, "result", NS.mam), "queryid");
+  const queryId =
+    attribute(child(child(message, "entry"), "conversation"), "queryid") ||
+    attribute(child(message, "result", NS.mam), "queryid");
   if (queryId) return receiveResult(queryId, message);
   if (attribute(message, "type") === "error") return receiveError(message);
   const items = child(child(message, "event", `${NS.pubsub}#event`), "items");
@@ -124,7 +169,10 @@ function receiveMessage(message: Element): void {
     return;
   }
   const voice = rooms.has(from) && formValue(child(message, "x", NS.data), "muc#roomnick");
-  if (voice) return toast(t("{0} asks to write in {1}.", voice, conversationOf({ jid: from, kind: "room" }).title));
+  if (voice)
+    return toast(
+      t("{0} asks to write in {1}.", voice, conversationOf({ jid: from, kind: "room" }).title),
+    );
   if (attribute(inner, "type") !== "error") receiveContent(inner, carbon !== undefined);
 }
 
@@ -160,15 +208,26 @@ function receiveRequest(request: Element): void {
   const [from, id] = [attribute(request, "from") || me, attribute(request, "id")];
   const payload = child(request);
   const namespace = payload?.namespaceURI;
-  const isPush = from === me && attribute(request, "type") === "set" && (namespace === NS.roster || namespace === NS.blocking);
+  const isPush =
+    from === me &&
+    attribute(request, "type") === "set" &&
+    (namespace === NS.roster || namespace === NS.blocking);
   if (isPush) (namespace === NS.roster ? receiveRoster : receiveBlockingPush)(payload!);
-  if (isPush || namespace === "urn:xmpp:ping") return send(stx`<iq xmlns="jabber:client" type="result" to="${from}" id="${id}"/>`);
+  if (isPush || namespace === "urn:xmpp:ping")
+    return send(stx`<iq xmlns="jabber:client" type="result" to="${from}" id="${id}"/>`);
   if (namespace !== NS.discoInfo)
-    return send(stx`<iq xmlns="jabber:client" type="error" to="${from}" id="${id}"><error type="cancel"><service-unavailable xmlns="${NS.stanzas}"/></error></iq>`);
+    return send(
+      stx`<iq xmlns="jabber:client" type="error" to="${from}" id="${id}"><error type="cancel"><service-unavailable xmlns="${NS.stanzas}"/></error></iq>`,
+    );
   const content = stx`<identity category="client" type="web" name="${CLIENT_NAME}"/>${FEATURES.map((feature) => stx`<feature var="${feature}"/>`)}`;
   const node = attribute(payload, "node");
-  send(stx`<iq xmlns="jabber:client" type="result" to="${from}" id="${id}">${
-    node ? stx`<query xmlns="${NS.discoInfo}" node="${node}">${content}</query>` : stx`<query xmlns="${NS.discoInfo}">${content}</query>`}</iq>`);
+  send(
+    stx`<iq xmlns="jabber:client" type="result" to="${from}" id="${id}">${
+      node
+        ? stx`<query xmlns="${NS.discoInfo}" node="${node}">${content}</query>`
+        : stx`<query xmlns="${NS.discoInfo}">${content}</query>`
+    }</iq>`,
+  );
 }
 
 export function receive(stanza: Element): void {

@@ -13,6 +13,11 @@ export const wasReturned = (id: string) => isPageId(id) && stored().includes(id)
 
 export function setReturned(id: string, isReturned: boolean): void {
   if (!isPageId(id) || wasReturned(id) === isReturned) return;
-  const others = stored().split(" ").filter((one) => one && one !== id);
-  localStorage.setItem("returned", (isReturned ? [...others, id] : others).slice(-RETURNED_MAX).join(" "));
+  const others = stored()
+    .split(" ")
+    .filter((one) => one && one !== id);
+  localStorage.setItem(
+    "returned",
+    (isReturned ? [...others, id] : others).slice(-RETURNED_MAX).join(" "),
+  );
 }

@@ -75,7 +75,9 @@ export function occupantIdOf(stanza: Element): string {
 }
 
 export function statusCodes(stanza: Element): string[] {
-  return children(child(stanza, "x", NS.mucUser), "status").map((status) => attribute(status, "code"));
+  return children(child(stanza, "x", NS.mucUser), "status").map((status) =>
+    attribute(status, "code"),
+  );
 }
 
 export async function readInfo(jid: string): Promise<RoomInfo> {
@@ -115,30 +117,49 @@ function enter(room: Room, nick: string, mayCreate: boolean): Promise<boolean> {
     room.settle = (presence) => {
       clearTimeout(timer);
       room.settle = undefined;
-      if (presence && !presence.hasAttribute("type")) resolve(statusCodes(presence).includes("201"));
+      if (presence && !presence.hasAttribute("type"))
+        resolve(statusCodes(presence).includes("201"));
       else reject(presence ? new StanzaError(presence) : new NoAnswer());
     };
     room.nick = nick;
-    send(stx`<presence xmlns="jabber:client" to="${room.jid}/${nick}">${ownPayload(false)}<x xmlns="${NS.muc}"><history maxstanzas="${room.isLocal ? "0" : FOREIGN_HISTORY}"/>${
-      room.password && stx`<password>${room.password}</password>`}${mayCreate ? "" : stx`<existing xmlns="${INBOX}"/>`}</x></presence>`);
+    send(
+      stx`<presence xmlns="jabber:client" to="${room.jid}/${nick}">${ownPayload(false)}<x xmlns="${NS.muc}"><history maxstanzas="${room.isLocal ? "0" : FOREIGN_HISTORY}"/>${
+        room.password && stx`<password>${room.password}</password>`
+      }${mayCreate ? "" : stx`<existing xmlns="${INBOX}"/>`}</x></presence>`,
+    );
   });
 }
 
 async function tryNicks(room: Room, nick: string, mayCreate: boolean): Promise<boolean> {
   try {
     const isCreated = await enter(room, nick, mayCreate).catch((error: unknown) => {
-      if (!(error instanceof StanzaError) || !["conflict", "jid-malformed"].includes(error.condition)) throw error;
-      return enter(room, error.condition === "conflict" ? `${nick} (${localOf(me)})` : localOf(me), mayCreate);
+      if (
+        !(error instanceof StanzaError) ||
+        !["conflict", "jid-malformed"].includes(error.condition)
+      )
+        throw error;
+      return enter(
+        room,
+        error.condition === "conflict" ? `${nick} (${localOf(me)})` : localOf(me),
+        mayCreate,
+      );
     });
     if (isCreated && !mayCreate) {
       // Another server does not know <existing/>. The new room is still locked, and ends now.
       exit(room);
-      Object.assign(room, { problem: t("This room does not exist any more."), condition: "item-not-found" });
+      Object.assign(room, {
+        problem: t("This room does not exist any more."),
+        condition: "item-not-found",
+      });
     }
     return isCreated;
   } catch (error) {
     const isTemporary = !(error instanceof StanzaError) || error.isTemporary;
-    Object.assign(room, { phase: "out", problem: explainRefusal(error), condition: isTemporary ? "wait" : error.condition });
+    Object.assign(room, {
+      phase: "out",
+      problem: explainRefusal(error),
+      condition: isTemporary ? "wait" : error.condition,
+    });
     return false;
   } finally {
     changed();
@@ -154,7 +175,10 @@ export function join(room: Room, nick: string, mayCreate = false): Promise<boole
 }
 
 export function exit(room: Room): void {
-  if (room.phase !== "out") send(stx`<presence xmlns="jabber:client" to="${room.jid}/${room.nick}" type="unavailable"/>`);
+  if (room.phase !== "out")
+    send(
+      stx`<presence xmlns="jabber:client" to="${room.jid}/${room.nick}" type="unavailable"/>`,
+    );
   room.phase = "out";
   room.occupants.clear();
 }
@@ -166,13 +190,18 @@ export function changeNick(room: Room, nick: string): Promise<void> {
       if (presence && !presence.hasAttribute("type")) resolve();
       else reject(presence ? new StanzaError(presence) : new NoAnswer());
     };
-    send(stx`<presence xmlns="jabber:client" to="${room.jid}/${nick}">${ownPayload(false)}</presence>`);
+    send(
+      stx`<presence xmlns="jabber:client" to="${room.jid}/${nick}">${ownPayload(false)}</presence>`,
+    );
   });
 }
 
 export function sendStatusToRooms(): void {
   for (const { jid, nick, phase } of rooms.values())
-    if (phase === "in") send(stx`<presence xmlns="jabber:client" to="${jid}/${nick}">${ownPayload(false)}</presence>`);
+    if (phase === "in")
+      send(
+        stx`<presence xmlns="jabber:client" to="${jid}/${nick}">${ownPayload(false)}</presence>`,
+      );
 }
 
 /** For a new session. */
@@ -189,8 +218,16 @@ function removed(room: Room, presence: Element): void {
   const codes = statusCodes(presence);
   const reason = textOf(child(x, "destroy") ?? child(x, "item"), "reason");
   const isFault = codes.includes("332") || codes.includes("333");
-  const cause = child(x, "destroy") ? t("This room was deleted.") : codes.includes("301") ? t("You are banned from this room.") : t("You were removed from this room.");
-  Object.assign(room, { phase: "out", problem: isFault ? t("The room cannot be reached.") : `${cause} ${reason}`.trim(), condition: isFault ? "wait" : "removed" });
+  const cause = child(x, "destroy")
+    ? t("This room was deleted.")
+    : codes.includes("301")
+      ? t("You are banned from this room.")
+      : t("You were removed from this room.");
+  Object.assign(room, {
+    phase: "out",
+    problem: isFault ? t("The room cannot be reached.") : `${cause} ${reason}`.trim(),
+    condition: isFault ? "wait" : "removed",
+  });
   room.occupants.clear();
 }
 
@@ -200,7 +237,8 @@ export function receiveOccupant(room: Room, presence: Element): boolean {
   const nick = resourceOf(attribute(presence, "from"));
   const item = child(child(presence, "x", NS.mucUser), "item");
   const codes = statusCodes(presence);
-  const isOwn = codes.includes("110") && (nick === room.nick || room.settle !== undefined || !room.self);
+  const isOwn =
+    codes.includes("110") && (nick === room.nick || room.settle !== undefined || !room.self);
   if (type === "error") room.settle?.(presence);
   if (type === "error" || room.phase === "out") return false;
   changed();
@@ -212,7 +250,13 @@ export function receiveOccupant(room: Room, presence: Element): boolean {
   }
   const jid = isOwn ? me : bare(attribute(item, "jid")) || undefined;
   const occupantId = occupantIdOf(presence);
-  room.occupants.set(nick, { nick, jid, affiliation: attribute(item, "affiliation"), role: attribute(item, "role"), state: readState(presence) });
+  room.occupants.set(nick, {
+    nick,
+    jid,
+    affiliation: attribute(item, "affiliation"),
+    role: attribute(item, "role"),
+    state: readState(presence),
+  });
   if (jid && occupantId) room.addresses.set(occupantId, jid);
   if (isOwn) {
     Object.assign(room, { phase: "in", nick, ownOccupantId: occupantId });

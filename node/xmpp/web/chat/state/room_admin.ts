@@ -18,24 +18,52 @@ function because(reason: string): Stanza | "" {
   return reason && stx`<reason>${reason}</reason>`;
 }
 
-export function setRole(room: Room, nick: string, role: "moderator" | "participant" | "visitor" | "none", reason = ""): Promise<unknown> {
+export function setRole(
+  room: Room,
+  nick: string,
+  role: "moderator" | "participant" | "visitor" | "none",
+  reason = "",
+): Promise<unknown> {
   return administer(room, [stx`<item nick="${nick}" role="${role}">${because(reason)}</item>`]);
 }
 
-export async function setAffiliation(room: Room, jids: string[], affiliation: Affiliation, reason = ""): Promise<void> {
-  await administer(room, jids.map((jid) => stx`<item jid="${jid}" affiliation="${affiliation}">${because(reason)}</item>`));
+export async function setAffiliation(
+  room: Room,
+  jids: string[],
+  affiliation: Affiliation,
+  reason = "",
+): Promise<void> {
+  await administer(
+    room,
+    jids.map(
+      (jid) => stx`<item jid="${jid}" affiliation="${affiliation}">${because(reason)}</item>`,
+    ),
+  );
   await loadMembers(room);
 }
 
 /** The lists that the user may not read are missing. */
 export async function loadMembers(room: Room): Promise<void> {
   const { jid, isAdmin } = room;
-  const kinds: Affiliation[] = isAdmin ? ["owner", "admin", "member", "outcast"] : ["owner", "admin", "member"];
-  const lists = await Promise.all(kinds.map(async (kind) => {
-    const answer = await iq("get", jid, stx`<query xmlns="${NS.mucAdmin}"><item affiliation="${kind}"/></query>`)
-      .catch((error: unknown) => (hasCondition(error, "forbidden", "not-allowed") ? undefined : Promise.reject(error as Error)));
-    return children(child(answer, "query"), "item").map((item) => [bare(attribute(item, "jid")), kind] as const);
-  }));
+  const kinds: Affiliation[] = isAdmin
+    ? ["owner", "admin", "member", "outcast"]
+    : ["owner", "admin", "member"];
+  const lists = await Promise.all(
+    kinds.map(async (kind) => {
+      const answer = await iq(
+        "get",
+        jid,
+        stx`<query xmlns="${NS.mucAdmin}"><item affiliation="${kind}"/></query>`,
+      ).catch((error: unknown) =>
+        hasCondition(error, "forbidden", "not-allowed")
+          ? undefined
+          : Promise.reject(error as Error),
+      );
+      return children(child(answer, "query"), "item").map(
+        (item) => [bare(attribute(item, "jid")), kind] as const,
+      );
+    }),
+  );
   room.members = new Map(lists.flat());
   changed();
 }
@@ -49,31 +77,59 @@ export async function invite(room: Room, jids: string[]): Promise<void> {
   }
   for (const jid of jids) {
     if (room.isAdmin || room.info?.features.has("muc_membersonly"))
-      send(stx`<message xmlns="jabber:client" to="${room.jid}" id="invite-${newId()}"><x xmlns="${NS.mucUser}"><invite to="${jid}"/></x></message>`);
+      send(
+        stx`<message xmlns="jabber:client" to="${room.jid}" id="invite-${newId()}"><x xmlns="${NS.mucUser}"><invite to="${jid}"/></x></message>`,
+      );
     else sendInvitation(conversationOf({ jid, kind: "chat" }), room.jid);
   }
 }
 
 export function setSubject({ jid }: Room, subject: string): void {
-  send(stx`<message xmlns="jabber:client" to="${jid}" type="groupchat" id="subject-${newId()}"><subject>${subject}</subject></message>`);
+  send(
+    stx`<message xmlns="jabber:client" to="${jid}" type="groupchat" id="subject-${newId()}"><subject>${subject}</subject></message>`,
+  );
 }
 
 export function requestVoice({ jid }: Room): void {
-  send(stx`<message xmlns="jabber:client" to="${jid}">${form(`${NS.muc}#request`, { "muc#role": "participant" })}</message>`);
+  send(
+    stx`<message xmlns="jabber:client" to="${jid}">${form(`${NS.muc}#request`, { "muc#role": "participant" })}</message>`,
+  );
 }
 
 export function moderate({ jid }: Room, stanzaId: string, reason: string): Promise<unknown> {
-  return iq("set", jid, stx`<moderate xmlns="${NS.moderate}" id="${stanzaId}"><retract xmlns="${NS.retract}"/>${because(reason)}</moderate>`);
+  return iq(
+    "set",
+    jid,
+    stx`<moderate xmlns="${NS.moderate}" id="${stanzaId}"><retract xmlns="${NS.retract}"/>${because(reason)}</moderate>`,
+  );
 }
 
 export async function readConfiguration({ jid }: Room): Promise<Element[]> {
-  return children(child(child(await iq("get", jid, stx`<query xmlns="${NS.mucOwner}"/>`), "query"), "x", NS.data), "field");
+  return children(
+    child(
+      child(await iq("get", jid, stx`<query xmlns="${NS.mucOwner}"/>`), "query"),
+      "x",
+      NS.data,
+    ),
+    "field",
+  );
 }
 
-export async function configure(room: Room, fields: Record<string, string | string[]>): Promise<void> {
-  await iq("set", room.jid, stx`<query xmlns="${NS.mucOwner}">${form(`${NS.muc}#roomconfig`, fields)}</query>`);
+export async function configure(
+  room: Room,
+  fields: Record<string, string | string[]>,
+): Promise<void> {
+  await iq(
+    "set",
+    room.jid,
+    stx`<query xmlns="${NS.mucOwner}">${form(`${NS.muc}#roomconfig`, fields)}</query>`,
+  );
 }
 
 export function destroy({ jid }: Room, reason: string): Promise<unknown> {
-  return iq("set", jid, stx`<query xmlns="${NS.mucOwner}"><destroy>${because(reason)}</destroy></query>`);
+  return iq(
+    "set",
+    jid,
+    stx`<query xmlns="${NS.mucOwner}"><destroy>${because(reason)}</destroy></query>`,
+  );
 }

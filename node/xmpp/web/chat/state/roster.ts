@@ -34,10 +34,13 @@ export function groupNames(): string[] {
 
 export function receiveRoster(query: Element | undefined): void {
   for (const item of children(query, "item")) {
-    const [jid = "", name = "", subscription = ""] = ["jid", "name", "subscription"].map((key) => attribute(item, key));
+    const [jid = "", name = "", subscription = ""] = ["jid", "name", "subscription"].map(
+      (key) => attribute(item, key),
+    );
     const groups = children(item, "group").map((group) => group.textContent);
     if (subscription === "remove") contacts.delete(jid);
-    else contacts.set(jid, { jid, name, groups, subscription, isAsked: item.hasAttribute("ask") });
+    else
+      contacts.set(jid, { jid, name, groups, subscription, isAsked: item.hasAttribute("ask") });
     if (subscription === "remove" || showsPresenceTo(jid)) requests.delete(jid);
   }
   rosterVersion++;
@@ -58,7 +61,11 @@ function sendSubscription(jid: string, type: string): void {
 export async function saveContact(jid: string, name: string, groups: string[]): Promise<void> {
   const isNew = !contacts.has(jid);
   const inner = groups.map((group) => stx`<group>${group}</group>`);
-  await iq("set", me, stx`<query xmlns="${NS.roster}">${name ? stx`<item jid="${jid}" name="${name}">${inner}</item>` : stx`<item jid="${jid}">${inner}</item>`}</query>`);
+  await iq(
+    "set",
+    me,
+    stx`<query xmlns="${NS.roster}">${name ? stx`<item jid="${jid}" name="${name}">${inner}</item>` : stx`<item jid="${jid}">${inner}</item>`}</query>`,
+  );
   if (isNew) askForPresence(jid);
 }
 
@@ -67,7 +74,11 @@ export function askForPresence(jid: string): void {
 }
 
 export function removeContact(jid: string): Promise<unknown> {
-  return iq("set", me, stx`<query xmlns="${NS.roster}"><item jid="${jid}" subscription="remove"/></query>`);
+  return iq(
+    "set",
+    me,
+    stx`<query xmlns="${NS.roster}"><item jid="${jid}" subscription="remove"/></query>`,
+  );
 }
 
 export function answerRequest(jid: string, isAccepted: boolean): void {
@@ -98,5 +109,11 @@ export async function loadBlocked(): Promise<void> {
 
 export function setBlocked(jid: string, isBlocked: boolean): Promise<unknown> {
   const item = stx`<item jid="${jid}"/>`;
-  return iq("set", me, isBlocked ? stx`<block xmlns="${NS.blocking}">${item}</block>` : stx`<unblock xmlns="${NS.blocking}">${item}</unblock>`);
+  return iq(
+    "set",
+    me,
+    isBlocked
+      ? stx`<block xmlns="${NS.blocking}">${item}</block>`
+      : stx`<unblock xmlns="${NS.blocking}">${item}</unblock>`,
+  );
 }

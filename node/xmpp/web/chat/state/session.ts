@@ -40,10 +40,16 @@ async function leave(notice: string): Promise<void> {
   if (isLeaving && notice) return;
   isLeaving = true;
   closeNotifications();
-  await Promise.race([Promise.allSettled([stream.end(), revoke(stream.account)]), new Promise((resolve) => setTimeout(resolve, LOGOUT_MS))]);
+  await Promise.race([
+    Promise.allSettled([stream.end(), revoke(stream.account)]),
+    new Promise((resolve) => setTimeout(resolve, LOGOUT_MS)),
+  ]);
   if (notice && unsent().length > 0) {
     forgetAccount(stream.account);
-    await new Promise<void>((proceed) => ((farewell = { notice, proceed }), changed()));
+    await new Promise<void>((proceed) => {
+      farewell = { notice, proceed };
+      changed();
+    });
   }
   returnToLogin(stream.account, notice);
 }
@@ -56,7 +62,10 @@ export function logOut(): Promise<void> {
 /** The server ends the user's sessions as the change succeeds. */
 export function changeOwnPassword(current: string, next: string): Promise<void> {
   const change = changePassword(stream.account.home!, current, next);
-  passwordChange = change.then(() => leave(t("Your password was changed. Sign in again.")), () => {});
+  passwordChange = change.then(
+    () => leave(t("Your password was changed. Sign in again.")),
+    () => {},
+  );
   return change;
 }
 
@@ -70,16 +79,28 @@ function announce(): void {
 
 /** Until it succeeds, or the session ends. */
 async function keepTrying(action: () => Promise<void>): Promise<void> {
-  for (const session = sessionNumber; session === sessionNumber; await new Promise((resolve) => setTimeout(resolve, RETRY_MS))) {
+  for (
+    const session = sessionNumber;
+    session === sessionNumber;
+    await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
+  ) {
     const attempt = action();
     quietly(attempt);
-    if (await attempt.then(() => true, () => false)) return;
+    if (
+      await attempt.then(
+        () => true,
+        () => false,
+      )
+    )
+      return;
   }
 }
 
 /** It follows the initial presence, so that no message falls between the archive and the live stream. */
 function catchUp(): void {
-  void loadList().then(() => view.open && !view.open.isListed && quietly(refresh(view.open.jid)));
+  void loadList().then(
+    () => view.open && !view.open.isListed && quietly(refresh(view.open.jid)),
+  );
   void keepTrying(joinRooms);
   if (!view.open?.room) void loadOpen();
 }
@@ -91,7 +112,8 @@ async function begin(): Promise<void> {
   forgetPresence();
   forgetOccupancy();
   refreshPeople();
-  for (const { counter, room } of conversations.values()) if (room?.isLocal !== false) counter.forgetPosition(); // no server has that of another's room
+  for (const { counter, room } of conversations.values())
+    if (room?.isLocal !== false) counter.forgetPosition(); // no server has that of another's room
   quietly(iq("set", me, stx`<enable xmlns="${NS.carbons}"/>`));
   quietly(loadBlocked());
   void keepTrying(loadRoster);
@@ -104,7 +126,11 @@ async function begin(): Promise<void> {
 }
 
 function hasUnsaved(): boolean {
-  return unsent().length > 0 || uploads.size > 0 || [...conversations.values()].some(({ draft }) => draft.text.trim() || draft.files.length > 0);
+  return (
+    unsent().length > 0 ||
+    uploads.size > 0 ||
+    [...conversations.values()].some(({ draft }) => draft.text.trim() || draft.files.length > 0)
+  );
 }
 
 /** next: connected. */
@@ -115,7 +141,8 @@ export function startSession(next: Stream): void {
     if (announced !== undefined) announce();
     updateSubscriptions();
   });
-  addEventListener("storage", () => { // another tab may have changed the returned messages
+  addEventListener("storage", () => {
+    // another tab may have changed the returned messages
     for (const { timeline } of conversations.values()) timeline.invalidate();
     changed();
   });
@@ -123,7 +150,10 @@ export function startSession(next: Stream): void {
   onChange(updateAlerts);
   for (const event of ["focus", "visibilitychange"]) addEventListener(event, changed);
   addEventListener("popstate", () => !history.state && closeConversation());
-  addEventListener("beforeunload", (event) => !isLeaving && hasUnsaved() && event.preventDefault());
+  addEventListener(
+    "beforeunload",
+    (event) => !isLeaving && hasUnsaved() && event.preventDefault(),
+  );
   setInterval(changed, 10 * 60_000); // "Today" becomes "Yesterday"
   logouts.onmessage = ({ data }) => data === me && void leave("");
   const open = load<Address>("open");
@@ -136,6 +166,7 @@ export function startSession(next: Stream): void {
       quietly(begin());
     },
     resumed: () => announced !== undefined && catchUp(),
-    refused: () => void passwordChange.then(() => leave(t("Your session has ended. Sign in again."))),
+    refused: () =>
+      void passwordChange.then(() => leave(t("Your session has ended. Sign in again."))),
   });
 }

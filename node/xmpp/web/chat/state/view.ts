@@ -23,13 +23,20 @@ export const view = {
 };
 
 export function isReading(conversation: Conversation): boolean {
-  return view.open === conversation && view.isAtBottom && conversation.isCurrent && !conversation.timeline.hasNewer &&
-    document.visibilityState === "visible" && document.hasFocus();
+  return (
+    view.open === conversation &&
+    view.isAtBottom &&
+    conversation.isCurrent &&
+    !conversation.timeline.hasNewer &&
+    document.visibilityState === "visible" &&
+    document.hasFocus()
+  );
 }
 
 export function read(conversation: Conversation): void {
   const { last } = conversation.counter.summary;
-  if (markRead(conversation) && last && last.author !== ME && isContent(last)) sendDisplayed(conversation, last);
+  if (markRead(conversation) && last && last.author !== ME && isContent(last))
+    sendDisplayed(conversation, last);
 }
 
 /** After every change, and when the window gets the focus. */
@@ -47,7 +54,8 @@ export async function loadOpen(): Promise<void> {
 }
 
 export function trimIfUnseen(conversation: Conversation): void {
-  if (view.open !== conversation || view.isAtBottom || conversation.timeline.hasNewer) conversation.timeline.trim(KEPT_ITEMS);
+  if (view.open !== conversation || view.isAtBottom || conversation.timeline.hasNewer)
+    conversation.timeline.trim(KEPT_ITEMS);
 }
 
 /** at: a search result, whose context is shown. */
@@ -67,7 +75,13 @@ export function openConversation(address: Address, at?: Item): Conversation {
   if (at) void conversation.showContext(at);
   else {
     view.focusRequests++;
-    void loadOpen().then(() => view.open === conversation && !conversation.problem && document.hasFocus() && read(conversation));
+    void loadOpen().then(
+      () =>
+        view.open === conversation &&
+        !conversation.problem &&
+        document.hasFocus() &&
+        read(conversation),
+    );
   }
   changedNow();
   return conversation;

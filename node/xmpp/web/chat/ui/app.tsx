@@ -27,7 +27,8 @@ function onKeyDown(event: KeyboardEvent): void {
     focusFinder();
   } else if (event.altKey && (event.key === "ArrowDown" || event.key === "ArrowUp")) {
     const all = listed();
-    const next = all[all.findIndex((one) => one === view.open) + (event.key === "ArrowDown" ? 1 : -1)];
+    const next =
+      all[all.findIndex((one) => one === view.open) + (event.key === "ArrowDown" ? 1 : -1)];
     event.preventDefault();
     if (next) openConversation(next);
   }
@@ -36,8 +37,18 @@ function onKeyDown(event: KeyboardEvent): void {
 function Welcome() {
   const { name } = person(me);
   const starts = [
-    [MessageSquarePlus, t("Write to a colleague"), t("Find anybody by name or number."), focusFinder],
-    [Users, t("Create a room"), t("A lasting place for a team or a topic."), () => showNewRoom()],
+    [
+      MessageSquarePlus,
+      t("Write to a colleague"),
+      t("Find anybody by name or number."),
+      focusFinder,
+    ],
+    [
+      Users,
+      t("Create a room"),
+      t("A lasting place for a team or a topic."),
+      () => showNewRoom(),
+    ],
     [Compass, t("Browse rooms"), t("Join the public rooms."), showBrowseRooms],
   ] as const;
   return (
@@ -46,7 +57,15 @@ function Welcome() {
       <h1>{name ? t("Welcome, {0}", name) : t("Welcome")}</h1>
       <p>{t("Choose a conversation, or start a new one.")}</p>
       <div class="starts">
-        {starts.map(([Icon, title, text, action]) => <button onClick={action}><span class="emblem"><Icon /></span><strong>{title}</strong><small>{text}</small></button>)}
+        {starts.map(([Icon, title, text, action]) => (
+          <button onClick={action}>
+            <span class="emblem">
+              <Icon />
+            </span>
+            <strong>{title}</strong>
+            <small>{text}</small>
+          </button>
+        ))}
       </div>
     </main>
   );
@@ -55,11 +74,26 @@ function Welcome() {
 function Farewell({ notice, proceed }: NonNullable<typeof farewell>) {
   return (
     <main id="login">
-      <form onSubmit={(event) => (event.preventDefault(), proceed())}>
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          proceed();
+        }}
+      >
         <h1>{t("These messages were not sent")}</h1>
         <Problem text={notice} />
-        {unsent().map(({ conversation, item: { body, file } }) => (body || file) && <label class="field">{conversation.title}<textarea readOnly value={body || file?.url} /></label>)}
-        <button type="submit" class="button primary">{t("Sign in")}</button>
+        {unsent().map(
+          ({ conversation, item: { body, file } }) =>
+            (body || file) && (
+              <label class="field">
+                {conversation.title}
+                <textarea readOnly value={body || file?.url} />
+              </label>
+            ),
+        )}
+        <button type="submit" class="button primary">
+          {t("Sign in")}
+        </button>
       </form>
     </main>
   );
@@ -72,12 +106,25 @@ export function App() {
   return (
     <>
       <Banner />
-      <div id="app" class={open ? "has-open" : ""} data-ready={stream.isConnected && list.isLoaded} data-resource={resourceOf(stream.jid)}>
+      <div
+        id="app"
+        class={open ? "has-open" : ""}
+        data-ready={stream.isConnected && list.isLoaded}
+        data-resource={resourceOf(stream.jid)}
+      >
         <Sidebar />
         {open ? <ConversationView key={open.jid} conversation={open} /> : <Welcome />}
       </div>
-      <div class="toasts" role="status">{toasts.map(({ text, isProblem }) => <p key={text} class={isProblem ? "bad" : ""}>{text}</p>)}</div>
-      <div class="unseen" role="log">{spoken}</div>
+      <div class="toasts" role="status">
+        {toasts.map(({ text, isProblem }) => (
+          <p key={text} class={isProblem ? "bad" : ""}>
+            {text}
+          </p>
+        ))}
+      </div>
+      <div class="unseen" role="log">
+        {spoken}
+      </div>
       <Layers />
     </>
   );

@@ -28,23 +28,54 @@ interface AvatarProps {
 /** It is decoration: the name and the state are also given as text. */
 export function Avatar({ jid, name = nameOf(jid ?? ""), size = "medium", state }: AvatarProps) {
   const photo = jid && photoOf(jid);
-  if (isServer(jid ?? name)) return <span class={`avatar ${size} square tint-0`} aria-hidden><Megaphone /></span>;
+  if (isServer(jid ?? name))
+    return (
+      <span class={`avatar ${size} square tint-0`} aria-hidden>
+        <Megaphone />
+      </span>
+    );
   return (
-    <span class={`avatar ${size} color-${colorIndex(jid ?? name, COLORS)}`} data-initials={photo ? "" : initials(name)} aria-hidden>
+    <span
+      class={`avatar ${size} color-${colorIndex(jid ?? name, COLORS)}`}
+      data-initials={photo ? "" : initials(name)}
+      aria-hidden
+    >
       {photo && <img src={photo} alt="" />}
       {state && <Dot state={state} />}
     </span>
   );
 }
 
-export function RoomAvatar({ jid, hash = "", size = "medium" }: { jid: string; hash?: string; size?: Size }) {
+export function RoomAvatar({
+  jid,
+  hash = "",
+  size = "medium",
+}: {
+  jid: string;
+  hash?: string;
+  size?: Size;
+}) {
   const photo = photoOf(jid, hash);
-  return <span class={`avatar ${size} square tint-${colorIndex(jid, COLORS)}`} aria-hidden>{photo ? <img src={photo} alt="" /> : <Hash />}</span>;
+  return (
+    <span class={`avatar ${size} square tint-${colorIndex(jid, COLORS)}`} aria-hidden>
+      {photo ? <img src={photo} alt="" /> : <Hash />}
+    </span>
+  );
 }
 
-export function ConversationAvatar({ conversation: { jid, kind, room }, size }: { conversation: Conversation; size?: Size }) {
+export function ConversationAvatar({
+  conversation: { jid, kind, room },
+  size,
+}: {
+  conversation: Conversation;
+  size?: Size;
+}) {
   if (room) return <RoomAvatar jid={jid} hash={room.info?.photo} size={size} />;
-  return kind === "private" ? <Avatar name={resourceOf(jid)} size={size} /> : <Avatar jid={jid} size={size} state={stateOf(jid)} />;
+  return kind === "private" ? (
+    <Avatar name={resourceOf(jid)} size={size} />
+  ) : (
+    <Avatar jid={jid} size={size} state={stateOf(jid)} />
+  );
 }
 
 /** The state of anybody, also of a colleague who is not a contact. */

@@ -9,8 +9,19 @@ const GRACE_MS = 700; // a failover is usually faster
 
 /** A page cannot tell a server that is down from a certificate that the browser distrusts. Opening it shows which. */
 export function Unreachable({ servers }: { servers: string[] }) {
-  return <>{t("These servers cannot be reached:")} {servers.map((server, index) =>
-    <>{index > 0 && ", "}<a href={`https://${server}/chat/licenses.txt`} target="_blank" rel="noreferrer">{server}</a></>)}</>;
+  return (
+    <>
+      {t("These servers cannot be reached:")}{" "}
+      {servers.map((server, index) => (
+        <>
+          {index > 0 && ", "}
+          <a href={`https://${server}/chat/licenses.txt`} target="_blank" rel="noreferrer">
+            {server}
+          </a>
+        </>
+      ))}
+    </>
+  );
 }
 
 export function Banner() {
@@ -22,11 +33,18 @@ export function Banner() {
   }, [isConnected]);
   return (
     <div id="reconnecting" role="status">
-      {isShown && !isConnected && <p>
-        <CloudOff />
-        <span><strong>{t("Reconnecting…")}</strong> {t("What you write is sent afterwards.")} {unreachable.length > 0 && <Unreachable servers={unreachable} />}</span>
-        <button class="link" onClick={() => stream.retry()}>{t("Try now")}</button>
-      </p>}
+      {isShown && !isConnected && (
+        <p>
+          <CloudOff />
+          <span>
+            <strong>{t("Reconnecting…")}</strong> {t("What you write is sent afterwards.")}{" "}
+            {unreachable.length > 0 && <Unreachable servers={unreachable} />}
+          </span>
+          <button class="link" onClick={() => stream.retry()}>
+            {t("Try now")}
+          </button>
+        </p>
+      )}
     </div>
   );
 }

@@ -12,16 +12,37 @@ function spanOf(span: Span): ComponentChildren {
     const Tag = TAGS[span.kind];
     return <Tag>{span.spans.map(spanOf)}</Tag>;
   }
-  if (span.kind === "mention") return <span class={span.jid === me ? "mention is-own" : "mention"}>{span.text}</span>;
-  if (span.kind === "link") return <a href={span.text} target="_blank" rel="noreferrer">{span.text}</a>;
+  if (span.kind === "mention")
+    return <span class={span.jid === me ? "mention is-own" : "mention"}>{span.text}</span>;
+  if (span.kind === "link")
+    return (
+      <a href={span.text} target="_blank" rel="noreferrer">
+        {span.text}
+      </a>
+    );
   return span.kind === "code" ? <code>{span.text}</code> : span.text;
 }
 
-export function Body({ text, mentions, isUnstyled }: { text: string; mentions: Mention[]; isUnstyled?: boolean }) {
+export function Body({
+  text,
+  mentions,
+  isUnstyled,
+}: {
+  text: string;
+  mentions: Mention[];
+  isUnstyled?: boolean;
+}) {
   return (
     <div class={isOnlyEmoji(text) ? "text is-emoji" : "text"} dir="auto">
       {blocksOf(text, mentions, isUnstyled).map((block) =>
-        block.kind === "pre" ? <pre>{block.text}</pre> : block.kind === "quote" ? <blockquote>{block.spans.map(spanOf)}</blockquote> : block.spans.map(spanOf))}
+        block.kind === "pre" ? (
+          <pre>{block.text}</pre>
+        ) : block.kind === "quote" ? (
+          <blockquote>{block.spans.map(spanOf)}</blockquote>
+        ) : (
+          block.spans.map(spanOf)
+        ),
+      )}
     </div>
   );
 }

@@ -1,6 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // A person's card, and what the user can do with a person.
-import { AtSign, Ban, BellPlus, Contact, Ellipsis, Eye, House, Mail, MessageSquare, Pencil, Phone, Smartphone, UserMinus, UserPlus } from "lucide-preact";
+import {
+  AtSign,
+  Ban,
+  BellPlus,
+  Contact,
+  Ellipsis,
+  Eye,
+  House,
+  Mail,
+  MessageSquare,
+  Pencil,
+  Phone,
+  Smartphone,
+  UserMinus,
+  UserPlus,
+} from "lucide-preact";
 import { useEffect } from "preact/hooks";
 import { t } from "../i18n";
 import { telUrl } from "../model/format";
@@ -8,7 +23,14 @@ import { me, quietly, report } from "../state/client";
 import { completeCard, nameOf, person } from "../state/people";
 import { preferences, setPreferences } from "../state/preferences";
 import { stateOf } from "../state/presence";
-import { askForPresence, blocked, contacts, removeContact, seesPresenceOf, setBlocked } from "../state/roster";
+import {
+  askForPresence,
+  blocked,
+  contacts,
+  removeContact,
+  seesPresenceOf,
+  setBlocked,
+} from "../state/roster";
 import { openConversation } from "../state/view";
 import { Avatar, Dot, StateText, useWatchedState } from "./avatar";
 import { showAddContact, showEditContact } from "./contact_dialogs";
@@ -24,16 +46,49 @@ export function personMenu(jid: string, hasCard = true): MenuItems {
   return [
     hasCard && { label: t("Show the profile"), icon: Contact, action: () => showCard(jid) },
     (isAwaited || (stateOf(jid)?.show ?? "online") !== "online") && {
-      label: isAwaited ? t("Cancel the alert") : t("Alert me when available"), icon: BellPlus,
-      action: () => setPreferences({ awaited: isAwaited ? awaited.filter((one) => one !== jid) : [...awaited, jid] }),
+      label: isAwaited ? t("Cancel the alert") : t("Alert me when available"),
+      icon: BellPlus,
+      action: () =>
+        setPreferences({
+          awaited: isAwaited ? awaited.filter((one) => one !== jid) : [...awaited, jid],
+        }),
     },
-    isContact ? { label: t("Edit the contact"), icon: Pencil, action: () => showEditContact(jid) } : { label: t("Add to contacts"), icon: UserPlus, action: () => showAddContact(jid) },
-    isContact && !seesPresenceOf(jid) && { label: t("Ask to see the status"), icon: Eye, action: () => askForPresence(jid) },
+    isContact
+      ? { label: t("Edit the contact"), icon: Pencil, action: () => showEditContact(jid) }
+      : { label: t("Add to contacts"), icon: UserPlus, action: () => showAddContact(jid) },
+    isContact &&
+      !seesPresenceOf(jid) && {
+        label: t("Ask to see the status"),
+        icon: Eye,
+        action: () => askForPresence(jid),
+      },
     "-",
-    isContact && { label: t("Remove from contacts"), icon: UserMinus, isDanger: true,
-      action: () => confirm(t("Remove from contacts"), t("You and {0} will no longer see each other's status.", name), t("Remove"), () => removeContact(jid)) },
-    blocked.has(jid) ? { label: t("Unblock"), icon: Ban, action: () => report(setBlocked(jid, false)) } : { label: t("Block"), icon: Ban, isDanger: true,
-      action: () => confirm(t("Block"), t("{0} will not be able to write to you or see your status.", name), t("Block"), () => setBlocked(jid, true)) },
+    isContact && {
+      label: t("Remove from contacts"),
+      icon: UserMinus,
+      isDanger: true,
+      action: () =>
+        confirm(
+          t("Remove from contacts"),
+          t("You and {0} will no longer see each other's status.", name),
+          t("Remove"),
+          () => removeContact(jid),
+        ),
+    },
+    blocked.has(jid)
+      ? { label: t("Unblock"), icon: Ban, action: () => report(setBlocked(jid, false)) }
+      : {
+          label: t("Block"),
+          icon: Ban,
+          isDanger: true,
+          action: () =>
+            confirm(
+              t("Block"),
+              t("{0} will not be able to write to you or see your status.", name),
+              t("Block"),
+              () => setBlocked(jid, true),
+            ),
+        },
   ];
 }
 
@@ -54,9 +109,25 @@ export function Card({ jid }: { jid: string }) {
       <h3>{nameOf(jid)}</h3>
       {name && name !== nameOf(jid) && <p>{name}</p>}
       {(title || department) && <p>{[title, department].filter(Boolean).join(" · ")}</p>}
-      {state && <p class="state-line"><Dot state={state} /><StateText state={state} /></p>}
+      {state && (
+        <p class="state-line">
+          <Dot state={state} />
+          <StateText state={state} />
+        </p>
+      )}
       <ul class="facts">
-        {facts.map(([Icon, label, value, url]) => value && <li><Icon /><span class="lines"><small>{label}</small>{url ? <a href={url}>{value}</a> : <span>{value}</span>}</span></li>)}
+        {facts.map(
+          ([Icon, label, value, url]) =>
+            value && (
+              <li>
+                <Icon />
+                <span class="lines">
+                  <small>{label}</small>
+                  {url ? <a href={url}>{value}</a> : <span>{value}</span>}
+                </span>
+              </li>
+            ),
+        )}
       </ul>
     </div>
   );
@@ -66,10 +137,29 @@ function CardDialog({ jid }: { jid: string }) {
   const close = useClose();
   return (
     <Dialog title={t("Profile")} look="narrow">
-      <div class="dialog-body"><Card jid={jid} /></div>
+      <div class="dialog-body">
+        <Card jid={jid} />
+      </div>
       <div class="dialog-foot">
-        <button class="button primary wide" data-first onClick={() => (close(), openConversation({ jid, kind: "chat" }))}><MessageSquare />{t("Send a message")}</button>
-        {jid !== me && <IconButton icon={Ellipsis} label={t("More")} hasMenu onClick={(anchor) => showMenu(anchor, nameOf(jid), personMenu(jid, false))} />}
+        <button
+          class="button primary wide"
+          data-first
+          onClick={() => {
+            close();
+            openConversation({ jid, kind: "chat" });
+          }}
+        >
+          <MessageSquare />
+          {t("Send a message")}
+        </button>
+        {jid !== me && (
+          <IconButton
+            icon={Ellipsis}
+            label={t("More")}
+            hasMenu
+            onClick={(anchor) => showMenu(anchor, nameOf(jid), personMenu(jid, false))}
+          />
+        )}
       </div>
     </Dialog>
   );

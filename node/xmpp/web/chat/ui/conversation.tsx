@@ -1,6 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // The open conversation: its heading, messages, message field and side panel.
-import { ArrowLeft, Bell, BellOff, CheckCheck, EllipsisVertical, EyeOff, Info, Lock, Paperclip, Phone, Search, UserPlus, Users, X } from "lucide-preact";
+import {
+  ArrowLeft,
+  Bell,
+  BellOff,
+  CheckCheck,
+  EllipsisVertical,
+  EyeOff,
+  Info,
+  Lock,
+  Paperclip,
+  Phone,
+  Search,
+  UserPlus,
+  Users,
+  X,
+} from "lucide-preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { t } from "../i18n";
 import type { Message } from "../model/fold";
@@ -26,13 +41,28 @@ import { IconButton, isComposing } from "./widgets";
 
 export function conversationMenu(conversation: Conversation): MenuItems {
   const { jid, kind, isMuted, isListed, room, counter } = conversation;
-  const hideIt = () => report(hide(conversation).then(() => view.open === conversation && back()));
+  const hideIt = () =>
+    report(hide(conversation).then(() => view.open === conversation && back()));
   return [
-    counter.summary.unread > 0 && { label: t("Mark as read"), icon: CheckCheck, action: () => read(conversation) },
-    isListed && { label: isMuted ? t("Unmute") : t("Mute"), icon: isMuted ? Bell : BellOff, action: () => report(setMuted(conversation, !isMuted)) },
-    isListed && !room && { label: t("Hide until the next message"), icon: EyeOff, action: hideIt },
+    counter.summary.unread > 0 && {
+      label: t("Mark as read"),
+      icon: CheckCheck,
+      action: () => read(conversation),
+    },
+    isListed && {
+      label: isMuted ? t("Unmute") : t("Mute"),
+      icon: isMuted ? Bell : BellOff,
+      action: () => report(setMuted(conversation, !isMuted)),
+    },
+    isListed &&
+      !room && { label: t("Hide until the next message"), icon: EyeOff, action: hideIt },
     "-",
-    kind === "chat" && jid !== me && { label: t("Start a group chat"), icon: Users, action: () => showNewRoom([jid]) },
+    kind === "chat" &&
+      jid !== me && {
+        label: t("Start a group chat"),
+        icon: Users,
+        action: () => showNewRoom([jid]),
+      },
     ...(room ? roomMenu(conversation) : kind === "chat" ? personMenu(jid) : []),
   ];
 }
@@ -41,14 +71,19 @@ function back(): void {
   const jid = view.open?.jid ?? "";
   if (history.state) history.back();
   closeConversation();
-  setTimeout(() => document.querySelector<HTMLElement>(`#sidebar .row[data-jid="${CSS.escape(jid)}"]`)?.focus());
+  setTimeout(() =>
+    document
+      .querySelector<HTMLElement>(`#sidebar .row[data-jid="${CSS.escape(jid)}"]`)
+      ?.focus(),
+  );
 }
 
 function Heading({ conversation }: { conversation: Conversation }) {
   const { jid, kind, room, title, isMuted } = conversation;
   const state = useWatchedState(kind === "chat" ? jid : undefined);
   const { work = "", title: job = "" } = kind === "chat" ? person(jid) : {};
-  const toggle = (panel: typeof view.panel) => showPanel(view.panel === panel ? undefined : panel);
+  const toggle = (panel: typeof view.panel) =>
+    showPanel(view.panel === panel ? undefined : panel);
   const canAdd = room ? mayInvite(room) : kind === "chat" && jid !== me;
   const items = conversationMenu(conversation);
   return (
@@ -56,46 +91,137 @@ function Heading({ conversation }: { conversation: Conversation }) {
       <IconButton icon={ArrowLeft} label={t("Back")} look="only-narrow" onClick={back} />
       <ConversationAvatar conversation={conversation} />
       <div class="lines">
-        <div class="line"><h1>{title}</h1>
-          {room?.info?.features.has("muc_membersonly") && <Lock role="img" aria-label={t("Private room")} />}{isMuted && <BellOff role="img" aria-label={t("Muted")} />}</div>
-        <small>{room ? room.subject || room.info?.description : state ? <StateText state={state} /> : kind === "chat" && (job || (title !== jid && jid))}</small>
+        <div class="line">
+          <h1>{title}</h1>
+          {room?.info?.features.has("muc_membersonly") && (
+            <Lock role="img" aria-label={t("Private room")} />
+          )}
+          {isMuted && <BellOff role="img" aria-label={t("Muted")} />}
+        </div>
+        <small>
+          {room ? (
+            room.subject || room.info?.description
+          ) : state ? (
+            <StateText state={state} />
+          ) : (
+            kind === "chat" && (job || (title !== jid && jid))
+          )}
+        </small>
       </div>
-      {work && jid !== me && <a class="icon-button only-wide" href={telUrl(work)} aria-label={t("Call {0}", work)} title={t("Call {0}", work)}><Phone /></a>}
-      {canAdd && <IconButton icon={UserPlus} label={t("Add people")} look="only-wide" onClick={() => (room ? showAddPeople(room) : showNewRoom([jid]))} />}
-      <IconButton icon={Search} label={t("Search messages")} isPressed={view.panel === "search"} onClick={() => toggle("search")} />
-      {(room || kind === "chat") && <IconButton icon={room ? Users : Info} label={t("Details")} isPressed={view.panel === "details"} onClick={() => toggle("details")} />}
-      {items.some((item) => typeof item === "object") && <IconButton icon={EllipsisVertical} label={t("More")} hasMenu onClick={(anchor) => showMenu(anchor, title, items)} />}
+      {work && jid !== me && (
+        <a
+          class="icon-button only-wide"
+          href={telUrl(work)}
+          aria-label={t("Call {0}", work)}
+          title={t("Call {0}", work)}
+        >
+          <Phone />
+        </a>
+      )}
+      {canAdd && (
+        <IconButton
+          icon={UserPlus}
+          label={t("Add people")}
+          look="only-wide"
+          onClick={() => (room ? showAddPeople(room) : showNewRoom([jid]))}
+        />
+      )}
+      <IconButton
+        icon={Search}
+        label={t("Search messages")}
+        isPressed={view.panel === "search"}
+        onClick={() => toggle("search")}
+      />
+      {(room || kind === "chat") && (
+        <IconButton
+          icon={room ? Users : Info}
+          label={t("Details")}
+          isPressed={view.panel === "details"}
+          onClick={() => toggle("details")}
+        />
+      )}
+      {items.some((item) => typeof item === "object") && (
+        <IconButton
+          icon={EllipsisVertical}
+          label={t("More")}
+          hasMenu
+          onClick={(anchor) => showMenu(anchor, title, items)}
+        />
+      )}
     </header>
   );
 }
 
 /** Why the user cannot write, and what helps. */
-function obstacle(conversation: Conversation): [text: string, verb?: string, action?: () => void] | undefined {
+function obstacle(
+  conversation: Conversation,
+): [text: string, verb?: string, action?: () => void] | undefined {
   const { jid, kind, room } = conversation;
   if (kind === "announcement") return [t("Nobody reads replies to announcements.")];
-  if (blocked.has(jid)) return [t("You have blocked {0}.", conversation.title), t("Unblock"), () => report(setBlocked(jid, false))];
-  if (room?.self?.role === "visitor") return [t("Only those whom a moderator allows can write here."), t("Ask to write"), () => (requestVoice(room), toast(t("The moderators were asked.")))];
+  if (blocked.has(jid))
+    return [
+      t("You have blocked {0}.", conversation.title),
+      t("Unblock"),
+      () => report(setBlocked(jid, false)),
+    ];
+  if (room?.self?.role === "visitor")
+    return [
+      t("Only those whom a moderator allows can write here."),
+      t("Ask to write"),
+      () => {
+        requestVoice(room);
+        toast(t("The moderators were asked."));
+      },
+    ];
   if (room?.phase !== "out" || ["", "wait"].includes(room.condition)) return undefined;
-  const askPassword = () => show(() => (
-    <FormDialog title={conversation.title} verb={t("Join")} submit={(value) => joinAndKeep(conversation, value("password"))}>
-      <Field label={t("The room's password")} name="password" required />
-    </FormDialog>
-  ));
-  return room.condition === "not-authorized" ? [room.problem, t("Enter the password"), askPassword] : [room.problem, t("Try again"), () => report(joinAndKeep(conversation))];
+  const askPassword = () =>
+    show(() => (
+      <FormDialog
+        title={conversation.title}
+        verb={t("Join")}
+        submit={(value) => joinAndKeep(conversation, value("password"))}
+      >
+        <Field label={t("The room's password")} name="password" required />
+      </FormDialog>
+    ));
+  return room.condition === "not-authorized"
+    ? [room.problem, t("Enter the password"), askPassword]
+    : [room.problem, t("Try again"), () => report(joinAndKeep(conversation))];
 }
 
 function Panel({ conversation }: { conversation: Conversation }) {
   const { jid, kind, room } = conversation;
   const title = view.panel === "search" ? t("Search messages") : t("Details");
   const panel = useRef<HTMLElement>(null);
-  const close = () => (view.focusRequests++, showPanel(undefined));
+  const close = () => {
+    view.focusRequests++;
+    showPanel(undefined);
+  };
   useLayoutEffect(() => {
-    if (document.activeElement?.closest(".heading")) (panel.current!.querySelector<HTMLElement>("input") ?? panel.current!.querySelector("button"))?.focus();
+    if (document.activeElement?.closest(".heading"))
+      (
+        panel.current!.querySelector<HTMLElement>("input") ??
+        panel.current!.querySelector("button")
+      )?.focus();
   }, [view.panel]);
   return (
-    <aside ref={panel} id="panel" aria-label={title} onKeyDown={(event) => event.key === "Escape" && !isComposing(event) && close()}>
-      <div class="heading"><h2>{title}</h2><IconButton icon={X} label={t("Close")} onClick={close} /></div>
-      {view.panel === "search" ? <SearchPanel conversation={conversation} /> : room ? <RoomPanel conversation={conversation} /> : <div class="scroller">{kind === "chat" && <Card jid={jid} />}</div>}
+    <aside
+      ref={panel}
+      id="panel"
+      aria-label={title}
+      onKeyDown={(event) => event.key === "Escape" && !isComposing(event) && close()}
+    >
+      <div class="heading">
+        <h2>{title}</h2>
+        <IconButton icon={X} label={t("Close")} onClick={close} />
+      </div>
+      {view.panel === "search" ? (
+        <SearchPanel conversation={conversation} />
+      ) : room ? (
+        <RoomPanel conversation={conversation} />
+      ) : (
+        <div class="scroller">{kind === "chat" && <Card jid={jid} />}</div>
+      )}
     </aside>
   );
 }
@@ -106,23 +232,59 @@ export function ConversationView({ conversation }: { conversation: Conversation 
   const [text, verb, action] = obstacle(conversation) ?? [];
   const { room, kind } = conversation;
   // Not every room is joined at the start.
-  useEffect(() => void (room?.phase === "out" && !room.condition && conversation.isListed && enter(conversation)), []);
+  useEffect(
+    () =>
+      void (
+        room?.phase === "out" &&
+        !room.condition &&
+        conversation.isListed &&
+        enter(conversation)
+      ),
+    [],
+  );
   const drag = (event: DragEvent) => {
     if (text || !event.dataTransfer?.types.includes("Files")) return;
     event.preventDefault();
     setDragging(event.type === "dragover");
     if (event.type === "drop") addFiles(conversation, event.dataTransfer.files);
   };
-  const begin = (mode: Context["mode"], message: Message) => (view.focusRequests++, setContext({ mode, message }));
+  const begin = (mode: Context["mode"], message: Message) => {
+    view.focusRequests++;
+    setContext({ mode, message });
+  };
   const hasPanel = view.panel === "search" || (view.panel && (room || kind === "chat"));
-  return <>
-    <main id="conversation" class={hasPanel ? "has-panel" : ""} data-jid={conversation.jid} onDragOver={drag} onDragLeave={drag} onDrop={drag}>
-      <Heading conversation={conversation} />
-      <Messages conversation={conversation} begin={text ? undefined : begin} />
-      {text ? <p class="obstacle" role="status">{text}{verb && <button class="button small" onClick={action}>{verb}</button>}</p>
-        : <Composer conversation={conversation} context={context} setContext={setContext} />}
-      {isDragging && <p class="drop"><Paperclip />{t("Drop files to attach them")}</p>}
-    </main>
-    {hasPanel && <Panel conversation={conversation} />}
-  </>;
+  return (
+    <>
+      <main
+        id="conversation"
+        class={hasPanel ? "has-panel" : ""}
+        data-jid={conversation.jid}
+        onDragOver={drag}
+        onDragLeave={drag}
+        onDrop={drag}
+      >
+        <Heading conversation={conversation} />
+        <Messages conversation={conversation} begin={text ? undefined : begin} />
+        {text ? (
+          <p class="obstacle" role="status">
+            {text}
+            {verb && (
+              <button class="button small" onClick={action}>
+                {verb}
+              </button>
+            )}
+          </p>
+        ) : (
+          <Composer conversation={conversation} context={context} setContext={setContext} />
+        )}
+        {isDragging && (
+          <p class="drop">
+            <Paperclip />
+            {t("Drop files to attach them")}
+          </p>
+        )}
+      </main>
+      {hasPanel && <Panel conversation={conversation} />}
+    </>
+  );
 }

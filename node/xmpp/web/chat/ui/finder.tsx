@@ -22,31 +22,47 @@ const ROOMS_MAX = 8;
 export function focusFinder(): void {
   const input = document.querySelector<HTMLInputElement>("#finder")!;
   if (!input.offsetParent) closeConversation(); // on a phone
-  setTimeout(() => (input.focus(), input.select()));
+  setTimeout(() => {
+    input.focus();
+    input.select();
+  });
 }
 
 /** Contacts at once, and then the directory's answer. A whole address stands for itself. */
 export function usePeople(typed: string) {
   const text = typed.trim();
-  const { data = [], problem, isLoading } = useRequest(text, () => (text ? searchPeople(text) : Promise.resolve([])), true);
+  const {
+    data = [],
+    problem,
+    isLoading,
+  } = useRequest(text, () => (text ? searchPeople(text) : Promise.resolve([])), true);
   if (!text) return { jids: [], problem: "", isLoading: false };
   const own = [...contacts.values()].filter(({ jid, name }) => matches(name || jid, text));
   const found = data.filter(({ name }) => !isLoading || matches(name, text));
   const jids = [...new Set([...own, ...found].map(({ jid }) => jid))].slice(0, PEOPLE_MAX);
   if (isAddress(text) && jids.length === 0 && !isLoading) jids.push(text.toLowerCase());
-  return { jids, problem: isLoading ? "" : problem && t("The directory search is not available."), isLoading };
+  return {
+    jids,
+    problem: isLoading ? "" : problem && t("The directory search is not available."),
+    isLoading,
+  };
 }
 
 export function PersonLines({ jid, isWatched = false }: { jid: string; isWatched?: boolean }) {
   const state = useWatchedState(isWatched ? jid : undefined);
   const { title, department, email } = person(jid);
-  return <>
-    <Avatar jid={jid} state={state} />
-    <span class="lines">
-      <span class="line"><strong>{nameOf(jid)}</strong><StateText state={state} /></span>
-      <small>{[title, department].filter(Boolean).join(" · ") || email || jid}</small>
-    </span>
-  </>;
+  return (
+    <>
+      <Avatar jid={jid} state={state} />
+      <span class="lines">
+        <span class="line">
+          <strong>{nameOf(jid)}</strong>
+          <StateText state={state} />
+        </span>
+        <small>{[title, department].filter(Boolean).join(" · ") || email || jid}</small>
+      </span>
+    </>
+  );
 }
 
 /** An address that is typed in full may be a room's, also at another server. */
@@ -54,11 +70,21 @@ export async function findRooms(text: string): Promise<FoundRoom[]> {
   if (!isAddress(text)) return searchRooms(text);
   const jid = text.toLowerCase();
   const info = await readInfo(jid).catch(() => undefined);
-  return info?.features.has("http://jabber.org/protocol/muc") ? [{ jid, name: info.name || jid, description: info.description }] : [];
+  return info?.features.has("http://jabber.org/protocol/muc")
+    ? [{ jid, name: info.name || jid, description: info.description }]
+    : [];
 }
 
 export function RoomLines({ room: { jid, name, description } }: { room: FoundRoom }) {
-  return <><RoomAvatar jid={jid} /><span class="lines"><strong>{name}</strong><small>{description || (jid.endsWith(`@${SERVICE}`) ? t("Room") : jid)}</small></span></>;
+  return (
+    <>
+      <RoomAvatar jid={jid} />
+      <span class="lines">
+        <strong>{name}</strong>
+        <small>{description || (jid.endsWith(`@${SERVICE}`) ? t("Room") : jid)}</small>
+      </span>
+    </>
+  );
 }
 
 /** children: what is shown while nothing is typed. */
@@ -66,9 +92,23 @@ export function Finder({ children }: { children: ComponentChildren }) {
   const [typed, setTyped] = useState("");
   const text = typed.trim();
   const people = usePeople(text);
-  const { data: found = [], isLoading } = useRequest(text, () => (text ? findRooms(text) : Promise.resolve([])), true);
-  const own = text ? listed().filter(({ room, title }) => room && matches(title, text)).map(({ jid, title }) => ({ jid, name: title, description: "" })) : [];
-  const rooms = [...own, ...found.filter(({ jid, name }) => text && !own.some((one) => one.jid === jid) && (!isLoading || matches(name, text)))].slice(0, ROOMS_MAX);
+  const { data: found = [], isLoading } = useRequest(
+    text,
+    () => (text ? findRooms(text) : Promise.resolve([])),
+    true,
+  );
+  const own = text
+    ? listed()
+        .filter(({ room, title }) => room && matches(title, text))
+        .map(({ jid, title }) => ({ jid, name: title, description: "" }))
+    : [];
+  const rooms = [
+    ...own,
+    ...found.filter(
+      ({ jid, name }) =>
+        text && !own.some((one) => one.jid === jid) && (!isLoading || matches(name, text)),
+    ),
+  ].slice(0, ROOMS_MAX);
   const jids = people.jids.filter((jid) => !rooms.some((room) => room.jid === jid));
   const count = jids.length + rooms.length;
   const { active, onKeyDown, option } = useOptions(text, count, (index) => {
@@ -76,25 +116,77 @@ export function Finder({ children }: { children: ComponentChildren }) {
     if (index < jids.length) openConversation({ jid: jids[index]!, kind: "chat" });
     else report(openRoom(rooms[index - jids.length]!.jid));
   });
-  return <>
-    <div class="search-box" role="search">
-      <Search />
-      <input id="finder" type="search" role="combobox" value={typed} maxLength={100} autocomplete="off" placeholder={t("Search people and rooms")}
-        aria-label={t("Search people and rooms")} aria-keyshortcuts="Control+K" aria-expanded={count > 0} aria-controls={count > 0 ? "found" : undefined}
-        aria-activedescendant={count > 0 ? `found-${active}` : undefined} onInput={(event) => setTyped(event.currentTarget.value)}
-        onKeyDown={(event) => onKeyDown(event) || (event.key === "Escape" && setTyped(""))} />
-    </div>
-    {!text ? children : <>
-      {count > 0 && <div id="found" class="scroller" role="listbox" aria-label={t("Search results")}>
-        {jids.length > 0 && <div role="group" aria-label={t("People")}><p class="caption" aria-hidden>{t("People")}</p>
-          {jids.map((jid, index) => <div key={jid} class="row" data-jid={jid} {...option("found", index)}><PersonLines jid={jid} isWatched /></div>)}</div>}
-        {rooms.length > 0 && <div role="group" aria-label={t("Rooms")}><p class="caption" aria-hidden>{t("Rooms")}</p>
-          {rooms.map((room, index) => <div key={room.jid} class="row" data-jid={room.jid} {...option("found", jids.length + index)}><RoomLines room={room} /></div>)}</div>}
-      </div>}
-      <div role="status" class={count > 0 ? "" : "scroller"}>
-        <Problem text={people.problem} />
-        {count === 0 && (people.isLoading || isLoading ? <Loading /> : <Empty icon={SearchX} title={t("Nothing was found.")}><p>{t("Try the beginning of a name, a number, or a whole address.")}</p></Empty>)}
+  return (
+    <>
+      <div class="search-box" role="search">
+        <Search />
+        <input
+          id="finder"
+          type="search"
+          role="combobox"
+          value={typed}
+          maxLength={100}
+          autocomplete="off"
+          placeholder={t("Search people and rooms")}
+          aria-label={t("Search people and rooms")}
+          aria-keyshortcuts="Control+K"
+          aria-expanded={count > 0}
+          aria-controls={count > 0 ? "found" : undefined}
+          aria-activedescendant={count > 0 ? `found-${active}` : undefined}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+          onKeyDown={(event) => onKeyDown(event) || (event.key === "Escape" && setTyped(""))}
+        />
       </div>
-    </>}
-  </>;
+      {!text ? (
+        children
+      ) : (
+        <>
+          {count > 0 && (
+            <div id="found" class="scroller" role="listbox" aria-label={t("Search results")}>
+              {jids.length > 0 && (
+                <div role="group" aria-label={t("People")}>
+                  <p class="caption" aria-hidden>
+                    {t("People")}
+                  </p>
+                  {jids.map((jid, index) => (
+                    <div key={jid} class="row" data-jid={jid} {...option("found", index)}>
+                      <PersonLines jid={jid} isWatched />
+                    </div>
+                  ))}
+                </div>
+              )}
+              {rooms.length > 0 && (
+                <div role="group" aria-label={t("Rooms")}>
+                  <p class="caption" aria-hidden>
+                    {t("Rooms")}
+                  </p>
+                  {rooms.map((room, index) => (
+                    <div
+                      key={room.jid}
+                      class="row"
+                      data-jid={room.jid}
+                      {...option("found", jids.length + index)}
+                    >
+                      <RoomLines room={room} />
+                    </div>
+                  ))}
+                </div>
+              )}
+            </div>
+          )}
+          <div role="status" class={count > 0 ? "" : "scroller"}>
+            <Problem text={people.problem} />
+            {count === 0 &&
+              (people.isLoading || isLoading ? (
+                <Loading />
+              ) : (
+                <Empty icon={SearchX} title={t("Nothing was found.")}>
+                  <p>{t("Try the beginning of a name, a number, or a whole address.")}</p>
+                </Empty>
+              ))}
+          </div>
+        </>
+      )}
+    </>
+  );
 }

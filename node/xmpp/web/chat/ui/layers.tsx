@@ -18,7 +18,10 @@ interface Layer {
 
 let layers: Layer[] = [];
 let count = 0;
-const Current = createContext({ remove: () => {}, element: { current: null as HTMLDialogElement | null } });
+const Current = createContext({
+  remove: () => {},
+  element: { current: null as HTMLDialogElement | null },
+});
 
 export function show(content: Layer["content"]): void {
   layers = [...layers, { key: ++count, content }];
@@ -35,7 +38,13 @@ function LayerFrame({ layer }: { layer: Layer }) {
 }
 
 export function Layers() {
-  return <>{layers.map((layer) => <LayerFrame key={layer.key} layer={layer} />)}</>;
+  return (
+    <>
+      {layers.map((layer) => (
+        <LayerFrame key={layer.key} layer={layer} />
+      ))}
+    </>
+  );
 }
 
 /** Returns the function that closes the component's layer. */
@@ -50,19 +59,34 @@ export function useClose(): () => void {
 function place(popover: HTMLElement, anchor: DOMRect): void {
   const { width, height } = popover.getBoundingClientRect();
   const left = anchor.left + width + MARGIN > innerWidth ? anchor.right - width : anchor.left;
-  const top = anchor.bottom + height + MARGIN > innerHeight ? anchor.top - height - 4 : anchor.bottom + 4;
+  const top =
+    anchor.bottom + height + MARGIN > innerHeight ? anchor.top - height - 4 : anchor.bottom + 4;
   popover.style.left = `${Math.max(MARGIN, Math.min(left, innerWidth - width - MARGIN))}px`;
   popover.style.top = `${Math.max(MARGIN, top)}px`;
 }
 
-function Modal({ label, look, anchor, children }: { label: string; look: string; anchor?: DOMRect; children: ComponentChildren }) {
+function Modal({
+  label,
+  look,
+  anchor,
+  children,
+}: {
+  label: string;
+  look: string;
+  anchor?: DOMRect;
+  children: ComponentChildren;
+}) {
   const { element, remove } = useContext(Current);
   const close = useClose();
   useLayoutEffect(() => {
     const dialog = element.current!;
     dialog.showModal();
     if (anchor) place(dialog, anchor);
-    dialog.querySelector<HTMLElement>("input:not([type=file], [type=hidden]), textarea, [data-first]")?.focus();
+    dialog
+      .querySelector<HTMLElement>(
+        "input:not([type=file], [type=hidden]), textarea, [data-first]",
+      )
+      ?.focus();
   }, []);
   const pressed = ({ target, clientX, clientY }: MouseEvent) => {
     const dialog = element.current;
@@ -70,22 +94,45 @@ function Modal({ label, look, anchor, children }: { label: string; look: string;
     const { left, right, top, bottom } = dialog.getBoundingClientRect();
     if (clientX < left || clientX > right || clientY < top || clientY > bottom) close();
   };
-  return <dialog ref={element} class={look} aria-label={label} onClose={remove} onClick={pressed}>{children}</dialog>;
+  return (
+    <dialog ref={element} class={look} aria-label={label} onClose={remove} onClick={pressed}>
+      {children}
+    </dialog>
+  );
 }
 
-export function Dialog({ title, look = "", children }: { title: string; look?: string; children: ComponentChildren }) {
+export function Dialog({
+  title,
+  look = "",
+  children,
+}: {
+  title: string;
+  look?: string;
+  children: ComponentChildren;
+}) {
   const close = useClose();
   return (
     <Modal label={title} look={`dialog ${look}`}>
-      <div class="dialog-head"><h2>{title}</h2><IconButton icon={X} label={t("Close")} onClick={close} /></div>
+      <div class="dialog-head">
+        <h2>{title}</h2>
+        <IconButton icon={X} label={t("Close")} onClick={close} />
+      </div>
       {children}
     </Modal>
   );
 }
 
-export function showPopover(anchor: HTMLElement, label: string, content: () => ComponentChildren): void {
+export function showPopover(
+  anchor: HTMLElement,
+  label: string,
+  content: () => ComponentChildren,
+): void {
   const rectangle = anchor.getBoundingClientRect();
-  show(() => <Modal label={label} look="popover" anchor={rectangle}>{content()}</Modal>);
+  show(() => (
+    <Modal label={label} look="popover" anchor={rectangle}>
+      {content()}
+    </Modal>
+  ));
 }
 
 export interface MenuItem {
@@ -100,12 +147,39 @@ export type MenuItems = (MenuItem | "-" | false | undefined)[];
 
 function Menu({ label, items }: { label: string; items: MenuItems }) {
   const close = useClose();
-  const shown = items.filter((item) => !!item).filter((item, index, all) => item !== "-" || (index > 0 && typeof all[index + 1] === "object"));
+  const shown = items
+    .filter((item) => !!item)
+    .filter(
+      (item, index, all) => item !== "-" || (index > 0 && typeof all[index + 1] === "object"),
+    );
   return (
-    <div role="menu" aria-label={label} onKeyDown={(event) => (event.key === "Tab" ? (event.preventDefault(), close()) : moveFocus(event, "button"))}>
-      {shown.map((item) => item === "-" ? <hr /> : (
-        <button role="menuitem" class={item.isDanger ? "danger" : ""} onClick={() => (close(), item.action())}><item.icon />{item.label}</button>
-      ))}
+    <div
+      role="menu"
+      aria-label={label}
+      onKeyDown={(event) => {
+        if (event.key === "Tab") {
+          event.preventDefault();
+          close();
+        } else moveFocus(event, "button");
+      }}
+    >
+      {shown.map((item) =>
+        item === "-" ? (
+          <hr />
+        ) : (
+          <button
+            role="menuitem"
+            class={item.isDanger ? "danger" : ""}
+            onClick={() => {
+              close();
+              item.action();
+            }}
+          >
+            <item.icon />
+            {item.label}
+          </button>
+        ),
+      )}
     </div>
   );
 }
@@ -142,25 +216,65 @@ export function FormDialog({ title, verb, isDanger, submit, children }: FormProp
   };
   return (
     <Dialog title={title}>
-      <form onSubmit={(event) => (event.preventDefault(), isBusy || void run(event.currentTarget))}
-        onKeyDown={(event) => event.key === "Enter" && isComposing(event) && event.preventDefault()}>
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          if (!isBusy) void run(event.currentTarget);
+        }}
+        onKeyDown={(event) =>
+          event.key === "Enter" && isComposing(event) && event.preventDefault()
+        }
+      >
         <div class="dialog-body">{children}</div>
         <Problem text={problem} />
         <div class="dialog-foot">
-          <button type="button" class="button" data-first onClick={close}>{t("Cancel")}</button>
-          <button type="submit" class={`button ${isDanger ? "danger" : "primary"}`} aria-disabled={isBusy}>{verb}</button>
+          <button type="button" class="button" data-first onClick={close}>
+            {t("Cancel")}
+          </button>
+          <button
+            type="submit"
+            class={`button ${isDanger ? "danger" : "primary"}`}
+            aria-disabled={isBusy}
+          >
+            {verb}
+          </button>
         </div>
       </form>
     </Dialog>
   );
 }
 
-export function Field({ label, name, value = "", hint, ...rest }: { label: string; name: string; value?: string; hint?: string; required?: boolean; maxLength?: number }) {
-  return <label class="field">{label}<input name={name} defaultValue={value} autocomplete="off" maxLength={200} {...rest} />{hint && <small>{hint}</small>}</label>;
+export function Field({
+  label,
+  name,
+  value = "",
+  hint,
+  ...rest
+}: {
+  label: string;
+  name: string;
+  value?: string;
+  hint?: string;
+  required?: boolean;
+  maxLength?: number;
+}) {
+  return (
+    <label class="field">
+      {label}
+      <input name={name} defaultValue={value} autocomplete="off" maxLength={200} {...rest} />
+      {hint && <small>{hint}</small>}
+    </label>
+  );
 }
 
 /** Asks before an action that cannot be undone. hasReason: others are told why. */
-export function confirm(title: string, text: string, verb: string, action: (reason: string) => unknown, hasReason = false): void {
+export function confirm(
+  title: string,
+  text: string,
+  verb: string,
+  action: (reason: string) => unknown,
+  hasReason = false,
+): void {
   show(() => (
     <FormDialog title={title} verb={verb} isDanger submit={(value) => action(value("reason"))}>
       <p>{text}</p>

@@ -2,7 +2,16 @@
 // The login page: an address, then OAuth at the home cluster or a password.
 import { render } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { type Account, forgetAccount, loadAccount, logouts, Refused, returnToLogin, saveAccount, take } from "../connection/account";
+import {
+  type Account,
+  forgetAccount,
+  loadAccount,
+  logouts,
+  Refused,
+  returnToLogin,
+  saveAccount,
+  take,
+} from "../connection/account";
 import * as oauth from "../connection/oauth";
 import { Stream } from "../connection/stream";
 import { basic, discover, type Discovery, readUser } from "../connection/uds";
@@ -16,32 +25,58 @@ const RETRY_MS = 2000;
 async function connect(account: Account, password?: string): Promise<Stream> {
   const stream = new Stream(account, password);
   await stream.connect().catch((error: unknown) => {
-    throw stream.unreachable.length > 0 ? new Refused(`${t("These servers cannot be reached:")} ${stream.unreachable.join(", ")}`) : error;
+    throw stream.unreachable.length > 0
+      ? new Refused(`${t("These servers cannot be reached:")} ${stream.unreachable.join(", ")}`)
+      : error;
   });
   saveAccount(account);
   return stream;
 }
 
 /** XMPP has the last word on the password, so UDS may be unreachable. */
-async function connectWithPassword({ jid, clusters, central }: Discovery, password: string, isKept: boolean): Promise<Stream> {
-  const account: Account = { id: crypto.randomUUID(), jid, isKept, home: central, profile: [], canChangePassword: false };
+async function connectWithPassword(
+  { jid, clusters, central }: Discovery,
+  password: string,
+  isKept: boolean,
+): Promise<Stream> {
+  const account: Account = {
+    id: crypto.randomUUID(),
+    jid,
+    isKept,
+    home: central,
+    profile: [],
+    canChangePassword: false,
+  };
   const [home] = clusters;
   const user = home && (await readUser(home, basic(home, password)).catch(() => undefined));
-  const own = central && central !== home ? await readUser(central, basic(central, password)).catch(() => undefined) : user;
+  const own =
+    central && central !== home
+      ? await readUser(central, basic(central, password)).catch(() => undefined)
+      : user;
   account.profile = (user ?? own)?.profile ?? [];
   account.canChangePassword = own?.canChangePassword ?? false;
   return connect(account, password);
 }
 
 /** Returns what a password login needs, unless it leaves the page. */
-async function route(found: Discovery, address: string, isKept: boolean): Promise<Discovery | undefined> {
-  if (found.peerUrl) return void location.assign(`${found.peerUrl}?${new URLSearchParams({ address })}`);
+async function route(
+  found: Discovery,
+  address: string,
+  isKept: boolean,
+): Promise<Discovery | undefined> {
+  if (found.peerUrl)
+    return void location.assign(`${found.peerUrl}?${new URLSearchParams({ address })}`);
   if (found.issuer) return void (await oauth.begin(found.jid, found.issuer, address, isKept));
   return found;
 }
 
 function LoginForm({ notice, done }: { notice: string; done: (stream: Stream) => void }) {
-  const [address] = useState(() => new URLSearchParams(location.search).get("address") ?? localStorage.getItem("address") ?? "");
+  const [address] = useState(
+    () =>
+      new URLSearchParams(location.search).get("address") ??
+      localStorage.getItem("address") ??
+      "",
+  );
   const [found, setFound] = useState<Discovery>();
   /** Some servers cannot be reached. Only the user decides to go on without them. */
   const [partial, setPartial] = useState<Discovery>();
@@ -55,7 +90,9 @@ function LoginForm({ notice, done }: { notice: string; done: (stream: Stream) =>
   const step = (action: (typed: string, isKept: boolean) => Promise<void>) => {
     setPartial(undefined);
     setOutcome({ problem: "", isBusy: true });
-    void action(input("address").value.trim(), input("kept").checked).then(() => "", explain).then((text) => setOutcome({ problem: text, isBusy: false }));
+    void action(input("address").value.trim(), input("kept").checked)
+      .then(() => "", explain)
+      .then((text) => setOutcome({ problem: text, isBusy: false }));
   };
   const submit = (event: Event) => {
     event.preventDefault();
@@ -63,7 +100,8 @@ function LoginForm({ notice, done }: { notice: string; done: (stream: Stream) =>
       localStorage.setItem("address", typed);
       if (found) return done(await connectWithPassword(found, input("password").value, isKept));
       const answer = await discover(typed);
-      if (!answer.unreachable || answer.peerUrl) return setFound(await route(answer, typed, isKept));
+      if (!answer.unreachable || answer.peerUrl)
+        return setFound(await route(answer, typed, isKept));
       setPartial(answer);
       throw answer.unreachable;
     });
@@ -80,17 +118,64 @@ function LoginForm({ notice, done }: { notice: string; done: (stream: Stream) =>
         <img src="icon.svg" alt="" width="52" height="52" />
         <h1>{t("Sign in to chat")}</h1>
         <Problem text={problem} />
-        <label class="field">{t("Address or user ID")}
-          <input id="address" name="address" defaultValue={address} autocomplete="username" autocapitalize="none" spellcheck={false} maxLength={256} required
-            onInput={() => (setFound(undefined), setPartial(undefined))} /></label>
-        {found && <label class="field">{t("Password")}<input id="password" name="password" type="password" autocomplete="current-password" required /></label>}
-        <label class="choice"><input id="kept" name="kept" type="checkbox" /><span>{t("Stay signed in")}<small>{t("In all tabs, until you log out. Not for shared computers.")}</small></span></label>
-        <button type="submit" class="button primary" disabled={isBusy}>{found ? t("Sign in") : t("Continue")}</button>
-        {partial && <button id="skip" type="button" class="button" onClick={() => step(async (typed, isKept) => setFound(await route(partial, typed, isKept)))}>
-          {t("Sign in without it")}</button>}
+        <label class="field">
+          {t("Address or user ID")}
+          <input
+            id="address"
+            name="address"
+            defaultValue={address}
+            autocomplete="username"
+            autocapitalize="none"
+            spellcheck={false}
+            maxLength={256}
+            required
+            onInput={() => {
+              setFound(undefined);
+              setPartial(undefined);
+            }}
+          />
+        </label>
+        {found && (
+          <label class="field">
+            {t("Password")}
+            <input
+              id="password"
+              name="password"
+              type="password"
+              autocomplete="current-password"
+              required
+            />
+          </label>
+        )}
+        <label class="choice">
+          <input id="kept" name="kept" type="checkbox" />
+          <span>
+            {t("Stay signed in")}
+            <small>{t("In all tabs, until you log out. Not for shared computers.")}</small>
+          </span>
+        </label>
+        <button type="submit" class="button primary" disabled={isBusy}>
+          {found ? t("Sign in") : t("Continue")}
+        </button>
+        {partial && (
+          <button
+            id="skip"
+            type="button"
+            class="button"
+            onClick={() =>
+              step(async (typed, isKept) => setFound(await route(partial, typed, isKept)))
+            }
+          >
+            {t("Sign in without it")}
+          </button>
+        )}
       </form>
-      <p><button type="button" class="link" lang={other} onClick={switchLanguage}>{other === "ko" ? "한국어" : "English"}</button>
-        <a href="licenses.txt">{t("Licences")}</a></p>
+      <p>
+        <button type="button" class="link" lang={other} onClick={switchLanguage}>
+          {other === "ko" ? "한국어" : "English"}
+        </button>
+        <a href="licenses.txt">{t("Licences")}</a>
+      </p>
     </main>
   );
 }
@@ -99,10 +184,19 @@ function Connecting({ servers = [], logOut }: { servers?: string[]; logOut?: () 
   return (
     <main id="login">
       <div class="connecting" role="status">
-        <Spinner /><h1>{t("Connecting…")}</h1>
-        {servers.length > 0 && <p><Unreachable servers={servers} /></p>}
+        <Spinner />
+        <h1>{t("Connecting…")}</h1>
+        {servers.length > 0 && (
+          <p>
+            <Unreachable servers={servers} />
+          </p>
+        )}
       </div>
-      {logOut && <button class="button" onClick={logOut}>{t("Log out")}</button>}
+      {logOut && (
+        <button class="button" onClick={logOut}>
+          {t("Log out")}
+        </button>
+      )}
     </main>
   );
 }
@@ -110,14 +204,18 @@ function Connecting({ servers = [], logOut }: { servers?: string[]; logOut?: () 
 /** A stored login waits for the server, rather than ask for a password. */
 async function restore(page: HTMLElement, account: Account): Promise<Stream> {
   const stream = new Stream(account);
-  const logOut = () => (logouts.postMessage(account.jid), returnToLogin(account, ""));
+  const logOut = () => {
+    logouts.postMessage(account.jid);
+    returnToLogin(account, "");
+  };
   logouts.onmessage = ({ data }) => data === account.jid && returnToLogin(account, "");
   for (;;) {
     try {
       await stream.connect();
       return stream;
     } catch (error) {
-      if (error instanceof Refused) throw new Refused(t("Your session has ended. Sign in again."));
+      if (error instanceof Refused)
+        throw new Refused(t("Your session has ended. Sign in again."));
       render(<Connecting servers={stream.unreachable} logOut={logOut} />, page);
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
@@ -137,5 +235,8 @@ export async function logIn(page: HTMLElement): Promise<Stream> {
     forgetAccount(saved);
     notice = explain(error);
   }
-  return stream ?? new Promise((resolve) => render(<LoginForm notice={notice} done={resolve} />, page));
+  return (
+    stream ??
+    new Promise((resolve) => render(<LoginForm notice={notice} done={resolve} />, page))
+  );
 }

@@ -1,6 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // One message, with its reactions and actions.
-import { CircleAlert, Clock, Contact, Copy, Ellipsis, MessageSquareText, Pencil, Reply, SmilePlus, Trash2 } from "lucide-preact";
+import {
+  CircleAlert,
+  Clock,
+  Contact,
+  Copy,
+  Ellipsis,
+  MessageSquareText,
+  Pencil,
+  Reply,
+  SmilePlus,
+  Trash2,
+} from "lucide-preact";
 import { useState } from "preact/hooks";
 import { locale, t } from "../i18n";
 import { type Message, referenceOf, tally } from "../model/fold";
@@ -48,23 +59,63 @@ function Actions({ conversation, message, begin }: Props) {
   const { jid, body, file, author, stanzaId } = message;
   const canRefer = begin && referenceOf(message, room !== undefined) !== undefined;
   const react = (emoji: string) => toggleReaction(conversation, message, emoji);
-  const remove = author === ME ? canRefer && (() => confirm(t("Delete the message"), t("It is deleted for everybody."), t("Delete"), () => sendRetraction(conversation, message)))
-    : room?.self?.role === "moderator" && stanzaId !== undefined &&
-      (() => confirm(t("Delete the message"), t("It is deleted for everybody."), t("Delete"), (reason) => moderate(room, stanzaId, reason), true));
-  const more = (anchor: HTMLElement) => showMenu(anchor, t("Message"), [
-    { label: t("Copy"), icon: Copy, action: () => void navigator.clipboard.writeText(body || (file?.url ?? "")) },
-    jid !== undefined && !isServer(jid) && { label: t("Show the profile"), icon: Contact, action: () => showCard(jid) },
-    "-",
-    remove && { label: t("Delete"), icon: Trash2, isDanger: true, action: remove },
-  ]);
+  const remove =
+    author === ME
+      ? canRefer &&
+        (() =>
+          confirm(t("Delete the message"), t("It is deleted for everybody."), t("Delete"), () =>
+            sendRetraction(conversation, message),
+          ))
+      : room?.self?.role === "moderator" &&
+        stanzaId !== undefined &&
+        (() =>
+          confirm(
+            t("Delete the message"),
+            t("It is deleted for everybody."),
+            t("Delete"),
+            (reason) => moderate(room, stanzaId, reason),
+            true,
+          ));
+  const more = (anchor: HTMLElement) =>
+    showMenu(anchor, t("Message"), [
+      {
+        label: t("Copy"),
+        icon: Copy,
+        action: () => void navigator.clipboard.writeText(body || (file?.url ?? "")),
+      },
+      jid !== undefined &&
+        !isServer(jid) && {
+          label: t("Show the profile"),
+          icon: Contact,
+          action: () => showCard(jid),
+        },
+      "-",
+      remove && { label: t("Delete"), icon: Trash2, isDanger: true, action: remove },
+    ]);
   return (
     <div class="actions" role="group" aria-label={t("Message")}>
-      {canRefer && <>
-        {QUICK_EMOJIS.slice(0, 3).map((emoji) => <button class="icon-button emoji" title={t("React with {0}", emoji)} onClick={() => react(emoji)}>{emoji}</button>)}
-        <IconButton icon={SmilePlus} label={t("Add a reaction")} onClick={(anchor) => showEmojis(anchor, react)} />
-        <IconButton icon={Reply} label={t("Reply")} onClick={() => begin("reply", message)} />
-      </>}
-      {begin && canEdit(message) && <IconButton icon={Pencil} label={t("Edit")} onClick={() => begin("edit", message)} />}
+      {canRefer && (
+        <>
+          {QUICK_EMOJIS.slice(0, 3).map((emoji) => (
+            <button
+              class="icon-button emoji"
+              title={t("React with {0}", emoji)}
+              onClick={() => react(emoji)}
+            >
+              {emoji}
+            </button>
+          ))}
+          <IconButton
+            icon={SmilePlus}
+            label={t("Add a reaction")}
+            onClick={(anchor) => showEmojis(anchor, react)}
+          />
+          <IconButton icon={Reply} label={t("Reply")} onClick={() => begin("reply", message)} />
+        </>
+      )}
+      {begin && canEdit(message) && (
+        <IconButton icon={Pencil} label={t("Edit")} onClick={() => begin("edit", message)} />
+      )}
       <IconButton icon={Ellipsis} label={t("More")} hasMenu onClick={more} />
     </div>
   );
@@ -75,46 +126,114 @@ function Reactions({ conversation, message, begin }: Props) {
   return all.length === 0 ? null : (
     <div class="reactions">
       {all.map(([emoji, items]) => (
-        <button key={emoji} aria-pressed={items.some(({ author }) => author === ME)} title={items.map(authorName).join(", ")} disabled={!begin}
-          onClick={() => toggleReaction(conversation, message, emoji)}><span class="emoji">{emoji}</span> {items.length}</button>
+        <button
+          key={emoji}
+          aria-pressed={items.some(({ author }) => author === ME)}
+          title={items.map(authorName).join(", ")}
+          disabled={!begin}
+          onClick={() => toggleReaction(conversation, message, emoji)}
+        >
+          <span class="emoji">{emoji}</span> {items.length}
+        </button>
       ))}
     </div>
   );
 }
 
 function Quote({ conversation, message: { reply, repliesTo } }: Props) {
-  const jump = () => ((conversation.target = repliesTo?.stanzaId), changedNow());
-  if (repliesTo) return <button class="quote" onClick={jump}><strong>{authorName(repliesTo)}</strong> {summarize(repliesTo)}</button>;
+  const jump = () => {
+    conversation.target = repliesTo?.stanzaId;
+    changedNow();
+  };
+  if (repliesTo)
+    return (
+      <button class="quote" onClick={jump}>
+        <strong>{authorName(repliesTo)}</strong> {summarize(repliesTo)}
+      </button>
+    );
   return reply?.quote ? <p class="quote">{reply.quote}</p> : null;
 }
 
 function Delivery({ item: { id, delivery, problem, stanzaId } }: { item: Item }) {
-  if (delivery !== "failed") return delivery ? <p class="delivery waiting"><Clock />{t("Not sent yet")}</p> : null;
+  if (delivery !== "failed")
+    return delivery ? (
+      <p class="delivery waiting">
+        <Clock />
+        {t("Not sent yet")}
+      </p>
+    ) : null;
   return (
-    <p class="delivery failed" role="alert"><CircleAlert /><span>{t("Not sent.")} {problem}</span>
-      {isInOutbox(id) && <button class="link" onClick={() => retry(id)}>{t("Try again")}</button>}{!stanzaId && <button class="link" onClick={() => discard(id)}>{t("Discard")}</button>}</p>
+    <p class="delivery failed" role="alert">
+      <CircleAlert />
+      <span>
+        {t("Not sent.")} {problem}
+      </span>
+      {isInOutbox(id) && (
+        <button class="link" onClick={() => retry(id)}>
+          {t("Try again")}
+        </button>
+      )}
+      {!stanzaId && (
+        <button class="link" onClick={() => discard(id)}>
+          {t("Discard")}
+        </button>
+      )}
+    </p>
   );
 }
 
 function Content({ message, keywords }: { message: Message; keywords: string[] }) {
   const { kind, body, file, target = "", mentions = [], isEdited } = message;
   if (kind === "invitation") {
-    return <div class="file"><RoomAvatar jid={target} /><span class="lines"><strong>{localOf(target)}</strong><small>{body || summarize(message)}</small></span>
-      <button class="button small" onClick={() => report(acceptInvitation(target))}>{t("Join")}</button></div>;
+    return (
+      <div class="file">
+        <RoomAvatar jid={target} />
+        <span class="lines">
+          <strong>{localOf(target)}</strong>
+          <small>{body || summarize(message)}</small>
+        </span>
+        <button class="button small" onClick={() => report(acceptInvitation(target))}>
+          {t("Join")}
+        </button>
+      </div>
+    );
   }
   if (kind !== "text") return <p class="notice">{summarize(message)}</p>;
-  return <>
-    {body && <div class="body"><Body isUnstyled={message.isUnstyled} text={body.replace(/^\/me (?=.)/, () => `${authorName(message)} `)} mentions={[...keywords.map((text) => ({ jid: me, text })), ...mentions.map(({ jid, text }) => ({ jid: keywords.includes(text.slice(1)) && jid.includes("/") ? me : jid, text }))]} />
-      {isEdited && <small class="edited">{t("(edited)")}</small>}</div>}
-    {file && <FileCard file={file} />}
-  </>;
+  return (
+    <>
+      {body && (
+        <div class="body">
+          <Body
+            isUnstyled={message.isUnstyled}
+            text={body.replace(/^\/me (?=.)/, () => `${authorName(message)} `)}
+            mentions={[
+              ...keywords.map((text) => ({ jid: me, text })),
+              ...mentions.map(({ jid, text }) => ({
+                jid: keywords.includes(text.slice(1)) && jid.includes("/") ? me : jid,
+                text,
+              })),
+            ]}
+          />
+          {isEdited && <small class="edited">{t("(edited)")}</small>}
+        </div>
+      )}
+      {file && <FileCard file={file} />}
+    </>
+  );
 }
 
 export function TopicRow({ message }: { message: Message }) {
   const { body, time } = message;
   return (
-    <p class="event"><MessageSquareText />
-      <span>{body ? t("The topic is now: {0}", body) : t("The topic was removed.")} <small>{[authorName(message), clockTime(time, locale())].filter(Boolean).join(" · ")}</small></span></p>
+    <p class="event">
+      <MessageSquareText />
+      <span>
+        {body ? t("The topic is now: {0}", body) : t("The topic was removed.")}{" "}
+        <small>
+          {[authorName(message), clockTime(time, locale())].filter(Boolean).join(" · ")}
+        </small>
+      </span>
+    </p>
   );
 }
 
@@ -125,19 +244,49 @@ export function MessageRow({ isContinued, ...props }: Props & { isContinued: boo
   const [isFocused, setFocused] = useState(false);
   const name = authorName(message) || conversation.title;
   const keywords = author === ME ? [] : findKeywords(message.body, ownKeywords(conversation));
-  const isMention = keywords.length > 0 || (author !== ME && conversation.refersToUser(message));
-  const looks = [isContinued && "is-continued", isMention && "is-mention", delivery && "is-unsent", stanzaId && stanzaId === conversation.target && "is-target"];
-  const stamp = <time dateTime={new Date(time).toISOString()} title={fullTime(time, locale())}>{clockTime(time, locale())}</time>;
+  const isMention =
+    keywords.length > 0 || (author !== ME && conversation.refersToUser(message));
+  const looks = [
+    isContinued && "is-continued",
+    isMention && "is-mention",
+    delivery && "is-unsent",
+    stanzaId && stanzaId === conversation.target && "is-target",
+  ];
+  const stamp = (
+    <time dateTime={new Date(time).toISOString()} title={fullTime(time, locale())}>
+      {clockTime(time, locale())}
+    </time>
+  );
   // The actions stay while their menu is open, so that the focus can return.
   const leave = ({ currentTarget, relatedTarget }: FocusEvent) =>
-    (currentTarget as Node).contains(relatedTarget as Node) || document.querySelector("dialog[open]") || setFocused(false);
+    (currentTarget as Node).contains(relatedTarget as Node) ||
+    document.querySelector("dialog[open]") ||
+    setFocused(false);
   return (
-    <article class={looks.filter(Boolean).join(" ")} tabIndex={-1} onMouseEnter={() => setHovered(true)} onMouseLeave={() => setHovered(false)}
-      onFocusIn={() => setFocused(true)} onFocusOut={leave}>
+    <article
+      class={looks.filter(Boolean).join(" ")}
+      tabIndex={-1}
+      onMouseEnter={() => setHovered(true)}
+      onMouseLeave={() => setHovered(false)}
+      onFocusIn={() => setFocused(true)}
+      onFocusOut={leave}
+    >
       {isContinued ? stamp : <Avatar jid={jid} name={name} />}
       <div class="content">
-        {isContinued ? <span class="unseen">{name}</span> : <div class="byline">
-          {jid && !isServer(jid) ? <button class="author" tabIndex={-1} onClick={() => showCard(jid)}>{name}</button> : <span class="author">{name}</span>}{stamp}</div>}
+        {isContinued ? (
+          <span class="unseen">{name}</span>
+        ) : (
+          <div class="byline">
+            {jid && !isServer(jid) ? (
+              <button class="author" tabIndex={-1} onClick={() => showCard(jid)}>
+                {name}
+              </button>
+            ) : (
+              <span class="author">{name}</span>
+            )}
+            {stamp}
+          </div>
+        )}
         <Quote {...props} />
         <Content message={message} keywords={keywords} />
         <Reactions {...props} />

@@ -15,7 +15,15 @@ export function pickedIn(data: FormData): string[] {
   return data.getAll("people") as string[];
 }
 
-export function Picker({ label, initial = [], isRequired }: { label: string; initial?: string[]; isRequired?: boolean }) {
+export function Picker({
+  label,
+  initial = [],
+  isRequired,
+}: {
+  label: string;
+  initial?: string[];
+  isRequired?: boolean;
+}) {
   const [chosen, setChosen] = useState(initial);
   const [typed, setTyped] = useState("");
   const { jids, problem, isLoading } = usePeople(typed);
@@ -35,16 +43,49 @@ export function Picker({ label, initial = [], isRequired }: { label: string; ini
       <label for="picker">{label}</label>
       <div class="picker">
         {chosen.map((jid) => (
-          <span key={jid} class="chip"><Avatar jid={jid} size="small" />{nameOf(jid)}<input type="hidden" name="people" value={jid} />
-            <button type="button" aria-label={t("Remove {0}", nameOf(jid))} onClick={() => (setChosen(chosen.filter((one) => one !== jid)), document.getElementById("picker")!.focus())}><X /></button></span>
+          <span key={jid} class="chip">
+            <Avatar jid={jid} size="small" />
+            {nameOf(jid)}
+            <input type="hidden" name="people" value={jid} />
+            <button
+              type="button"
+              aria-label={t("Remove {0}", nameOf(jid))}
+              onClick={() => {
+                setChosen(chosen.filter((one) => one !== jid));
+                document.getElementById("picker")!.focus();
+              }}
+            >
+              <X />
+            </button>
+          </span>
         ))}
-        <input id="picker" role="combobox" value={typed} maxLength={100} autocomplete="off" placeholder={t("Type a name")} required={isRequired && chosen.length === 0}
-          aria-expanded={isOpen} aria-controls={isOpen ? "offered" : undefined} aria-activedescendant={isOpen ? `offered-${active}` : undefined}
-          onInput={(event) => setTyped(event.currentTarget.value)} onKeyDown={key} />
+        <input
+          id="picker"
+          role="combobox"
+          value={typed}
+          maxLength={100}
+          autocomplete="off"
+          placeholder={t("Type a name")}
+          required={isRequired && chosen.length === 0}
+          aria-expanded={isOpen}
+          aria-controls={isOpen ? "offered" : undefined}
+          aria-activedescendant={isOpen ? `offered-${active}` : undefined}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+          onKeyDown={key}
+        />
       </div>
-      {isOpen && <div id="offered" class="options" role="listbox" aria-label={t("Search results")}>
-        {offered.map((jid, index) => <div key={jid} class="row" data-jid={jid} {...option("offered", index)}><PersonLines jid={jid} /></div>)}</div>}
-      <small role="status">{typed.trim() && !isOpen && !isLoading && (problem || t("Nothing was found."))}</small>
+      {isOpen && (
+        <div id="offered" class="options" role="listbox" aria-label={t("Search results")}>
+          {offered.map((jid, index) => (
+            <div key={jid} class="row" data-jid={jid} {...option("offered", index)}>
+              <PersonLines jid={jid} />
+            </div>
+          ))}
+        </div>
+      )}
+      <small role="status">
+        {typed.trim() && !isOpen && !isLoading && (problem || t("Nothing was found."))}
+      </small>
     </div>
   );
 }

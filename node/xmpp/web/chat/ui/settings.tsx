@@ -21,10 +21,21 @@ function PasswordDialog() {
     if (next !== repeated) throw new Refused(t("The new passwords differ."));
     return changeOwnPassword(current, next);
   };
-  const field = (label: string, autocomplete: string) => <label class="field">{label}<input type="password" name="password" autocomplete={autocomplete} required /></label>;
+  const field = (label: string, autocomplete: string) => (
+    <label class="field">
+      {label}
+      <input type="password" name="password" autocomplete={autocomplete} required />
+    </label>
+  );
   return (
-    <FormDialog title={t("Change password")} verb={t("Change password")} submit={(_, data) => submit(data)}>
-      {field(t("Current password"), "current-password")}{field(t("New password"), "new-password")}{field(t("Repeat the new password"), "new-password")}
+    <FormDialog
+      title={t("Change password")}
+      verb={t("Change password")}
+      submit={(_, data) => submit(data)}
+    >
+      {field(t("Current password"), "current-password")}
+      {field(t("New password"), "new-password")}
+      {field(t("Repeat the new password"), "new-password")}
     </FormDialog>
   );
 }
@@ -32,9 +43,21 @@ function PasswordDialog() {
 function ProfileDialog() {
   const { name, title, email } = useRef(person(me)).current;
   return (
-    <FormDialog title={t("Edit the profile")} verb={t("Save")} submit={(value) => saveProfile({ name: value("name"), title: value("title"), email: value("email") })}>
-      <Field label={t("Name")} name="name" value={name} /><Field label={t("Job title")} name="title" value={title} />
-      <Field label={t("Email")} name="email" value={email} hint={t("An empty field follows the directory, which may also take precedence.")} />
+    <FormDialog
+      title={t("Edit the profile")}
+      verb={t("Save")}
+      submit={(value) =>
+        saveProfile({ name: value("name"), title: value("title"), email: value("email") })
+      }
+    >
+      <Field label={t("Name")} name="name" value={name} />
+      <Field label={t("Job title")} name="title" value={title} />
+      <Field
+        label={t("Email")}
+        name="email"
+        value={email}
+        hint={t("An empty field follows the directory, which may also take precedence.")}
+      />
     </FormDialog>
   );
 }
@@ -42,48 +65,131 @@ function ProfileDialog() {
 function Account() {
   const chooser = useRef<HTMLInputElement>(null);
   const { home, canChangePassword } = stream.account;
-  const choose = (file?: File) => file && report(createImageBitmap(file).catch(() => Promise.reject(new Refused(t("That file is not a picture.")))).then(savePhoto));
+  const choose = (file?: File) =>
+    file &&
+    report(
+      createImageBitmap(file)
+        .catch(() => Promise.reject(new Refused(t("That file is not a picture."))))
+        .then(savePhoto),
+    );
   return (
     <section class="account">
       <Avatar jid={me} size="huge" />
       <div>
-        <h3>{nameOf(me)}</h3><small>{me}</small>
-        <input ref={chooser} type="file" accept="image/*" hidden onChange={(event) => choose(event.currentTarget.files?.[0])} />
+        <h3>{nameOf(me)}</h3>
+        <small>{me}</small>
+        <input
+          ref={chooser}
+          type="file"
+          accept="image/*"
+          hidden
+          onChange={(event) => choose(event.currentTarget.files?.[0])}
+        />
         <p class="answers">
-          <button class="button small" data-first onClick={() => chooser.current!.click()}>{t("Change photo")}</button>
-          <button class="button small" onClick={() => show(() => <ProfileDialog />)}>{t("Edit the profile")}</button>
-          {home && canChangePassword && <button class="button small" onClick={() => show(() => <PasswordDialog />)}>{t("Change password")}</button>}
+          <button class="button small" data-first onClick={() => chooser.current!.click()}>
+            {t("Change photo")}
+          </button>
+          <button class="button small" onClick={() => show(() => <ProfileDialog />)}>
+            {t("Edit the profile")}
+          </button>
+          {home && canChangePassword && (
+            <button class="button small" onClick={() => show(() => <PasswordDialog />)}>
+              {t("Change password")}
+            </button>
+          )}
         </p>
-        {!(home && canChangePassword) && <small>{t("Your password is managed by your organization and cannot be changed here.")}</small>}
+        {!(home && canChangePassword) && (
+          <small>
+            {t("Your password is managed by your organization and cannot be changed here.")}
+          </small>
+        )}
       </div>
     </section>
   );
 }
 
-function Choice<T extends string>({ label, value, options, choose }: { label: string; value: T; options: [T, string][]; choose: (value: T) => void }) {
+function Choice<T extends string>({
+  label,
+  value,
+  options,
+  choose,
+}: {
+  label: string;
+  value: T;
+  options: [T, string][];
+  choose: (value: T) => void;
+}) {
   return (
-    <label class="setting">{label}
-      <select value={value} onChange={(event) => choose(event.currentTarget.value as T)}>{options.map(([one, text]) => <option value={one}>{text}</option>)}</select></label>
+    <label class="setting">
+      {label}
+      <select value={value} onChange={(event) => choose(event.currentTarget.value as T)}>
+        {options.map(([one, text]) => (
+          <option value={one}>{text}</option>
+        ))}
+      </select>
+    </label>
   );
 }
 
 function Notifications() {
   const permission = window.Notification?.permission;
   const { hasSound, roomAlerts, keywords } = preferences;
-  const setKeywords = (text: string) => setPreferences({ keywords: text.split(",").map((word) => word.trim()).filter(Boolean).slice(0, KEYWORDS_MAX) });
+  const setKeywords = (text: string) =>
+    setPreferences({
+      keywords: text
+        .split(",")
+        .map((word) => word.trim())
+        .filter(Boolean)
+        .slice(0, KEYWORDS_MAX),
+    });
   return (
     <section>
       <h3 class="caption">{t("Notifications")}</h3>
-      <div class="setting">{t("Desktop notifications")}
-        {permission === "default" ? <button class="button small" onClick={() => void Notification.requestPermission().then(changedNow)}>{t("Turn on")}</button>
-          : <small>{permission === "granted" ? t("On") : t("Blocked by the browser")}</small>}</div>
-      <label class="setting">{t("Play a sound")}
-        <input type="checkbox" role="switch" checked={hasSound} onChange={() => (hasSound || playSound(), setPreferences({ hasSound: !hasSound }))} /></label>
-      <Choice<Preferences["roomAlerts"]> label={t("In rooms, notify me of")} value={roomAlerts} choose={(next) => setPreferences({ roomAlerts: next })}
-        options={[["mentions", t("Mentions and keywords")], ["all", t("All messages")]]} />
-      <label class="field">{t("Keywords")}
-        <input id="keywords" defaultValue={keywords.join(", ")} maxLength={1000} autocomplete="off" onChange={(event) => setKeywords(event.currentTarget.value)} />
-        <small>{t("Separate them with commas.")}</small></label>
+      <div class="setting">
+        {t("Desktop notifications")}
+        {permission === "default" ? (
+          <button
+            class="button small"
+            onClick={() => void Notification.requestPermission().then(changedNow)}
+          >
+            {t("Turn on")}
+          </button>
+        ) : (
+          <small>{permission === "granted" ? t("On") : t("Blocked by the browser")}</small>
+        )}
+      </div>
+      <label class="setting">
+        {t("Play a sound")}
+        <input
+          type="checkbox"
+          role="switch"
+          checked={hasSound}
+          onChange={() => {
+            if (!hasSound) playSound();
+            setPreferences({ hasSound: !hasSound });
+          }}
+        />
+      </label>
+      <Choice<Preferences["roomAlerts"]>
+        label={t("In rooms, notify me of")}
+        value={roomAlerts}
+        choose={(next) => setPreferences({ roomAlerts: next })}
+        options={[
+          ["mentions", t("Mentions and keywords")],
+          ["all", t("All messages")],
+        ]}
+      />
+      <label class="field">
+        {t("Keywords")}
+        <input
+          id="keywords"
+          defaultValue={keywords.join(", ")}
+          maxLength={1000}
+          autocomplete="off"
+          onChange={(event) => setKeywords(event.currentTarget.value)}
+        />
+        <small>{t("Separate them with commas.")}</small>
+      </label>
     </section>
   );
 }
@@ -96,15 +202,49 @@ function Settings() {
         <Notifications />
         <section>
           <h3 class="caption">{t("Appearance")}</h3>
-          <Choice<Preferences["theme"]> label={t("Theme")} value={preferences.theme} choose={(theme) => setPreferences({ theme })}
-            options={[["system", t("As the system")], ["light", t("Light")], ["dark", t("Dark")]]} />
-          <Choice<Language> label={t("Language")} value={language} choose={(next) => setPreferences({ language: next })} options={[["en", "English"], ["ko", "한국어"]]} />
+          <Choice<Preferences["theme"]>
+            label={t("Theme")}
+            value={preferences.theme}
+            choose={(theme) => setPreferences({ theme })}
+            options={[
+              ["system", t("As the system")],
+              ["light", t("Light")],
+              ["dark", t("Dark")],
+            ]}
+          />
+          <Choice<Language>
+            label={t("Language")}
+            value={language}
+            choose={(next) => setPreferences({ language: next })}
+            options={[
+              ["en", "English"],
+              ["ko", "한국어"],
+            ]}
+          />
         </section>
-        {blocked.size > 0 && <section>
-          <h3 class="caption">{t("Blocked")}</h3>
-          {[...blocked].map((jid) => <div key={jid} class="setting">{nameOf(jid)}<button class="button small" onClick={() => report(setBlocked(jid, false))}>{t("Unblock")}</button></div>)}
-        </section>}
-        <section><small>{t("Ctrl+K searches. Alt+↑ and Alt+↓ change the conversation. ↑ edits your last message.")} <a href="licenses.txt" target="_blank">{t("Licences")}</a></small></section>
+        {blocked.size > 0 && (
+          <section>
+            <h3 class="caption">{t("Blocked")}</h3>
+            {[...blocked].map((jid) => (
+              <div key={jid} class="setting">
+                {nameOf(jid)}
+                <button class="button small" onClick={() => report(setBlocked(jid, false))}>
+                  {t("Unblock")}
+                </button>
+              </div>
+            ))}
+          </section>
+        )}
+        <section>
+          <small>
+            {t(
+              "Ctrl+K searches. Alt+↑ and Alt+↓ change the conversation. ↑ edits your last message.",
+            )}{" "}
+            <a href="licenses.txt" target="_blank">
+              {t("Licences")}
+            </a>
+          </small>
+        </section>
       </div>
     </Dialog>
   );

@@ -1,6 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // The left column: the user, the search, and the lists of conversations and contacts.
-import { BellOff, BellRing, Compass, LogOut, MessageSquarePlus, MessagesSquare, Pencil, Settings, SquarePen, UserPlus, Users, X } from "lucide-preact";
+import {
+  BellOff,
+  BellRing,
+  Compass,
+  LogOut,
+  MessageSquarePlus,
+  MessagesSquare,
+  Pencil,
+  Settings,
+  SquarePen,
+  UserPlus,
+  Users,
+  X,
+} from "lucide-preact";
 import { useState } from "preact/hooks";
 import { locale, t } from "../i18n";
 import { shortTime } from "../model/format";
@@ -32,14 +45,33 @@ const ROWS = 30; // are rendered at first, and as many more when the user scroll
 
 function showOwnMenu(anchor: HTMLElement): void {
   const statusDialog = () => (
-    <FormDialog title={t("Status message")} verb={t("Save")} submit={(value) => setPreferences({ status: value("status") })}>
-      <Field label={t("What your contacts see")} name="status" value={preferences.status} maxLength={100} />
+    <FormDialog
+      title={t("Status message")}
+      verb={t("Save")}
+      submit={(value) => setPreferences({ status: value("status") })}
+    >
+      <Field
+        label={t("What your contacts see")}
+        name="status"
+        value={preferences.status}
+        maxLength={100}
+      />
     </FormDialog>
   );
-  const leave = () => (unsent().length > 0 ? confirm(t("Log out"), t("Some messages are not sent yet, and will be lost."), t("Log out"), () => void logOut()) : void logOut());
+  const leave = () =>
+    unsent().length > 0
+      ? confirm(
+          t("Log out"),
+          t("Some messages are not sent yet, and will be lost."),
+          t("Log out"),
+          () => void logOut(),
+        )
+      : void logOut();
   showMenu(anchor, t("Status and settings"), [
     ...(["online", "away", "dnd"] as const).map((one) => ({
-      label: showName(one), icon: () => <Dot state={{ show: one, status: "" }} />, action: () => setPreferences({ show: one }),
+      label: showName(one),
+      icon: () => <Dot state={{ show: one, status: "" }} />,
+      action: () => setPreferences({ show: one }),
     })),
     { label: t("Status message"), icon: Pencil, action: () => show(statusDialog) },
     "-",
@@ -50,17 +82,26 @@ function showOwnMenu(anchor: HTMLElement): void {
 
 function Head() {
   const state: State = stream.isConnected ? stateOf(me)! : { show: "offline", status: "" };
-  const showNew = (anchor: HTMLElement) => showMenu(anchor, t("New"), [
-    { label: t("Write to a colleague"), icon: MessageSquarePlus, action: focusFinder },
-    { label: t("Create a room"), icon: Users, action: () => showNewRoom() },
-    { label: t("Browse rooms"), icon: Compass, action: showBrowseRooms },
-    { label: t("Add a contact"), icon: UserPlus, action: () => showAddContact() },
-  ]);
+  const showNew = (anchor: HTMLElement) =>
+    showMenu(anchor, t("New"), [
+      { label: t("Write to a colleague"), icon: MessageSquarePlus, action: focusFinder },
+      { label: t("Create a room"), icon: Users, action: () => showNewRoom() },
+      { label: t("Browse rooms"), icon: Compass, action: showBrowseRooms },
+      { label: t("Add a contact"), icon: UserPlus, action: () => showAddContact() },
+    ]);
   return (
     <div class="sidebar-head">
-      <button id="me" aria-haspopup="menu" title={t("Status and settings")} onClick={(event) => showOwnMenu(event.currentTarget)}>
+      <button
+        id="me"
+        aria-haspopup="menu"
+        title={t("Status and settings")}
+        onClick={(event) => showOwnMenu(event.currentTarget)}
+      >
         <Avatar jid={me} state={state} />
-        <span class="lines"><strong>{nameOf(me)}</strong><span class="state">{describe(state)}</span></span>
+        <span class="lines">
+          <strong>{nameOf(me)}</strong>
+          <span class="state">{describe(state)}</span>
+        </span>
       </button>
       <IconButton icon={SquarePen} label={t("New")} hasMenu onClick={showNew} />
     </div>
@@ -69,29 +110,83 @@ function Head() {
 
 function previewOf({ counter, room, draft, typing, jid }: Conversation) {
   const { last } = counter.summary;
-  const stuck = unsent().findLast(({ conversation, phase }) => conversation.jid === jid && (phase === "failed" || !stream.isConnected));
-  if (stuck) return <><em class="bad">{stuck.phase === "failed" ? t("Not sent.") : `${t("Not sent yet")}:`}</em> {summarize(stuck.item)}</>;
+  const stuck = unsent().findLast(
+    ({ conversation, phase }) =>
+      conversation.jid === jid && (phase === "failed" || !stream.isConnected),
+  );
+  if (stuck)
+    return (
+      <>
+        <em class="bad">
+          {stuck.phase === "failed" ? t("Not sent.") : `${t("Not sent yet")}:`}
+        </em>{" "}
+        {summarize(stuck.item)}
+      </>
+    );
   if (typing.size > 0 && !room) return <em>{t("typing…")}</em>;
-  if (draft.text && view.open?.jid !== jid) return <><em>{t("Draft:")}</em> {draft.text}</>;
+  if (draft.text && view.open?.jid !== jid)
+    return (
+      <>
+        <em>{t("Draft:")}</em> {draft.text}
+      </>
+    );
   if (!last) return list.problem ? "" : t("No messages yet");
-  const author = last.kind === "tombstone" ? "" : last.author === ME ? t("You") : room && authorName(last);
+  const author =
+    last.kind === "tombstone" ? "" : last.author === ME ? t("You") : room && authorName(last);
   return author ? `${author}: ${summarize(last)}` : summarize(last);
 }
 
 function Row({ conversation, isTabStop }: { conversation: Conversation; isTabStop: boolean }) {
-  const { jid, title, isMuted, counter: { summary: { unread, mentions, time } } } = conversation;
-  const menu = (event: MouseEvent) => (event.preventDefault(), showMenu(event.currentTarget as HTMLElement, title, conversationMenu(conversation)));
+  const {
+    jid,
+    title,
+    isMuted,
+    counter: {
+      summary: { unread, mentions, time },
+    },
+  } = conversation;
+  const menu = (event: MouseEvent) => {
+    event.preventDefault();
+    showMenu(event.currentTarget as HTMLElement, title, conversationMenu(conversation));
+  };
   return (
     <li>
-      <button class={`row ${unread > 0 && !isMuted ? "is-unread" : ""}`} data-jid={jid} tabIndex={isTabStop ? 0 : -1} aria-current={view.open === conversation}
-        onClick={() => openConversation(conversation)} onContextMenu={menu}>
+      <button
+        class={`row ${unread > 0 && !isMuted ? "is-unread" : ""}`}
+        data-jid={jid}
+        tabIndex={isTabStop ? 0 : -1}
+        aria-current={view.open === conversation}
+        onClick={() => openConversation(conversation)}
+        onContextMenu={menu}
+      >
         <ConversationAvatar conversation={conversation} size="large" />
         <span class="lines">
-          <span class="line"><strong>{title}</strong>{isMuted && <BellOff aria-label={t("Muted")} role="img" />}{time > 0 && <time>{shortTime(time, Date.now(), locale())}</time>}</span>
+          <span class="line">
+            <strong>{title}</strong>
+            {isMuted && <BellOff aria-label={t("Muted")} role="img" />}
+            {time > 0 && <time>{shortTime(time, Date.now(), locale())}</time>}
+          </span>
           <span class="line">
             <span class="preview">{previewOf(conversation)}</span>
-            {mentions > 0 && <span class="badge mentions" role="img" data-count={mentions} aria-label={t("Mentions: {0}", mentions)}>@</span>}
-            {unread > 0 && <span class={`badge unread ${isMuted ? "quiet" : ""}`} role="img" aria-label={t("Unread: {0}", unread)}>{unread > 99 ? "99+" : unread}</span>}
+            {mentions > 0 && (
+              <span
+                class="badge mentions"
+                role="img"
+                data-count={mentions}
+                aria-label={t("Mentions: {0}", mentions)}
+              >
+                @
+              </span>
+            )}
+            {unread > 0 && (
+              <span
+                class={`badge unread ${isMuted ? "quiet" : ""}`}
+                role="img"
+                aria-label={t("Unread: {0}", unread)}
+              >
+                {unread > 99 ? "99+" : unread}
+              </span>
+            )}
           </span>
         </span>
       </button>
@@ -101,20 +196,52 @@ function Row({ conversation, isTabStop }: { conversation: Conversation; isTabSto
 
 function Requests() {
   const answers = (accept: () => void, decline: () => void, verb: string) => (
-    <span class="answers"><button class="button primary small" onClick={accept}>{verb}</button><button class="button small" onClick={decline}>{t("Decline")}</button></span>
+    <span class="answers">
+      <button class="button primary small" onClick={accept}>
+        {verb}
+      </button>
+      <button class="button small" onClick={decline}>
+        {t("Decline")}
+      </button>
+    </span>
   );
-  return <>
-    {[...requests].slice(0, 3).map((jid) => (
-      <div key={jid} class="request"><Avatar jid={jid} />
-        <span><strong>{nameOf(jid)}</strong><small>{t("{0} asks to see your status.", jid)}</small>
-          {answers(() => answerRequest(jid, true), () => answerRequest(jid, false), t("Accept"))}</span></div>
-    ))}
-    {[...invitations].slice(0, 3).map(([jid, { name, inviter, password }]) => (
-      <div key={jid} class="request"><RoomAvatar jid={jid} />
-        <span><strong>{name}</strong><small>{t("{0} invites you to this room.", bare(inviter) === jid ? inviter.slice(jid.length + 1) : nameOf(bare(inviter)))}</small>
-          {answers(() => report(openRoom(jid, password)), () => declineInvitation(jid), t("Join"))}</span></div>
-    ))}
-  </>;
+  return (
+    <>
+      {[...requests].slice(0, 3).map((jid) => (
+        <div key={jid} class="request">
+          <Avatar jid={jid} />
+          <span>
+            <strong>{nameOf(jid)}</strong>
+            <small>{t("{0} asks to see your status.", jid)}</small>
+            {answers(
+              () => answerRequest(jid, true),
+              () => answerRequest(jid, false),
+              t("Accept"),
+            )}
+          </span>
+        </div>
+      ))}
+      {[...invitations].slice(0, 3).map(([jid, { name, inviter, password }]) => (
+        <div key={jid} class="request">
+          <RoomAvatar jid={jid} />
+          <span>
+            <strong>{name}</strong>
+            <small>
+              {t(
+                "{0} invites you to this room.",
+                bare(inviter) === jid ? inviter.slice(jid.length + 1) : nameOf(bare(inviter)),
+              )}
+            </small>
+            {answers(
+              () => report(openRoom(jid, password)),
+              () => declineInvitation(jid),
+              t("Join"),
+            )}
+          </span>
+        </div>
+      ))}
+    </>
+  );
 }
 
 function Conversations() {
@@ -128,12 +255,28 @@ function Conversations() {
     setLimit(limit + ROWS);
   };
   if (!list.isLoaded) return <Loading />;
-  return <>
-    <Problem text={list.problem}><button class="link" onClick={() => void loadList()}>{t("Try again")}</button></Problem>
-    {all.length === 0 && !list.problem && <Empty icon={MessagesSquare} title={t("No conversations yet")}><p>{t("Search for a colleague above to start one.")}</p></Empty>}
-    <ul id="conversations" onKeyDown={(event) => moveFocus(event, ".row")}>{shown.map((one) => <Row key={one.jid} conversation={one} isTabStop={one === tabStop} />)}</ul>
-    {(all.length > limit || list.next) && <ListEnd key={`${shown.length} ${list.next}`} reached={more} />}
-  </>;
+  return (
+    <>
+      <Problem text={list.problem}>
+        <button class="link" onClick={() => void loadList()}>
+          {t("Try again")}
+        </button>
+      </Problem>
+      {all.length === 0 && !list.problem && (
+        <Empty icon={MessagesSquare} title={t("No conversations yet")}>
+          <p>{t("Search for a colleague above to start one.")}</p>
+        </Empty>
+      )}
+      <ul id="conversations" onKeyDown={(event) => moveFocus(event, ".row")}>
+        {shown.map((one) => (
+          <Row key={one.jid} conversation={one} isTabStop={one === tabStop} />
+        ))}
+      </ul>
+      {(all.length > limit || list.next) && (
+        <ListEnd key={`${shown.length} ${list.next}`} reached={more} />
+      )}
+    </>
+  );
 }
 
 /** Browsers ask for this permission only after a click. */
@@ -142,8 +285,18 @@ function NotificationOffer() {
   if (window.Notification?.permission !== "default" || preferences.isOfferDeclined) return null;
   return (
     <p class="offer">
-      <BellRing /><button class="link" onClick={() => void Notification.requestPermission().then(() => update(Date.now()))}>{t("Turn on desktop notifications")}</button>
-      <IconButton icon={X} label={t("No, thanks")} onClick={() => setPreferences({ isOfferDeclined: true })} />
+      <BellRing />
+      <button
+        class="link"
+        onClick={() => void Notification.requestPermission().then(() => update(Date.now()))}
+      >
+        {t("Turn on desktop notifications")}
+      </button>
+      <IconButton
+        icon={X}
+        label={t("No, thanks")}
+        onClick={() => setPreferences({ isOfferDeclined: true })}
+      />
     </p>
   );
 }
@@ -158,10 +311,21 @@ export function Sidebar() {
       <Finder>
         <div class="tabs">
           <button id="tab-chats" aria-pressed={!isContacts} onClick={() => setContacts(false)}>
-            {t("Chats")}{total > 0 && <span class="badge" role="img" aria-label={t("Unread: {0}", total)}>{total > 99 ? "99+" : total}</span>}</button>
-          <button id="tab-contacts" aria-pressed={isContacts} onClick={() => setContacts(true)}>{t("Contacts")}</button>
+            {t("Chats")}
+            {total > 0 && (
+              <span class="badge" role="img" aria-label={t("Unread: {0}", total)}>
+                {total > 99 ? "99+" : total}
+              </span>
+            )}
+          </button>
+          <button id="tab-contacts" aria-pressed={isContacts} onClick={() => setContacts(true)}>
+            {t("Contacts")}
+          </button>
         </div>
-        <div class="scroller" key={isContacts}><Requests />{isContacts ? <Contacts /> : <Conversations />}</div>
+        <div class="scroller" key={isContacts}>
+          <Requests />
+          {isContacts ? <Contacts /> : <Conversations />}
+        </div>
       </Finder>
       <NotificationOffer />
     </nav>
