@@ -316,6 +316,12 @@ static bool cluster_is_replaced(uint64_t node_id, void *arg)
     return node_view_replaced_by(replica_view(c->replica), node_id) != 0;
 }
 
+static bool cluster_is_starting(void *arg)
+{
+    const struct cluster *c = arg;
+    return c->view.row_count == 0;
+}
+
 static void cluster_links_closed(void *arg)
 {
     struct cluster *c = arg;
@@ -329,6 +335,7 @@ static const struct links_events cluster_links_events = {.received = cluster_rec
                                                          .is_removed = cluster_is_removed,
                                                          .is_lost = cluster_is_lost,
                                                          .is_replaced = cluster_is_replaced,
+                                                         .is_starting = cluster_is_starting,
                                                          .closed = cluster_links_closed};
 
 /* ---- Live messages ---------------------------------------------------------------------- */

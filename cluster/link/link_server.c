@@ -79,6 +79,7 @@ static const struct {
     const char *why;
 } refusals[] = {
     [LINK_SERVER_REMOVED] = {RPC_STATUS_PERMISSION_DENIED, LINK_HELLO_REMOVED},
+    [LINK_SERVER_UNDECIDED] = {RPC_STATUS_UNAVAILABLE, "must wait until this node has started"},
     [LINK_SERVER_LOST] = {RPC_STATUS_ABORTED, "was removed by a lost-majority recovery"},
     [LINK_SERVER_REPLACED] = {RPC_STATUS_DATA_LOSS, "has joined again under another id"},
 };

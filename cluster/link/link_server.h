@@ -26,10 +26,11 @@ struct link_server; /* opaque */
 /* Membership status of a node that sends Hello. */
 enum link_server_verdict {
     LINK_SERVER_WELCOME,
-    LINK_SERVER_REMOVED,  /* by an administrator: LINK_HELLO_REMOVED makes it stop */
-    LINK_SERVER_LOST,     /* declared lost by a recovery: ABORTED makes it stop */
-    LINK_SERVER_REPLACED, /* it has joined again since: DATA_LOSS makes this old copy do so too
-                           */
+    LINK_SERVER_REMOVED,   /* by an administrator: LINK_HELLO_REMOVED makes it stop */
+    LINK_SERVER_UNDECIDED, /* removed, but the Raft group may still need its vote */
+    LINK_SERVER_LOST,      /* declared lost by a recovery: ABORTED makes it stop */
+    LINK_SERVER_REPLACED,  /* it has joined again since: DATA_LOSS makes this old copy do so too
+                            */
 };
 struct tls_context;
 

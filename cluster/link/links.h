@@ -31,7 +31,7 @@ struct links; /* opaque */
 
 enum { LINKS_PEERS_MAX = 64 };
 
-/* Only is_removed, is_lost and is_replaced may be called from inside links_*(). */
+/* Only the is_* functions may be called from inside links_*(). */
 struct links_events {
     /* One message of another node; borrowed for the call. */
     void (*received)(uint64_t from, enum link_batch_channel channel, struct span message,
@@ -48,6 +48,8 @@ struct links_events {
     bool (*is_lost)(uint64_t node_id, void *arg);
     /* Whether such a node has joined again under another id. May be NULL. */
     bool (*is_replaced)(uint64_t node_id, void *arg);
+    /* Whether the Raft group is still unknown, so that no removal is final. May be NULL. */
+    bool (*is_starting)(void *arg);
     void (*closed)(void *arg); /* after links_close(); may be NULL */
 };
 
