@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
@@ -30,6 +31,7 @@ struct clusterworld_node {
     const struct cluster_live *live; /* NULL: none */
     struct cluster *cluster;
     struct replica *replica;
+    struct atomic_cell is_removed; /* its store has stopped for that reason */
 };
 
 struct clusterworld {
@@ -55,9 +57,19 @@ struct clusterworld {
 
 static inline void clusterworld_failed(int rc, const char *why, void *arg)
 {
-    (void)arg;
+    struct clusterworld_node *n = arg;
+    if (rc == ERR_REMOVED) {
+        atomic_cell_set(&n->is_removed, true);
+        return;
+    }
     print_error("%s: %s\n", err_name(rc), why);
     abort();
+}
+
+/* No case sets a node back. */
+static inline void clusterworld_replaced(const char *why, void *arg)
+{
+    clusterworld_failed(ERR_CORRUPT, why, arg);
 }
 
 static inline void clusterworld_send(uint64_t to, struct span message, void *arg)
@@ -99,6 +111,7 @@ static inline void clusterworld_start(struct clusterworld *w, size_t at)
                                            .is_witness = n->is_witness,
                                            .version = "test 1",
                                            .look = clusterworld_look,
+                                           .replaced = clusterworld_replaced,
                                            .closed = clusterworld_closed,
                                            .arg = n};
     const struct replica_events events = {.failed = clusterworld_failed,

@@ -104,6 +104,7 @@ static void a_refused_join_gives_the_reason(void **state)
     assert_string_equal(w.why, "");
     assert_int_equal(w.rc, 0);
     CLUSTERWORLD_UNTIL(&w, clusterworld_voters(&w, 1) == 2 && clusterworld_voters(&w, 2) == 2);
+    CLUSTERWORLD_UNTIL(&w, atomic_cell_get(&w.nodes[0].is_removed));
     clusterworld_stop(&w, 0);
     clusterworld_set(&w, 2, "without-the-removed", "1");
     assert_int_equal(w.rc, 0);

@@ -457,6 +457,22 @@ static void every_state_and_reason_has_a_text(void **state)
     assert_string_equal(failover_reason_text(FAILOVER_NO_REASON), "");
 }
 
+static void a_normal_node_brings_its_healthy_partner_back(void **state)
+{
+    (void)state;
+    struct fixture s;
+    fixture_open(&s);
+    s.two.state = FAILOVER_INITIALIZING;
+    failover_step(&s.one, &s.two, 0, s.now_us);
+    assert_int_equal(s.two.state, FAILOVER_NORMAL);
+
+    /* Only a pair in which both nodes are normal fails over at once. */
+    s.two.state = FAILOVER_INITIALIZING;
+    s.two.health = FAILOVER_HEALTH_GONE;
+    failover_step(&s.one, &s.two, 0, s.now_us);
+    assert_int_equal(s.one.state, FAILOVER_INITIALIZING);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -466,6 +482,7 @@ int main(void)
         cmocka_unit_test(the_clock_may_go_backwards),
         cmocka_unit_test(a_node_without_a_partner),
         cmocka_unit_test(every_state_and_reason_has_a_text),
+        cmocka_unit_test(a_normal_node_brings_its_healthy_partner_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -81,12 +81,45 @@ static void the_name_id_can_name_the_user(void **state)
     assert_string_equal(claims.attributes, "NameID=n1\nuid=erin\n");
 }
 
+static void one_signature_is_enough(void **state)
+{
+    (void)state;
+    static const char signature[] =
+        "<Signature xmlns='http://www.w3.org/2000/09/xmldsig#'><SignedInfo><SignatureMethod "
+        "Algorithm='http://www.w3.org/2001/04/xmldsig-more#rsa-sha256'/></SignedInfo></"
+        "Signature>";
+    static const struct {
+        const char *name, *of_response, *of_assertion, *refusal;
+    } rows[] = {
+        {"both", signature, signature, ""},
+        {"only the response", signature, "", ""},
+        {"only the assertion", "", signature, ""},
+        {"neither", "", "", "neither the response nor the assertion is signed"},
+    };
+    const struct saml_response_terms terms = {"idp", "sp", "acs", "_1", "uid", 2000, 0, 0};
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        CLEANUP(strbuf_done) struct strbuf text = {0};
+        struct sso_claims claims = {0};
+        strbuf_printf(
+            &text,
+            "<Response xmlns='urn:oasis:names:tc:SAML:2.0:protocol'>%s<Status>"
+            "<StatusCode Value='urn:oasis:names:tc:SAML:2.0:status:Success'/></Status>"
+            "<Assertion xmlns='urn:oasis:names:tc:SAML:2.0:assertion'>%s</Assertion>"
+            "</Response>",
+            rows[i].of_response, rows[i].of_assertion);
+        const bool is_accepted = saml_response_inspect(strbuf_span(&text), &terms, &claims);
+        if (is_accepted != !rows[i].refusal[0] || strcmp(claims.refusal, rows[i].refusal) != 0)
+            fail_msg("%s: %s", rows[i].name, claims.refusal);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(assertions_are_checked),
         cmocka_unit_test(a_later_system_clock_refuses_nothing),
         cmocka_unit_test(the_name_id_can_name_the_user),
+        cmocka_unit_test(one_signature_is_enough),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

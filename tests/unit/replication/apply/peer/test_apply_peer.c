@@ -452,6 +452,19 @@ static void an_account_without_im_keeps_its_archive_on_rename(void **state)
     assert_true(is_kept(DAVE_NEW, index));
 }
 
+static void a_peer_that_is_unknown_or_being_removed_takes_no_step(void **state)
+{
+    (void)state;
+    assert_int_equal(store_peer_apply(&east, STORE_PEER_STEP(TRIM, PEER + 1)).outcome,
+                     NOT_FOUND);
+    assert_int_equal(store_peer_apply(&east, STORE_PEER_STEP(TRIM, PEER)).outcome, DONE);
+    for (int i = 0; i < 600; i++) /* more than one step bounces */
+        (void)write_to_grace();
+    assert_true(store_peer_apply(&east, STORE_PEER_STEP(REMOVE, PEER)).has_more);
+    assert_int_equal(store_peer_apply(&east, STORE_PEER_STEP(TRIM, PEER)).outcome, NOT_FOUND);
+    assert_int_equal(store_peer_apply(&east, STORE_PEER_STEP(REMOVE, PEER)).outcome, DONE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -472,6 +485,7 @@ int main(void)
         TEST(a_removal_at_the_home_cluster_keeps_a_held_archive),
         TEST(a_rename_at_the_home_cluster_keeps_a_held_archive),
         TEST(an_account_without_im_keeps_its_archive_on_rename),
+        TEST(a_peer_that_is_unknown_or_being_removed_takes_no_step),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
