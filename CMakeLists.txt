@@ -101,6 +101,7 @@ if(cli_sources)
                           PkgConfig::ARCHIVE PkgConfig::SSH PkgConfig::CURL)
 endif()
 
+include(deploy/cmake/unity.cmake)
 include(deploy/cmake/install.cmake)
 
 pkg_check_modules(TEST_LIBRARY QUIET cmocka)

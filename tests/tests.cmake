@@ -2,28 +2,6 @@
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 set(PYTHON /usr/bin/python3 -B) # Debian's, which its python3-* packages belong to
 
-# One translation unit for a folder halves the time to compile. The other layers and node/im keep
-# one object for each module, because tests wrap or replace their functions. If a new static name
-# collides with one in another file of its folder, configure again.
-option(PRESENCED_UNITY "Compile the upper layers a folder at a time" OFF)
-function(compile_by_folder target)
-    get_target_property(sources ${target} SOURCES)
-    list(FILTER sources EXCLUDE REGEX "^node/im/")
-    execute_process(COMMAND ${PYTHON} tests/support/source_groups.py ${sources}
-                    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE groups
-                    COMMAND_ERROR_IS_FATAL ANY)
-    foreach(source group IN ZIP_LISTS sources groups)
-        set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
-    endforeach()
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
-    target_compile_options(${target} PRIVATE -Wno-shadow) # it would compare different files
-endfunction()
-if(PRESENCED_UNITY)
-    foreach(target services admin node presencectl)
-        compile_by_folder(${target})
-    endforeach()
-endif()
-
 # The load generator: its parts as a library, which unit tests and fuzzers link too.
 file(GLOB load_sources CONFIGURE_DEPENDS tests/bench/load/*.c)
 list(FILTER load_sources EXCLUDE REGEX "_main\\.c$")

@@ -16,9 +16,10 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "deploy/cmake"))
 from source_groups import groups_of
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 FOLDERS = ("base", "proto", "replication", "cluster", "admin", "node", "tests")
 CHECKS = "-clang-analyzer-*"
 ENTRIES = ("main", "LLVMFuzzerTestOneInput")  # renamed in a unit

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The programs of earlier releases, built once from the repository's history.
 
-As a script, it builds the releases that `tests/run --ci` needs, ahead of their tests.
+As a script, it builds the previous release, the only one that `tests/run --ci` needs.
 """
 import email.utils
 import fcntl
@@ -9,20 +9,22 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 from cases import Skip, expect
 from server import ROOT
+
+sys.path.insert(0, str(ROOT / "deploy/cmake"))
 from source_groups import groups_of
 
 RELEASE_0_1_0 = "a33fadf"
 RELEASE_0_2_0 = "346ed9f4"  # its programs report 0.1.0
 RELEASE_0_3_0 = "ec5906a7"
-RELEASES = (RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0)
-PREVIOUS = RELEASES[-1]  # the baseline of the benchmarks
-# Only 0.2.0 can write the data that three migrations start from: shared names, identity providers
-# without the later options, and shared groups as roster items.
-NEEDED_IN_CI = (PREVIOUS, RELEASE_0_2_0)
+RELEASE_0_4_0 = "d7c63ba8"
+RELEASES = (RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0, RELEASE_0_4_0)
+# The baseline of the upgrade test and the benchmarks. Cases of the others are in long_only.txt.
+PREVIOUS = RELEASES[-1]
 LAYERS = ("base", "proto", "replication", "cluster", "admin", "node")
 LIBRAFT = ROOT / "build/libraft"
 UNITY_BUILD = """function(compile_by_folder)
@@ -67,9 +69,10 @@ def released_build(commit: str, is_optimized: bool = False) -> Path:
             raise Skip(f"needs a clone with commit {commit}: git fetch --unshallow")
         subprocess.run(["tar", "-xC", folder], input=archive.stdout, check=True)
         options = ["--preset", "release"] if is_optimized else quick_options(folder)
-        # These releases ask pkg-config for libraft. A failed attempt may have cached the system's.
+        # Older ones ask pkg-config for libraft. A failed attempt may have cached the system's.
         run(ROOT / "deploy/libraft", LIBRAFT)
         run("cmake", "--fresh", *options, "-GNinja", "-B", programs, "-DBUILD_TESTING=OFF",
+            f"-DPRESENCED_RAFT_DIR={LIBRAFT}",
             folder=folder, PKG_CONFIG_PATH=str(LIBRAFT / "lib/pkgconfig"))
         run("cmake", "--build", programs, "--target", "presenced", "presencectl", folder=folder)
         (folder / programs / "done").touch()
@@ -101,5 +104,4 @@ def released_package(commit: str = PREVIOUS) -> Path:
 
 
 if __name__ == "__main__":
-    for release in NEEDED_IN_CI:
-        released_build(release)
+    released_build(PREVIOUS)

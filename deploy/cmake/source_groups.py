@@ -12,6 +12,7 @@ import pathlib
 import re
 import sys
 
+Group = tuple[list[pathlib.Path], set[str]]  # its files, and the names that they define
 DEFINITIONS = (
     r"^static [^=(;{]*?(\w+)\s*[(\[=;,]",
     r"^(?:static )?(?:const )?(?:struct|union|enum) (\w+) \{",
@@ -20,7 +21,7 @@ DEFINITIONS = (
 )
 
 
-def defined_names(path):
+def defined_names(path: pathlib.Path) -> set[str]:
     text = path.read_text()
     names = {name for pattern in DEFINITIONS for name in re.findall(pattern, text, re.M)}
     for body in re.findall(r"^enum[^{(;]*\{(.*?)\}", text, re.M | re.S):
@@ -28,11 +29,12 @@ def defined_names(path):
     return names
 
 
-def groups_of(paths):
-    """Lists of paths."""
-    folders = collections.defaultdict(list)
+def groups_of(paths: list[pathlib.Path]) -> list[list[pathlib.Path]]:
+    folders: dict[pathlib.Path, list[Group]] = collections.defaultdict(list)
     for path in paths:
-        names, groups = defined_names(path), folders[path.parent]
+        # A macro that configures a header has no effect once another file has included that.
+        is_alone = re.search(r"^#define .*^#include", path.read_text(), re.M | re.S)
+        names, groups = defined_names(path), folders[path if is_alone else path.parent]
         group = next((group for group in groups if not group[1] & names), None)
         if not group:
             groups.append(group := ([], set()))
