@@ -102,7 +102,7 @@ static void sip_admin_answered(struct message *self, void *owner)
                           list.n_records < query->page_size && size < SIP_ADMIN_TEXT_MAX;
          list.n_records++) {
         list.records[list.n_records] = sip_admin_record(call, &query->rows[list.n_records]);
-        size += admin__sip_record__get_packed_size(list.records[list.n_records]);
+        size += protobuf_c_message_get_packed_size(&list.records[list.n_records]->base);
     }
     if (list.n_records < query->row_count)
         list.next_page_token = arena_text(&call->arena, query->rows[list.n_records - 1].key);

@@ -159,10 +159,12 @@ struct placement_home placement_find(const struct placement *p, struct span user
      */
     if (p->view && p->count > 1 && span_index(user, '\0') == user.size &&
         read_object(p->view, READ_OBJECT_USER, user, &row) == 1)
-        entry = admin__end_user__unpack(NULL, row->data.len, row->data.data);
+        entry = (Admin__EndUser *)protobuf_c_message_unpack(&admin__end_user__descriptor, NULL,
+                                                            row->data.len, row->data.data);
     const struct placement_home home =
         placement_find_assigned(p, user, entry ? entry->presence_server : "");
-    admin__end_user__free_unpacked(entry, NULL);
+    if (entry)
+        protobuf_c_message_free_unpacked(&entry->base, NULL);
     store__object_row__free_unpacked(row, NULL);
     return home;
 }

@@ -68,8 +68,8 @@ static int backup_count_users(struct cli_command *command, uint64_t *ret_count)
 static int backup_add_about(struct cli_backup_file *file, const Admin__Backup *backup)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
-    const size_t size = admin__backup__get_packed_size(backup);
-    admin__backup__pack(backup, (uint8_t *)strbuf_reserve(&bytes, size));
+    const size_t size = protobuf_c_message_get_packed_size(&backup->base);
+    protobuf_c_message_pack(&backup->base, (uint8_t *)strbuf_reserve(&bytes, size));
     bytes.size = size;
     return cli_backup_file_add(file, strbuf_span(&bytes), false);
 }

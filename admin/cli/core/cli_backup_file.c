@@ -65,7 +65,7 @@ void cli_backup_file_close(struct cli_backup_file *f)
     cli_new_file_done(&f->written);
     file_cipher_free(f->sealing);
     if (f->about)
-        admin__backup__free_unpacked(f->about, NULL);
+        protobuf_c_message_free_unpacked(&f->about->base, NULL);
     strbuf_done(&f->sealed);
     strbuf_wipe(&f->plain);
     free(f->path);
@@ -170,7 +170,8 @@ static int file_read_about(struct cli_backup_file *f)
     const int exit_code = file_next_piece(f);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
-    f->about = admin__backup__unpack(NULL, f->plain.size, (const uint8_t *)f->plain.data);
+    f->about = (Admin__Backup *)protobuf_c_message_unpack(
+        &admin__backup__descriptor, NULL, f->plain.size, (const uint8_t *)f->plain.data);
     if (!f->about)
         return file_is_damaged(f);
     f->left = f->about->size;

@@ -237,7 +237,7 @@ static void upload_add_row(struct cli_upload *u, bool is_readable)
             row->cells[row->n_cells++] = arena_text(arena, reader->cells[i]);
     if (is_readable && u->adjust)
         u->adjust(u, row, u->arg);
-    u->size += admin__bulk_row__get_packed_size(row);
+    u->size += protobuf_c_message_get_packed_size(&row->base);
     u->request.rows[u->request.n_rows++] = row;
 }
 

@@ -5,8 +5,8 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "node/auth/auth_token.h"
 #include "node/web/web_context.h"
-#include "proto/soap/soap_envelope.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "proto/soap/soap_envelope.h"
 
 #define EPAS_CALL_NS "urn:cisco:epas:soap"
 
