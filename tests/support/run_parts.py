@@ -11,6 +11,7 @@ import os
 import re
 import subprocess
 import sys
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -33,6 +34,9 @@ SIM_WHOLE = ("lives", "mutants", "services", "crash")  # of the simulator: whole
 OTHERS = ("presenced_tomorrow", "presenced_later", "presenced_libc", "failing_sync", "prober",
           "judge")  # programs that scenarios want beside ours
 TIDY_WITH_TOOLS = ("shell", "format", "spelling", "faults", "systemd", "python", "console")
+TIDY_OF_OBJECTS = ("names", "cycles")  # need an object for each module, so no unity build
+TIDY_IN_CI = TIDY_WITH_TOOLS + TIDY_OF_OBJECTS
+PROGRESS_S = 20
 SEEDS = (("seeds", ["--seeds", "tests/sim/seeds.txt"], "sim_lives"),
          ("services.seeds", ["--seeds", "tests/sim/service/seeds.txt"], "sim_services"))
 FIRST_PROGRAMS = ("presenced", "presencectl", "unit_tests", "interop_gsasl", "sim_lives",
@@ -205,8 +209,8 @@ def start_background():
 def part_tidy(names, is_fast):
     """Style as tests; clang-tidy (lint) is the slow one."""
     if names != ["lint"]:
-        preset = "dev" if is_fast or names else "release"  # whichever is built anyway
-        chosen = TIDY_WITH_TOOLS if is_every_part else [n for n in names if n != "lint"]
+        preset = "asan" if is_every_part else "dev"  # whichever is built anyway
+        chosen = TIDY_IN_CI if is_every_part else [n for n in names if n != "lint"]
         yield from ctest(preset, "tidy", chosen, ["presenced"])
     if "lint" in started:
         yield started["lint"].result()
@@ -413,7 +417,18 @@ PARTS = {"scenario": part_scenario, "interop": part_interop, "sanitized": part_s
 def first_build():
     print("building build/release and the tests; the log is build/tests/build.release.log",
           flush=True)
-    yield build("release", FIRST_PROGRAMS) or Result("build.release", "passed")
+    is_over = threading.Event()
+
+    def show_progress():
+        while not is_over.wait(PROGRESS_S):
+            log = (LOGS / "build.release.log").read_text(errors="replace")
+            for done, total in re.findall(r"(?m)^\[(\d+)/(\d+)\]", log)[-1:]:
+                print(f"  {done} of {total}", flush=True)
+
+    threading.Thread(target=show_progress, daemon=True).start()
+    failure = build("release", FIRST_PROGRAMS)
+    is_over.set()
+    yield failure or Result("build.release", "passed")
 
 
 def first_unit():
@@ -422,8 +437,8 @@ def first_unit():
 
 
 def first_tidy():
-    yield from ctest("release", "tidy", [], FIRST_PROGRAMS, without=TIDY_WITH_TOOLS)
-    yield from (needs_ci(f"tidy.{name}", f"tidy {name}") for name in (*TIDY_WITH_TOOLS, "lint"))
+    yield from ctest("release", "tidy", [], FIRST_PROGRAMS, without=TIDY_IN_CI)
+    yield from (needs_ci(f"tidy.{name}", f"tidy {name}") for name in (*TIDY_IN_CI, "lint"))
 
 
 def first_sim():
