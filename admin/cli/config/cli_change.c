@@ -350,8 +350,9 @@ static bool cli_change_send(struct cli_change *c, const struct config_file_item 
     memcpy(object_value_at(request, "object"), &o->wanted, sizeof(o->wanted));
     *(char ***)object_value_at(request, "fields") = o->fields;
     *object_value_count_at(request, "fields") = o->count;
-    if (!cli_change_call(c, cli_client_method(kind->service, o->now ? "Update" : "Create"),
-                         request))
+    /* A singleton has no Create, and a dry run before `cluster init` has not read it. */
+    const char *method = o->now || object_kind_is_singleton(kind) ? "Update" : "Create";
+    if (!cli_change_call(c, cli_client_method(kind->service, method), request))
         return false;
     cli_change_report(c, "%c %s%s%s%s", o->now ? '~' : '+', kind->noun, kind->list ? " " : "",
                       kind->list ? item->name : "", strbuf_span(&o->details).ptr);
