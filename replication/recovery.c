@@ -145,14 +145,6 @@ static int recovery_choose_end(struct recovery *r, uint64_t before, struct strbu
 
 /* ---- Building the report ----------------------------------------------------------------- */
 
-static bool recovery_add_node(const Store__NodeRow *row, void *arg)
-{
-    struct recovery *r = arg;
-    if (!row->is_removed && row->node_id != r->node_id && r->report.lost_count < MEMBERSHIP_MAX)
-        r->lost[r->report.lost_count++] = arena_copy(&r->arena, span_text(row->name)).ptr;
-    return true;
-}
-
 static int recovery_read_state(struct recovery *r, struct strbuf *why)
 {
     const struct statedb_view *view = statedb_view(r->statedb);
@@ -167,7 +159,12 @@ static int recovery_read_state(struct recovery *r, struct strbuf *why)
         known == 1 && !self->is_removed && self->role != STORE__NODE_ROLE__NODE_WITNESS;
     store__node_row__free_unpacked(self, NULL);
     r->report.lost = r->lost;
-    const int rc = read_node_table(view, recovery_add_node, r);
+    int rc = 0;
+    READ_EACH (read_node_table, it, view, &rc)
+        if (!it.row->is_removed && it.row->node_id != r->node_id &&
+            r->report.lost_count < MEMBERSHIP_MAX)
+            r->lost[r->report.lost_count++] =
+                arena_copy(&r->arena, span_text(it.row->name)).ptr;
     if (found < 0 || known < 0 || rc < 0) {
         strbuf_add_text(why, "the state cannot be read");
         return ERR_STORAGE;

@@ -29,44 +29,47 @@ void node_view_done(struct node_view *v)
     node_view_forget_rows(v);
 }
 
-struct node_view_reading {
-    struct node_view *view;
-    const struct replica_group *group;
-};
-
-static bool node_view_take_row(const Store__NodeRow *row, void *arg)
+static int node_view_read_nodes(struct node_view *v, const struct statedb_view *view,
+                                const struct replica_group *group)
 {
-    const struct node_view_reading *r = arg;
-    struct node_view *v = r->view;
-    if (row->is_removed && row->node_id != v->self &&
-        !replica_group_member(r->group, row->node_id))
-        return true;
-    CLEANUP(strbuf_done) struct strbuf bytes = {0};
-    const size_t size = store__node_row__get_packed_size(row);
-    store__node_row__pack(row, (uint8_t *)strbuf_reserve(&bytes, size));
-    v->rows[v->row_count++] = store__node_row__unpack(NULL, size, (const uint8_t *)bytes.data);
-    return v->row_count < CLUSTER_NODES_MAX;
+    int rc = 0;
+    READ_EACH (read_node_table, it, view, &rc) {
+        if (it.row->is_removed && it.row->node_id != v->self &&
+            !replica_group_member(group, it.row->node_id))
+            continue;
+        CLEANUP(strbuf_done) struct strbuf bytes = {0};
+        const size_t size = store__node_row__get_packed_size(it.row);
+        store__node_row__pack(it.row, (uint8_t *)strbuf_reserve(&bytes, size));
+        v->rows[v->row_count++] =
+            store__node_row__unpack(NULL, size, (const uint8_t *)bytes.data);
+        if (v->row_count >= CLUSTER_NODES_MAX)
+            break;
+    }
+    return rc;
 }
 
-static bool node_view_take_group(const Store__GroupRow *row, void *arg)
+static int node_view_read_groups(struct node_view *v, const struct statedb_view *view)
 {
-    struct node_view *v = arg;
-    CLEANUP(strbuf_done) struct strbuf bytes = {0};
-    const size_t size = store__group_row__get_packed_size(row);
-    store__group_row__pack(row, (uint8_t *)strbuf_reserve(&bytes, size));
-    v->groups[v->group_count++] =
-        store__group_row__unpack(NULL, size, (const uint8_t *)bytes.data);
-    return v->group_count < CLUSTER_NODES_MAX;
+    int rc = 0;
+    READ_EACH (read_group_table, it, view, &rc) {
+        CLEANUP(strbuf_done) struct strbuf bytes = {0};
+        const size_t size = store__group_row__get_packed_size(it.row);
+        store__group_row__pack(it.row, (uint8_t *)strbuf_reserve(&bytes, size));
+        v->groups[v->group_count++] =
+            store__group_row__unpack(NULL, size, (const uint8_t *)bytes.data);
+        if (v->group_count >= CLUSTER_NODES_MAX)
+            break;
+    }
+    return rc;
 }
 
 void node_view_read(struct node_view *v, const struct statedb_view *view,
                     const struct replica_group *group)
 {
     struct node_view *fresh = mem_zeroed(1, sizeof(*fresh));
-    struct node_view_reading reading = {.view = fresh, .group = group};
     fresh->self = v->self;
-    if (read_node_table(view, node_view_take_row, &reading) < 0 ||
-        read_group_table(view, node_view_take_group, fresh) < 0) {
+    if (node_view_read_nodes(fresh, view, group) < 0 ||
+        node_view_read_groups(fresh, view) < 0) {
         node_view_forget_rows(fresh); /* a partial table would drop links and voters */
     } else {
         node_view_forget_rows(v);

@@ -20,22 +20,8 @@ static uint64_t placement_hash(struct span text, uint64_t number)
     return hash ^ (hash >> 31);
 }
 
-static bool placement_take_node(const Store__NodeRow *row, void *arg)
+static void placement_take_group(struct placement *p, const Store__GroupRow *row)
 {
-    struct placement *p = arg;
-    if (!row->is_removed && row->epoch > 0 && row->role == STORE__NODE_ROLE__NODE_FULL)
-        p->nodes[p->count++] = (struct placement_node){
-            .id = row->node_id,
-            .first_id = row->first_id,
-            .name = placement_hash(span_text(row->name), 0),
-            .site = placement_hash(span_text(row->site), 0),
-            .state = row->is_down ? FAILOVER_DOWN : (enum failover_state)row->condition};
-    return p->count < PLACEMENT_NODES_MAX;
-}
-
-static bool placement_take_group(const Store__GroupRow *row, void *arg)
-{
-    struct placement *p = arg;
     const uint64_t group = placement_hash(span_text(row->name), 0) | 1;
     p->has_groups = true;
     for (size_t i = 0; i < p->count; i++)
@@ -49,15 +35,28 @@ static bool placement_take_group(const Store__GroupRow *row, void *arg)
                 row->assignment == STORE__GROUP_ASSIGNMENT__ASSIGN_ACTIVE_STANDBY;
             node->is_by_hand = row->assignment == STORE__GROUP_ASSIGNMENT__ASSIGN_NONE;
         }
-    return true;
 }
 
 int placement_read(const struct statedb_view *view, struct placement *ret_placement)
 {
     struct placement p = {.view = view};
-    int rc = read_node_table(view, placement_take_node, &p);
+    int rc = 0;
+    READ_EACH (read_node_table, it, view, &rc) {
+        if (!it.row->is_removed && it.row->epoch > 0 &&
+            it.row->role == STORE__NODE_ROLE__NODE_FULL)
+            p.nodes[p.count++] = (struct placement_node){
+                .id = it.row->node_id,
+                .first_id = it.row->first_id,
+                .name = placement_hash(span_text(it.row->name), 0),
+                .site = placement_hash(span_text(it.row->site), 0),
+                .state =
+                    it.row->is_down ? FAILOVER_DOWN : (enum failover_state)it.row->condition};
+        if (p.count >= PLACEMENT_NODES_MAX)
+            break;
+    }
     if (rc == 0)
-        rc = read_group_table(view, placement_take_group, &p);
+        READ_EACH (read_group_table, it, view, &rc)
+            placement_take_group(&p, it.row);
     if (rc == 0)
         *ret_placement = p;
     return rc;

@@ -7,24 +7,23 @@
 
 #include "replication/read/read_node.h"
 
-static bool redirect_take_node(const Store__NodeRow *row, void *arg)
-{
-    struct redirect *s = arg;
-    if (row->is_removed || row->role != STORE__NODE_ROLE__NODE_FULL || !row->client_address[0])
-        return true;
-    struct redirect_node *node = &s->nodes[s->count++];
-    *node = (struct redirect_node){.id = row->node_id,
-                                   .port = (uint16_t)row->xmpp_port,
-                                   .tls_port = (uint16_t)row->xmpps_port};
-    (void)snprintf(node->name, sizeof(node->name), "%.63s", row->name);
-    (void)snprintf(node->address, sizeof(node->address), "%.253s", row->client_address);
-    return s->count < PLACEMENT_NODES_MAX;
-}
-
 int redirect_read(const struct statedb_view *view, uint64_t self, struct redirect *ret_redirect)
 {
     struct redirect s = {.self = self};
-    int rc = read_node_table(view, redirect_take_node, &s);
+    int rc = 0;
+    READ_EACH (read_node_table, it, view, &rc) {
+        if (it.row->is_removed || it.row->role != STORE__NODE_ROLE__NODE_FULL ||
+            !it.row->client_address[0])
+            continue;
+        struct redirect_node *node = &s.nodes[s.count++];
+        *node = (struct redirect_node){.id = it.row->node_id,
+                                       .port = (uint16_t)it.row->xmpp_port,
+                                       .tls_port = (uint16_t)it.row->xmpps_port};
+        (void)snprintf(node->name, sizeof(node->name), "%.63s", it.row->name);
+        (void)snprintf(node->address, sizeof(node->address), "%.253s", it.row->client_address);
+        if (s.count >= PLACEMENT_NODES_MAX)
+            break;
+    }
     if (rc == 0)
         rc = placement_read(view, &s.placement);
     if (rc == 0)

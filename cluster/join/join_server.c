@@ -324,17 +324,22 @@ struct join_server_namesake {
     bool is_removed; /* by an administrator, if there is no current one */
 };
 
-static bool join_server_find_namesake(const Store__NodeRow *row, void *arg)
+static int join_server_find_namesake(const struct statedb_view *view,
+                                     struct join_server_namesake *n)
 {
-    struct join_server_namesake *n = arg;
-    if (strcmp(row->name, n->name) != 0)
-        return true;
-    if (!row->is_removed) {
-        n->id = row->node_id;
-        n->is_witness = row->role == STORE__NODE_ROLE__NODE_WITNESS;
+    int rc = 0;
+
+    READ_EACH (read_node_table, it, view, &rc) {
+        if (strcmp(it.row->name, n->name) != 0)
+            continue;
+        if (!it.row->is_removed) {
+            n->id = it.row->node_id;
+            n->is_witness = it.row->role == STORE__NODE_ROLE__NODE_WITNESS;
+            break;
+        }
+        n->is_removed |= read_node_was_removed(it.row);
     }
-    n->is_removed |= read_node_was_removed(row);
-    return n->id == 0;
+    return rc;
 }
 
 void join_server_enroll(struct rpc_call *call, const ProtobufCMessage *message)
@@ -345,7 +350,7 @@ void join_server_enroll(struct rpc_call *call, const ProtobufCMessage *message)
     Store__NodeJoin join = STORE__NODE_JOIN__INIT;
     if (!link_server_requires_secret(call) || !join_server_check(call, request))
         return;
-    const int rc = read_node_table(view, join_server_find_namesake, &old);
+    const int rc = join_server_find_namesake(view, &old);
     join.former_id = old.id == request->node_id ? 0 : old.id;
     join.is_by_secret = join.former_id == 0;
     if (rc < 0 || request->n_addresses == 0) {

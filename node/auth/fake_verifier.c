@@ -37,22 +37,20 @@ struct fake_verifier_shares {
     size_t count;
 };
 
-static bool fake_verifier_share(uint64_t iterations, uint64_t users, void *arg)
-{
-    struct fake_verifier_shares *shares = arg;
-    shares->iterations[shares->count] = iterations;
-    shares->users[shares->count++] = users;
-    shares->sum += users;
-    return shares->count < FAKE_VERIFIER_SHARES_MAX;
-}
-
 /* Picks an iteration count, so that the counts of fake verifiers are distributed like those of
  * real users. As users move to a new count, fakes follow, and each changes only once. */
 static int fake_verifier_iterations(const struct statedb_view *view, uint32_t draw,
                                     uint32_t *ret_iterations)
 {
     struct fake_verifier_shares shares = {.count = 0};
-    const int rc = read_iterations(view, fake_verifier_share, &shares);
+    int rc = 0;
+    READ_EACH (read_iterations, it, view, &rc) {
+        shares.iterations[shares.count] = it.iterations;
+        shares.users[shares.count++] = it.users;
+        shares.sum += it.users;
+        if (shares.count >= FAKE_VERIFIER_SHARES_MAX)
+            break;
+    }
     uint64_t left = draw * shares.sum >> 32;
     *ret_iterations = SCRAM_VERIFIER_ITERATIONS; /* if there are no users */
     for (size_t i = 0; i < shares.count; i++) {

@@ -40,22 +40,13 @@ struct sender_removal {
 
 /* ---- Removing items --------------------------------------------------------------------- */
 
-static bool sender_note_item(const Store__PeerOutboxRow *row, size_t size, void *arg)
-{
-    (void)size;
-    *(const Peering__Item **)arg = row->item;
-    return false;
-}
-
 /* The log returns a failed item as a message error, so a failed room join is bounced from here.
  * Returns whether the item is presence. */
 static bool sender_bounce_presence(struct federation_context *c, struct sender_failure failure)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Peering__Item *item = NULL;
-
-    read_peer_outbox(c->view, ROUTING_FEDERATION, failure.position - 1, &arena,
-                     sender_note_item, (void *)&item);
+    const Peering__Item *item =
+        read_peer_next_item(c->view, ROUTING_FEDERATION, failure.position - 1, &arena);
     if (!item || item->position != failure.position ||
         item->body_case != PEERING__ITEM__BODY_STANZA)
         return false;
@@ -177,19 +168,11 @@ static struct federation_route *sender_route_to_watch(void *arg, struct federati
     return sender_route(arg, pair, &error);
 }
 
-struct sender_scan {
-    struct federation_outbox *outbox;
-    size_t count;
-};
-
-static bool sender_take_item(const Store__PeerOutboxRow *row, size_t size, void *arg)
+static void sender_take_item(struct federation_outbox *o, const Store__PeerOutboxRow *row)
 {
     Peering__Item *item = row->item;
-    struct sender_scan *scan = arg;
-    struct federation_outbox *o = scan->outbox;
     const char *error = NULL;
     struct federation_route *route = sender_route(o, federation_render_pair(item), &error);
-    (void)size;
 
     o->position = item->position;
     metric_add(o->owner.context->bounced, !route);
@@ -202,25 +185,29 @@ static bool sender_take_item(const Store__PeerOutboxRow *row, size_t size, void 
             STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT) /* XEP-0163, 4.3.4 */
         federation_pep_granted(&o->pep, span_text(item->subscription->from),
                                span_text(item->subscription->to));
-    return ++scan->count < SENDER_READ_MAX;
 }
 
 static void sender_read_queue(struct federation_outbox *o)
 {
     const struct federation_context *c = o->owner.context;
     const uint64_t applied = replica_applied(im_replica(c->im));
-    struct sender_scan scan = {o, SENDER_READ_MAX};
+    size_t count = SENDER_READ_MAX;
 
     if (applied == o->read_at)
         return;
     o->read_at = applied;
-    while (scan.count == SENDER_READ_MAX) {
+    while (count == SENDER_READ_MAX) {
         CLEANUP(arena_done) struct arena arena = {0};
         const Store__PeerQueueRow *queue = read_peer_queue(c->view, ROUTING_FEDERATION, &arena);
-        scan.count = 0;
-        if (queue && queue->count && queue->last > o->position)
-            read_peer_outbox(c->view, ROUTING_FEDERATION, MAX(o->position, queue->trimmed),
-                             &arena, sender_take_item, &scan);
+        if (!queue || !queue->count || queue->last <= o->position)
+            return;
+        count = 0;
+        READ_EACH (read_peer_outbox, it, c->view, ROUTING_FEDERATION,
+                   MAX(o->position, queue->trimmed), &arena, NULL) {
+            sender_take_item(o, it.row);
+            if (++count == SENDER_READ_MAX)
+                break;
+        }
     }
 }
 

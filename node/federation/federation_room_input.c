@@ -231,30 +231,16 @@ static void remote_occupant_pass(const struct federation_input *in, Peering__Sta
                          in->origin);
 }
 
-struct remote_occupant_account {
-    const struct federation_input *in;
-    struct span nick;
-};
-
-static bool remote_occupant_match(const Store__RoomOccupantRow *row, void *arg)
-{
-    struct remote_occupant_account *account = arg;
-
-    if (span_equal(im_bare(span_text(row->address)), address_bare(&account->in->from)))
-        account->nick = arena_copy(account->in->arena, span_text(row->nick));
-    return span_is_none(account->nick);
-}
-
 /* The reply to a vCard request comes from the occupant's bare JID. */
 static struct span remote_occupant_iq_nick(const struct federation_input *in)
 {
-    struct remote_occupant_account account = {in, SPAN_NONE};
 
     if (!address_is_bare(&in->from) || stanza_may_answer(&in->stanza))
         return remote_occupant_nick(in);
-    (void)read_room_occupants(in->context->view, address_bare(&in->to), remote_occupant_match,
-                              &account);
-    return account.nick;
+    READ_EACH (read_room_occupants, it, in->context->view, address_bare(&in->to), NULL)
+        if (span_equal(im_bare(span_text(it.row->address)), address_bare(&in->from)))
+            return arena_copy(in->arena, span_text(it.row->nick));
+    return SPAN_NONE;
 }
 
 static void remote_occupant_iq_to_occupant(const struct federation_input *in,

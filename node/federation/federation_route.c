@@ -196,13 +196,6 @@ static void outgoing_write_item(struct federation_route *r, const Peering__Item 
     outgoing_write(r, strbuf_span(&out));
 }
 
-static bool outgoing_take_item(const Store__PeerOutboxRow *row, size_t size, void *arg)
-{
-    (void)size;
-    *(const Peering__Item **)arg = row->item;
-    return false;
-}
-
 static bool outgoing_may_write(const struct federation_route *r)
 {
     assert(r->first || !r->unsent);
@@ -237,13 +230,12 @@ static void outgoing_send(struct federation_route *r)
 {
     while (outgoing_may_write(r)) {
         CLEANUP(arena_done) struct arena arena = {0};
-        const Peering__Item *item = NULL;
         if (!r->unsent->position) {
             outgoing_write(r, span_of(r->unsent->bytes, r->unsent->size));
             continue;
         }
-        read_peer_outbox(r->owner->context->view, ROUTING_FEDERATION, r->unsent->position - 1,
-                         &arena, outgoing_take_item, (void *)&item);
+        const Peering__Item *item = read_peer_next_item(
+            r->owner->context->view, ROUTING_FEDERATION, r->unsent->position - 1, &arena);
         outgoing_write_item(r, item);
     }
 }

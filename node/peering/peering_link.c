@@ -363,13 +363,6 @@ static void peering_link_trimmed(int rc, const Store__Result *result, void *arg)
     peering_link_release(l);
 }
 
-static bool peering_link_note_first(const Store__PeerOutboxRow *row, size_t size, void *arg)
-{
-    (void)size;
-    *(uint64_t *)arg = row->item->position;
-    return false;
-}
-
 /* Trims the queue. Messages expire only while there is no stream, which might also deliver
  * them. */
 static void peering_link_trim(struct peering_link *l)
@@ -387,8 +380,10 @@ static void peering_link_trim(struct peering_link *l)
     change.queue_max = c->queue_max;
     if (!l->gate && queue->count > 0) {
         change.expire_before_us = monoclock_earliest_us() - c->expiry_ms * 1000;
-        read_peer_outbox(c->view, l->outbound.peer, MAX(queue->expired, l->acked), &arena,
-                         peering_link_note_first, &first);
+        const Peering__Item *item = read_peer_next_item(c->view, l->outbound.peer,
+                                                        MAX(queue->expired, l->acked), &arena);
+        if (item)
+            first = item->position;
     }
     l->is_trimming = l->acked > queue->trimmed || first <= change.expire_before_us ||
                      queue->max != c->queue_max;
@@ -476,13 +471,12 @@ static void peering_link_follow_position(struct peering_link *l, uint64_t commit
     const struct statedb_view *view = l->context->view;
     const Store__PeerQueueRow *queue = read_peer_queue(view, l->outbound.peer, &arena);
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
-    uint64_t first = 0;
 
     if (!queue || committed <= MAX(l->acked, MAX(queue->trimmed, queue->expired)))
         return;
-    read_peer_outbox(view, l->outbound.peer, committed - 1, &arena, peering_link_note_first,
-                     &first);
-    if (first != committed)
+    const Peering__Item *item =
+        read_peer_next_item(view, l->outbound.peer, committed - 1, &arena);
+    if (!item || item->position != committed)
         peering_link_propose(l, &change, STORE__PEER_CHANGE__STEP__SYNC, peering_link_synced);
 }
 

@@ -283,9 +283,10 @@ static void outbound_add_addressee(struct outbound_filling *f, const Store__Peer
     f->frame->addressees[f->frame->n_addressees++] = to;
 }
 
-static bool outbound_take_durable(const Store__PeerOutboxRow *row, size_t size, void *arg)
+/* Returns false to stop. */
+static bool outbound_take_durable(struct outbound_filling *f, const Store__PeerOutboxRow *row,
+                                  size_t size)
 {
-    struct outbound_filling *f = arg;
     Peering__Item *item = row->item;
 
     outbound_take_transient(f, item->position);
@@ -323,6 +324,8 @@ void peering_outbound_fill(struct peering_outbound *o, Peering__Frame *frame,
         has_durable ? read_peer(o->context->view, o->peer, arena) : NULL;
     f.is_current = peer && read_peer_is_current(peer);
     if (has_durable)
-        read_peer_outbox(o->context->view, o->peer, o->sent, arena, outbound_take_durable, &f);
+        READ_EACH (read_peer_outbox, it, o->context->view, o->peer, o->sent, arena, NULL)
+            if (!outbound_take_durable(&f, it.row, it.size))
+                break;
     outbound_take_transient(&f, UINT64_MAX);
 }

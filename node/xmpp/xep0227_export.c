@@ -134,11 +134,10 @@ static bool writer_request(struct span contact, const Store__RosterRow *row, voi
     return !writer_is_full(arg);
 }
 
-static bool writer_block(struct span address, const Store__BlockRow *row, void *arg)
+/* Returns false to stop. */
+static bool writer_block(struct portable_writer *w, struct span address)
 {
-    struct portable_writer *w = arg;
     const bool is_first = w->node.size == 0;
-    (void)row;
     if (!writer_advance(w, address))
         return true;
     strbuf_add_text(w->out,
@@ -173,10 +172,14 @@ static bool writer_list(struct portable_writer *w, enum portable_part part)
     if (part == PART_ROSTER && w->number == 0)
         strbuf_add_text(w->out, "<query xmlns='" XMPP_NS_ROSTER "'>");
     w->number = 1;
-    w->rc = part == PART_BLOCKS
-                ? read_blocks(w->view, w->user, writer_block, w)
-                : read_roster(w->view, w->user,
-                              part == PART_ROSTER ? writer_contact : writer_request, w);
+    if (part == PART_BLOCKS) {
+        READ_EACH (read_blocks, it, w->view, w->user, &w->rc)
+            if (!writer_block(w, it.address))
+                break;
+    } else {
+        w->rc = read_roster(w->view, w->user,
+                            part == PART_ROSTER ? writer_contact : writer_request, w);
+    }
     if (writer_is_full(w))
         return false;
     if (part == PART_ROSTER)
@@ -213,27 +216,6 @@ static void writer_account(struct portable_writer *w)
 
 /* ---- Items: vCard, private XML and PEP --------------------------------------------------- */
 
-struct writer_items {
-    struct portable_writer *w;
-    struct span node;
-    uint64_t *numbers; /* item numbers, newest first */
-    size_t count, capacity;
-    struct span after; /* nodes up to this one are already written */
-    bool is_found;
-};
-
-static bool writer_number(uint64_t number, const Store__ItemRow *row, void *arg)
-{
-    struct writer_items *items = arg;
-    (void)row;
-    if (items->count == items->capacity) {
-        items->capacity = items->capacity ? 2 * items->capacity : 64;
-        items->numbers = mem_resized(items->numbers, items->capacity, sizeof(uint64_t));
-    }
-    items->numbers[items->count++] = number;
-    return true;
-}
-
 /* Writes one item. Items of hidden nodes take their legacy form: a vCard or private XML. */
 static void writer_item(struct portable_writer *w, struct span node, const Store__ItemRow *row)
 {
@@ -267,60 +249,65 @@ static void writer_configuration(struct portable_writer *w, struct span node,
 /* Writes the node's items that follow the cursor, oldest first. */
 static void writer_node_items(struct portable_writer *w, struct span node)
 {
-    struct writer_items items = {.w = w, .node = node};
+    uint64_t *numbers = NULL; /* newest first */
+    size_t count = 0, capacity = 0;
     const uint64_t after = w->number;
-    w->rc = read_item_each(w->view, w->user, node, writer_number, &items);
+    READ_EACH (read_item_list, it, w->view, w->user, node, &w->rc) {
+        if (count == capacity) {
+            capacity = capacity ? 2 * capacity : 64;
+            numbers = mem_resized(numbers, capacity, sizeof(uint64_t));
+        }
+        numbers[count++] = it.number;
+    }
     w->number = 0;
-    for (size_t i = items.count; i > 0 && w->rc == 0 && !writer_is_full(w); i--) {
+    for (size_t i = count; i > 0 && w->rc == 0 && !writer_is_full(w); i--) {
         Store__ItemRow *row = NULL;
-        const uint64_t number = items.numbers[i - 1];
+        const uint64_t number = numbers[i - 1];
         if (number <= after || read_item_at(w->view, w->user, node, number, &row) != 1)
             continue;
         writer_item(w, node, row);
         store__item_row__free_unpacked(row, NULL);
         w->number = i > 1 ? number : 0;
     }
-    free(items.numbers);
+    free(numbers);
 }
 
-/* Finds the cursor's node if it has items left, or else the next node. */
-static bool writer_next_node(struct span node, const Store__ItemNodeRow *row, void *arg)
+/* The cursor's node if it has items left, or else the next node; SPAN_NONE after the last. */
+static struct span writer_next_node(struct portable_writer *w)
 {
-    struct writer_items *items = arg;
-    struct portable_writer *w = items->w;
-    const bool is_same = span_equal(node, items->after);
-    if (span_compare(node, items->after) < 0 || (is_same && w->number == 0) ||
-        directory_profile_is_photo(node))
-        return true;
-    items->is_found = true;
-    items->node = arena_copy(&w->arena, node);
-    if (!is_same)
-        writer_configuration(w, node, row);
-    return false;
+    READ_EACH (read_item_nodes, it, w->view, w->user, &w->rc) {
+        const int order = span_compare(it.node, strbuf_span(&w->node));
+        if (order < 0 || (order == 0 && w->number == 0) || directory_profile_is_photo(it.node))
+            continue;
+        if (order > 0) {
+            writer_configuration(w, it.node, it.row);
+            w->number = 0;
+        }
+        return arena_copy(&w->arena, it.node);
+    }
+    return SPAN_NONE;
 }
 
 /* Returns whether all items are written. */
 static bool writer_items(struct portable_writer *w)
 {
     while (w->rc == 0 && !writer_is_full(w)) {
-        struct writer_items items = {.w = w, .after = strbuf_span(&w->node)};
-        w->rc = read_item_nodes(w->view, w->user, writer_next_node, &items);
-        if (!items.is_found)
+        const struct span node = writer_next_node(w);
+        if (span_is_none(node))
             return true;
-        if (!span_equal(items.node, items.after))
-            w->number = 0;
-        writer_node_items(w, items.node);
+        writer_node_items(w, node);
         strbuf_clear(&w->node);
-        strbuf_add(&w->node, items.node);
+        strbuf_add(&w->node, node);
     }
     return false;
 }
 
 /* ---- Messages --------------------------------------------------------------------------- */
 
-static bool writer_waiting(uint64_t index, const Store__InboxRow *row, void *arg)
+/* Returns false to stop. */
+static bool writer_waiting(struct portable_writer *w, uint64_t index,
+                           const Store__InboxRow *row)
 {
-    struct portable_writer *w = arg;
     Store__MessageRow *message = NULL;
     w->number = index;
     if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE ||
@@ -364,9 +351,13 @@ static bool writer_messages(struct portable_writer *w, bool is_archive)
     if (w->number == 0)
         strbuf_add_text(w->out, is_archive ? "<archive xmlns='" XMPP_NS_PORTABLE_MAM "'>"
                                            : "<offline-messages>");
-    w->rc = is_archive
-                ? read_archive(w->view, w->user, &query, writer_archived, w, &is_complete)
-                : read_inbox(w->view, w->user, w->number, writer_waiting, w);
+    if (is_archive) {
+        w->rc = read_archive(w->view, w->user, &query, writer_archived, w, &is_complete);
+    } else {
+        READ_EACH (read_inbox, it, w->view, w->user, w->number, &w->rc)
+            if (!writer_waiting(w, it.index, it.row))
+                break;
+    }
     if (writer_is_full(w))
         return false;
     strbuf_add_text(w->out, is_archive ? "</archive>" : "</offline-messages>");

@@ -297,6 +297,15 @@ bool read_blocks_next(struct read_blocks *it)
     return it->row != NULL;
 }
 
+int read_has_blocks(const struct statedb_view *view, struct span user)
+{
+    int rc = 0;
+
+    READ_EACH (read_blocks, it, view, user, &rc)
+        return 1;
+    return rc;
+}
+
 int read_is_blocked(const struct statedb_view *view, struct span user, struct span address)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
@@ -427,34 +436,29 @@ bool read_sessions_next(struct read_sessions *it)
     return it->row != NULL;
 }
 
-static int read_mark_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    const struct read_caller *c = arg;
-    const Store__MarkRow *marks = (Store__MarkRow *)row;
-    const uint64_t first = keyspace_tail_u64(key, sizeof(uint64_t));
-
-    if (marks->n_seqs != marks->n_messages)
-        return ERR_CORRUPT;
-    if (marks->message > 0)
-        return c->each.mark(first, marks->message, c->arg);
-    for (size_t i = 0; i < marks->n_seqs; i++)
-        if (marks->messages[i] &&
-            !c->each.mark(first + marks->seqs[i], marks->messages[i], c->arg))
-            return 0;
-    return 1;
-}
-
 int read_marks(const struct statedb_view *view, struct span session_id, read_mark_fn each,
                void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct read_caller c = {.each.mark = each, .arg = arg};
+    const Store__MarkRow *row = NULL;
+    int rc = 0;
 
     if (session_id.size != KEYSPACE_SESSION_SIZE)
         return 0;
     keyspace_session(&key, KEYSPACE_GROUP, session_id);
-    return read_walk(view, KEYSPACE_MARKS, &key, key.size, &store__mark_row__descriptor,
-                     read_mark_found, &c);
+    CLEANUP(read_cursor_done)
+    struct read_cursor c = read_cursor_prefix(view, KEYSPACE_MARKS, &key, &rc);
+    while ((row = READ_NEXT(&c, store__mark_row))) {
+        const uint64_t first = keyspace_tail_u64(c.key, sizeof(uint64_t));
+        if (row->n_seqs != row->n_messages)
+            return ERR_CORRUPT;
+        if (row->message > 0 && !each(first, row->message, arg))
+            return 0;
+        for (size_t i = 0; row->message == 0 && i < row->n_seqs; i++)
+            if (row->messages[i] && !each(first + row->seqs[i], row->messages[i], arg))
+                return 0;
+    }
+    return rc;
 }
 
 uint64_t read_mark(const struct statedb_view *view, struct span session_id, uint64_t seq)

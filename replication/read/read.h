@@ -70,6 +70,9 @@ struct read_blocks read_blocks_open(const struct statedb_view *view, struct span
                                     int *ret_rc);
 bool read_blocks_next(struct read_blocks *it);
 
+/* Whether the user has a block or a privacy list. Returns 1, 0 or an error. */
+int read_has_blocks(const struct statedb_view *view, struct span user);
+
 /* Whether the block list covers an address: bare, full, domain or domain/resource (XEP-0191).
  * Returns 1 or 0. Stanzas are judged by read_privacy_blocks(). */
 int read_is_blocked(const struct statedb_view *view, struct span user, struct span address);

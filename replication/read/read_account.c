@@ -7,24 +7,10 @@
 #include "replication/read/read_team.h"
 #include "replication/state/keyspace.h"
 
-struct note_caller {
-    read_account_fn each;
-    void *arg;
-};
-
-/* A mention key is the named text, then a type byte and the user. */
-static int note_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    struct note_caller *c = arg;
-    (void)row;
-    return c->each(span_from(keyspace_text_at(key, 1), 1), c->arg);
-}
-
-int read_account_policies(const struct statedb_view *view, struct span after,
-                          read_account_fn each, void *arg)
+struct read_account_policies read_account_policies_open(const struct statedb_view *view,
+                                                        struct span after, int *ret_rc)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct note_caller c = {.each = each, .arg = arg};
 
     keyspace_text(&key, KEYSPACE_GROUP, SPAN(""));
     strbuf_add_byte(&key, KEYSPACE_MENTION_POLICY);
@@ -33,7 +19,16 @@ int read_account_policies(const struct statedb_view *view, struct span after,
         strbuf_add(&key, after);
         strbuf_add(&key, SPAN("\0\0")); /* the first key after it */
     }
-    return read_walk(view, KEYSPACE_MENTIONS, &key, prefix_size, NULL, note_found, &c);
+    return (struct read_account_policies){
+        .cursor = read_cursor_from(view, KEYSPACE_MENTIONS, &key, prefix_size, ret_rc)};
+}
+
+bool read_account_policies_next(struct read_account_policies *it)
+{
+    if (!read_cursor_next(&it->cursor))
+        return false;
+    it->address = read_tagged_text(it->cursor.key, 1);
+    return true;
 }
 
 static void note_weigh(const Store__ArchivePolicy *policy, bool is_own, uint64_t *weight,

@@ -7,15 +7,19 @@
 
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/read_cursor.h"
 
 struct statedb_view;
 
-typedef bool (*read_account_fn)(struct span user, void *arg);
-
 /* Users after a name (SPAN_NONE: from the first) who have, or have had, an archive policy of
  * their own or a team. */
-int read_account_policies(const struct statedb_view *view, struct span after,
-                          read_account_fn each, void *arg);
+struct read_account_policies {
+    struct read_cursor cursor;
+    struct span address;
+};
+struct read_account_policies read_account_policies_open(const struct statedb_view *view,
+                                                        struct span after, int *ret_rc);
+bool read_account_policies_next(struct read_account_policies *it);
 /* The user's effective policy (policy_precedence.h); STANDARD if none is set. */
 int read_account_policy(const struct statedb_view *view, struct span user,
                         Store__ArchivePolicy *ret_policy);

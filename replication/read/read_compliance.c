@@ -101,43 +101,32 @@ bool read_compliance_covers_download(const struct statedb_view *view, struct spa
 
 /* ---- Rows ------------------------------------------------------------------------------- */
 
-struct compliance_caller {
-    read_compliance_fn each;
-    void *arg;
-    size_t left;
-};
-
-static int compliance_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    struct compliance_caller *c = arg;
-    return c->each(keyspace_head_u64(key), (const Store__ComplianceRow *)row, c->arg) &&
-           --c->left > 0;
-}
-
 static int compliance_walk(const struct statedb_view *view, struct read_compliance_range range,
-                           bool is_backwards, struct compliance_caller caller)
+                           bool is_backwards, read_compliance_fn each, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
-    struct statedb_scan *scan = NULL;
+    int rc = 0;
 
     if (range.after >= range.last || range.max == 0)
         return 0;
     keyspace_number(&lower, KEYSPACE_GROUP, range.after + 1);
     keyspace_number(&upper, KEYSPACE_GROUP, range.last);
     strbuf_add_byte(&upper, '\0');
-    caller.left = range.max;
-    const int rc = statedb_scan_open(view, KEYSPACE_COMPLIANCE, strbuf_span(&lower),
-                                     strbuf_span(&upper), is_backwards, &scan);
-    return rc < 0
-               ? rc
-               : read_rows(scan, &store__compliance_row__descriptor, compliance_found, &caller);
+    CLEANUP(read_cursor_done)
+    struct read_cursor c = read_cursor_range(view, KEYSPACE_COMPLIANCE, strbuf_span(&lower),
+                                             strbuf_span(&upper), is_backwards, &rc);
+    for (size_t left = range.max; left > 0; left--) {
+        const Store__ComplianceRow *row = READ_NEXT(&c, store__compliance_row);
+        if (!row || !each(keyspace_head_u64(c.key), row, arg))
+            break;
+    }
+    return rc;
 }
 
 int read_compliance_rows(const struct statedb_view *view, struct read_compliance_range range,
                          read_compliance_fn each, void *arg)
 {
-    return compliance_walk(view, range, false,
-                           (struct compliance_caller){.each = each, .arg = arg});
+    return compliance_walk(view, range, false, each, arg);
 }
 
 int read_compliance_row(const struct statedb_view *view, uint64_t position,
@@ -162,9 +151,8 @@ static bool compliance_probed(uint64_t position, const Store__ComplianceRow *row
 int read_compliance_last(const struct statedb_view *view, uint64_t *ret_position)
 {
     struct compliance_probe probe = {0};
-    const int rc =
-        compliance_walk(view, (struct read_compliance_range){0, UINT64_MAX, 1}, true,
-                        (struct compliance_caller){.each = compliance_probed, .arg = &probe});
+    const int rc = compliance_walk(view, (struct read_compliance_range){0, UINT64_MAX, 1}, true,
+                                   compliance_probed, &probe);
 
     *ret_position = probe.position;
     return rc;

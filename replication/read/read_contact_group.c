@@ -94,35 +94,23 @@ int read_contact_group_users(const struct statedb_view *view, enum keyspace_cont
     return statedb_scan_close(scan);
 }
 
-struct group_search {
-    const struct statedb_view *view;
-    read_contact_group_fn each;
-    void *arg;
-};
-
-static int group_name_found(struct span key, ProtobufCMessage *nothing, void *arg)
-{
-    const struct group_search *search = arg;
-    const uint64_t id = keyspace_tail_u64(key, sizeof(id));
-    Store__ContactGroupRow *row = NULL;
-    (void)nothing;
-
-    const int rc = read_contact_group(search->view, id, &row);
-    if (rc != 1)
-        return rc < 0 ? rc : 1; /* removed meanwhile */
-    const bool continues = search->each(id, row, search->arg);
-    store__contact_group_row__free_unpacked(row, NULL);
-    return continues;
-}
-
 int read_contact_group_search(const struct statedb_view *view, struct span prefix,
                               read_contact_group_fn each, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct group_search search = {view, each, arg};
+    int rc = 0;
 
     read_contact_group_name_key(&key, prefix, 0);
-    return read_walk(view, KEYSPACE_MENTIONS, &key, key.size, NULL, group_name_found, &search);
+    CLEANUP(read_cursor_done)
+    struct read_cursor c = read_cursor_prefix(view, KEYSPACE_MENTIONS, &key, &rc);
+    while (read_cursor_next(&c)) {
+        const uint64_t id = keyspace_tail_u64(c.key, sizeof(id));
+        READ_OWNED Store__ContactGroupRow *row = NULL; /* stays NULL if removed meanwhile */
+        if (!read_cursor_check(&c, read_contact_group(view, id, &row)) ||
+            (row && !each(id, row, arg)))
+            break;
+    }
+    return rc;
 }
 
 static bool group_is_among(uint64_t id, const uint64_t *ids, size_t count)

@@ -45,19 +45,26 @@ struct read_cursor read_cursor_empty(const struct statedb_view *view, int *ret_r
     return (struct read_cursor){.view = view, .ret_rc = ret_rc};
 }
 
+struct read_cursor read_cursor_range(const struct statedb_view *view, enum keyspace_cf cf,
+                                     struct span lower, struct span upper, bool is_reverse,
+                                     int *ret_rc)
+{
+    struct read_cursor c = read_cursor_empty(view, ret_rc);
+
+    (void)read_cursor_check(&c, statedb_scan_open(view, cf, lower, upper, is_reverse, &c.scan));
+    return c;
+}
+
 static struct read_cursor cursor_open(const struct statedb_view *view, enum keyspace_cf cf,
                                       struct span from, size_t prefix_size, bool is_reverse,
                                       int *ret_rc)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
-    struct read_cursor c = read_cursor_empty(view, ret_rc);
 
     strbuf_add(&upper, span_first(from, prefix_size));
     keyspace_after_prefix(&upper);
-    const int rc = statedb_scan_open(
-        view, cf, from, upper.size ? strbuf_span(&upper) : SPAN_NONE, is_reverse, &c.scan);
-    (void)read_cursor_check(&c, rc);
-    return c;
+    return read_cursor_range(view, cf, from, upper.size ? strbuf_span(&upper) : SPAN_NONE,
+                             is_reverse, ret_rc);
 }
 
 struct read_cursor read_cursor_from(const struct statedb_view *view, enum keyspace_cf cf,

@@ -46,6 +46,10 @@ struct read_cursor {
     int *ret_rc;
 };
 
+/* The keys with lower <= key < upper, as statedb_scan_open(). */
+struct read_cursor read_cursor_range(const struct statedb_view *view, enum keyspace_cf cf,
+                                     struct span lower, struct span upper, bool is_reverse,
+                                     int *ret_rc);
 /* The keys from `from` on that share its first prefix_size bytes. */
 struct read_cursor read_cursor_from(const struct statedb_view *view, enum keyspace_cf cf,
                                     const struct strbuf *from, size_t prefix_size, int *ret_rc);

@@ -42,44 +42,24 @@ bool read_node_table_next(struct read_node_table *it)
     return it->row != NULL;
 }
 
-struct node_search {
-    const char *name;
-    uint64_t found; /* id; 0: none */
-};
-
-static bool node_is_searched(const Store__NodeRow *row, void *arg)
-{
-    struct node_search *search = arg;
-
-    if (!row->is_removed && strcmp(row->name, search->name) == 0)
-        search->found = row->node_id;
-    return search->found == 0;
-}
-
 int read_node_named(const struct statedb_view *view, const char *name, Store__NodeRow **ret_row)
 {
-    struct node_search search = {.name = name};
+    int rc = 0;
 
-    const int rc = read_node_table(view, node_is_searched, &search);
-    if (rc < 0 || search.found == 0)
-        return rc;
-    return read_node(view, search.found, ret_row);
-}
-
-static bool node_lowers_level(const Store__NodeRow *row, void *arg)
-{
-    uint32_t *const level = arg;
-
-    if (!row->is_removed && row->epoch > 0 && row->level < *level)
-        *level = row->level;
-    return true;
+    READ_EACH (read_node_table, it, view, &rc)
+        if (!it.row->is_removed && strcmp(it.row->name, name) == 0)
+            return read_node(view, it.row->node_id, ret_row);
+    return rc;
 }
 
 int read_node_level(const struct statedb_view *view, uint32_t *ret_level)
 {
     uint32_t level = UINT32_MAX;
 
-    const int rc = read_node_table(view, node_lowers_level, &level);
+    int rc = 0;
+    READ_EACH (read_node_table, it, view, &rc)
+        if (!it.row->is_removed && it.row->epoch > 0 && it.row->level < level)
+            level = it.row->level;
     if (rc < 0)
         return rc;
     *ret_level = level == UINT32_MAX ? 0 : level;

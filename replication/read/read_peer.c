@@ -226,6 +226,14 @@ bool read_peer_outbox_next(struct read_peer_outbox *it)
     return read_cursor_check(&it->cursor, it->row && it->row->item ? 0 : ERR_CORRUPT);
 }
 
+const Peering__Item *read_peer_next_item(const struct statedb_view *view, uint64_t peer,
+                                         uint64_t after, struct arena *arena)
+{
+    READ_EACH (read_peer_outbox, it, view, peer, after, arena, NULL)
+        return it.row->item;
+    return NULL;
+}
+
 void read_peer_entries(const struct statedb_view *view, Peering__DirectoryEntry__Kind kind,
                        struct span prefix, read_peer_entry_fn each, void *arg)
 {

@@ -87,6 +87,10 @@ struct read_peer_outbox read_peer_outbox_open(const struct statedb_view *view, u
                                               uint64_t after, struct arena *arena, int *ret_rc);
 bool read_peer_outbox_next(struct read_peer_outbox *it);
 
+/* The first of them, or NULL. */
+const Peering__Item *read_peer_next_item(const struct statedb_view *view, uint64_t peer,
+                                         uint64_t after, struct arena *arena);
+
 /* The entries of one kind that begin with a prefix and that their peer is home to: by peer,
  * then by address. Entries are borrowed. */
 typedef bool (*read_peer_entry_fn)(uint64_t peer, const Peering__DirectoryEntry *entry,

@@ -72,21 +72,15 @@ static int privacy_read_stored(const struct statedb_view *view, struct span user
     return *ret_lists ? 1 : ERR_CORRUPT;
 }
 
-static bool privacy_collect_block(struct span address, const Store__BlockRow *row, void *arg)
-{
-    (void)row;
-    if (address.size > 0)
-        strbuf_printf(arg, "%.*s%c", SPAN_ARG(address), '\0');
-    return true;
-}
-
 int read_privacy(const struct statedb_view *view, struct span user, struct arena *arena,
                  Store__PrivacyLists **ret_lists)
 {
     CLEANUP(strbuf_done) struct strbuf all = {0};
     int rc = privacy_read_stored(view, user, arena, ret_lists);
     if (rc == 0)
-        rc = read_blocks(view, user, privacy_collect_block, &all);
+        READ_EACH (read_blocks, it, view, user, &rc)
+            if (it.address.size > 0)
+                strbuf_printf(&all, "%.*s%c", SPAN_ARG(it.address), '\0');
     if (rc != 0)
         return rc;
     Store__PrivacyLists *lists = *ret_lists = arena_zeroed(arena, sizeof(*lists));
@@ -171,27 +165,6 @@ int read_privacy_denies(const Store__PrivacyLists *lists, const Store__PrivacyLi
 
 /* ---- The user's sessions together ------------------------------------------------------- */
 
-struct privacy_poll {
-    const Store__PrivacyLists *lists;
-    struct read_privacy_query query;
-    struct span resource;
-    int verdict; /* of the resource's session, or an error */
-    bool has_verdict, has_denier, has_allower;
-};
-
-static bool privacy_poll_session(const Store__SessionRow *row, void *arg)
-{
-    struct privacy_poll *poll = arg;
-    const struct span id = span_of(row->session_id.data, row->session_id.len);
-
-    poll->verdict =
-        read_privacy_denies(poll->lists, read_privacy_active(poll->lists, id), &poll->query);
-    poll->has_verdict = poll->verdict < 0 || span_is(poll->resource, row->resource);
-    poll->has_denier = poll->has_denier || poll->verdict == 1;
-    poll->has_allower = poll->has_allower || poll->verdict == 0;
-    return !poll->has_verdict;
-}
-
 int read_privacy_stored_blocks(const struct statedb_view *view, struct span user,
                                enum read_privacy_kind kind, struct span address)
 {
@@ -201,17 +174,27 @@ int read_privacy_stored_blocks(const struct statedb_view *view, struct span user
     int rc = privacy_read_stored(view, bare, &arena, &lists);
     if (rc < 1)
         return rc;
-    struct privacy_poll poll = {.lists = lists,
-                                .query = {view, bare, address, kind, NULL},
-                                .resource = span_from(user, MIN(bare.size + 1, user.size))};
-    rc = lists->n_active ? read_sessions_of(view, bare, privacy_poll_session, &poll) : 0;
-    if (rc < 0 || poll.has_verdict)
-        return rc < 0 ? rc : poll.verdict;
-    if (kind == READ_PRIVACY_MESSAGE && (poll.has_allower || poll.has_denier))
-        return !poll.has_allower;
-    if (kind == READ_PRIVACY_PRESENCE_OUT && poll.has_denier)
+    struct read_privacy_query query = {view, bare, address, kind, NULL};
+    if (lists->n_active == 0)
+        return read_privacy_denies(lists, NULL, &query);
+
+    const struct span resource = span_from(user, MIN(bare.size + 1, user.size));
+    bool has_denier = false, has_allower = false;
+    READ_EACH (read_sessions_of, it, view, bare, &rc) {
+        const struct span id = span_of(it.row->session_id.data, it.row->session_id.len);
+        const int verdict = read_privacy_denies(lists, read_privacy_active(lists, id), &query);
+        if (verdict < 0 || span_is(resource, it.row->resource))
+            return verdict;
+        has_denier = has_denier || verdict == 1;
+        has_allower = has_allower || verdict == 0;
+    }
+    if (rc < 0)
+        return rc;
+    if (kind == READ_PRIVACY_MESSAGE && (has_allower || has_denier))
+        return !has_allower;
+    if (kind == READ_PRIVACY_PRESENCE_OUT && has_denier)
         return 1;
-    return read_privacy_denies(lists, NULL, &poll.query);
+    return read_privacy_denies(lists, NULL, &query);
 }
 
 /* Returns 1, 0 or an error. */

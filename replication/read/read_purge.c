@@ -22,26 +22,16 @@ int read_purge_index(const struct statedb_view *view, struct span user, uint64_t
     return rc < 0 ? rc : 0;
 }
 
-struct purge_listing {
-    struct strbuf *first;
-    int count;
-};
-
-static int purge_listed(struct span key, ProtobufCMessage *row, void *arg)
-{
-    struct purge_listing *listing = arg;
-    (void)row;
-
-    if (listing->count++ == 0)
-        strbuf_add(listing->first, span_from(keyspace_text_at(key, 0), 1));
-    return 1;
-}
-
 int read_purge_pending(const struct statedb_view *view, struct strbuf *ret_user)
 {
-    struct purge_listing listing = {.first = ret_user};
-    const int rc =
-        read_table(view, KEYSPACE_CLUSTER_PURGE, false, NULL, purge_listed, &listing);
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    int rc = 0, count = 0;
 
-    return rc < 0 ? rc : listing.count;
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_PURGE);
+    CLEANUP(read_cursor_done)
+    struct read_cursor c = read_cursor_prefix(view, KEYSPACE_CLUSTER, &key, &rc);
+    while (read_cursor_next(&c))
+        if (count++ == 0)
+            strbuf_add(ret_user, read_tagged_text(c.key, 0));
+    return rc < 0 ? rc : count;
 }

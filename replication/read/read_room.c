@@ -144,16 +144,10 @@ bool read_room_parse_private_messages(const char *word, Store__RoomConfig *confi
     return role < 4 || config->is_private_off;
 }
 
-struct read_room_defaults {
-    struct arena *arena;
-    Store__RoomConfig *config;
-};
-
 /* The admin API stores these values in their usual spelling. */
-static bool read_room_take_default(struct span name, const Store__SettingRow *row, void *arg)
+static void read_room_take_default(struct arena *arena, Store__RoomConfig *c, struct span name,
+                                   const Store__SettingRow *row)
 {
-    const struct read_room_defaults *d = arg;
-    Store__RoomConfig *c = d->config;
     const struct {
         const char *name, *value;
         protobuf_c_boolean *option;
@@ -169,7 +163,7 @@ static bool read_room_take_default(struct span name, const Store__SettingRow *ro
     };
 
     if (!span_has_prefix(name, SPAN(READ_ROOM_DEFAULTS)))
-        return true;
+        return;
     name = span_from(name, strlen(READ_ROOM_DEFAULTS));
     for (size_t i = 0; i < COUNT_OF(switches); i++)
         if (span_is(name, switches[i].name))
@@ -181,8 +175,7 @@ static bool read_room_take_default(struct span name, const Store__SettingRow *ro
     else if (span_is(name, "large_above"))
         (void)decimal_u32(span_text(row->value), &c->large_above);
     else if (span_is(name, "language"))
-        c->lang = arena_text(d->arena, span_text(row->value));
-    return true;
+        c->lang = arena_text(arena, span_text(row->value));
 }
 
 int read_room_defaults(const struct statedb_view *view, struct arena *arena,
@@ -190,8 +183,9 @@ int read_room_defaults(const struct statedb_view *view, struct arena *arena,
 {
     store__room_config__init(ret_config);
     ret_config->large_above = READ_ROOM_LARGE_ABOVE;
-    const int rc = read_settings(view, read_room_take_default,
-                                 &(struct read_room_defaults){arena, ret_config});
+    int rc = 0;
+    READ_EACH (read_settings, it, view, &rc)
+        read_room_take_default(arena, ret_config, it.name, it.row);
     uint32_t level = 0;
     const int level_rc = read_node_level(view, &level);
     if (level < LEVEL_LARGE_ROOMS)
@@ -247,28 +241,16 @@ int read_room_member(const struct statedb_view *view, struct span room, struct s
     return READ_ROW(view, KEYSPACE_ROOMS, &key, store__room_member_row, ret_row);
 }
 
-struct read_room_team_search {
-    const struct statedb_view *view;
-    struct span room;
-    bool is_found;
-};
-
-static bool read_room_try_team(struct span team, void *arg)
-{
-    struct read_room_team_search *s = arg;
-    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
-
-    keyspace_mention(&key, KEYSPACE_GROUP, team, KEYSPACE_MENTION_TEAM_ROOM, s->room);
-    s->is_found = statedb_get(s->view, KEYSPACE_MENTIONS, strbuf_span(&key), &value) == 1;
-    return !s->is_found;
-}
-
 bool read_room_has_team_of(const struct statedb_view *view, struct span room, struct span user)
 {
-    struct read_room_team_search search = {.view = view, .room = room};
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
 
-    (void)read_team_of(view, user, read_room_try_team, &search);
-    return search.is_found;
+    READ_EACH (read_team_of, it, view, user, NULL) {
+        keyspace_mention(&key, KEYSPACE_GROUP, it.team, KEYSPACE_MENTION_TEAM_ROOM, room);
+        if (statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value) == 1)
+            return true;
+    }
+    return false;
 }
 
 bool read_room_is_listed_for(const struct statedb_view *view, struct span room,

@@ -51,7 +51,6 @@ struct original_search {
     const Store__MessagePut *put;
     struct span recipient; /* bare JID */
     uint32_t origin_hash;
-    size_t rows_left;
     uint64_t found;
 };
 
@@ -92,22 +91,25 @@ static bool original_may_be_at(const struct original_search *search,
            (row->origin_hash == 0 || row->origin_hash == search->origin_hash);
 }
 
-/* `row` is an ArchiveRow, or NULL for a feed_of row. */
-static int original_check_row(struct span key, ProtobufCMessage *row, void *arg)
+/* Checks the cursor's next archive or feed_of row. Returns whether the search continues. */
+static bool original_check_next(struct original_search *search, enum keyspace_cf cf,
+                                struct read_cursor *c)
 {
-    struct original_search *search = arg;
-    const uint64_t index = keyspace_tail_u64(key, sizeof(index));
-    Store__MessageRow *message = NULL;
+    READ_OWNED Store__MessageRow *message = NULL;
 
-    if (row && !original_may_be_at(search, (const Store__ArchiveRow *)row))
-        return --search->rows_left > 0;
-    const int rc = read_message(search->view, index, &message);
-    if (rc < 0)
-        return rc;
-    if (rc == 1 && original_matches(search, message))
+    if (cf == KEYSPACE_ARCHIVE) {
+        const Store__ArchiveRow *row = READ_NEXT(c, store__archive_row);
+        if (!row || !original_may_be_at(search, row))
+            return row != NULL;
+    } else if (!read_cursor_next(c)) {
+        return false;
+    }
+    const uint64_t index = keyspace_tail_u64(c->key, sizeof(index));
+    if (!read_cursor_check(c, read_message(search->view, index, &message)))
+        return false;
+    if (message && original_matches(search, message))
         search->found = index;
-    store__message_row__free_unpacked(message, NULL);
-    return search->found == 0 && --search->rows_left > 0;
+    return search->found == 0;
 }
 
 static int original_scan(struct original_search *search, enum keyspace_cf cf, bool is_backwards,
@@ -116,19 +118,19 @@ static int original_scan(struct original_search *search, enum keyspace_cf cf, bo
     CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
     const struct span user = span_of(search->put->from, strcspn(search->put->from, "/"));
     const uint64_t middle = search->put->spooled->applied_index + 1;
-    struct statedb_scan *scan = NULL;
+    int rc = 0;
 
     if (rows_max == 0)
         return 0;
     keyspace_user_number(&lower, KEYSPACE_GROUP, user, is_backwards ? 0 : middle);
     keyspace_user_number(&upper, KEYSPACE_GROUP, user, is_backwards ? middle : UINT64_MAX);
-    search->rows_left = rows_max;
-    const int rc = statedb_scan_open(search->view, cf, strbuf_span(&lower), strbuf_span(&upper),
-                                     is_backwards, &scan);
-    if (rc < 0)
-        return rc;
-    return read_rows(scan, cf == KEYSPACE_ARCHIVE ? &store__archive_row__descriptor : NULL,
-                     original_check_row, search);
+    CLEANUP(read_cursor_done)
+    struct read_cursor c = read_cursor_range(search->view, cf, strbuf_span(&lower),
+                                             strbuf_span(&upper), is_backwards, &rc);
+    for (size_t i = 0; i < rows_max; i++)
+        if (!original_check_next(search, cf, &c))
+            break;
+    return rc;
 }
 
 int read_spool_original(const struct statedb_view *view, const Store__MessagePut *put,

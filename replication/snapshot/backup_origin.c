@@ -38,10 +38,9 @@ static void origin_put(const struct origin_builder *b, const struct strbuf *key,
     statedb_put(b->batch, KEYSPACE_MENTIONS, strbuf_span(key), strbuf_span(&value));
 }
 
-static bool origin_add_node(const Store__NodeRow *row, void *arg)
+/* Returns false to stop. */
+static bool origin_add_node(struct origin_builder *b, const Store__NodeRow *row)
 {
-    struct origin_builder *b = arg;
-
     if (row->is_removed || row->n_addresses == 0)
         return true;
     Store__RestoreNode *node = object_value_new(&store__restore_node__descriptor, b->arena);
@@ -55,9 +54,9 @@ static bool origin_add_node(const Store__NodeRow *row, void *arg)
     return b->record.n_nodes < BACKUP_ORIGIN_MAX;
 }
 
-static bool origin_add_group(const Store__GroupRow *row, void *arg)
+/* Returns false to stop. */
+static bool origin_add_group(struct origin_builder *b, const Store__GroupRow *row)
 {
-    struct origin_builder *b = arg;
     Store__RestoreGroup *group = object_value_new(&store__restore_group__descriptor, b->arena);
 
     group->name = origin_text(b, row->name);
@@ -94,8 +93,14 @@ static int origin_add_cluster(struct origin_builder *b, struct strbuf *authoriti
         strbuf_printf(authorities, "%s%s%s", authority->certificate, authority->former,
                       authority->next ? authority->next->certificate : "");
     if (rc >= 0)
-        rc = read_node_table(b->view, origin_add_node, b);
-    return rc < 0 ? rc : read_group_table(b->view, origin_add_group, b);
+        READ_EACH (read_node_table, it, b->view, &rc)
+            if (!origin_add_node(b, it.row))
+                break;
+    if (rc >= 0)
+        READ_EACH (read_group_table, it, b->view, &rc)
+            if (!origin_add_group(b, it.row))
+                break;
+    return rc;
 }
 
 static int origin_inherit(struct origin_builder *b, struct strbuf *authorities)

@@ -121,17 +121,16 @@ static void backup_restore_delete(struct backup_restore *r, enum keyspace_cf cf,
 }
 
 /* The formation secret must not readmit these names to the restored cluster either. */
-static bool backup_restore_keep_removed(const Store__NodeRow *row, void *arg)
+static void backup_restore_keep_removed(const struct backup_restore *r,
+                                        const Store__NodeRow *row)
 {
-    const struct backup_restore *r = arg;
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     if (!read_node_was_removed(row))
-        return true;
+        return;
     keyspace_node(&key, KEYSPACE_GROUP, row->node_id);
     uint8_t *bytes = (uint8_t *)strbuf_reserve(&value, store__node_row__get_packed_size(row));
     statedb_put(r->batch, KEYSPACE_CLUSTER, strbuf_span(&key),
                 span_of(bytes, store__node_row__pack(row, bytes)));
-    return true;
 }
 
 static void backup_restore_forget(struct backup_restore *r)
@@ -177,7 +176,8 @@ static int backup_restore_found(struct backup_restore *r, const Store__Command *
                                                              .is_isolated = r->is_isolated});
     backup_restore_forget(r);
     if (rc == 0)
-        rc = read_node_table(statedb_view(r->db), backup_restore_keep_removed, r);
+        READ_EACH (read_node_table, it, statedb_view(r->db), &rc)
+            backup_restore_keep_removed(r, it.row);
     if (rc == 0)
         rc = backup_restore_apply(r, command);
     statedb_batch_configuration(r->batch, r->index);

@@ -189,9 +189,9 @@ static bool fuzz_first_index(uint64_t index, const Store__FeedRow *row,
     return false;
 }
 
-static bool fuzz_has_message(uint64_t index, const Store__InboxRow *row, void *arg)
+static void fuzz_has_message(struct fuzz_inbox *inbox, uint64_t index,
+                             const Store__InboxRow *row)
 {
-    struct fuzz_inbox *inbox = arg;
     Store__MessageRow *m = NULL;
     uint64_t first = 0;
 
@@ -200,13 +200,12 @@ static bool fuzz_has_message(uint64_t index, const Store__InboxRow *row, void *a
         abort();
     store__message_row__free_unpacked(m, NULL);
     if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE)
-        return true;
+        return;
     /* What waits for a user is in the feed of the user. */
     if (read_feed_of(store_view(&store), inbox->user, index - 1, fuzz_first_index, &first) !=
             0 ||
         first != index)
         abort();
-    return true;
 }
 
 static bool fuzz_is_symmetric(struct span contact, const Store__RosterRow *row, void *arg)
@@ -235,22 +234,16 @@ static bool fuzz_count_listed(struct span contact, const Store__RosterRow *row, 
     return true;
 }
 
-static bool fuzz_count_user(struct span user, void *arg)
-{
-    (void)user;
-    ++*(uint32_t *)arg;
-    return true;
-}
-
-static bool fuzz_check_team(struct span name, const Store__TeamRow *row, void *arg)
+static void fuzz_check_team(struct span name, const Store__TeamRow *row)
 {
     uint32_t count = 0;
-    (void)arg;
-    if (read_team_users(store_view(&store), store_text(&store, name.ptr), SPAN_NONE,
-                        fuzz_count_user, &count) < 0 ||
-        count != row->user_count)
+    int rc = 0;
+
+    READ_EACH (read_team_users, it, store_view(&store), store_text(&store, name.ptr), SPAN_NONE,
+               &rc)
+        count++;
+    if (rc < 0 || count != row->user_count)
         abort();
-    return true;
 }
 
 static void fuzz_check(const char *name)
@@ -260,7 +253,10 @@ static void fuzz_check(const char *name)
     struct fuzz_inbox inbox = {.user = user};
     uint32_t listed = 0;
 
-    if (read_inbox(store_view(&store), user, 0, fuzz_has_message, &inbox) < 0 ||
+    int rc = 0;
+    READ_EACH (read_inbox, it, store_view(&store), user, 0, &rc)
+        fuzz_has_message(&inbox, it.index, it.row);
+    if (rc < 0 ||
         read_roster_stored(store_view(&store), user, fuzz_count_listed, &listed) < 0 ||
         read_roster(store_view(&store), user, fuzz_is_symmetric, UNCONST(name)) < 0)
         abort();
@@ -284,7 +280,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         fuzz_step(&p);
     for (int i = 0; i < USERS; i++)
         fuzz_check(users[i]);
-    if (read_team_list(store_view(&store), SPAN_NONE, fuzz_check_team, NULL) < 0)
+    int teams_rc = 0;
+    READ_EACH (read_team_list, it, store_view(&store), SPAN_NONE, &teams_rc)
+        fuzz_check_team(it.name, it.row);
+    if (teams_rc < 0)
         abort();
     statedb_batch_abandon(store.batch);
     arena_reset(&store.arena);

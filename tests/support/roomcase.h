@@ -225,13 +225,10 @@ static inline void roomcase_add_rights(struct strbuf *out, const Store__RoomOccu
                   roomcase_roles[row->role]);
 }
 
-static inline bool roomcase_add_occupant(const Store__RoomOccupantRow *row, void *arg)
+static void roomcase_add_occupant(struct strbuf *out, const Store__RoomOccupantRow *row)
 {
-    struct strbuf *out = arg;
-
     strbuf_printf(out, "%s%c=%s", out->size ? " " : "", row->session_id.data[0], row->nick);
     roomcase_add_rights(out, row);
-    return true;
 }
 
 static inline const char *roomcase_take_text(struct store *s, struct strbuf *text)
@@ -249,8 +246,10 @@ static inline const char *roomcase_inside(struct store *s)
     if (read_room(store_view(s), SPAN(ROOMCASE_TEA), &row) != 1)
         return NULL;
     store__room_row__free_unpacked(row, NULL);
-    assert_int_equal(
-        read_room_occupants(store_view(s), SPAN(ROOMCASE_TEA), roomcase_add_occupant, &out), 0);
+    int rc = 0;
+    READ_EACH (read_room_occupants, it, store_view(s), SPAN(ROOMCASE_TEA), &rc)
+        roomcase_add_occupant(&out, it.row);
+    assert_int_equal(rc, 0);
     return roomcase_take_text(s, &out);
 }
 

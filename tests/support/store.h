@@ -518,19 +518,15 @@ static inline Store__Result store_authority(struct store *s, const char *fingerp
 
 /* ---- Describing the state ---------------------------------------------------------------- */
 
-static inline bool store_inbox_number(uint64_t index, const Store__InboxRow *row, void *arg)
-{
-    (void)row;
-    strbuf_printf(arg, "%s%llu", ((struct strbuf *)arg)->size ? " " : "",
-                  (unsigned long long)index);
-    return true;
-}
-
 /* The indexes in an inbox: "5 7". */
 static inline const char *store_inbox(struct store *s, const char *user)
 {
     struct strbuf out = {0};
-    if (read_inbox(store_view(s), span_text(user), 0, store_inbox_number, &out) < 0)
+    int rc = 0;
+    READ_EACH (read_inbox, it, store_view(s), span_text(user), 0, &rc)
+        strbuf_printf(&out, "%s%llu", ((struct strbuf *)&out)->size ? " " : "",
+                      (unsigned long long)it.index);
+    if (rc < 0)
         abort();
     const char *text = arena_copy(&s->arena, strbuf_span(&out)).ptr;
     strbuf_done(&out);

@@ -47,13 +47,6 @@ static inline Store__PeerQueueRow *queue_of(struct cluster *c)
 
 /* ---- The link --------------------------------------------------------------------------- */
 
-static inline bool take_first(const Store__PeerOutboxRow *row, size_t size, void *arg)
-{
-    (void)size;
-    *(const Store__PeerOutboxRow **)arg = row;
-    return false;
-}
-
 static inline bool carry_one(struct cluster *from)
 {
     Store__PeerChange trim = STORE_PEER_STEP(TRIM, PEER),
@@ -61,7 +54,10 @@ static inline bool carry_one(struct cluster *from)
     Store__PeerLimits limits = STORE__PEER_LIMITS__INIT;
     const Store__PeerOutboxRow *row = NULL;
 
-    read_peer_outbox(view(from), PEER, 0, &from->s.arena, take_first, (void *)&row);
+    READ_EACH (read_peer_outbox, it, view(from), PEER, 0, &from->s.arena, NULL) {
+        row = it.row;
+        break;
+    }
     if (!row)
         return false;
     pass_time();

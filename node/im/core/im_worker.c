@@ -12,27 +12,16 @@ uint64_t im_worker_now_ms(const struct im_worker *w)
     return loop_now_ms(w->loop);
 }
 
-struct im_worker_others {
-    uint64_t self;
-    size_t up_count; /* other full nodes that are up */
-};
-
-static bool im_worker_count_other(const Store__NodeRow *row, void *arg)
-{
-    struct im_worker_others *others = arg;
-    others->up_count += !row->is_removed && row->role == STORE__NODE_ROLE__NODE_FULL &&
-                        row->node_id != others->self && !row->is_down;
-    return true;
-}
-
 bool im_worker_awaits_streams(const struct im *im, size_t open, size_t wanted)
 {
-    struct im_worker_others others = {.self = im->config.node_id};
+    size_t up_count = 0; /* other full nodes that are up */
     if (!im->config.post || open >= wanted ||
         monoclock_ms() - im->started_ms > IM_WORKER_START_MS)
         return false;
-    (void)read_node_table(im_view(im), im_worker_count_other, &others);
-    return open < others.up_count;
+    READ_EACH (read_node_table, it, im_view(im), NULL)
+        up_count += !it.row->is_removed && it.row->role == STORE__NODE_ROLE__NODE_FULL &&
+                    it.row->node_id != im->config.node_id && !it.row->is_down;
+    return open < up_count;
 }
 
 void im_worker_count(struct im_worker *w, enum im_gauge which, int change)

@@ -18,7 +18,6 @@ struct subscribers {
 struct subscribers_builder {
     struct span user;
     struct strbuf names;
-    bool has_blocks;
 };
 
 static struct span subscribers_shortened(struct span user, struct span contact)
@@ -39,24 +38,17 @@ static bool subscribers_add(struct span contact, const Store__RosterRow *row, vo
     return true;
 }
 
-static bool subscribers_note_block(struct span address, const Store__BlockRow *row, void *arg)
-{
-    (void)address, (void)row;
-    ((struct subscribers_builder *)arg)->has_blocks = true;
-    return false;
-}
-
 int subscribers_load(const struct statedb_view *view, struct span user,
                      struct subscribers **ret_subscribers)
 {
     struct subscribers_builder b = {.user = user};
     int rc = read_roster_subscriptions(view, user, subscribers_add, &b);
     if (rc >= 0)
-        rc = read_blocks(view, user, subscribers_note_block, &b);
+        rc = read_has_blocks(view, user);
     if (rc >= 0) {
         struct subscribers *s = mem_zeroed(1, sizeof(*s) + b.names.size);
         s->size = (uint32_t)b.names.size;
-        s->has_blocks = b.has_blocks;
+        s->has_blocks = rc == 1;
         if (s->size)
             memcpy(s->names, b.names.data, s->size);
         *ret_subscribers = s;

@@ -54,22 +54,6 @@ static bool user_load_contact(struct span contact, const Store__RosterRow *row, 
     return true;
 }
 
-static bool user_load_block(struct span address, const Store__BlockRow *row, void *arg)
-{
-    struct user *u = arg;
-    if (row->privacy) {
-        uint8_t *packed =
-            mem_zeroed(store__privacy_lists__get_packed_size(row->privacy) + 1, 1);
-        u->privacy = store__privacy_lists__unpack(
-            NULL, store__privacy_lists__pack(row->privacy, packed), packed);
-        u->privacy_index = row->index;
-        free(packed);
-        return false;
-    }
-    free(hashmap_set(&u->blocks, address, mem_text(address.ptr, address.size)));
-    return true;
-}
-
 static void user_clear_blocks(struct user *u)
 {
     user_clear_map(&u->blocks);
@@ -97,7 +81,20 @@ int user_refresh_blocks(struct user *u)
     if (!u->is_loaded)
         return 0;
     user_clear_blocks(u);
-    return read_blocks(im_view(u->worker->im), user_name(u), user_load_block, u);
+    int rc = 0;
+    READ_EACH (read_blocks, it, im_view(u->worker->im), user_name(u), &rc) {
+        if (it.row->privacy) {
+            uint8_t *packed =
+                mem_zeroed(store__privacy_lists__get_packed_size(it.row->privacy) + 1, 1);
+            u->privacy = store__privacy_lists__unpack(
+                NULL, store__privacy_lists__pack(it.row->privacy, packed), packed);
+            u->privacy_index = it.row->index;
+            free(packed);
+            break;
+        }
+        free(hashmap_set(&u->blocks, it.address, mem_text(it.address.ptr, it.address.size)));
+    }
+    return rc;
 }
 
 int user_refresh(struct user *u)

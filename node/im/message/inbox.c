@@ -11,12 +11,6 @@
 #include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
 
-struct inbox_walk {
-    struct user *user;
-    struct session *session; /* the session being flushed */
-    uint64_t position;
-};
-
 /* M6: a message that the client fetched from the archive before its initial presence counts as
  * delivered. */
 static bool inbox_is_read(const struct session *s, uint64_t index)
@@ -46,66 +40,57 @@ static bool inbox_is_held(const struct session *wants, uint64_t index)
     return false;
 }
 
-static bool inbox_flush_row(uint64_t index, const Store__InboxRow *row, void *arg)
-{
-    struct inbox_walk *walk = arg;
-    if (index > walk->position)
-        return false;
-    if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE)
-        return true;
-    const struct user_row *known = user_row(walk->user, index);
-    /* The confirming session may have ended before it stored the confirmation. */
-    if (known && known->is_done) {
-        progress_confirm(walk->session, index, false);
-        return true;
-    }
-    if (inbox_is_held(walk->session, index))
-        return true;
-    if (inbox_is_read(walk->session, index)) {
-        user_row_hold(walk->user, index);
-        user_row_confirm(walk->user, index);
-        progress_confirm(walk->session, index, false);
-        return true;
-    }
-    session_output_inbox(walk->session, index);
-    return true;
-}
-
 void inbox_flush(struct session *s)
 {
-    struct inbox_walk walk = {s->user, s, s->worker->feed.position};
+    const uint64_t position = s->worker->feed.position;
     if (s->is_resuming && (s->live.epoch || !s->worker->outage.is_total))
         return;
-    s->flushed_to = walk.position;
-    const int rc =
-        read_inbox(im_view(s->worker->im), user_name(s->user), 0, inbox_flush_row, &walk);
+    s->flushed_to = position;
+    int rc = 0;
+    READ_EACH (read_inbox, it, im_view(s->worker->im), user_name(s->user), 0, &rc) {
+        if (it.index > position)
+            break;
+        if (it.row->kind != STORE__INBOX_ROW__KIND__MESSAGE)
+            continue;
+        const struct user_row *known = user_row(s->user, it.index);
+        /* The confirming session may have ended before it stored the confirmation. */
+        if (known && known->is_done) {
+            progress_confirm(s, it.index, false);
+            continue;
+        }
+        if (inbox_is_held(s, it.index))
+            continue;
+        if (inbox_is_read(s, it.index)) {
+            user_row_hold(s->user, it.index);
+            user_row_confirm(s->user, it.index);
+            progress_confirm(s, it.index, false);
+            continue;
+        }
+        session_output_inbox(s, it.index);
+    }
     if (rc < 0)
         log_error("im: inbox cannot be read", LOG_SPAN("user", user_name(s->user)), LOG_RC(rc));
 }
 
-static bool inbox_spread_row(uint64_t index, const Store__InboxRow *row, void *arg)
-{
-    struct inbox_walk *walk = arg;
-    if (index > walk->position)
-        return false;
-    if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE || user_row(walk->user, index))
-        return true;
-    for (struct session *s = walk->user->sessions; s; s = s->next)
-        if (live_session_takes_messages(&s->live))
-            session_output_inbox(s, index);
-    return true;
-}
-
 void inbox_spread(struct user *u)
 {
-    struct inbox_walk walk = {u, NULL, u->worker->feed.position};
+    const uint64_t position = u->worker->feed.position;
     bool has_recipient = false;
     for (const struct session *s = u->sessions; s; s = s->next)
         has_recipient =
             has_recipient || (live_session_takes_messages(&s->live) && !s->is_ending);
     if (!has_recipient)
         return;
-    const int rc = read_inbox(im_view(u->worker->im), user_name(u), 0, inbox_spread_row, &walk);
+    int rc = 0;
+    READ_EACH (read_inbox, it, im_view(u->worker->im), user_name(u), 0, &rc) {
+        if (it.index > position)
+            break;
+        if (it.row->kind != STORE__INBOX_ROW__KIND__MESSAGE || user_row(u, it.index))
+            continue;
+        for (struct session *s = u->sessions; s; s = s->next)
+            if (live_session_takes_messages(&s->live))
+                session_output_inbox(s, it.index);
+    }
     if (rc < 0)
         log_error("im: inbox cannot be read", LOG_SPAN("user", user_name(u)), LOG_RC(rc));
 }
@@ -121,28 +106,24 @@ void inbox_pass_on(const struct session *refuser, uint64_t index, bool to_receiv
             session_output_inbox(s, index);
 }
 
-static bool inbox_route_row(uint64_t index, const Store__InboxRow *row, void *arg)
-{
-    const struct inbox_walk *walk = arg;
-    Store__MessageRow *message = NULL;
-    if (index > walk->position)
-        return false;
-    if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE || user_row(walk->user, index) ||
-        read_message(im_view(walk->user->worker->im), index, &message) < 1)
-        return true;
-    struct packet *p = packet_of_row(message, index);
-    store__message_row__free_unpacked(message, NULL);
-    delivery_stored(walk->user, p, true);
-    packet_unref(p);
-    return true;
-}
-
 void inbox_route(struct user *u)
 {
-    struct inbox_walk walk = {u, NULL, u->worker->feed.position};
+    const uint64_t position = u->worker->feed.position;
     if (!u->sessions)
         return;
-    const int rc = read_inbox(im_view(u->worker->im), user_name(u), 0, inbox_route_row, &walk);
+    int rc = 0;
+    READ_EACH (read_inbox, it, im_view(u->worker->im), user_name(u), 0, &rc) {
+        Store__MessageRow *message = NULL;
+        if (it.index > position)
+            break;
+        if (it.row->kind != STORE__INBOX_ROW__KIND__MESSAGE || user_row(u, it.index) ||
+            read_message(im_view(u->worker->im), it.index, &message) < 1)
+            continue;
+        struct packet *p = packet_of_row(message, it.index);
+        store__message_row__free_unpacked(message, NULL);
+        delivery_stored(u, p, true);
+        packet_unref(p);
+    }
     if (rc < 0)
         log_error("im: inbox cannot be read", LOG_SPAN("user", user_name(u)), LOG_RC(rc));
 }

@@ -48,42 +48,28 @@ ProtobufCBinaryData item_event_payload(const Store__ItemOptions *options,
                                                        : item->payload;
 }
 
-struct item_event_last {
-    Store__FeedRow row;
-    const Store__ItemOptions *options;
-    struct packet *event;
-};
-
-static bool item_event_take_last(uint64_t number, const Store__ItemRow *item, void *arg)
-{
-    struct item_event_last *last = arg;
-
-    last->row.item = item->id;
-    last->row.item_number = number;
-    last->row.body = item_event_payload(last->options, item);
-    last->event = item_event_new(&last->row, item->stamp_us);
-    return false; /* the newest one comes first */
-}
-
 int item_event_read_last(const struct statedb_view *view, const char *owner, const char *node,
                          struct packet **ret_event)
 {
-    struct item_event_last last = {.row = STORE__FEED_ROW__INIT};
-    Store__ItemNodeRow *row = NULL;
-    int rc = read_item_node(view, span_text(owner), span_text(node), &row);
+    READ_OWNED Store__ItemNodeRow *row = NULL;
 
-    if (rc == 1) {
-        last.row.kind = STORE__FEED_ROW__KIND__ITEM;
-        last.row.user = UNCONST(owner);
-        last.row.contact = UNCONST(node);
-        last.row.step = STORE__ITEM_STEP__KIND__PUBLISH;
-        last.options = row->options;
-        rc = read_item_each(view, span_text(owner), span_text(node), item_event_take_last,
-                            &last);
-        store__item_node_row__free_unpacked(row, NULL);
+    *ret_event = NULL;
+    int rc = read_item_node(view, span_text(owner), span_text(node), &row);
+    if (rc != 1)
+        return rc;
+    READ_EACH (read_item_list, it, view, span_text(owner), span_text(node), &rc) {
+        Store__FeedRow event = STORE__FEED_ROW__INIT;
+        event.kind = STORE__FEED_ROW__KIND__ITEM;
+        event.user = UNCONST(owner);
+        event.contact = UNCONST(node);
+        event.step = STORE__ITEM_STEP__KIND__PUBLISH;
+        event.item = it.row->id;
+        event.item_number = it.number;
+        event.body = item_event_payload(row->options, it.row);
+        *ret_event = item_event_new(&event, it.row->stamp_us);
+        break; /* the newest one comes first */
     }
-    *ret_event = last.event;
-    return MIN(rc, 0);
+    return rc;
 }
 
 struct packet *item_event_of_change(const struct statedb_view *view, const Store__FeedRow *row,

@@ -113,35 +113,26 @@ size_t pep_cache_size(struct pep_cache *c)
 
 /* ---- A user's nodes --------------------------------------------------------------------- */
 
-static bool pep_cache_note_block(struct span address, const Store__BlockRow *row, void *arg)
-{
-    (void)address, (void)row;
-    *(bool *)arg = true;
-    return false;
-}
-
-static bool pep_cache_add_node(struct span node, const Store__ItemNodeRow *row, void *arg)
-{
-    if (row->count > 0) {
-        strbuf_add_byte(arg, (char)row->options->access);
-        strbuf_add_byte(arg, (char)row->options->last);
-        strbuf_add(arg, node);
-        strbuf_add_byte(arg, '\0');
-    }
-    return true;
-}
-
 /* The value is the owner, has_blocks, and for each node its access, last and name. */
 static int pep_cache_read_nodes(const struct statedb_view *view, struct span owner,
                                 struct strbuf *ret_value)
 {
-    bool has_blocks = false;
-    const int rc = read_blocks(view, owner, pep_cache_note_block, &has_blocks);
+    int rc = read_has_blocks(view, owner);
 
     strbuf_add(ret_value, owner);
     strbuf_add_byte(ret_value, '\0');
-    strbuf_add_byte(ret_value, (char)has_blocks);
-    return rc < 0 ? rc : read_item_nodes(view, owner, pep_cache_add_node, ret_value);
+    strbuf_add_byte(ret_value, (char)(rc == 1));
+    if (rc < 0)
+        return rc;
+    READ_EACH (read_item_nodes, it, view, owner, &rc) {
+        if (it.row->count > 0) {
+            strbuf_add_byte(ret_value, (char)it.row->options->access);
+            strbuf_add_byte(ret_value, (char)it.row->options->last);
+            strbuf_add(ret_value, it.node);
+            strbuf_add_byte(ret_value, '\0');
+        }
+    }
+    return rc;
 }
 
 int pep_cache_each_node(struct pep_cache *c, const struct statedb_view *view, struct span owner,

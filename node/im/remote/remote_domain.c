@@ -41,25 +41,14 @@ struct gate {
 
 /* ---- Connection state ------------------------------------------------------------------- */
 
-struct remote_domain_walk {
-    bool (*each)(struct span domain, void *arg);
-    void *arg;
-};
-
-static bool remote_domain_walk_row(struct span name, const Store__SettingRow *row, void *arg)
-{
-    const struct remote_domain_walk *walk = arg;
-    const struct span prefix = SPAN(ROUTING_SETTING);
-    (void)row;
-    return !span_has_prefix(name, prefix) ||
-           walk->each(span_from(name, prefix.size), walk->arg);
-}
-
 void remote_domain_each(const struct im *im, bool (*each)(struct span domain, void *arg),
                         void *arg)
 {
-    struct remote_domain_walk walk = {each, arg};
-    (void)read_settings(im_view(im), remote_domain_walk_row, &walk);
+    const struct span prefix = SPAN(ROUTING_SETTING);
+
+    READ_EACH (read_settings, it, im_view(im), NULL)
+        if (span_has_prefix(it.name, prefix) && !each(span_from(it.name, prefix.size), arg))
+            break;
 }
 
 static void remote_domain_counted(void *arg);

@@ -69,27 +69,23 @@ void remote_outbox_put(struct remote_outbox *q, const struct packet *p)
     remote_outbox_report(q);
 }
 
-/* Stops at the feed position: later messages arrive through the feed. */
-static bool remote_outbox_row(uint64_t index, const Store__InboxRow *inbox, void *arg)
-{
-    struct remote_outbox *q = arg;
-    Store__MessageRow *row = NULL;
-    (void)inbox;
-    if (index > q->worker->feed.position)
-        return false;
-    if (read_message(im_view(q->worker->im), index, &row) == 1) {
-        struct packet *p = packet_of_row(row, index);
-        store__message_row__free_unpacked(row, NULL);
-        remote_outbox_hand(q, p);
-        packet_unref(p);
-    }
-    return true;
-}
-
 void remote_outbox_begin(struct remote_outbox *q)
 {
-    if (read_inbox(im_view(q->worker->im), span_text(q->domain), q->handed_to,
-                   remote_outbox_row, q) < 0)
+    int rc = 0;
+    /* Stops at the feed position: later messages arrive through the feed. */
+    READ_EACH (read_inbox, it, im_view(q->worker->im), span_text(q->domain), q->handed_to,
+               &rc) {
+        Store__MessageRow *row = NULL;
+        if (it.index > q->worker->feed.position)
+            break;
+        if (read_message(im_view(q->worker->im), it.index, &row) == 1) {
+            struct packet *p = packet_of_row(row, it.index);
+            store__message_row__free_unpacked(row, NULL);
+            remote_outbox_hand(q, p);
+            packet_unref(p);
+        }
+    }
+    if (rc < 0)
         log_error("im: stanzas queued for a component cannot be read",
                   LOG_STR("domain", q->domain));
     remote_outbox_report(q);

@@ -119,72 +119,58 @@ void occupancy_forget(struct session *s)
         occupancy_remove(s->attendances);
 }
 
-static bool occupancy_restore_room(struct span room, void *arg)
-{
-    struct session *s = arg;
-    Store__RoomOccupantRow *row = NULL;
-    if (read_room_occupant(im_view(s->worker->im), room, session_info_id(s), &row) == 1) {
-        (void)occupancy_add(s, room, row);
-        store__room_occupant_row__free_unpacked(row, NULL);
-    }
-    return true;
-}
-
 void occupancy_restore(struct session *s)
 {
-    if (read_room_entered(im_view(s->worker->im), session_info_id(s), occupancy_restore_room,
-                          s) < 0)
+    int rc = 0;
+    READ_EACH (read_room_entered, it, im_view(s->worker->im), session_info_id(s), &rc) {
+        Store__RoomOccupantRow *row = NULL;
+        if (read_room_occupant(im_view(s->worker->im), it.room, session_info_id(s), &row) ==
+            1) {
+            (void)occupancy_add(s, it.room, row);
+            store__room_occupant_row__free_unpacked(row, NULL);
+        }
+    }
+    if (rc < 0)
         log_error("im: rooms of a session cannot be read", LOG_SPAN("user", s->live.bare));
 }
 
 /* ---- Occupants whose presence is broadcast ------------------------------------------------
  */
 
-struct occupancy_walk {
-    struct occupancy_room *room;
-    read_room_occupant_fn each;
-    void *arg;
-};
-
-static bool occupancy_found(const Store__RoomOccupantRow *row, void *arg)
+static void occupancy_note_shown(struct occupancy_room *room, const Store__RoomOccupantRow *row)
 {
-    const struct occupancy_walk *walk = arg;
-    if (row->is_hidden)
-        walk->room->has_shown = true;
-    else
-        (void)walk->each(row, walk->arg);
-    return true;
-}
-
-static bool occupancy_note_shown(const Store__RoomOccupantRow *row, void *arg)
-{
-    struct occupancy_room *room = arg;
     const struct span id = span_of(row->session_id.data, row->session_id.len);
     if (row->is_hidden || row->role == STORE__ROOM_ROLE__ROLE_NONE)
         (void)hashmap_remove(&room->shown, id);
     else
         (void)hashmap_set(&room->shown, id, room);
-    return true;
 }
 
 void occupancy_each_shown(const struct occupancy *at, read_room_occupant_fn each, void *arg)
 {
     const struct statedb_view *view = im_view(at->session->worker->im);
-    struct occupancy_walk walk = {at->room, each, arg};
     const struct span name = span_text(at->room->name);
     struct span id;
 
     if (!at->room->has_shown) {
-        if (read_room_occupants(view, name, occupancy_found, &walk) < 0 ||
-            (at->room->has_shown &&
-             read_room_occupants(view, name, occupancy_note_shown, at->room) < 0))
+        int rc = 0;
+        READ_EACH (read_room_occupants, it, view, name, &rc) {
+            if (it.row->is_hidden)
+                at->room->has_shown = true;
+            else
+                (void)each(it.row, arg);
+        }
+        if (rc == 0 && at->room->has_shown)
+            READ_EACH (read_room_occupants, it, view, name, &rc)
+                occupancy_note_shown(at->room, it.row);
+        if (rc < 0)
             log_error("im: occupants cannot be read", LOG_SPAN("room", name));
         return;
     }
     for (size_t position = 0; hashmap_next(&at->room->shown, &position, &id, NULL);) {
         Store__RoomOccupantRow *row = NULL;
-        if (read_room_occupant(view, name, id, &row) == 1)
-            (void)occupancy_found(row, &walk);
+        if (read_room_occupant(view, name, id, &row) == 1 && !row->is_hidden)
+            (void)each(row, arg);
         store__room_occupant_row__free_unpacked(row, NULL);
     }
 }
@@ -464,7 +450,7 @@ static void occupancy_occupant(struct im_worker *w, uint64_t index, const Store_
     if (room)
         room->last_event = index;
     if (room && room->has_shown)
-        (void)occupancy_note_shown(occupant, room);
+        occupancy_note_shown(room, occupant);
     if (own && !is_out)
         (void)occupancy_add(s, name, occupant); /* update its nick and role */
     if (room && is_out)

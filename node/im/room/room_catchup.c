@@ -279,16 +279,11 @@ void room_catchup_close(struct room_catchup *a)
 
 /* ---- Resynchronization ------------------------------------------------------------------ */
 
-struct room_catchup_gap {
-    struct im_worker *worker;
-    struct occupancy_room *room;
-};
-
 /* An occupant who was hidden in the trimmed part of the feed counts as a departure. */
-static bool room_catchup_note_hidden(const Store__RoomOccupantRow *occupant, void *arg)
+static void room_catchup_note_hidden(struct im_worker *w, struct occupancy_room *room,
+                                     const Store__RoomOccupantRow *occupant)
 {
-    const struct room_catchup_gap *gap = arg;
-    const uint64_t position = gap->worker->feed.position;
+    const uint64_t position = w->feed.position;
     Store__FeedRow row = STORE__FEED_ROW__INIT;
     Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
 
@@ -296,11 +291,10 @@ static bool room_catchup_note_hidden(const Store__RoomOccupantRow *occupant, voi
     event.occupant = UNCONST(occupant);
     event.was_shown = true;
     row.kind = STORE__FEED_ROW__KIND__ROOM_OCCUPANT;
-    row.user = gap->room->name;
+    row.user = room->name;
     row.room = &event;
     if (occupant->is_hidden && occupant->entered <= position && occupant->changed > position)
-        room_catchup_note(gap->worker, occupant->changed, &row);
-    return true;
+        room_catchup_note(w, occupant->changed, &row);
 }
 
 void room_catchup_resync(struct im_worker *w)
@@ -314,9 +308,8 @@ void room_catchup_resync(struct im_worker *w)
         room->shown = (struct hashmap){0};
         room->has_shown = false;
         room->last_message = UINT64_MAX; /* unknown */
-        (void)read_room_occupants(im_view(w->im), span_text(room->name),
-                                  room_catchup_note_hidden,
-                                  &(struct room_catchup_gap){w, room});
+        READ_EACH (read_room_occupants, it, im_view(w->im), span_text(room->name), NULL)
+            room_catchup_note_hidden(w, room, it.row);
     }
     w->feed.position = UINT64_MAX; /* include all rows in the store */
     for (size_t at = 0; hashmap_next(&w->sessions, &at, NULL, &value);) {

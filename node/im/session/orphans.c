@@ -37,9 +37,9 @@ struct orphans_search {
 
 /* ---- Scanning --------------------------------------------------------------------------- */
 
-static bool orphans_add_node(const Store__NodeRow *row, void *arg)
+/* Returns false to stop. */
+static bool orphans_add_node(struct orphans_search *search, const Store__NodeRow *row)
 {
-    struct orphans_search *search = arg;
     const bool is_gone = row->is_down || row->is_removed;
     /* Rows from earlier versions have no timestamps: assume the earliest time, 1. */
     search->nodes[search->node_count++] =
@@ -63,9 +63,9 @@ static bool orphans_is_due(const struct orphans_search *search, const Store__Ses
     return false;
 }
 
-static bool orphans_look_at(const Store__SessionRow *row, void *arg)
+/* Returns false to stop. */
+static bool orphans_look_at(struct orphans_search *search, const Store__SessionRow *row)
 {
-    struct orphans_search *search = arg;
     if (row->session_id.len != SESSION_ID_SIZE || !orphans_is_due(search, row))
         return true;
     struct orphans_session *s = &search->found->sessions[search->found->count++];
@@ -98,9 +98,14 @@ static void orphans_search(struct orphans *o)
     const uint64_t now_us = wallclock_us();
     struct orphans_search search = {.found = o, .searched_us = o->searched_us};
     search.due_us = now_us > window_us ? now_us - window_us : 0;
-    int rc = read_node_table(view, orphans_add_node, &search);
+    int rc = 0;
+    READ_EACH (read_node_table, it, view, &rc)
+        if (!orphans_add_node(&search, it.row))
+            break;
     if (rc == 0 && orphans_may_be_there(&search))
-        rc = read_sessions(view, orphans_look_at, &search);
+        READ_EACH (read_sessions, it, view, &rc)
+            if (!orphans_look_at(&search, it.row))
+                break;
     if (rc < 0)
         log_error("im: sessions cannot be read", LOG_RC(rc));
     else if (o->count == 0)

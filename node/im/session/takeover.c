@@ -153,25 +153,23 @@ struct takeover_walk {
 };
 
 /* Queues an inbox row that was never delivered: a message up to the position, or a bounce. */
-static bool takeover_inbox_row(uint64_t index, const Store__InboxRow *row, void *arg)
+static void takeover_inbox_row(struct takeover_walk *walk, uint64_t index,
+                               const Store__InboxRow *row)
 {
-    struct takeover_walk *walk = arg;
     struct session *s = walk->session;
     Store__MessageRow *message = NULL;
     const bool is_mine =
         span_equal(session_info_id(s), span_of(row->session_id.data, row->session_id.len));
     const bool is_bounce = row->kind == STORE__INBOX_ROW__KIND__BOUNCE;
-    if (index > walk->limit)
-        return false;
     if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE && !is_mine)
-        return true;
+        return;
     if (is_bounce && (walk->is_behind || walk->is_last))
-        return true;
+        return;
     if (takeover_was_to_get(walk->sent, index) &&
         outbound_queue_has_message(&s->outbound, index))
-        return true; /* already queued by takeover_overtaken() */
+        return; /* already queued by takeover_overtaken() */
     if (read_message(im_view(s->worker->im), index, &message) < 1)
-        return true;
+        return;
     /* The user's feed has the later messages, except private ones from a room. */
     const bool is_in_feed = !is_bounce && index > walk->position && !walk->is_behind;
     const bool is_due =
@@ -181,7 +179,7 @@ static bool takeover_inbox_row(uint64_t index, const Store__InboxRow *row, void 
     struct packet *p = is_due ? packet_of_row(message, index) : NULL;
     store__message_row__free_unpacked(message, NULL);
     if (!p)
-        return true;
+        return;
     if (!walk->is_last)
         room_catchup_show(&walk->absence, index);
     if (is_bounce)
@@ -189,7 +187,19 @@ static bool takeover_inbox_row(uint64_t index, const Store__InboxRow *row, void 
     else
         delivery_stored_to(s, p);
     packet_unref(p);
-    return true;
+}
+
+static int takeover_inbox(struct takeover_walk *walk, uint64_t after)
+{
+    const struct session *s = walk->session;
+    int rc = 0;
+
+    READ_EACH (read_inbox, it, im_view(s->worker->im), s->live.bare, after, &rc) {
+        if (it.index > walk->limit)
+            break;
+        takeover_inbox_row(walk, it.index, it.row);
+    }
+    return rc;
 }
 
 static bool takeover_feed_row(uint64_t index, const Store__FeedRow *row,
@@ -245,17 +255,17 @@ static void takeover_messages(struct session *s, const Store__SessionRow *row,
     room_catchup_open(&walk.absence, s, sent, changes_after);
     int rc = takeover_overtaken(&walk, row->bind_index);
     if (rc == 0)
-        rc = read_inbox(view, s->live.bare, 0, takeover_inbox_row, &walk);
+        rc = takeover_inbox(&walk, 0);
     if (rc == 0)
         rc = read_feed_of(view, s->live.bare, walk.position, takeover_feed_row, &walk);
     if (rc == 1) { /* the feed was trimmed: only the inbox has the messages */
         walk.is_behind = true;
-        rc = read_inbox(view, s->live.bare, walk.position, takeover_inbox_row, &walk);
+        rc = takeover_inbox(&walk, walk.position);
     }
     room_catchup_close(&walk.absence);
     walk.is_last = true;
     if (rc == 0 && !walk.is_behind)
-        rc = read_inbox(view, s->live.bare, walk.position, takeover_inbox_row, &walk);
+        rc = takeover_inbox(&walk, walk.position);
     if (rc < 0)
         log_error("im: messages of a session cannot be read", LOG_SPAN("user", s->live.bare),
                   LOG_RC(rc));

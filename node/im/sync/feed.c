@@ -72,20 +72,18 @@ struct feed_nodes {
     bool is_drained;
 };
 
-static bool feed_add_node(const Store__NodeRow *row, void *arg)
+static void feed_add_node(struct feed_nodes *nodes, const Store__NodeRow *row)
 {
-    struct feed_nodes *nodes = arg;
     const enum failover_state state = (enum failover_state)row->condition;
     if (row->is_removed || row->role != STORE__NODE_ROLE__NODE_FULL)
-        return true;
+        return;
     if (row->node_id == nodes->self) {
         nodes->is_drained = state == FAILOVER_FAILING_OVER || state == FAILOVER_IDLE;
-        return true;
+        return;
     }
     nodes->other_count++;
     nodes->has_failover_target =
         nodes->has_failover_target || (!row->is_down && failover_is_serving(state));
-    return true;
 }
 
 void feed_load_nodes(struct im_worker *w)
@@ -93,7 +91,8 @@ void feed_load_nodes(struct im_worker *w)
     const struct im_config *config = &w->im->config;
     struct feed_nodes nodes = {.self = config->node_id};
     if (config->post)
-        (void)read_node_table(im_view(w->im), feed_add_node, &nodes);
+        READ_EACH (read_node_table, it, im_view(w->im), NULL)
+            feed_add_node(&nodes, it.row);
     w->other_node_count = nodes.other_count;
     w->is_alone = nodes.other_count == 0;
     uint32_t level = 0;
@@ -273,9 +272,8 @@ struct feed_membership {
 };
 
 /* Notifies as for an item of a PEP node, whose ID is the room. */
-static bool feed_notify_of_room(struct span room, void *arg)
+static void feed_notify_of_room(const struct feed_membership *m, struct span room)
 {
-    const struct feed_membership *m = arg;
     CLEANUP(arena_done) struct arena arena = {0};
     Store__FeedRow event = STORE__FEED_ROW__INIT;
 
@@ -287,19 +285,15 @@ static bool feed_notify_of_room(struct span room, void *arg)
     struct packet *p = item_event_new(&event, 0);
     pep_notify_received(m->worker, m->user, p);
     packet_unref(p);
-    return true;
 }
 
-static bool feed_notify_of_team(struct span team, void *arg)
+static void feed_notify_of_team(const struct feed_membership *m)
 {
-    const struct feed_membership *m = arg;
-
-    if (span_is(team, m->row->contact) && m->row->user[0])
-        (void)feed_notify_of_room(span_text(m->row->user), arg);
-    else if (span_is(team, m->row->contact))
-        (void)read_team_rooms(im_view(m->worker->im), m->row->contact, feed_notify_of_room,
-                              arg);
-    return true;
+    if (m->row->user[0])
+        feed_notify_of_room(m, span_text(m->row->user));
+    else
+        READ_EACH (read_team_rooms, it, im_view(m->worker->im), m->row->contact, NULL)
+            feed_notify_of_room(m, it.room);
 }
 
 static void feed_team_rooms(struct im_worker *w, uint64_t index, const Store__FeedRow *row)
@@ -311,7 +305,7 @@ static void feed_team_rooms(struct im_worker *w, uint64_t index, const Store__Fe
     for (size_t i = 0; i < row->n_added + row->n_removed; i++) {
         m.user = span_text(i < row->n_added ? row->added[i] : row->removed[i - row->n_added]);
         if (user_find(w, m.user))
-            (void)feed_notify_of_team(span_text(row->contact), &m);
+            feed_notify_of_team(&m);
     }
     /* A notification may end a session, and so change the table. */
     for (size_t at = 0; !m.user.size && hashmap_next(&w->users, &at, NULL, &value);)
@@ -319,7 +313,9 @@ static void feed_team_rooms(struct im_worker *w, uint64_t index, const Store__Fe
             strbuf_printf(&users, "%s%c", ((const struct user *)value)->name, '\0');
     for (size_t at = 0; at < users.size; at += m.user.size + 1) {
         m.user = span_text(users.data + at);
-        (void)read_team_of(im_view(w->im), m.user, feed_notify_of_team, &m);
+        READ_EACH (read_team_of, it, im_view(w->im), m.user, NULL)
+            if (span_is(it.team, row->contact))
+                feed_notify_of_team(&m);
     }
 }
 
@@ -331,7 +327,7 @@ static void feed_affiliation(struct im_worker *w, uint64_t index, const Store__F
     if ((cause == STORE__ROOM_EVENT__CAUSE__RIGHTS ||
          cause >= STORE__ROOM_EVENT__CAUSE__BANNED) &&
         user_find(w, m.user))
-        (void)feed_notify_of_room(span_text(row->user), &m);
+        feed_notify_of_room(&m, span_text(row->user));
 }
 
 /* Rows of rooms without local occupants are skipped. */
@@ -450,18 +446,6 @@ static struct packet *feed_packet(const struct im_worker *w, uint64_t index)
     return p;
 }
 
-static bool feed_catch_up_row(uint64_t index, const Store__InboxRow *row, void *arg)
-{
-    struct user *u = arg;
-    struct packet *p = NULL;
-    if (row->kind != STORE__INBOX_ROW__KIND__BOUNCE && index > u->worker->feed.position)
-        p = feed_packet(u->worker, index);
-    if (p)
-        delivery_stored(u, p, true);
-    packet_unref(p);
-    return true;
-}
-
 /* Unread rows were trimmed from the feed, so all local users reload their state from the store.
  * Missed pushes are not sent; a client that requests the state gets the current one. */
 static void feed_resync(struct im_worker *w, uint64_t index)
@@ -472,7 +456,14 @@ static void feed_resync(struct im_worker *w, uint64_t index)
     for (size_t position = 0; hashmap_next(&w->users, &position, NULL, &value);) {
         struct user *u = value;
         user_refresh(u);
-        read_inbox(im_view(w->im), user_name(u), w->feed.position, feed_catch_up_row, u);
+        READ_EACH (read_inbox, it, im_view(w->im), user_name(u), w->feed.position, NULL) {
+            struct packet *p = NULL;
+            if (it.row->kind != STORE__INBOX_ROW__KIND__BOUNCE && it.index > w->feed.position)
+                p = feed_packet(w, it.index);
+            if (p)
+                delivery_stored(u, p, true);
+            packet_unref(p);
+        }
     }
     room_table_sweep(&w->statuses, im_view(w->im), index);
     room_catchup_resync(w);

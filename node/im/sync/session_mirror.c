@@ -96,27 +96,15 @@ static void session_mirror_end(struct im_worker *w, struct live_session *l)
 
 /* ---- Changes from the log --------------------------------------------------------------- */
 
-struct session_mirror_successor {
-    const struct live_session *of;
-    bool is_found;
-};
-
-static bool session_mirror_look_for_successor(const Store__SessionRow *row, void *arg)
-{
-    struct session_mirror_successor *successor = arg;
-    successor->is_found = span_is(successor->of->resource, row->resource) &&
-                          !span_equal(session_mirror_id(successor->of),
-                                      span_of(row->session_id.data, row->session_id.len));
-    return !successor->is_found;
-}
-
 /* Whether a newer session has its full JID, and inherits its presence. */
 static bool session_mirror_has_successor(struct im_worker *w, const struct live_session *l)
 {
-    struct session_mirror_successor successor = {.of = l};
-    (void)read_sessions_of(im_view(w->im), l->bare, session_mirror_look_for_successor,
-                           &successor);
-    return successor.is_found && !user_has_active_list(user_find(w, l->bare), l->resource);
+    READ_EACH (read_sessions_of, it, im_view(w->im), l->bare, NULL) {
+        const struct span id = span_of(it.row->session_id.data, it.row->session_id.len);
+        if (span_is(l->resource, it.row->resource) && !span_equal(session_mirror_id(l), id))
+            return !user_has_active_list(user_find(w, l->bare), l->resource);
+    }
+    return false;
 }
 
 void session_mirror_over(struct im_worker *w, struct span session_id, bool is_replaced)

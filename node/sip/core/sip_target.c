@@ -38,31 +38,19 @@ static bool target_is_gateway_host(struct sip_incoming *request, struct span hos
             target_is_among(host, gateway->domains, gateway->n_domains));
 }
 
-struct node_search {
-    struct span host;
-    struct span name;
-    struct sip_hop hop;
-    bool is_found;
-};
-
-static bool target_compare_node(const Store__NodeRow *row, void *arg)
-{
-    struct node_search *search = arg;
-    search->is_found =
-        !row->is_removed && ((search->name.size > 0 && sip_text_is(search->name, row->name)) ||
-                             (row->host[0] && sip_text_is(search->host, row->host)));
-    return !search->is_found;
-}
-
 /* The host name of any node, or its name in a domain of the cluster. */
 static bool target_is_node_name(const struct sip_context *context, struct span host)
 {
     const size_t dot = span_index(host, '.');
-    struct node_search search = {.host = host};
+    struct span name = SPAN_NONE;
+
     if (dot == host.size || target_is_served(context, span_from(host, dot + 1)))
-        search.name = span_first(host, dot);
-    (void)read_node_table(replica_view(context->replica), target_compare_node, &search);
-    return search.is_found || sip_text_is(host, context->node->host);
+        name = span_first(host, dot);
+    READ_EACH (read_node_table, it, replica_view(context->replica), NULL)
+        if (!it.row->is_removed && ((name.size > 0 && sip_text_is(name, it.row->name)) ||
+                                    (it.row->host[0] && sip_text_is(host, it.row->host))))
+            return true;
+    return sip_text_is(host, context->node->host);
 }
 
 static bool target_is_address(const struct sip_hop *hop, const char *literal)
@@ -72,34 +60,31 @@ static bool target_is_address(const struct sip_hop *hop, const char *literal)
            memcmp(other.address, hop->address, sizeof(other.address)) == 0;
 }
 
-static bool target_compare_addresses(const Store__NodeRow *row, void *arg)
-{
-    struct node_search *search = arg;
-    if (row->is_removed)
-        return true;
-    search->is_found = target_is_address(&search->hop, row->client_address);
-    for (size_t i = 0; i < row->n_addresses && !search->is_found; i++)
-        search->is_found = target_is_address(&search->hop, row->addresses[i]);
-    return !search->is_found;
-}
-
 /* A trusted peer may name users at its own address. A client may know the cluster by the
  * address of a NAT, and then has that in From too, where the digest verifies the user. */
 static bool target_is_own_address(const struct sip_incoming *request, struct span host)
 {
     const struct sip_context *context = request->context;
-    struct node_search search = {.is_found = false};
-    if (!sip_hop_set_address(&search.hop, host))
+    struct sip_hop hop = {0};
+    if (!sip_hop_set_address(&hop, host))
         return false;
     if (request->trunk.size ? !sip_hop_is_other_address(&request->source, host)
                             : span_equal(host, request->message->from.uri.host))
         return true;
-    if (target_is_address(&search.hop, context->node->listen) ||
-        target_is_address(&search.hop, context->node->listeners.sip.address) ||
-        target_is_address(&search.hop, context->node->listeners.sips.address))
+    if (target_is_address(&hop, context->node->listen) ||
+        target_is_address(&hop, context->node->listeners.sip.address) ||
+        target_is_address(&hop, context->node->listeners.sips.address))
         return true;
-    (void)read_node_table(replica_view(context->replica), target_compare_addresses, &search);
-    return search.is_found;
+    READ_EACH (read_node_table, it, replica_view(context->replica), NULL) {
+        if (it.row->is_removed)
+            continue;
+        if (target_is_address(&hop, it.row->client_address))
+            return true;
+        for (size_t i = 0; i < it.row->n_addresses; i++)
+            if (target_is_address(&hop, it.row->addresses[i]))
+                return true;
+    }
+    return false;
 }
 
 bool sip_target_is_own_host(struct sip_incoming *request, struct span host)

@@ -35,33 +35,23 @@ enum sip_target_kind sip_lamp_find(struct sip_incoming *request, const struct si
     return SIP_TARGET_USER;
 }
 
-struct lamp_teams {
-    struct hashmap names;
-    bool is_shared;
-};
-
-static bool lamp_add_team(struct span name, void *arg)
-{
-    struct lamp_teams *teams = arg;
-    teams->is_shared = hashmap_set(&teams->names, name, teams) != NULL;
-    return !teams->is_shared;
-}
-
 bool sip_lamp_is_approved(const struct sip_context *context, struct span subscriber,
                           struct span presentity)
 {
     const uint32_t policy = context->settings->sip_blf_watchers;
-    struct lamp_teams teams = {.is_shared = false};
+    CLEANUP(hashmap_done) struct hashmap teams = {0};
     if (policy == CLUSTER_SETTINGS_BLF_CONTACTS || subscriber.size == 0 ||
         presentity.size == 0 || !user_is_enabled(context->im, subscriber) ||
         !user_is_enabled(context->im, presentity))
         return false;
     if (policy == CLUSTER_SETTINGS_BLF_EVERYONE)
         return true;
-    (void)read_team_of(replica_view(context->replica), subscriber, lamp_add_team, &teams);
-    (void)read_team_of(replica_view(context->replica), presentity, lamp_add_team, &teams);
-    hashmap_done(&teams.names);
-    return teams.is_shared;
+    READ_EACH (read_team_of, it, replica_view(context->replica), subscriber, NULL)
+        (void)hashmap_set(&teams, it.team, &teams);
+    READ_EACH (read_team_of, it, replica_view(context->replica), presentity, NULL)
+        if (hashmap_find(&teams, it.team))
+            return true;
+    return false;
 }
 
 void sip_lamp_authorize(const struct sip_context *context, struct watcher *watcher)

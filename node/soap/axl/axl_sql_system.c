@@ -31,22 +31,20 @@ int axl_sql_system_load_nodes(struct axl_sql_loader *l)
     return 0;
 }
 
-static bool sql_add_group(const Store__GroupRow *row, void *arg)
-{
-    struct axl_sql_loader *l = arg;
-    return AXL_SQL_ROW(l, axl_sql_row_derived_key(l, "group", row->name),
-                       axl_sql_row_derived_number(l, "group", span_text(row->name)), row->name,
-                       axl_sql_row_flag(row->is_ha));
-}
-
 int axl_sql_system_load_groups(struct axl_sql_loader *l)
 {
-    return read_group_table(l->source->view, sql_add_group, l);
+    int rc = 0;
+    READ_EACH (read_group_table, it, l->source->view, &rc)
+        if (!AXL_SQL_ROW(l, axl_sql_row_derived_key(l, "group", it.row->name),
+                         axl_sql_row_derived_number(l, "group", span_text(it.row->name)),
+                         it.row->name, axl_sql_row_flag(it.row->is_ha)))
+            break;
+    return rc;
 }
 
-static bool sql_add_group_nodes(const Store__GroupRow *row, void *arg)
+/* Returns false to stop. */
+static bool sql_add_group_nodes(struct axl_sql_loader *l, const Store__GroupRow *row)
 {
-    struct axl_sql_loader *l = arg;
     for (size_t k = 0; k < row->n_node_ids; k++) {
         const struct topology_node *node = topology_find(&l->topology, row->node_ids[k]);
         const struct topology_node *partner =
@@ -74,7 +72,11 @@ int axl_sql_system_load_presence_nodes(struct axl_sql_loader *l)
                               axl_sql_row_node_number(l, node), node->name, NULL, "t", NULL,
                               "0");
     }
-    return read_group_table(l->source->view, sql_add_group_nodes, l);
+    int rc = 0;
+    READ_EACH (read_group_table, it, l->source->view, &rc)
+        if (!sql_add_group_nodes(l, it.row))
+            break;
+    return rc;
 }
 
 /* Every node serves the rooms of every domain. */

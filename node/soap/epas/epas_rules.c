@@ -33,17 +33,16 @@ static bool rules_write_allowed(struct span contact, const Store__RosterRow *row
     return true;
 }
 
-static bool rules_write_blocked(struct span address, const Store__BlockRow *row, void *arg)
+static void rules_write_blocked(struct epas_call *call, struct span address,
+                                const Store__BlockRow *row)
 {
-    struct epas_call *call = arg;
     if (row->privacy)
-        return true;
+        return;
     xml_builder_open(&call->out, "epas:acl");
     if (span_index(address, '@') == address.size)
         xml_builder_text(&call->out, SPAN("*@"));
     xml_builder_text(&call->out, address);
     xml_builder_close(&call->out);
-    return true;
 }
 
 void epas_rules_get(struct epas_call *call)
@@ -59,8 +58,11 @@ void epas_rules_get(struct epas_call *call)
             continue;
         xml_builder_open(&call->out, "epas:rule");
         xml_builder_attr(&call->out, "name", span_text(rule_names[rule]));
-        rc = rule == RULE_ALLOWED ? read_roster(call->view, user, rules_write_allowed, call)
-                                  : read_blocks(call->view, user, rules_write_blocked, call);
+        if (rule == RULE_ALLOWED)
+            rc = read_roster(call->view, user, rules_write_allowed, call);
+        else
+            READ_EACH (read_blocks, it, call->view, user, &rc)
+                rules_write_blocked(call, it.address, it.row);
         xml_builder_close(&call->out);
     }
     if (is_wanted[RULE_NONE])

@@ -35,9 +35,10 @@ static int members_order(const void *one, const void *other)
     return (*a > *b) - (*a < *b);
 }
 
-static bool members_sweep_one(struct span address, const Store__RoomMemberRow *row, void *arg)
+/* Returns false to stop. */
+static bool members_sweep_one(struct members_sweep *s, struct span address,
+                              const Store__RoomMemberRow *row)
 {
-    struct members_sweep *s = arg;
     struct import_migration *m = s->m;
     const uint64_t digest = read_source_digest(address);
 
@@ -84,8 +85,13 @@ void import_members_take_list(struct import_migration *m, const Admin__MigratedM
     if (!sweep.room->is_changed)
         known->values[0] = IMPORT_ROOMS_ALL_KNOWN;
     import_migration_remember(m, known, false);
-    if (!item->is_incomplete && read_room_members(m->in.view, span_text(sweep.room->address),
-                                                  members_sweep_one, &sweep) < 0)
+    if (item->is_incomplete)
+        return;
+    int rc = 0;
+    READ_EACH (read_room_members, it, m->in.view, span_text(sweep.room->address), &rc)
+        if (!members_sweep_one(&sweep, it.address, it.row))
+            break;
+    if (rc < 0)
         import_migration_refuse(m, "the store cannot be read");
 }
 

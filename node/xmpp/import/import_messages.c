@@ -109,16 +109,13 @@ static bool import_note_archived(const struct read_archive_row *row, void *arg)
     return true;
 }
 
-static bool import_note_offline(uint64_t index, const Store__InboxRow *row, void *arg)
+static void import_note_offline(struct xep0227_import *in)
 {
-    struct xep0227_import *in = arg;
-    Store__MessageRow *m = NULL;
-    (void)row;
-    if (read_message(in->view, index, &m) == 1) {
-        *import_message_slot(in, "inbox", m->from, m->id, m->body) = in;
-        store__message_row__free_unpacked(m, NULL);
+    READ_EACH (read_inbox, it, in->view, span_text(in->user), 0, NULL) {
+        READ_OWNED Store__MessageRow *m = NULL;
+        if (read_message(in->view, it.index, &m) == 1)
+            *import_message_slot(in, "inbox", m->from, m->id, m->body) = in;
     }
-    return true;
 }
 
 /* In a merge: whether the archive already has the message at this time (0: at any time). */
@@ -148,7 +145,7 @@ void import_messages_offline(struct xep0227_import *in, const struct xml_node *e
 {
     void **scanned = import_output_slot(in, "scanned", SPAN("inbox"));
     if (in->is_merge && in->view && !*scanned)
-        (void)read_inbox(in->view, span_text(in->user), 0, import_note_offline, in);
+        import_note_offline(in);
     *scanned = in;
     for (struct xml_node *n = xml_node_child(element, NULL, NULL); n;
          n = xml_node_next(n, NULL, NULL)) {

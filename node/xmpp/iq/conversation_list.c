@@ -84,17 +84,24 @@ static bool gathering_add_room(struct span room, void *arg)
     return true;
 }
 
-static bool gathering_add_team(struct span team, void *arg)
+/* The rooms of the user's affiliations, teams and bookmarks. */
+static void gathering_add_rooms(struct gathering *l)
 {
-    struct gathering *l = arg;
-    const char *name = arena_text(&l->list->arena, team);
-    return gathering_check(l, read_team_rooms(l->list->view, name, gathering_add_room, l)) == 0;
-}
+    struct conversation_list *list = l->list;
+    int rc = 0, rooms_rc = 0;
 
-static bool gathering_add_bookmark(uint64_t number, const Store__ItemRow *row, void *arg)
-{
-    (void)number;
-    return gathering_add_room(span_text(row->id), arg);
+    gathering_check(l, read_conversation_rooms(list->view, list->user, gathering_add_room, l));
+    READ_EACH (read_team_of, teams, list->view, list->user, &rc) {
+        READ_EACH (read_team_rooms, it, list->view, arena_text(&list->arena, teams.team),
+                   &rooms_rc)
+            (void)gathering_add_room(it.room, l);
+        if (gathering_check(l, rooms_rc) != 0)
+            break;
+    }
+    gathering_check(l, rc);
+    READ_EACH (read_item_list, it, list->view, list->user, SPAN(BOOKMARKS_NODE), &rc)
+        (void)gathering_add_room(span_text(it.row->id), l);
+    gathering_check(l, rc);
 }
 
 static void gathering_find(struct gathering *l)
@@ -103,15 +110,10 @@ static void gathering_find(struct gathering *l)
     const struct span only = list->only;
     struct span room;
 
-    if (list->has_rooms && only.size) {
+    if (list->has_rooms && only.size)
         (void)gathering_add_room(only, l);
-    } else if (list->has_rooms) {
-        gathering_check(l,
-                        read_conversation_rooms(list->view, list->user, gathering_add_room, l));
-        gathering_check(l, read_team_of(list->view, list->user, gathering_add_team, l));
-        gathering_check(l, read_item_each(list->view, list->user, SPAN(BOOKMARKS_NODE),
-                                          gathering_add_bookmark, l));
-    }
+    else if (list->has_rooms)
+        gathering_add_rooms(l);
     if (list->has_chats && !only.size)
         gathering_check(l,
                         read_conversation_chats(list->view, list->user, gathering_add_chat, l));
@@ -125,22 +127,18 @@ static void gathering_find(struct gathering *l)
 
 /* ---- Rooms ------------------------------------------------------------------------------ */
 
-struct gathering_seat {
-    const struct statedb_view *view;
-    struct span room;
-    bool is_found;
-};
-
-static bool gathering_try_session(const Store__SessionRow *row, void *arg)
+static bool gathering_is_occupant(struct gathering *l, struct span room)
 {
-    struct gathering_seat *seat = arg;
-    Store__RoomOccupantRow *occupant = NULL;
+    int rc = 0;
 
-    seat->is_found =
-        read_room_occupant(seat->view, seat->room,
-                           span_of(row->session_id.data, row->session_id.len), &occupant) == 1;
-    store__room_occupant_row__free_unpacked(occupant, NULL);
-    return !seat->is_found;
+    READ_EACH (read_sessions_of, it, l->list->view, l->list->user, &rc) {
+        READ_OWNED Store__RoomOccupantRow *occupant = NULL;
+        const struct span id = span_of(it.row->session_id.data, it.row->session_id.len);
+        if (read_room_occupant(l->list->view, room, id, &occupant) == 1)
+            return true;
+    }
+    gathering_check(l, rc);
+    return false;
 }
 
 /* Returns whether the user has a bookmark. */
@@ -198,7 +196,6 @@ static bool gathering_admits(struct gathering *l, struct conversation_scan_entry
 static bool gathering_describe_room(struct gathering *l, struct conversation_scan_entry *e)
 {
     struct conversation_list *list = l->list;
-    struct gathering_seat seat = {.view = list->view, .room = e->address};
     const bool is_bookmarked = gathering_read_bookmark(l, e);
     Store__RoomRow *row = NULL;
 
@@ -208,10 +205,8 @@ static bool gathering_describe_room(struct gathering *l, struct conversation_sca
             : routing_peer(list->view, list->domain, e->address) > ROUTING_FEDERATION;
     const bool is_listed =
         e->is_remote ? is_bookmarked : row && gathering_admits(l, e, row, is_bookmarked);
-    if (is_listed && row && e->is_unreadable)
-        gathering_check(l,
-                        read_sessions_of(list->view, list->user, gathering_try_session, &seat));
-    e->is_unknown = !e->is_unreadable || seat.is_found;
+    e->is_unknown =
+        !e->is_unreadable || (is_listed && row && gathering_is_occupant(l, e->address));
     e->stamp_us = e->since_us || !row ? e->since_us : row->created_us;
     if (!e->nick.size)
         e->nick = span_first(list->user, span_index(list->user, '@'));
@@ -294,14 +289,6 @@ static void gathering_take(struct gathering *l, struct conversation_scan_entry *
     list->page[list->count++] = e;
 }
 
-static bool gathering_note_block(struct span address, const Store__BlockRow *row, void *arg)
-{
-    (void)address;
-    (void)row;
-    ((struct gathering *)arg)->has_blocks = true;
-    return false;
-}
-
 int conversation_list_read(struct conversation_list *list)
 {
     struct gathering l = {.list = list,
@@ -315,7 +302,7 @@ int conversation_list_read(struct conversation_list *list)
     list->is_complete = true;
     l.scan.name = directory_profile_roster_name(
         list->view, directory_profile_visibility(list->view), list->user, true, &list->arena);
-    gathering_check(&l, read_blocks(list->view, list->user, gathering_note_block, &l));
+    l.has_blocks = gathering_check(&l, read_has_blocks(list->view, list->user)) == 1;
     gathering_find(&l);
     void **order = arena_zeroed(&list->arena, (hashmap_count(&l.entries) + 1) * sizeof(void *));
     for (size_t at = 0; hashmap_next(&l.entries, &at, NULL, &value);)

@@ -9,32 +9,23 @@
 #include "proto/xmpp/im/blocking_stanza.h"
 #include "replication/read/read.h"
 
-struct blocking_listing {
-    struct arena *arena;
-    struct span items[BLOCKING_STANZA_ITEMS_MAX];
-    size_t count;
-};
-
-static bool blocking_add_row(struct span address, const Store__BlockRow *row, void *arg)
-{
-    struct blocking_listing *listing = arg;
-    (void)row;
-    if (address.size > 0)
-        listing->items[listing->count++] = arena_copy(listing->arena, address);
-    return listing->count < BLOCKING_STANZA_ITEMS_MAX;
-}
-
 static void blocking_list(struct xmpp_iq *iq)
 {
-    struct blocking_listing *listing = arena_zeroed(iq->arena, sizeof(*listing));
-    listing->arena = iq->arena;
+    struct span *items = arena_zeroed(iq->arena, BLOCKING_STANZA_ITEMS_MAX * sizeof(*items));
+    size_t count = 0;
 
     session_want_blocks(iq->xmpp->session);
-    if (read_blocks(xmpp_iq_view(iq), iq->requester, blocking_add_row, listing) < 0)
+    int rc = 0;
+    READ_EACH (read_blocks, it, xmpp_iq_view(iq), iq->requester, &rc) {
+        if (it.address.size > 0)
+            items[count++] = arena_copy(iq->arena, it.address);
+        if (count >= BLOCKING_STANZA_ITEMS_MAX)
+            break;
+    }
+    if (rc < 0)
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
     else
-        xmpp_iq_result(iq, blocking_stanza_new(iq->arena, BLOCKING_STANZA_LIST, listing->items,
-                                               listing->count));
+        xmpp_iq_result(iq, blocking_stanza_new(iq->arena, BLOCKING_STANZA_LIST, items, count));
 }
 
 void iq_blocking_handle(struct xmpp_iq *iq, const struct xml_node *payload)

@@ -17,21 +17,17 @@ static struct xml_node *last_payload(struct arena *arena, uint64_t seconds)
     return query;
 }
 
-/* The server's uptime is that of the longest-running node that is up. */
-static bool last_look_at_node(const Store__NodeRow *row, void *arg)
-{
-    uint64_t *oldest_us = arg;
-    if (!row->is_removed && !row->is_down && row->up_us && row->up_us < *oldest_us)
-        *oldest_us = row->up_us;
-    return true;
-}
-
 static void last_of_server(struct xmpp_iq *iq)
 {
     const uint64_t now_us = wallclock_us();
     uint64_t up_us = now_us;
 
-    if (read_node_table(xmpp_iq_view(iq), last_look_at_node, &up_us) < 0)
+    int rc = 0;
+    /* The server's uptime is that of the longest-running node that is up. */
+    READ_EACH (read_node_table, it, xmpp_iq_view(iq), &rc)
+        if (!it.row->is_removed && !it.row->is_down && it.row->up_us && it.row->up_us < up_us)
+            up_us = it.row->up_us;
+    if (rc < 0)
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
     else
         xmpp_iq_result(iq, last_payload(iq->arena, (now_us - up_us) / 1000000));

@@ -85,16 +85,6 @@ static void disco_add_remote(struct disco_rooms *rooms, struct span before)
         rooms->remote = rooms->remote->next;
 }
 
-static bool disco_room(struct span room, const Store__RoomRow *row, void *arg)
-{
-    const struct xmpp_iq *iq = ((const struct disco_rooms *)arg)->iq;
-
-    if (!read_room_is_listed_for(xmpp_iq_view(iq), room, row, iq->requester))
-        return true;
-    disco_add_remote(arg, room);
-    return disco_add_room(arg, room, row->config->name);
-}
-
 static void disco_service_items(struct xmpp_iq *iq, const struct xml_node *payload)
 {
     struct disco_rooms rooms = {.iq = iq,
@@ -119,7 +109,15 @@ static void disco_service_items(struct xmpp_iq *iq, const struct xml_node *paylo
     rooms.after = rsm.after;
     read_peer_entries(xmpp_iq_view(iq), PEERING__DIRECTORY_ENTRY__KIND__ROOM, SPAN(""),
                       disco_note_remote, &rooms);
-    if (read_room_page(xmpp_iq_view(iq), rsm.after, SIZE_MAX, disco_room, &rooms) < 0) {
+    int rc = 0;
+    READ_EACH (read_room_page, it, xmpp_iq_view(iq), rsm.after, SIZE_MAX, &rc) {
+        if (!read_room_is_listed_for(xmpp_iq_view(iq), it.room, it.row, iq->requester))
+            continue;
+        disco_add_remote(&rooms, it.room);
+        if (!disco_add_room(&rooms, it.room, it.row->config->name))
+            break;
+    }
+    if (rc < 0) {
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
         return;
     }
@@ -179,35 +177,23 @@ static void disco_nick(struct xmpp_iq *iq)
         store__room_member_row__free_unpacked(member, NULL);
 }
 
-struct disco_occupants {
-    struct xmpp_iq *iq;
-    struct xml_node *query;
-    struct hashmap nicks; /* already listed: several sessions of a user may share a nick */
-    bool sees_hidden;
-};
-
-static bool disco_occupant(const Store__RoomOccupantRow *row, void *arg)
-{
-    struct disco_occupants *o = arg;
-    if ((!row->is_hidden || o->sees_hidden) && !hashmap_set(&o->nicks, span_text(row->nick), o))
-        disco_add_item(
-            o->iq->arena, o->query,
-            muc_render_address(o->iq->arena, address_bare(&o->iq->to), span_text(row->nick)),
-            SPAN_NONE);
-    return true;
-}
-
 static void disco_room_items(struct xmpp_iq *iq)
 {
     const Store__RoomRole role = muc_iq_requester(iq).role;
-    struct disco_occupants o = {.iq = iq,
-                                .query = disco_items(iq->arena, SPAN_NONE),
-                                .sees_hidden = role == STORE__ROOM_ROLE__ROLE_MODERATOR};
+    struct xml_node *query = disco_items(iq->arena, SPAN_NONE);
+    const struct span room = address_bare(&iq->to);
+    /* Already listed: several sessions of a user may share a nick. */
+    CLEANUP(hashmap_done) struct hashmap nicks = {0};
 
     if (role != STORE__ROOM_ROLE__ROLE_NONE)
-        (void)read_room_occupants(xmpp_iq_view(iq), address_bare(&iq->to), disco_occupant, &o);
-    hashmap_done(&o.nicks);
-    xmpp_iq_result(iq, o.query);
+        READ_EACH (read_room_occupants, it, xmpp_iq_view(iq), room, NULL) {
+            const struct span nick = span_text(it.row->nick);
+            if ((!it.row->is_hidden || role == STORE__ROOM_ROLE__ROLE_MODERATOR) &&
+                !hashmap_set(&nicks, nick, iq))
+                disco_add_item(iq->arena, query, muc_render_address(iq->arena, room, nick),
+                               SPAN_NONE);
+        }
+    xmpp_iq_result(iq, query);
 }
 
 static void disco_of_room(struct xmpp_iq *iq, enum disco_request request, struct span node)

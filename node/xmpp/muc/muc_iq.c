@@ -46,36 +46,31 @@ char *muc_iq_text(struct arena *arena, struct span text)
 /* ---- Requester --------------------------------------------------------------------------- */
 
 struct muc_iq_seat {
-    const struct xmpp_iq *iq;
     Store__RoomRole role;
     struct span nick; /* SPAN_NONE: not an occupant */
 };
 
-static bool muc_iq_take_seat(const Store__RoomOccupantRow *row, void *arg)
+static struct muc_iq_seat muc_iq_copy_seat(const struct xmpp_iq *iq,
+                                           const Store__RoomOccupantRow *row)
 {
-    struct muc_iq_seat *seat = arg;
-
-    if (!seat->iq->xmpp && !span_is(seat->iq->stanza->from, row->address))
-        return true;
-    seat->role = row->role;
-    seat->nick = arena_copy(seat->iq->arena, span_text(row->nick));
-    return false;
+    return (struct muc_iq_seat){row->role, arena_copy(iq->arena, span_text(row->nick))};
 }
 
 /* A remote requester has no session, and is found by its full JID. */
 static struct muc_iq_seat muc_iq_seat_of(const struct xmpp_iq *iq)
 {
     const struct span room = address_bare(&iq->to);
-    struct muc_iq_seat seat = {.iq = iq};
-    Store__RoomOccupantRow *occupant = NULL;
+    READ_OWNED Store__RoomOccupantRow *occupant = NULL;
 
-    if (!iq->xmpp)
-        (void)read_room_occupants(xmpp_iq_view(iq), room, muc_iq_take_seat, &seat);
-    else if (read_room_occupant(xmpp_iq_view(iq), room, session_info_id(iq->xmpp->session),
-                                &occupant) == 1)
-        (void)muc_iq_take_seat(occupant, &seat);
-    store__room_occupant_row__free_unpacked(occupant, NULL);
-    return seat;
+    if (!iq->xmpp) {
+        READ_EACH (read_room_occupants, it, xmpp_iq_view(iq), room, NULL)
+            if (span_is(iq->stanza->from, it.row->address))
+                return muc_iq_copy_seat(iq, it.row);
+    } else if (read_room_occupant(xmpp_iq_view(iq), room, session_info_id(iq->xmpp->session),
+                                  &occupant) == 1) {
+        return muc_iq_copy_seat(iq, occupant);
+    }
+    return (struct muc_iq_seat){STORE__ROOM_ROLE__ROLE_NONE, SPAN_NONE};
 }
 
 struct muc_iq_requester muc_iq_requester(const struct xmpp_iq *iq)

@@ -28,10 +28,9 @@ static struct span lists_text(struct arena *arena, const char *text)
     return *text ? arena_copy(arena, span_text(text)) : SPAN_NONE;
 }
 
-static bool lists_member(struct span address, const Store__RoomMemberRow *row, void *arg)
+static void lists_member(const struct lists_walk *walk, struct span address,
+                         const Store__RoomMemberRow *row)
 {
-    const struct lists_walk *walk = arg;
-
     if (muc_render_affiliation(row->affiliation) == walk->wanted->affiliation)
         muc_admin_add(walk->arena, walk->query,
                       &(struct muc_admin_item){.has_affiliation = true,
@@ -39,13 +38,10 @@ static bool lists_member(struct span address, const Store__RoomMemberRow *row, v
                                                .address = arena_copy(walk->arena, address),
                                                .nick = lists_text(walk->arena, row->nick),
                                                .reason = lists_text(walk->arena, row->reason)});
-    return true;
 }
 
-static bool lists_occupant(const Store__RoomOccupantRow *row, void *arg)
+static void lists_occupant(const struct lists_walk *walk, const Store__RoomOccupantRow *row)
 {
-    const struct lists_walk *walk = arg;
-
     if ((enum muc_role)row->role == walk->wanted->role)
         muc_admin_add(
             walk->arena, walk->query,
@@ -57,7 +53,6 @@ static bool lists_occupant(const Store__RoomOccupantRow *row, void *arg)
                                                     ? lists_text(walk->arena, row->address)
                                                     : SPAN_NONE,
                                      .nick = lists_text(walk->arena, row->nick)});
-    return true;
 }
 
 enum { LISTS_TEAM_USERS_MAX = 10000 };
@@ -71,9 +66,9 @@ struct lists_teams {
     size_t left;
 };
 
-static bool lists_team_user(struct span user, void *arg)
+/* Returns false to stop. */
+static bool lists_team_user(struct lists_teams *t, struct span user)
 {
-    struct lists_teams *t = arg;
     Store__RoomMemberRow *own = NULL, row = STORE__ROOM_MEMBER_ROW__INIT;
 
     if (t->left == 0 || hashmap_set(&t->seen, arena_copy(t->iq->arena, user), t))
@@ -81,7 +76,7 @@ static bool lists_team_user(struct span user, void *arg)
     t->left--;
     row.affiliation = STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER;
     if (read_room_member(xmpp_iq_view(t->iq), address_bare(&t->iq->to), user, &own) == 0)
-        (void)lists_member(user, &row, t->walk);
+        lists_member(t->walk, user, &row);
     store__room_member_row__free_unpacked(own, NULL);
     return true;
 }
@@ -93,8 +88,9 @@ static int lists_add_teams(struct xmpp_iq *iq, struct lists_walk *walk)
     int rc = read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row);
 
     for (size_t i = 0; rc >= 0 && row && i < row->n_teams; i++)
-        rc = read_team_users(xmpp_iq_view(iq), row->teams[i], SPAN_NONE, lists_team_user,
-                             &teams);
+        READ_EACH (read_team_users, it, xmpp_iq_view(iq), row->teams[i], SPAN_NONE, &rc)
+            if (!lists_team_user(&teams, it.user))
+                break;
     store__room_row__free_unpacked(row, NULL);
     hashmap_done(&teams.seen);
     return rc;
@@ -104,9 +100,14 @@ static void lists_show(struct xmpp_iq *iq, const struct muc_admin_item *wanted)
 {
     const struct span room = address_bare(&iq->to);
     struct lists_walk walk = {iq->arena, muc_admin_list(iq->arena), wanted, true};
-    int rc = wanted->has_role
-                 ? read_room_occupants(xmpp_iq_view(iq), room, lists_occupant, &walk)
-                 : read_room_members(xmpp_iq_view(iq), room, lists_member, &walk);
+    int rc = 0;
+
+    if (wanted->has_role)
+        READ_EACH (read_room_occupants, it, xmpp_iq_view(iq), room, &rc)
+            lists_occupant(&walk, it.row);
+    else
+        READ_EACH (read_room_members, it, xmpp_iq_view(iq), room, &rc)
+            lists_member(&walk, it.address, it.row);
 
     if (rc >= 0 && !wanted->has_role && wanted->affiliation == MUC_MEMBER)
         rc = lists_add_teams(iq, &walk);

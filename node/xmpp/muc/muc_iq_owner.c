@@ -119,20 +119,6 @@ static struct muc_config_users *options_list(struct muc_config *config,
     return affiliation == STORE__ROOM_AFFILIATION__AFFILIATION_ADMIN ? &config->admins : NULL;
 }
 
-static bool options_show_person(struct span address, const Store__RoomMemberRow *row, void *arg)
-{
-    const struct options_users *users = arg;
-    struct muc_config_users *list = options_list(users->config, row->affiliation);
-
-    if (!list || list->count == MUC_CONFIG_USERS_MAX)
-        return true;
-    if (!list->addresses)
-        list->addresses =
-            arena_zeroed(users->arena, MUC_CONFIG_USERS_MAX * sizeof(list->addresses[0]));
-    list->addresses[list->count++] = arena_copy(users->arena, address);
-    return true;
-}
-
 static bool options_has(const struct muc_config_users *list, struct span address)
 {
     for (size_t i = 0; i < list->count; i++)
@@ -221,11 +207,17 @@ static void options_answer(struct xmpp_iq *iq, const Store__RoomRow *row,
                            const struct muc_owner *request)
 {
     struct muc_config config;
-    struct options_users users = {.arena = iq->arena, .config = &config};
 
     muc_iq_owner_show(row->config, &config);
-    (void)read_room_members(xmpp_iq_view(iq), address_bare(&iq->to), options_show_person,
-                            &users);
+    READ_EACH (read_room_members, it, xmpp_iq_view(iq), address_bare(&iq->to), NULL) {
+        struct muc_config_users *list = options_list(&config, it.row->affiliation);
+        if (!list || list->count == MUC_CONFIG_USERS_MAX)
+            continue;
+        if (!list->addresses)
+            list->addresses =
+                arena_zeroed(iq->arena, MUC_CONFIG_USERS_MAX * sizeof(list->addresses[0]));
+        list->addresses[list->count++] = arena_copy(iq->arena, it.address);
+    }
     switch (request->kind) {
     case MUC_OWNER_FORM:
         xmpp_iq_result(iq, muc_owner_form(iq->arena, &config));

@@ -61,23 +61,21 @@ static void muc_search_offer(struct muc_search *s, struct channel_search_item it
         s->count++;
 }
 
-static bool muc_search_local(struct span room, const Store__RoomRow *row, void *arg)
+static void muc_search_local(struct muc_search *s, struct span room, const Store__RoomRow *row)
 {
     const Store__RoomConfig *c = row->config;
-    const struct muc_search *s = arg;
 
     if (read_room_is_listed_for(xmpp_iq_view(s->iq), room, row, s->iq->requester) &&
         s->type != (c->is_persistent ? MUC_SEARCH_AD_HOC : MUC_SEARCH_PERSISTENT))
         muc_search_offer(
-            arg, (struct channel_search_item){.address = room,
-                                              .name = span_text(c->name),
-                                              .description = span_text(c->description),
-                                              .language = span_text(c->lang),
-                                              .has_details = true,
-                                              .users = row->occupant_count,
-                                              .is_open = !c->is_members_only && !c->password[0],
-                                              .is_anonymous = !c->is_open});
-    return true;
+            s, (struct channel_search_item){.address = room,
+                                            .name = span_text(c->name),
+                                            .description = span_text(c->description),
+                                            .language = span_text(c->lang),
+                                            .has_details = true,
+                                            .users = row->occupant_count,
+                                            .is_open = !c->is_members_only && !c->password[0],
+                                            .is_anonymous = !c->is_open});
 }
 
 static bool muc_search_remote(uint64_t peer, const Peering__DirectoryEntry *entry, void *arg)
@@ -104,7 +102,10 @@ static bool muc_search_run(struct muc_search *s)
     const struct rsm *rsm = &s->query.rsm;
 
     s->max = rsm->has_max && rsm->max < MUC_SEARCH_PAGE_MAX ? rsm->max : MUC_SEARCH_PAGE_MAX;
-    if (read_room_page(xmpp_iq_view(iq), SPAN_NONE, SIZE_MAX, muc_search_local, s) < 0) {
+    int rc = 0;
+    READ_EACH (read_room_page, it, xmpp_iq_view(iq), SPAN_NONE, SIZE_MAX, &rc)
+        muc_search_local(s, it.room, it.row);
+    if (rc < 0) {
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
         return false;
     }

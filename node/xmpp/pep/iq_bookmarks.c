@@ -27,26 +27,21 @@ struct bookmarks_rows {
     size_t count;
 };
 
-static bool bookmarks_read_row(uint64_t number, const Store__ItemRow *row, void *arg)
-{
-    struct bookmarks_rows *all = arg;
-    const struct xml_node *item = pep_batch_element(
-        all->arena, span_of((const char *)row->payload.data, row->payload.len));
-    (void)number;
-
-    if (item)
-        all->rows[all->count++] = (struct bookmarks_row){
-            .jid = arena_copy(all->arena, span_text(row->id)), .item = item};
-    return all->count < BOOKMARKS_MAX;
-}
-
 static struct bookmarks_rows *bookmarks_read(const struct statedb_view *view, struct span user,
                                              struct arena *arena)
 {
     struct bookmarks_rows *all = arena_zeroed(arena, sizeof(*all));
 
     all->arena = arena;
-    (void)read_item_each(view, user, SPAN(BOOKMARKS_NODE), bookmarks_read_row, all);
+    READ_EACH (read_item_list, it, view, user, SPAN(BOOKMARKS_NODE), NULL) {
+        const struct xml_node *item = pep_batch_element(
+            all->arena, span_of((const char *)it.row->payload.data, it.row->payload.len));
+        if (item)
+            all->rows[all->count++] = (struct bookmarks_row){
+                .jid = arena_copy(all->arena, span_text(it.row->id)), .item = item};
+        if (all->count >= BOOKMARKS_MAX)
+            break;
+    }
     return all;
 }
 

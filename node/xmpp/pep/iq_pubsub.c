@@ -412,31 +412,17 @@ void iq_pubsub_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 
 /* ---- Discovery --------------------------------------------------------------------------- */
 
-struct pubsub_nodes {
-    struct xmpp_iq *iq;
-    struct xml_node *query;
-};
-
-static bool pubsub_list_node(struct span node, const Store__ItemNodeRow *row, void *arg)
-{
-    const struct pubsub_nodes *nodes = arg;
-    struct xmpp_iq *iq = nodes->iq;
-
-    if (pubsub_may_read(iq, node, row->options) && !pubsub_is_supplied(iq, node))
-        disco_add_node(iq->arena, nodes->query, address_full(&iq->to),
-                       arena_copy(iq->arena, node));
-    return true;
-}
-
 void iq_pubsub_list(struct xmpp_iq *iq, struct xml_node *query)
 {
     static const char *const supplied[] = {AVATAR_DATA, AVATAR_METADATA, VCARD4_NODE};
-    struct pubsub_nodes nodes = {iq, query};
 
     if (span_is_none(iq->to.local))
         return;
     for (size_t i = 0; i < COUNT_OF(supplied); i++)
         if (pubsub_is_supplied(iq, span_text(supplied[i])))
             disco_add_node(iq->arena, query, address_full(&iq->to), span_text(supplied[i]));
-    (void)read_item_nodes(xmpp_iq_view(iq), address_full(&iq->to), pubsub_list_node, &nodes);
+    READ_EACH (read_item_nodes, it, xmpp_iq_view(iq), address_full(&iq->to), NULL)
+        if (pubsub_may_read(iq, it.node, it.row->options) && !pubsub_is_supplied(iq, it.node))
+            disco_add_node(iq->arena, query, address_full(&iq->to),
+                           arena_copy(iq->arena, it.node));
 }

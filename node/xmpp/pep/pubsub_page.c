@@ -21,10 +21,9 @@ struct pubsub_page {
     size_t count, capacity, max;
 };
 
-static bool pubsub_page_row(uint64_t number, const Store__ItemRow *row, void *arg)
+/* Returns false to stop. */
+static bool pubsub_page_row(struct pubsub_page *l, uint64_t number, const Store__ItemRow *row)
 {
-    struct pubsub_page *l = arg;
-
     if (l->count == l->capacity) {
         const size_t capacity = l->capacity ? 2 * l->capacity : 16;
         uint64_t *numbers = arena_zeroed(l->arena, capacity * sizeof(*numbers));
@@ -149,8 +148,11 @@ void pubsub_page_answer(struct xmpp_iq *iq, const struct pubsub_stanza *request)
     }
     if (request->has_max && !request->rsm.is_present)
         listing.max = request->max ? request->max : 1;
-    if (read_item_each(xmpp_iq_view(iq), address_full(&iq->to), node, pubsub_page_row,
-                       &listing) < 0)
+    int rc = 0;
+    READ_EACH (read_item_list, it, xmpp_iq_view(iq), address_full(&iq->to), node, &rc)
+        if (!pubsub_page_row(&listing, it.number, it.row))
+            break;
+    if (rc < 0)
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
     else
         pubsub_page_answer_part(iq, request, node, &listing);

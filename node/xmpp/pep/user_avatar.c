@@ -22,24 +22,6 @@ enum user_avatar {
     USER_AVATAR_THERE,
 };
 
-struct avatar_search {
-    struct arena *arena;
-    struct avatar *avatar;
-    enum user_avatar found;
-};
-
-static bool avatar_look_at(uint64_t number, const Store__ItemRow *row, void *arg)
-{
-    struct avatar_search *search = arg;
-    const struct xml_node *metadata = pep_batch_element(
-        search->arena, span_of((const char *)row->payload.data, row->payload.len));
-    (void)number;
-
-    if (metadata && avatar_named(metadata, search->avatar))
-        search->found = USER_AVATAR_THERE;
-    return false; /* stop after the first item, which is the newest */
-}
-
 /* Looks up the id and type of the user's own avatar, or of the directory's photo. */
 static enum user_avatar avatar_find(const struct statedb_view *view, struct span owner,
                                     bool is_photo, struct arena *arena,
@@ -47,14 +29,19 @@ static enum user_avatar avatar_find(const struct statedb_view *view, struct span
 {
     const struct span name =
         span_text(is_photo ? DIRECTORY_PROFILE_PHOTO_METADATA : AVATAR_METADATA);
-    struct avatar_search search = {arena, ret_avatar, USER_AVATAR_REMOVED};
     Store__ItemNodeRow *node = NULL;
 
     if (read_item_node(view, owner, name, &node) != 1)
         return USER_AVATAR_NEVER;
     store__item_node_row__free_unpacked(node, NULL);
-    (void)read_item_each(view, owner, name, avatar_look_at, &search);
-    return search.found;
+    READ_EACH (read_item_list, it, view, owner, name, NULL) {
+        const struct xml_node *metadata = pep_batch_element(
+            arena, span_of((const char *)it.row->payload.data, it.row->payload.len));
+        if (metadata && avatar_named(metadata, ret_avatar))
+            return USER_AVATAR_THERE;
+        break; /* stop after the first item, which is the newest */
+    }
+    return USER_AVATAR_REMOVED;
 }
 
 /* ---- vCard ------------------------------------------------------------------------------- */

@@ -71,9 +71,10 @@ static bool pubsub_disco_is_visible(const Store__ItemNodeRow *node, struct span 
            pubsub_privilege_may_publish(node, user);
 }
 
-static bool pubsub_disco_add_node(struct span name, const Store__ItemNodeRow *node, void *arg)
+/* Returns false to stop. */
+static bool pubsub_disco_add_node(struct pubsub_disco_page *p, struct span name,
+                                  const Store__ItemNodeRow *node)
 {
-    struct pubsub_disco_page *p = arg;
     struct arena *arena = p->iq->arena;
 
     if ((p->rsm.after.size && span_compare(name, p->rsm.after) <= 0) ||
@@ -106,7 +107,11 @@ static void pubsub_disco_nodes(struct xmpp_iq *iq, const struct xml_node *payloa
     }
     p.left =
         p.rsm.has_max && p.rsm.max < PUBSUB_DISCO_PAGE_MAX ? p.rsm.max : PUBSUB_DISCO_PAGE_MAX;
-    if (read_item_nodes(xmpp_iq_view(iq), iq->to.domain, pubsub_disco_add_node, &p) < 0) {
+    int rc = 0;
+    READ_EACH (read_item_nodes, it, xmpp_iq_view(iq), iq->to.domain, &rc)
+        if (!pubsub_disco_add_node(&p, it.node, it.row))
+            break;
+    if (rc < 0) {
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
         return;
     }
@@ -115,29 +120,24 @@ static void pubsub_disco_nodes(struct xmpp_iq *iq, const struct xml_node *payloa
     xmpp_iq_result(iq, p.query);
 }
 
-static bool pubsub_disco_add_item(uint64_t number, const Store__ItemRow *item, void *arg)
-{
-    const struct pubsub_disco_page *p = arg;
-    (void)number;
-
-    disco_add_item(p->iq->arena, p->query, p->iq->to.domain,
-                   arena_copy(p->iq->arena, span_text(item->id)));
-    return true;
-}
-
 static void pubsub_disco_items(struct xmpp_iq *iq, struct span name,
                                const Store__ItemNodeRow *node)
 {
-    struct pubsub_disco_page p = {.iq = iq, .query = disco_items(iq->arena, name)};
+    struct xml_node *query = disco_items(iq->arena, name);
     const enum refusal refusal = pubsub_privilege_read_refusal(node, iq->requester);
 
-    if (refusal)
+    if (refusal) {
         xmpp_iq_fail_with(iq, pubsub_change_error(iq->arena, refusal));
-    else if (read_item_each(xmpp_iq_view(iq), iq->to.domain, name, pubsub_disco_add_item, &p) <
-             0)
+        return;
+    }
+    int rc = 0;
+    READ_EACH (read_item_list, it, xmpp_iq_view(iq), iq->to.domain, name, &rc)
+        disco_add_item(iq->arena, query, iq->to.domain,
+                       arena_copy(iq->arena, span_text(it.row->id)));
+    if (rc < 0)
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
     else
-        xmpp_iq_result(iq, p.query);
+        xmpp_iq_result(iq, query);
 }
 
 static void pubsub_disco_metadata(struct xmpp_iq *iq, struct span name,

@@ -56,9 +56,10 @@ struct pubsub_members_last {
     const Store__ItemOptions *options;
 };
 
-static bool pubsub_members_send_item(uint64_t number, const Store__ItemRow *item, void *arg)
+/* Returns false to stop. */
+static bool pubsub_members_send_item(const struct pubsub_members_last *last, uint64_t number,
+                                     const Store__ItemRow *item)
 {
-    const struct pubsub_members_last *last = arg;
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf out = {0};
 
@@ -91,7 +92,9 @@ static void pubsub_members_send_last(struct session *s, struct span name, uint64
     struct pubsub_members_last last = {s, strbuf_span(&service), name, index, node->options};
     if (node->options->last != STORE__ITEM_LAST__LAST_NEVER &&
         !pubsub_privilege_read_refusal(node, session_user(s)))
-        (void)read_item_each(im_view(im), last.service, name, pubsub_members_send_item, &last);
+        READ_EACH (read_item_list, it, im_view(im), last.service, name, NULL)
+            if (!pubsub_members_send_item(&last, it.number, it.row))
+                break;
     store__item_node_row__free_unpacked(node, NULL);
 }
 
@@ -147,9 +150,9 @@ struct pubsub_members_listing {
 };
 
 /* Adds all entries of the node for an owner's request, otherwise the requester's. */
-static bool pubsub_members_add(struct span name, const Store__ItemNodeRow *node, void *arg)
+static void pubsub_members_add(const struct pubsub_members_listing *l, struct span name,
+                               const Store__ItemNodeRow *node)
 {
-    const struct pubsub_members_listing *l = arg;
     const struct pubsub_admin *r = l->request;
     const size_t count = r->is_affiliations ? node->n_members : node->options->n_subscribers;
 
@@ -167,7 +170,6 @@ static bool pubsub_members_add(struct span name, const Store__ItemNodeRow *node,
         }
         pubsub_admin_add(l->iq->arena, l->pubsub, &entry);
     }
-    return true;
 }
 
 static void pubsub_members_of_node(struct xmpp_iq *iq, struct pubsub_members_listing *listing)
@@ -183,7 +185,7 @@ static void pubsub_members_of_node(struct xmpp_iq *iq, struct pubsub_members_lis
     } else if (iq->stanza->type == STANZA_SET) { /* a set without changes */
         xmpp_iq_result(iq, NULL);
     } else {
-        (void)pubsub_members_add(r->node, node, listing);
+        pubsub_members_add(listing, r->node, node);
         xmpp_iq_result(iq, listing->pubsub);
     }
     store__item_node_row__free_unpacked(node, NULL);
@@ -199,10 +201,13 @@ void pubsub_members_handle(struct xmpp_iq *iq, const struct pubsub_admin *reques
         pubsub_change_commit(iq, &batch, SPAN_NONE, SPAN_NONE);
     } else if (request->node.size) {
         pubsub_members_of_node(iq, &listing);
-    } else if (read_item_nodes(xmpp_iq_view(iq), iq->to.domain, pubsub_members_add, &listing) <
-               0) {
-        xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
     } else {
-        xmpp_iq_result(iq, listing.pubsub);
+        int rc = 0;
+        READ_EACH (read_item_nodes, it, xmpp_iq_view(iq), iq->to.domain, &rc)
+            pubsub_members_add(&listing, it.node, it.row);
+        if (rc < 0)
+            xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
+        else
+            xmpp_iq_result(iq, listing.pubsub);
     }
 }

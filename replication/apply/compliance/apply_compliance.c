@@ -217,9 +217,9 @@ struct record_occupants {
 };
 
 /* Only collects, because the batch may not be written while a scan is open. */
-static bool record_found_occupant(const Store__RoomOccupantRow *occupant, void *arg)
+static void record_found_occupant(struct record_occupants *o,
+                                  const Store__RoomOccupantRow *occupant)
 {
-    struct record_occupants *o = arg;
     struct apply *a = o->record->apply;
     Store__ComplianceRow *row = &o->record->row;
 
@@ -227,7 +227,7 @@ static bool record_found_occupant(const Store__RoomOccupantRow *occupant, void *
         row->nick = apply_text(a, span_text(occupant->nick));
     if ((o->only_role && occupant->role != o->only_role) ||
         (row->to_nick[0] && strcmp(occupant->nick, row->to_nick) != 0))
-        return true;
+        return;
     if (o->count == o->capacity) {
         o->capacity = o->capacity ? 2 * o->capacity : 16;
         char **addresses = arena_zeroed(a->arena, o->capacity * sizeof(char *));
@@ -236,7 +236,6 @@ static bool record_found_occupant(const Store__RoomOccupantRow *occupant, void *
         o->addresses = addresses;
     }
     o->addresses[o->count++] = apply_text(a, apply_bare(span_text(occupant->address)));
-    return true;
 }
 
 /* Adds the sender, and the occupants for whom the message is meant. */
@@ -248,8 +247,9 @@ static void record_add_occupants(struct record *r, Store__RoomRole only_role)
     if (!r->is_wanted && r->state.hold_count == 0)
         return;
     r->row.to_nick = record_resource(a, r->row.to);
-    const int rc =
-        read_room_occupants(a->view, span_text(r->row.room), record_found_occupant, &found);
+    int rc = 0;
+    READ_EACH (read_room_occupants, it, a->view, span_text(r->row.room), &rc)
+        record_found_occupant(&found, it.row);
     if (rc < 0 && a->rc == 0)
         a->rc = rc;
     record_add_user(r, r->row.from);

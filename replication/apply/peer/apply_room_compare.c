@@ -94,9 +94,9 @@ static void room_compare_add(struct strbuf *content, ProtobufCBinaryData bytes)
     strbuf_add(content, span_of(bytes.data, bytes.len));
 }
 
-static bool room_compare_add_occupant(const Store__RoomOccupantRow *occupant, void *arg)
+static void room_compare_add_occupant(struct room_compare_walk *walk,
+                                      const Store__RoomOccupantRow *occupant)
 {
-    struct room_compare_walk *walk = arg;
     const struct span address = span_text(occupant->address);
 
     room_compare_add(&walk->content, occupant->session_id);
@@ -107,7 +107,6 @@ static bool room_compare_add_occupant(const Store__RoomOccupantRow *occupant, vo
                               !apply_room_compare_is_live(walk->a, occupant)
                         : apply_room_compare_is_stray(walk->a, walk->peer, occupant))
         walk->must_leave = true;
-    return true;
 }
 
 /* Never 0. The room's secret is included, so a peer without a mirror learns nothing from it. */
@@ -123,8 +122,10 @@ static uint64_t room_compare_hash(struct apply *a, uint64_t peer,
     room_compare_add(&walk.content,
                      row->subject ? row->subject->body : (ProtobufCBinaryData){0});
     rpc_message_pack(&row->config->base, &walk.content);
-    (void)apply_checked(
-        a, read_room_occupants(a->view, room->name, room_compare_add_occupant, &walk));
+    int rc = 0;
+    READ_EACH (read_room_occupants, it, a->view, room->name, &rc)
+        room_compare_add_occupant(&walk, it.row);
+    (void)apply_checked(a, rc);
     (void)SHA256((const uint8_t *)walk.content.data, walk.content.size, hash);
     strbuf_wipe(&walk.content); /* it has the password */
     *ret_must_leave = walk.must_leave;

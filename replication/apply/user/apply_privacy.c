@@ -186,20 +186,21 @@ static void edit_activate(struct apply *a, Store__PrivacyLists *lists,
     lists->active = edit_appended(a, (void *)lists->active, &lists->n_active, active);
 }
 
-static bool edit_visit_session(const Store__SessionRow *row, void *arg)
+static void edit_visit_sessions(struct edit_sessions *s, struct span user)
 {
-    struct edit_sessions *s = arg;
-    const Store__SessionRow *own = s->apply->session;
-    const Store__PrivacyList *active =
-        read_privacy_active(s->lists, span_of(row->session_id.data, row->session_id.len));
-
-    if (own && strcmp(own->resource, row->resource) == 0)
-        return true;
-    if (active)
-        edit_activate(s->apply, &s->kept, row, active->name);
-    s->uses_default = s->uses_default || !active;
-    s->uses_named = s->uses_named || (active && active == s->named);
-    return true;
+    int rc = 0;
+    READ_EACH (read_sessions_of, it, s->apply->view, user, &rc) {
+        const Store__SessionRow *own = s->apply->session;
+        const Store__PrivacyList *active = read_privacy_active(
+            s->lists, span_of(it.row->session_id.data, it.row->session_id.len));
+        if (own && strcmp(own->resource, it.row->resource) == 0)
+            continue;
+        if (active)
+            edit_activate(s->apply, &s->kept, it.row, active->name);
+        s->uses_default = s->uses_default || !active;
+        s->uses_named = s->uses_named || (active && active == s->named);
+    }
+    (void)apply_checked(s->apply, rc);
 }
 
 enum refusal apply_privacy_change(struct apply *a, struct span user, Store__PrivacyLists *lists,
@@ -219,7 +220,7 @@ enum refusal apply_privacy_change(struct apply *a, struct span user, Store__Priv
 
     if (name[0] && !s.named && change->list->n_items == 0)
         return REFUSAL_ITEM_NOT_FOUND;
-    (void)apply_checked(a, read_sessions_of(a->view, user, edit_visit_session, &s));
+    edit_visit_sessions(&s, user);
     if (change->kind == STORE__PRIVACY_CHANGE__KIND__PUT) {
         if (change->list->n_items == 0 && (s.uses_named || (is_default && s.uses_default)))
             return REFUSAL_CONFLICT;

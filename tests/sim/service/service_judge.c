@@ -314,19 +314,6 @@ static bool judge_devices(const struct service *s, struct strbuf *why)
     return true;
 }
 
-static bool judge_inbox_row(uint64_t index, const Store__InboxRow *row, void *arg)
-{
-    (void)row;
-    *(uint64_t *)arg = index;
-    return false;
-}
-
-static bool judge_session_row(const Store__SessionRow *row, void *arg)
-{
-    *(size_t *)arg += row->ended_us == 0;
-    return true;
-}
-
 /* Hashes the actual rows of a column family, independently of the state's hash chain. */
 static uint64_t judge_content(const struct service_node *n, enum keyspace_cf cf)
 {
@@ -370,13 +357,17 @@ static bool judge_stores(struct service *s, struct strbuf *why)
         char user[SERVICE_ADDRESS_SIZE];
         uint64_t index = 0;
         service_user_name(i, user);
-        (void)read_inbox(view, span_text(user), 0, judge_inbox_row, &index);
+        READ_EACH (read_inbox, it, view, span_text(user), 0, NULL) {
+            index = it.index;
+            break;
+        }
         if (index) {
             strbuf_printf(why, "the inbox of %s still has %" PRIu64, user, index);
             return false;
         }
     }
-    (void)read_sessions(view, judge_session_row, &sessions);
+    READ_EACH (read_sessions, it, view, NULL)
+        sessions += it.row->ended_us == 0;
     if (sessions != SERVICE_DEVICES)
         strbuf_printf(why, "the log knows %zu sessions, there are %d", sessions,
                       SERVICE_DEVICES);

@@ -128,12 +128,6 @@ static uint64_t epoch_if_up(const struct clusterworld *w)
     return epoch;
 }
 
-static bool is_no_end(const Store__NodeEventRow *row, void *arg)
-{
-    *(bool *)arg = row->to == STORE__NODE_CONDITION__CONDITION_DOWN;
-    return !*(bool *)arg;
-}
-
 /* A node that was partitioned may become leader before the log records its return. */
 static void a_leader_never_enters_the_down_state(void **state)
 {
@@ -149,8 +143,13 @@ static void a_leader_never_enters_the_down_state(void **state)
     CLUSTERWORLD_UNTIL(&w, epoch_if_up(&w));
     clusterworld_set(&w, 0, "auth.token_days",
                      "3"); /* waits until earlier commands are applied */
-    assert_int_equal(read_group_events(replica_view(w.nodes[0].replica), is_no_end, &is_gone),
-                     0);
+    int rc = 0;
+    READ_EACH (read_group_events, it, replica_view(w.nodes[0].replica), &rc) {
+        is_gone = it.row->to == STORE__NODE_CONDITION__CONDITION_DOWN;
+        if (is_gone)
+            break;
+    }
+    assert_int_equal(rc, 0);
     assert_false(is_gone);
     clusterworld_close(&w);
 }

@@ -117,17 +117,15 @@ static const struct put_case {
     {"add the node that was freed", REPLACE, DONE, "pair2", 3, 1, ""},
 };
 
-static bool add_name(const Store__GroupRow *row, void *arg)
-{
-    strbuf_printf(arg, "%s:%d%s ", row->name, (int)row->n_node_ids, row->is_ha ? "" : "-");
-    return true;
-}
-
 static void expect_groups(struct store *s, const char *names)
 {
     struct strbuf found_names = {0};
     strbuf_add_text(&found_names, "");
-    assert_int_equal(read_group_table(store_view(s), add_name, &found_names), 0);
+    int rc = 0;
+    READ_EACH (read_group_table, it, store_view(s), &rc)
+        strbuf_printf(&found_names, "%s:%d%s ", it.row->name, (int)it.row->n_node_ids,
+                      it.row->is_ha ? "" : "-");
+    assert_int_equal(rc, 0);
     assert_true(span_is(strbuf_span(&found_names), names));
     strbuf_done(&found_names);
 }
@@ -199,17 +197,14 @@ static void orders_last_until_they_are_fulfilled(void **state)
     store_close(&s);
 }
 
-static bool add_event(const Store__NodeEventRow *row, void *arg)
-{
-    strbuf_printf(arg, "%s %d>%d%s%s, ", row->node_name, (int)row->from, (int)row->to,
-                  row->by[0] ? " by " : "", row->by);
-    return true;
-}
-
 static void expect_events(struct store *s, const char *events)
 {
     struct strbuf output = {0};
-    assert_int_equal(read_group_events(store_view(s), add_event, &output), 0);
+    int rc = 0;
+    READ_EACH (read_group_events, it, store_view(s), &rc)
+        strbuf_printf(&output, "%s %d>%d%s%s, ", it.row->node_name, (int)it.row->from,
+                      (int)it.row->to, it.row->by[0] ? " by " : "", it.row->by);
+    assert_int_equal(rc, 0);
     assert_string_equal(output.data, events);
     strbuf_done(&output);
 }
@@ -232,13 +227,6 @@ static void an_order_is_credited_for_both_nodes_of_a_pair(void **state)
     store_close(&s);
 }
 
-static bool count_event(const Store__NodeEventRow *row, void *arg)
-{
-    (void)row;
-    *(size_t *)arg += 1;
-    return true;
-}
-
 static void the_event_history_is_bounded(void **state)
 {
     (void)state;
@@ -255,7 +243,10 @@ static void the_event_history_is_bounded(void **state)
     expect_events(&s, "n1 3>2 by uid 0, n1 0>3, ");
     for (int i = 0; i < APPLY_GROUP_EVENTS_MAX; i++)
         (void)was_found(&s, 2, i % 2 ? NORMAL : IDLE, 0, 0);
-    assert_int_equal(read_group_events(store_view(&s), count_event, &count), 0);
+    int rc = 0;
+    READ_EACH (read_group_events, it, store_view(&s), &rc)
+        count += 1;
+    assert_int_equal(rc, 0);
     assert_int_equal(count, APPLY_GROUP_EVENTS_MAX);
     store_close(&s);
 }

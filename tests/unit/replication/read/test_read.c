@@ -5,12 +5,10 @@
 #include "replication/read/read.h"
 #include "tests/support/store.h"
 
-static bool add_user(struct span user, const Store__UserRow *row, void *arg)
+static void add_user(struct strbuf *out, struct span user)
 {
-    (void)row;
-    strbuf_add(arg, span_first(user, span_index(user, '@')));
-    strbuf_add_byte(arg, ' ');
-    return true;
+    strbuf_add(out, span_first(user, span_index(user, '@')));
+    strbuf_add_byte(out, ' ');
 }
 
 static const struct users_case {
@@ -31,20 +29,15 @@ static void users_come_in_pages(void **state)
     for (size_t i = 0; i < COUNT_OF(users_cases); i++) {
         const struct users_case *c = &users_cases[i];
         struct strbuf out = {0};
-        assert_int_equal(
-            read_users(store_view(&s), span_text(c->after), c->max, add_user, &out), 0);
+        int rc = 0;
+        READ_EACH (read_users, it, store_view(&s), span_text(c->after), c->max, &rc)
+            add_user(&out, it.user);
+        assert_int_equal(rc, 0);
         if (strcmp(out.data ? out.data : "", c->users) != 0)
             fail_msg("%s: %s", c->name, out.data);
         strbuf_done(&out);
     }
     store_close(&s);
-}
-
-static bool count_session(const Store__SessionRow *row, void *arg)
-{
-    (void)row;
-    ++*(int *)arg;
-    return true;
 }
 
 static void only_active_sessions_are_listed(void **state)
@@ -57,9 +50,13 @@ static void only_active_sessions_are_listed(void **state)
     (void)store_bind(&s, 'b', STORE_BOB, "b", true);
     (void)store_bind(&s, 'c', STORE_BOB, "c", true);
     (void)store_end(&s, 'c', 1, -1, false);
-    assert_int_equal(read_sessions(store_view(&s), count_session, &all), 0);
-    assert_int_equal(
-        read_sessions_of(store_view(&s), span_text(STORE_BOB), count_session, &bobs), 0);
+    int rc = 0;
+    READ_EACH (read_sessions, it, store_view(&s), &rc)
+        all++;
+    assert_int_equal(rc, 0);
+    READ_EACH (read_sessions_of, it, store_view(&s), span_text(STORE_BOB), &rc)
+        bobs++;
+    assert_int_equal(rc, 0);
     assert_int_equal(all, 2);
     assert_int_equal(bobs, 1);
     Store__SessionRow *row = NULL;
@@ -80,7 +77,10 @@ static void rows_that_cannot_be_read_are_an_error(void **state)
     Store__UserRow *row = NULL;
     struct strbuf out = {0};
     assert_int_equal(read_user(store_view(&s), SPAN("broken"), &row), ERR_CORRUPT);
-    assert_int_equal(read_users(store_view(&s), SPAN_NONE, 10, add_user, &out), ERR_CORRUPT);
+    int rc = 0;
+    READ_EACH (read_users, it, store_view(&s), SPAN_NONE, 10, &rc)
+        add_user(&out, it.user);
+    assert_int_equal(rc, ERR_CORRUPT);
 
     /* The applier also reports a corrupt row. */
     Store__UserPut c = STORE__USER_PUT__INIT;

@@ -18,12 +18,6 @@ static void keep(struct store *s, const char *user)
     (void)store_apply(s, STORE_COMMAND(ARCHIVE_POLICY_SET, archive_policy_set, &c));
 }
 
-static bool add_user(struct span user, void *arg)
-{
-    strbuf_printf(arg, "%.*s ", SPAN_ARG(user));
-    return true;
-}
-
 static const struct policies_case {
     const char *name, *after, *want;
 } cases[] = {
@@ -44,7 +38,10 @@ static void policies_are_listed_in_order(void **state)
         struct strbuf got = {0};
         strbuf_add_text(&got, "");
         const struct span after = cases[i].after ? span_text(cases[i].after) : SPAN_NONE;
-        assert_int_equal(read_account_policies(store_view(&s), after, add_user, &got), 0);
+        int rc = 0;
+        READ_EACH (read_account_policies, it, store_view(&s), after, &rc)
+            strbuf_printf(&got, "%.*s ", SPAN_ARG(it.address));
+        assert_int_equal(rc, 0);
         if (strcmp(got.data, cases[i].want) != 0)
             fail_msg("%s: %s", cases[i].name, got.data);
         strbuf_done(&got);

@@ -4,9 +4,10 @@
 #include "replication/read/read_node.h"
 #include "tests/support/store.h"
 
-static bool add_name(const Store__NodeRow *row, void *arg)
+/* Returns false to stop. */
+static bool add_name(struct strbuf *names, const Store__NodeRow *row)
 {
-    strbuf_printf(arg, "%s%s ", row->name, row->is_removed ? "-" : "");
+    strbuf_printf(names, "%s%s ", row->name, row->is_removed ? "-" : "");
     return row->node_id != 3;
 }
 
@@ -17,7 +18,11 @@ static void the_table_lists_all_nodes_and_names_find_active_ones(void **state)
     struct strbuf names = {0};
     Store__NodeRow *row = NULL;
     store_open(&s);
-    assert_int_equal(read_node_table(store_view(&s), add_name, &names), 0);
+    int rc = 0;
+    READ_EACH (read_node_table, it, store_view(&s), &rc)
+        if (!add_name(&names, it.row))
+            break;
+    assert_int_equal(rc, 0);
     assert_int_equal(names.size, 0);
     (void)store_init(&s);
     for (uint64_t id = 2; id <= 4; id++) {
@@ -26,8 +31,11 @@ static void the_table_lists_all_nodes_and_names_find_active_ones(void **state)
         if (id < 4)
             (void)store_node_remove(&s, id, "");
     }
-    assert_int_equal(read_node_table(store_view(&s), add_name, &names), 0);
-    assert_string_equal(names.data, "n1 n2- n2- "); /* ended by the callback */
+    READ_EACH (read_node_table, it, store_view(&s), &rc)
+        if (!add_name(&names, it.row))
+            break;
+    assert_int_equal(rc, 0);
+    assert_string_equal(names.data, "n1 n2- n2- "); /* the loop ended early */
     assert_int_equal(read_node_named(store_view(&s), "n2", &row), 1);
     assert_int_equal(row->node_id, 4);
     store__node_row__free_unpacked(row, NULL);

@@ -2,17 +2,15 @@
 /* Room reads: paging, members, the occupant of a nick, and the rooms of a session. */
 #include "tests/support/roomcase.h"
 
-static bool add_room(struct span room, const Store__RoomRow *row, void *arg)
-{
-    strbuf_printf(arg, "%.*s(%u) ", (int)span_index(room, '@'), room.ptr, row->occupant_count);
-    return true;
-}
-
 static const char *roomcase_after(struct store *s, struct span after, size_t max)
 {
     struct strbuf out = {0};
     strbuf_add_text(&out, "");
-    assert_int_equal(read_room_page(store_view(s), after, max, add_room, &out), 0);
+    int rc = 0;
+    READ_EACH (read_room_page, it, store_view(s), after, max, &rc)
+        strbuf_printf(&out, "%.*s(%u) ", (int)span_index(it.room, '@'), it.room.ptr,
+                      it.row->occupant_count);
+    assert_int_equal(rc, 0);
     return roomcase_take_text(s, &out);
 }
 
@@ -37,19 +35,6 @@ static void rooms_are_listed_in_pages(void **state)
     store_close(&s);
 }
 
-static bool add_member(struct span address, const Store__RoomMemberRow *row, void *arg)
-{
-    strbuf_printf(arg, "%.*s=%c%s ", (int)span_index(address, '@'), address.ptr,
-                  roomcase_affiliations[row->affiliation], row->nick);
-    return true;
-}
-
-static bool add_entered(struct span room, void *arg)
-{
-    strbuf_add(arg, room);
-    return true;
-}
-
 static void members_and_occupants_are_found(void **state)
 {
     (void)state;
@@ -63,18 +48,24 @@ static void members_and_occupants_are_found(void **state)
     Store__RoomOccupantRow *row = NULL;
     roomcase_begin(&s, before, COUNT_OF(before));
     const struct statedb_view *view = store_view(&s);
-    assert_int_equal(read_room_members(view, SPAN(ROOMCASE_TEA), add_member, &out), 0);
+    int rc = 0;
+    READ_EACH (read_room_members, it, view, SPAN(ROOMCASE_TEA), &rc)
+        strbuf_printf(&out, "%.*s=%c%s ", (int)span_index(it.address, '@'), it.address.ptr,
+                      roomcase_affiliations[it.row->affiliation], it.row->nick);
+    assert_int_equal(rc, 0);
     assert_string_equal(out.data, "alice=o bob=mBo ");
     strbuf_clear(&out);
     assert_int_equal(read_room_nick(view, SPAN(ROOMCASE_TEA), SPAN("Xy"), &row), 0);
     assert_int_equal(read_room_nick(view, SPAN(ROOMCASE_TEA), SPAN("Al"), &row), 1);
     assert_string_equal(row->address, STORE_ALICE "/desk");
     store__room_occupant_row__free_unpacked(row, NULL);
-    assert_int_equal(read_room_entered(view, span_text(store_id(&s, 'a')), add_entered, &out),
-                     0);
+    READ_EACH (read_room_entered, it, view, span_text(store_id(&s, 'a')), &rc)
+        strbuf_add(&out, it.room);
+    assert_int_equal(rc, 0);
     assert_string_equal(out.data, ROOMCASE_TEA);
-    assert_int_equal(read_room_entered(view, span_text(store_id(&s, 'b')), add_entered, &out),
-                     0);
+    READ_EACH (read_room_entered, it, view, span_text(store_id(&s, 'b')), &rc)
+        strbuf_add(&out, it.room);
+    assert_int_equal(rc, 0);
     assert_string_equal(out.data, ROOMCASE_TEA);
     strbuf_done(&out);
     store_close(&s);

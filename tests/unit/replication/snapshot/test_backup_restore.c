@@ -104,14 +104,6 @@ static size_t rows_of(const struct statedb_view *view, enum keyspace_cf cf)
     return count;
 }
 
-static bool count_node(const Store__NodeRow *row, void *arg)
-{
-    assert_int_equal(row->node_id, NEW_NODE);
-    assert_string_equal(row->name, "fresh");
-    (*(size_t *)arg)++;
-    return true;
-}
-
 static void user_data_is_kept_and_cluster_identity_is_replaced(void **state)
 {
     (void)state;
@@ -126,7 +118,13 @@ static void user_data_is_kept_and_cluster_identity_is_replaced(void **state)
     assert_memory_equal(cluster->cluster_id.data, "fedcba9876543210", 16);
     assert_true(cluster->created_us == w.former.stamp_us + 5);
     store__cluster_row__free_unpacked(cluster, NULL);
-    assert_int_equal(read_node_table(view, count_node, &node_count), 0);
+    int rc = 0;
+    READ_EACH (read_node_table, it, view, &rc) {
+        assert_int_equal(it.row->node_id, NEW_NODE);
+        assert_string_equal(it.row->name, "fresh");
+        node_count++;
+    }
+    assert_int_equal(rc, 0);
     assert_int_equal(node_count, 1);
     CLEANUP(read_node_authority_done) Store__AuthorityRow *authority = NULL;
     assert_int_equal(read_node_authority(view, &authority), 0);

@@ -172,17 +172,13 @@ static void a_hung_node_delays_no_message_to_others(void **state)
     imcluster_hurry(&t->c);
 }
 
-static bool note_index(uint64_t index, const Store__InboxRow *row, void *arg)
-{
-    (void)row;
-    *(uint64_t *)arg = index;
-    return true;
-}
-
 static uint64_t newest_for_alice(const struct imclient *c)
 {
     uint64_t index = 0;
-    assert_true(read_inbox(im_view(c->w->im), SPAN(ALICE), 0, note_index, &index) >= 0);
+    int rc = 0;
+    READ_EACH (read_inbox, it, im_view(c->w->im), SPAN(ALICE), 0, &rc)
+        index = it.index;
+    assert_int_equal(rc, 0);
     return index;
 }
 

@@ -107,16 +107,10 @@ struct census {
     uint32_t occupants, members, owners;
 };
 
-static bool find_tea(struct span room, void *arg)
+/* Checks that the occupant's session is active, lists this room and owns the nick. Returns
+ * false to stop. */
+static bool count_occupant(struct census *c, const Store__RoomOccupantRow *row)
 {
-    *(bool *)arg = span_equal(room, SPAN(ROOMCASE_TEA));
-    return !*(bool *)arg;
-}
-
-/* Checks that the occupant's session is active, lists this room and owns the nick. */
-static bool count_occupant(const Store__RoomOccupantRow *row, void *arg)
-{
-    struct census *c = arg;
     const struct span id = span_of(row->session_id.data, row->session_id.len);
     Store__SessionRow *session = NULL;
     Store__RoomOccupantRow *same = NULL;
@@ -124,7 +118,13 @@ static bool count_occupant(const Store__RoomOccupantRow *row, void *arg)
     assert_int_equal(read_session(store_view(c->store), id, &session), 1);
     assert_int_equal(session->ended_us, 0);
     store__session_row__free_unpacked(session, NULL);
-    assert_int_equal(read_room_entered(store_view(c->store), id, find_tea, &is_known), 0);
+    int rc = 0;
+    READ_EACH (read_room_entered, it, store_view(c->store), id, &rc) {
+        is_known = span_equal(it.room, SPAN(ROOMCASE_TEA));
+        if (is_known)
+            break;
+    }
+    assert_int_equal(rc, 0);
     assert_true(is_known);
     assert_int_equal(
         read_room_nick(store_view(c->store), SPAN(ROOMCASE_TEA), span_text(row->nick), &same),
@@ -136,23 +136,22 @@ static bool count_occupant(const Store__RoomOccupantRow *row, void *arg)
     return true;
 }
 
-static bool count_member(struct span address, const Store__RoomMemberRow *row, void *arg)
-{
-    struct census *c = arg;
-    (void)address;
-    c->members++;
-    c->owners += row->affiliation == STORE__ROOM_AFFILIATION__AFFILIATION_OWNER;
-    return true;
-}
-
 static void check_census(struct store *s)
 {
     struct census c = {.store = s};
     Store__RoomRow *row = NULL;
     const int found = read_room(store_view(s), SPAN(ROOMCASE_TEA), &row);
     const struct statedb_view *view = store_view(s);
-    assert_int_equal(read_room_occupants(view, SPAN(ROOMCASE_TEA), count_occupant, &c), 0);
-    assert_int_equal(read_room_members(view, SPAN(ROOMCASE_TEA), count_member, &c), 0);
+    int rc = 0;
+    READ_EACH (read_room_occupants, it, view, SPAN(ROOMCASE_TEA), &rc)
+        if (!count_occupant(&c, it.row))
+            break;
+    assert_int_equal(rc, 0);
+    READ_EACH (read_room_members, it, view, SPAN(ROOMCASE_TEA), &rc) {
+        c.members++;
+        c.owners += it.row->affiliation == STORE__ROOM_AFFILIATION__AFFILIATION_OWNER;
+    }
+    assert_int_equal(rc, 0);
     assert_int_equal(c.occupants, found ? row->occupant_count : 0);
     assert_int_equal(c.members, found ? row->member_count : 0);
     assert_int_equal(c.owners, found ? row->owner_count : 0);

@@ -101,12 +101,6 @@ static uint64_t trim(struct store *s, const char *whose)
     return count;
 }
 
-static bool is_tea(struct span name, void *found)
-{
-    *(bool *)found |= span_is(name, ROOMCASE_TEA);
-    return true;
-}
-
 static void a_hold_outlasts_retention_and_the_last_occupant(void **state)
 {
     (void)state;
@@ -131,7 +125,10 @@ static void a_hold_outlasts_retention_and_the_last_occupant(void **state)
     /* The trim of all archives is already past the message, so retention visits the room by
      * name. */
     set_policy(&s, STORE__ARCHIVE_POLICY__KIND__STANDARD);
-    assert_int_equal(read_account_policies(store_view(&s), SPAN_NONE, is_tea, &is_visited), 0);
+    int rc = 0;
+    READ_EACH (read_account_policies, it, store_view(&s), SPAN_NONE, &rc)
+        *(bool *)found |= span_is(it.address, ROOMCASE_TEA);
+    assert_int_equal(rc, 0);
     assert_true(is_visited);
     assert_int_equal(trim(&s, ROOMCASE_TEA), 0);
     Store__MessageRow *row = NULL;

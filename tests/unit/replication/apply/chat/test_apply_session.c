@@ -314,12 +314,6 @@ static void same_resource_replaces(void **state)
     store_close(&s);
 }
 
-static bool session_add_resource(const Store__SessionRow *row, void *arg)
-{
-    strbuf_add_text(arg, row->resource);
-    return true;
-}
-
 static void oldest_session_is_replaced_over_the_limit(void **state)
 {
     (void)state;
@@ -337,8 +331,10 @@ static void oldest_session_is_replaced_over_the_limit(void **state)
             store_apply(&s, STORE_COMMAND(SESSION_CLAIM, session_claim, &c)).outcome, DONE);
     }
     struct strbuf left = {0};
-    assert_int_equal(
-        read_sessions_of(store_view(&s), span_text(STORE_BOB), session_add_resource, &left), 0);
+    int rc = 0;
+    READ_EACH (read_sessions_of, it, store_view(&s), span_text(STORE_BOB), &rc)
+        strbuf_add_text(&left, it.row->resource);
+    assert_int_equal(rc, 0);
     assert_string_equal(left.data, "yz");
     strbuf_done(&left);
     store_close(&s);
@@ -364,8 +360,10 @@ static void detached_session_is_replaced_before_the_oldest(void **state)
             store_apply(&s, STORE_COMMAND(SESSION_CLAIM, session_claim, &c)).outcome, DONE);
     }
     struct strbuf left = {0};
-    assert_int_equal(
-        read_sessions_of(store_view(&s), span_text(STORE_BOB), session_add_resource, &left), 0);
+    int rc = 0;
+    READ_EACH (read_sessions_of, it, store_view(&s), span_text(STORE_BOB), &rc)
+        strbuf_add_text(&left, it.row->resource);
+    assert_int_equal(rc, 0);
     assert_string_equal(left.data, "xz");
     strbuf_done(&left);
     store_close(&s);

@@ -6,15 +6,6 @@
 
 static struct store s;
 
-/* The kinds of the queued updates as digits, each with the number of its recipients. */
-static bool add_update(const Store__PeerOutboxRow *row, size_t size, void *arg)
-{
-    (void)size;
-    strbuf_printf(arg, "%d:%zu ", row->item->room_update->kind,
-                  row->item->room_update->n_recipients);
-    return true;
-}
-
 static void enter(const char *address, const char *nick, const char *wanted)
 {
     Store__PeerChange c = STORE_PEER_STEP(FEDERATION_RECEIVE, 0);
@@ -36,7 +27,10 @@ static void enter(const char *address, const char *nick, const char *wanted)
     c.item = &item;
     c.limits = &limits;
     (void)store_peer_apply(&s, c);
-    read_peer_outbox(store_view(&s), ROUTING_FEDERATION, last, &s.arena, add_update, &updates);
+    /* The kinds of the queued updates as digits, each with the number of its recipients. */
+    READ_EACH (read_peer_outbox, it, store_view(&s), ROUTING_FEDERATION, last, &s.arena, NULL)
+        strbuf_printf(&updates, "%d:%zu ", it.row->item->room_update->kind,
+                      it.row->item->room_update->n_recipients);
     assert_string_equal(strbuf_span(&updates).ptr, wanted);
     strbuf_done(&updates);
 }

@@ -24,18 +24,14 @@ struct queued {
     size_t count;
 };
 
-static bool queued_add(const Store__PeerOutboxRow *row, size_t size, void *arg)
-{
-    struct queued *q = arg;
-    (void)size;
-    q->items[q->count++] = row->item;
-    return q->count < QUEUED_MAX;
-}
-
 static struct queued queued(struct store *s)
 {
     struct queued q = {0};
-    read_peer_outbox(store_view(s), PEER, 0, &s->arena, queued_add, &q);
+    READ_EACH (read_peer_outbox, it, store_view(s), PEER, 0, &s->arena, NULL) {
+        q.items[q.count++] = it.row->item;
+        if (q.count >= QUEUED_MAX)
+            break;
+    }
     return q;
 }
 

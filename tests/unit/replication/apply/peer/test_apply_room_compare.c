@@ -19,19 +19,15 @@ static uint32_t draw(uint32_t limit)
     return (uint32_t)(seed >> 33) % limit;
 }
 
-static bool take_first(const Store__PeerOutboxRow *row, size_t size, void *arg)
-{
-    (void)size;
-    *(Peering__Item **)arg = row->item;
-    return false;
-}
-
 static bool carry_one(struct store *from, struct store *to)
 {
     Store__PeerChange trim = STORE_PEER_STEP(TRIM, PEER);
     Peering__Item *item = NULL;
 
-    read_peer_outbox(store_view(from), PEER, 0, &from->arena, take_first, &item);
+    READ_EACH (read_peer_outbox, it, store_view(from), PEER, 0, &from->arena, NULL) {
+        item = it.row->item;
+        break;
+    }
     if (!item)
         return false;
     (void)store_peer_receive(to, PEER, item, 0);

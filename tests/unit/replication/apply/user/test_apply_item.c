@@ -64,28 +64,25 @@ static Store__Result change(struct store *s, const char *user, Store__ItemStep *
     return store_apply(s, STORE_COMMAND(ITEMS_CHANGE, items_change, &c));
 }
 
-static bool add_item(uint64_t number, const Store__ItemRow *row, void *arg)
-{
-    assert_true(number > 0);
-    strbuf_printf(arg, " %s=%.*s", row->id, (int)row->payload.len,
-                  row->payload.data ? (const char *)row->payload.data : "");
-    return true;
-}
-
 struct shown {
     const struct store *store;
     struct strbuf text;
 };
 
-static bool add_node(struct span node, const Store__ItemNodeRow *row, void *arg)
+/* Returns false to stop. */
+static bool add_node(struct shown *shown, struct span node, const Store__ItemNodeRow *row)
 {
-    struct shown *shown = arg;
     struct strbuf *text = &shown->text;
     strbuf_printf(text, "%s%.*s(%u,%u)", text->size ? "; " : "", SPAN_ARG(node), row->count,
                   (unsigned)row->size);
-    assert_int_equal(
-        read_item_each(store_view(shown->store), span_text(STORE_ALICE), node, add_item, text),
-        0);
+    int rc = 0;
+    READ_EACH (read_item_list, it, store_view(shown->store), span_text(STORE_ALICE), node,
+               &rc) {
+        assert_true(it.number > 0);
+        strbuf_printf(text, " %s=%.*s", it.row->id, (int)it.row->payload.len,
+                      it.row->payload.data ? (const char *)it.row->payload.data : "");
+    }
+    assert_int_equal(rc, 0);
     return true;
 }
 
@@ -93,8 +90,11 @@ static bool add_node(struct span node, const Store__ItemNodeRow *row, void *arg)
 static const char *all_of(struct store *s)
 {
     struct shown shown = {.store = s};
-    assert_int_equal(read_item_nodes(store_view(s), span_text(STORE_ALICE), add_node, &shown),
-                     0);
+    int rc = 0;
+    READ_EACH (read_item_nodes, it, store_view(s), span_text(STORE_ALICE), &rc)
+        if (!add_node(&shown, it.node, it.row))
+            break;
+    assert_int_equal(rc, 0);
     const char *text = arena_copy(&s->arena, strbuf_span(&shown.text)).ptr;
     strbuf_done(&shown.text);
     return text;

@@ -48,23 +48,14 @@ static int count_users(const struct store *s, const char *team)
     return count;
 }
 
-static bool add_name(struct span name, void *arg)
-{
-    strbuf_printf(arg, "%.*s ", SPAN_ARG(name));
-    return true;
-}
-
-static bool add_team(struct span name, const Store__TeamRow *row, void *arg)
-{
-    (void)row;
-    return add_name(name, arg);
-}
-
-#define LISTED(want, call)                                                                     \
+#define LISTED(want, table, member, ...)                                                       \
     do {                                                                                       \
         struct strbuf list = {0};                                                              \
         strbuf_add_text(&list, "");                                                            \
-        assert_int_equal(call, 0);                                                             \
+        int rc = 0;                                                                            \
+        READ_EACH (table, it, __VA_ARGS__, &rc)                                                \
+            strbuf_printf(&list, "%.*s ", SPAN_ARG(it.member));                                \
+        assert_int_equal(rc, 0);                                                               \
         assert_string_equal(list.data, want);                                                  \
         strbuf_done(&list);                                                                    \
     } while (0)
@@ -85,17 +76,16 @@ static void users_join_and_leave(void **state)
     assert_int_equal(join(&s, "sales", STORE_ALICE), DONE);
     assert_int_equal(join(&s, "sales north", STORE_BOB), DONE);
     assert_int_equal(count_users(&s, "sales"), 2);
-    LISTED("later sales sales north ", read_team_list(view, SPAN_NONE, add_team, &list));
-    LISTED("sales north ", read_team_list(view, SPAN("sales"), add_team, &list));
-    LISTED(STORE_ALICE " " STORE_BOB " ",
-           read_team_users(view, "sales", SPAN_NONE, add_name, &list));
-    LISTED(STORE_BOB " ", read_team_users(view, "sales", SPAN(STORE_ALICE), add_name, &list));
-    LISTED("sales sales north ", read_team_of(view, SPAN(STORE_BOB), add_name, &list));
+    LISTED("later sales sales north ", read_team_list, name, view, SPAN_NONE);
+    LISTED("sales north ", read_team_list, name, view, SPAN("sales"));
+    LISTED(STORE_ALICE " " STORE_BOB " ", read_team_users, user, view, "sales", SPAN_NONE);
+    LISTED(STORE_BOB " ", read_team_users, user, view, "sales", SPAN(STORE_ALICE));
+    LISTED("sales sales north ", read_team_of, team, view, SPAN(STORE_BOB));
 
     assert_int_equal(leave(&s, "sales", STORE_BOB), DONE);
     assert_int_equal(leave(&s, "sales", STORE_BOB), DONE);
     assert_int_equal(count_users(&s, "sales"), 1);
-    LISTED("sales north ", read_team_of(view, SPAN(STORE_BOB), add_name, &list));
+    LISTED("sales north ", read_team_of, team, view, SPAN(STORE_BOB));
     store_close(&s);
 }
 
@@ -155,14 +145,14 @@ static void removing_a_team_or_a_user(void **state)
     (void)join(&s, "support", STORE_ALICE);
     assert_int_equal(removed(&s, "sales"), DONE);
     assert_int_equal(count_users(&s, "sales"), -1);
-    LISTED("support ", read_team_of(view, SPAN(STORE_BOB), add_name, &list));
+    LISTED("support ", read_team_of, team, view, SPAN(STORE_BOB));
     (void)join(&s, "sales", STORE_ALICE); /* a new team with the same name */
     assert_int_equal(count_users(&s, "sales"), 1);
 
     assert_int_equal(store_remove(&s, STORE_BOB).outcome, DONE);
     assert_int_equal(count_users(&s, "support"), 1);
-    LISTED(STORE_ALICE " ", read_team_users(view, "support", SPAN_NONE, add_name, &list));
-    LISTED(STORE_ALICE " ", read_account_policies(view, SPAN_NONE, add_name, &list));
+    LISTED(STORE_ALICE " ", read_team_users, user, view, "support", SPAN_NONE);
+    LISTED(STORE_ALICE " ", read_account_policies, address, view, SPAN_NONE);
     store_close(&s);
 }
 

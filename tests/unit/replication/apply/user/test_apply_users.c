@@ -232,12 +232,6 @@ static const struct iterations_case {
     {"the last user of a count is removed", "f@demo.example", 0, -1, "5000:2 9000:2 "},
 };
 
-static bool iterations_add(uint64_t iterations, uint64_t count, void *arg)
-{
-    strbuf_printf(arg, "%u:%u ", (unsigned)iterations, (unsigned)count);
-    return true;
-}
-
 static void iterations_are_counted(void **state)
 {
     (void)state;
@@ -251,7 +245,10 @@ static void iterations_are_counted(void **state)
         else
             (void)store_password(&s, c->user, c->iterations, (Store__UserPut__Mode)c->mode);
         struct strbuf out = {0};
-        assert_int_equal(read_iterations(store_view(&s), iterations_add, &out), 0);
+        int rc = 0;
+        READ_EACH (read_iterations, it, store_view(&s), &rc)
+            strbuf_printf(&out, "%u:%u ", (unsigned)it.iterations, (unsigned)it.users);
+        assert_int_equal(rc, 0);
         if (!span_is(strbuf_span(&out), c->want))
             fail_msg("%s: %s", c->name, out.data);
         strbuf_done(&out);
