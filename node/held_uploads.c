@@ -37,9 +37,9 @@ static void held_free_archives(struct hashmap *archives)
     hashmap_done(archives);
 }
 
-static bool held_found_policy(struct span name, void *arg)
+/* Returns false to stop. */
+static bool held_found_policy(struct held_update *u, struct span name)
 {
-    struct held_update *u = arg;
     Store__ArchivePolicy policy;
     Store__RoomRow *room = NULL;
 
@@ -90,9 +90,12 @@ int held_uploads_update(struct held_uploads *h, const struct statedb_view *view)
 {
     struct held_update u = {.held = h, .view = view};
     struct hashmap former = h->archives;
-    int rc = read_compliance_is_on(view)
-                 ? read_account_policies(view, SPAN_NONE, held_found_policy, &u)
-                 : 0;
+    int rc = 0;
+
+    if (read_compliance_is_on(view))
+        READ_EACH (read_account_policies, it, view, SPAN_NONE, &rc)
+            if (!held_found_policy(&u, it.address))
+                break;
 
     rc = rc < 0 ? rc : u.rc;
     h->archives = (struct hashmap){0};

@@ -97,22 +97,16 @@ static bool retention_is_resting(struct retention *r, const struct replica_statu
 
 /* ---- Rounds ----------------------------------------------------------------------------- */
 
-static bool retention_user(struct span user, void *arg)
-{
-    struct retention *r = arg;
-    strbuf_clear(&r->user);
-    strbuf_add(&r->user, user);
-    return false;
-}
-
 /* Advances to the next user with a policy. Returns false when the round is over. */
 static bool retention_next(struct retention *r)
 {
     CLEANUP(strbuf_done) struct strbuf former = r->user;
     r->user = (struct strbuf){0};
-    (void)read_account_policies(replica_view(r->config.replica),
-                                former.size ? strbuf_span(&former) : SPAN_NONE, retention_user,
-                                r);
+    READ_EACH (read_account_policies, it, replica_view(r->config.replica),
+               former.size ? strbuf_span(&former) : SPAN_NONE, NULL) {
+        strbuf_add(&r->user, it.address);
+        break;
+    }
     return r->user.size > 0;
 }
 

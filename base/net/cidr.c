@@ -68,7 +68,7 @@ void cidr_address(const struct sockaddr_storage *peer, uint8_t ret_address[CIDR_
     }
 }
 
-void cidr_customer(uint8_t address[CIDR_ADDRESS_SIZE])
+void cidr_client_network(uint8_t address[CIDR_ADDRESS_SIZE])
 {
     static const struct cidr v4 = {.bytes = {[10] = 0xff, [11] = 0xff}, .bits = V4_BITS};
     if (!cidr_has(&v4, address))

@@ -26,8 +26,9 @@ bool cidr_has(const struct cidr *n, const uint8_t address[CIDR_ADDRESS_SIZE]);
 void cidr_address(const struct sockaddr_storage *peer, uint8_t ret_address[CIDR_ADDRESS_SIZE]);
 
 /* Masks an address to what one subscriber is assigned: for IPv6, the network prefix. */
-void cidr_customer(uint8_t address[CIDR_ADDRESS_SIZE]);
+void cidr_client_network(uint8_t address[CIDR_ADDRESS_SIZE]);
 
 /* Removes and returns the first item of a list separated by spaces and commas; SPAN_NONE at the
  * end. */
 struct span cidr_next(struct span *list);
+#define cidr_customer cidr_client_network /* Former names */

@@ -76,7 +76,7 @@ static void mesh_return_posts(struct live_mesh *m)
 {
     struct cluster_post *post;
     bool is_taken = false;
-    while ((post = live_post_next_home(&m->tray, &is_taken)))
+    while ((post = live_post_next_home(&m->done_queue, &is_taken)))
         m->events->returned(post, is_taken, m->arg);
 }
 
@@ -308,7 +308,7 @@ void live_mesh_set_nodes(struct live_mesh *m, uint64_t epoch,
 
 void live_mesh_post(struct live_mesh *m, struct cluster_post *post, uint64_t now_ms)
 {
-    struct live_post *shared = live_post_new(post, &m->tray);
+    struct live_post *shared = live_post_new(post, &m->done_queue);
     bool is_held_by_all = true;
     for (size_t i = 0; i < m->peer_count; i++) {
         struct live_mesh_peer *p = &m->peers[i];

@@ -72,7 +72,7 @@ struct live_mesh {
     struct live_mesh_peer peers[CLUSTER_NODES_MAX];
     size_t peer_count;
     uint64_t run; /* number of the latest run; only increases */
-    struct live_post_tray tray;
+    struct live_post_done_queue done_queue;
     struct strbuf messages, frame; /* scratch buffers */
 };
 

@@ -3,10 +3,11 @@
 
 #include "base/util/mem.h"
 
-struct live_post *live_post_new(struct cluster_post *post, struct live_post_tray *tray)
+struct live_post *live_post_new(struct cluster_post *post,
+                                struct live_post_done_queue *done_queue)
 {
     struct live_post *p = mem_zeroed(1, sizeof(*p));
-    p->tray = tray;
+    p->done_queue = done_queue;
     p->post = post;
     p->wants_taken = post->wants_taken;
     p->wants_all = post->wants_all;
@@ -44,11 +45,11 @@ static void live_post_due(struct live_post *p, bool is_taken)
         return;
     p->is_due = true;
     p->is_taken = is_taken;
-    if (p->tray->last)
-        p->tray->last->next = p;
+    if (p->done_queue->last)
+        p->done_queue->last->next = p;
     else
-        p->tray->first = p;
-    p->tray->last = p;
+        p->done_queue->first = p;
+    p->done_queue->last = p;
 }
 
 void live_post_offered(struct live_post *p, bool is_held_by_all)
@@ -67,15 +68,16 @@ void live_post_leave(struct live_post *p, bool is_done)
         live_post_free(p);
 }
 
-struct cluster_post *live_post_next_home(struct live_post_tray *tray, bool *ret_is_taken)
+struct cluster_post *live_post_next_home(struct live_post_done_queue *done_queue,
+                                         bool *ret_is_taken)
 {
-    struct live_post *p = tray->first;
+    struct live_post *p = done_queue->first;
     if (!p)
         return NULL;
     struct cluster_post *post = p->post;
-    tray->first = p->next;
-    if (!tray->first)
-        tray->last = NULL;
+    done_queue->first = p->next;
+    if (!done_queue->first)
+        done_queue->last = NULL;
     *ret_is_taken = p->is_taken;
     if (p->unsent_count > 0)
         strbuf_add(&p->kept, strbuf_span(&post->batch));

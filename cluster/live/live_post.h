@@ -17,13 +17,13 @@
 #include "cluster/link/cluster_types.h"
 
 /* Posts that are ready to return to their senders; zeroed is ready. */
-struct live_post_tray {
+struct live_post_done_queue {
     struct live_post *first, *last;
 };
 
 struct live_post {
-    struct live_post_tray *tray;
-    struct live_post *next;    /* on the tray */
+    struct live_post_done_queue *done_queue;
+    struct live_post *next;    /* in the done queue */
     struct cluster_post *post; /* NULL: already returned */
     struct strbuf kept;        /* copy of its messages after that */
     size_t holder_count;
@@ -33,9 +33,10 @@ struct live_post {
 
 /* The caller holds the new post until live_post_offered(), but does not count as needing its
  * bytes. */
-struct live_post *live_post_new(struct cluster_post *post, struct live_post_tray *tray);
+struct live_post *live_post_new(struct cluster_post *post,
+                                struct live_post_done_queue *done_queue);
 
-/* The batch; borrowed until the tray is emptied. */
+/* The batch; borrowed until the done queue is emptied. */
 struct span live_post_messages(const struct live_post *p);
 
 /* Call when all streams that must send it hold it. is_held_by_all: no node was left out. */
@@ -50,4 +51,5 @@ void live_post_unload(struct live_post *p);
 void live_post_leave(struct live_post *p, bool is_done);
 
 /* Takes the next post to return; NULL: none. */
-struct cluster_post *live_post_next_home(struct live_post_tray *tray, bool *ret_is_taken);
+struct cluster_post *live_post_next_home(struct live_post_done_queue *done_queue,
+                                         bool *ret_is_taken);

@@ -76,7 +76,7 @@ int auth_account_find(const struct statedb_view *view, enum auth_account_key key
                                         : directory_user_by_address)(view, name, arena, &user);
         return rc == 1 ? account_of_user(view, user, ret_account) : rc;
     case AUTH_ACCOUNT_APPLICATION:
-        rc = object_store_read(view, &kinds_directory_app_user, name, arena, &application);
+        rc = OBJECT_READ(view, kinds_directory_app_user, name, arena, &application);
         if (rc != 1)
             break;
         *ret_account = account_of_object(application->name, application->verifier);
@@ -84,7 +84,7 @@ int auth_account_find(const struct statedb_view *view, enum auth_account_key key
         ret_account->has_axl_role = directory_appuser_has_role(application, "axl");
         break;
     case AUTH_ACCOUNT_CLIENT:
-        rc = object_store_read(view, &kinds_oauth_client, name, arena, &client);
+        rc = OBJECT_READ(view, kinds_oauth_client, name, arena, &client);
         if (rc == 1)
             *ret_account = account_of_object(client->name, client->verifier);
         break;

@@ -143,7 +143,7 @@ static void guess_queue(struct guess_entry *e, uint64_t wait_ms, unsigned free_c
         e->next_ms = now_ms + wait_ms + delay_ms;
 }
 
-/* Builds the key: the address, cut to one customer's prefix, then the account. */
+/* Builds the key: the address, cut to the client's network, then the account. */
 static void guess_keys(const struct auth_penalty *g, struct span account,
                        const struct sockaddr_storage *peer, struct strbuf *key,
                        bool *ret_is_trusted)
@@ -151,7 +151,7 @@ static void guess_keys(const struct auth_penalty *g, struct span account,
     uint8_t address[ADDRESS_SIZE];
     cidr_address(peer, address);
     *ret_is_trusted = is_trusted(g, address);
-    cidr_customer(address);
+    cidr_client_network(address);
     strbuf_add(key, span_of(address, sizeof(address)));
     strbuf_add(key, account);
 }
@@ -269,7 +269,7 @@ size_t auth_penalty_list(struct auth_penalty *g, struct span account, bool lifts
     for (size_t i = 0; i < count; i++) {
         struct auth_penalty_row row = rows[i];
         bool is_new = true;
-        cidr_customer(row.address);
+        cidr_client_network(row.address);
         for (size_t k = 0; k < kept; k++)
             is_new = is_new && memcmp(rows[k].address, row.address, ADDRESS_SIZE) != 0;
         strbuf_clear(&key);

@@ -9,7 +9,7 @@ bool register_limit_take(struct register_limit *n, const struct sockaddr_storage
 {
     uint8_t address[CIDR_ADDRESS_SIZE];
     cidr_address(peer, address);
-    cidr_customer(address);
+    cidr_client_network(address);
     const uint64_t hash = hashmap_hash(span_of(address, sizeof(address)));
     struct register_limit_row *row = &n->rows[hash % REGISTER_LIMIT_SLOTS];
 

@@ -47,7 +47,7 @@ static int calendar_load_sources(struct calendar_context *context,
     Admin__CalendarServer **servers = NULL;
     struct calendar_source *kept = NULL;
     size_t count = 0;
-    const int rc = object_store_all(view, &kinds_calendar_server, &arena, &servers, &count);
+    const int rc = OBJECT_ALL(view, kinds_calendar_server, &arena, &servers, &count);
 
     while (rc == 0 && count-- > 0)
         if (servers[count]->enabled)

@@ -66,8 +66,8 @@ struct calendar_source *calendar_poller_open(struct calendar_context *context, c
 {
     struct calendar_source *source = mem_zeroed(1, sizeof(*source));
 
-    if (object_store_read(replica_view(context->replica), &kinds_calendar_server,
-                          span_text(name), &source->arena, &source->server) == 1)
+    if (OBJECT_READ(replica_view(context->replica), kinds_calendar_server, span_text(name),
+                    &source->arena, &source->server) == 1)
         source->protocol = freebusy_protocol_of(source->server->type);
     if (!source->protocol) {
         calendar_poller_close(source);

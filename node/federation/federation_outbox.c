@@ -80,7 +80,7 @@ static void sender_removed(int rc, const Store__Result *result, void *arg)
     (void)result;
 
     o->proposals--;
-    for (size_t i = 0; rc < 0 && o->gate && i < removal->count; i++)
+    for (size_t i = 0; rc < 0 && o->remote && i < removal->count; i++)
         sender_finished(&o->owner, removal->positions[i], removal->error);
     free(removal);
 }
@@ -336,7 +336,7 @@ static void sender_report(struct federation_outbox *o, uint32_t queue_max, struc
 
 static void sender_start(struct federation_outbox *o)
 {
-    static const struct gate_frontend frontend = {
+    static const struct remote_domain_frontend frontend = {
         .packet = sender_packet, .presence = sender_presence, .received = sender_received};
     struct federation_context *c = o->owner.context;
     char key[IM_PEER_KEY_SIZE];
@@ -351,7 +351,8 @@ static void sender_start(struct federation_outbox *o)
     o->owner.has_changed = true;
     o->flush = (struct wheel_timer){.expired = sender_flush, .arg = o};
     o->position = o->read_at = 0;
-    o->gate = remote_domain_open(c->worker, im_peer_key(ROUTING_FEDERATION, key), &frontend, o);
+    o->remote =
+        remote_domain_open(c->worker, im_peer_key(ROUTING_FEDERATION, key), &frontend, o);
     sender_read_queue(o);
     remote_snapshot_start(c->worker, ROUTING_FEDERATION, 0);
 }
@@ -381,15 +382,15 @@ void federation_outbox_tick(struct federation_outbox *o, bool is_slow_tick)
 
     if (!stored_max && !(queue && queue->count))
         federation_outbox_stop(o);
-    else if (!o->gate)
+    else if (!o->remote)
         sender_start(o);
     federation_pep_tick(&o->pep);
     if (is_slow_tick)
         sender_sweep(o, false);
-    if (is_slow_tick && o->gate)
+    if (is_slow_tick && o->remote)
         federation_liveness_tick(&o->liveness);
     if (!o->is_reporting &&
-        (stored_max != wanted_max || (o->gate && is_slow_tick && o->owner.has_changed)))
+        (stored_max != wanted_max || (o->remote && is_slow_tick && o->owner.has_changed)))
         sender_report(o, wanted_max, &arena);
 }
 
@@ -405,9 +406,9 @@ void federation_outbox_stop(struct federation_outbox *o)
 {
     struct federation_context *c = o->owner.context;
 
-    if (!o->gate)
+    if (!o->remote)
         return;
-    remote_domain_close(STEAL(o->gate));
+    remote_domain_close(STEAL(o->remote));
     replica_unlisten(im_replica(c->im), o->wakeup);
     wakeup_close(STEAL(o->wakeup));
     federation_liveness_done(&o->liveness);

@@ -17,7 +17,7 @@ enum { FEDERATION_OUTBOX_ROUTES_MAX = 4096, FEDERATION_OUTBOX_REPORTED_MAX = 100
 /* Initialize owner.context; zero the rest. */
 struct federation_outbox {
     struct federation_route_owner owner;
-    struct gate *gate; /* NULL while it is stopped */
+    struct remote_domain *remote; /* NULL while it is stopped */
     struct wakeup *wakeup;
     struct hashmap routes;      /* keyed by "local remote" */
     uint64_t position, read_at; /* the last item read, and the log index at that time */

@@ -11,7 +11,6 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
-#include "node/im/presence/block_change.h"
 #include "node/im/presence/pep_cache.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/remote/remote_peer.h"
@@ -26,8 +25,6 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
 {
     struct im_worker *w = im->workers[index];
     const unsigned count = w->im->config.worker_count;
-    temporary_presence_open(w);
-    block_change_open(w);
     group_push_open(w);
     room_status_open(w);
     feed_load_settings(w);
@@ -36,7 +33,6 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
     for (int i = 0; i < IM_GAUGE_COUNT; i++)
         w->gauges[i] = im_gauge((enum im_gauge)i);
     w->outboxes = mem_zeroed(count, sizeof(*w->outboxes));
-    receipt_relay_open(w);
     send_marks_open(&w->marks, w);
     progress_open(&w->progress, w);
     final_count_open(&w->final_counts, w);

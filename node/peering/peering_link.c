@@ -44,10 +44,10 @@ struct peering_link {
     struct tls_context *tls;
     struct node_client *client;
     struct rpc_client *stream;
-    struct gate *gate;       /* set once the stream has been acknowledged */
-    struct strbuf info;      /* as last sent */
-    struct strbuf endpoints; /* the peer's at the last tick, each as " HOST:PORT " */
-    uint64_t authority;      /* read_peer_digest() of the peer's CA when the connection began */
+    struct remote_domain *remote; /* set once the stream has been acknowledged */
+    struct strbuf info;           /* as last sent */
+    struct strbuf endpoints;      /* the peer's at the last tick, each as " HOST:PORT " */
+    uint64_t authority; /* read_peer_digest() of the peer's CA when the connection began */
     struct peering_pace pace;
     struct peering_bulk bulk;
     uint64_t step_us; /* when the last step was proposed */
@@ -118,7 +118,7 @@ static void peering_link_flushed(struct message *m, void *owner)
     (void)owner;
 
     l->is_flush_due = false;
-    while (l->gate && !l->is_ending && peering_pace_has_window(&l->pace)) {
+    while (l->remote && !l->is_ending && peering_pace_has_window(&l->pace)) {
         CLEANUP(arena_done) struct arena arena = {0};
         Peering__Frame frame = PEERING__FRAME__INIT;
         peering_outbound_fill(&l->outbound, &frame, &arena);
@@ -138,7 +138,7 @@ static void peering_link_flush_dropped(struct message *m)
 
 void peering_link_wake(struct peering_link *l)
 {
-    if (l->is_flush_due || !l->gate)
+    if (l->is_flush_due || !l->remote)
         return;
     l->is_flush_due = true;
     l->holds++;
@@ -167,9 +167,9 @@ static void peering_link_beat(struct peering_link *l)
     frame.version = PEER_INFO_VERSION;
     frame.time_us = monoclock_wall_us();
     frame.acknowledged = l->pace.sent == 0 ? l->acked : 0;
-    frame.wants_snapshot = l->gate && l->wants_snapshot;
+    frame.wants_snapshot = l->remote && l->wants_snapshot;
     frame.is_snapshot_complete =
-        l->gate && !l->outbound.first &&
+        l->remote && !l->outbound.first &&
         remote_peer_snapshot(l->context->worker, l->outbound.peer) == l->snapshot;
     l->wants_snapshot &= !frame.wants_snapshot;
     l->beat_ms = peering_link_now(l);
@@ -182,11 +182,11 @@ static void peering_link_begin_snapshot(struct peering_link *l)
 
     entropy_fill(&number, sizeof(number));
     l->snapshot = (uint64_t)peer_info_sender(l->context->view) << 32 | number | 1;
-    if (l->gate)
+    if (l->remote)
         remote_snapshot_start(l->context->worker, l->outbound.peer, l->snapshot);
 }
 
-/* ---- The gate --------------------------------------------------------------------------- */
+/* ---- The connection --------------------------------------------------------------------- */
 
 static void peering_link_added(struct peering_link *l, bool has_space)
 {
@@ -208,10 +208,10 @@ static void peering_link_presence(void *arg, const struct presence *p)
     peering_link_added(l, peering_outbound_presence(&l->outbound, p));
 }
 
-static void peering_link_close_gate(struct peering_link *l)
+static void peering_link_close_remote(struct peering_link *l)
 {
-    if (l->gate)
-        remote_domain_close(STEAL(l->gate));
+    if (l->remote)
+        remote_domain_close(STEAL(l->remote));
     peering_outbound_clear(&l->outbound);
 }
 
@@ -221,8 +221,8 @@ static void peering_link_follow_position(struct peering_link *l, uint64_t commit
 
 static void peering_link_acked(struct span packed, void *arg)
 {
-    static const struct gate_frontend frontend = {.packet = peering_link_packet,
-                                                  .presence = peering_link_presence};
+    static const struct remote_domain_frontend frontend = {.packet = peering_link_packet,
+                                                           .presence = peering_link_presence};
     CLEANUP(arena_done) struct arena arena = {0};
     struct peering_link *l = arg;
     ProtobufCMessage *message = NULL;
@@ -245,10 +245,10 @@ static void peering_link_acked(struct span packed, void *arg)
     l->progress_ms = l->worked_ms = peering_link_now(l);
     if (ack->position > 0 || l->outbound.queued <= l->acked)
         l->failures = 0;
-    if (!l->gate) {
+    if (!l->remote) {
         peering_link_follow_position(l, ack->committed);
-        l->gate = remote_domain_open(l->context->worker, im_peer_key(l->outbound.peer, key),
-                                     &frontend, l);
+        l->remote = remote_domain_open(l->context->worker, im_peer_key(l->outbound.peer, key),
+                                       &frontend, l);
         remote_snapshot_start(l->context->worker, l->outbound.peer, l->snapshot);
         peering_link_beat(l);
     }
@@ -298,7 +298,7 @@ static void peering_link_closed(int rc, const char *why, void *arg)
     l->endpoint++;
     l->retry_ms = peering_link_now(l) + MIN(pause_ms, LINK_RETRY_MAX_MS);
     tls_context_free(STEAL(l->tls));
-    peering_link_close_gate(l);
+    peering_link_close_remote(l);
     peering_link_release(l);
 }
 
@@ -378,7 +378,7 @@ static void peering_link_trim(struct peering_link *l)
     l->acked = MAX(queue->trimmed, l->acked);
     change.position = l->acked;
     change.queue_max = c->queue_max;
-    if (!l->gate && queue->count > 0) {
+    if (!l->remote && queue->count > 0) {
         change.expire_before_us = monoclock_earliest_us() - c->expiry_ms * 1000;
         const Peering__Item *item = read_peer_next_item(c->view, l->outbound.peer,
                                                         MAX(queue->expired, l->acked), &arena);
@@ -440,9 +440,9 @@ static void peering_link_report(struct peering_link *l, const Store__PeerRow *ro
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
     const uint64_t now_ms = peering_link_now(l);
     const bool is_down =
-        !l->gate && now_ms - l->worked_ms >= l->context->outage_ms / 2 && l->error[0];
+        !l->remote && now_ms - l->worked_ms >= l->context->outage_ms / 2 && l->error[0];
     const bool is_news =
-        l->gate ? !row->is_up : is_down && (row->is_up || strcmp(row->error, l->error) != 0);
+        l->remote ? !row->is_up : is_down && (row->is_up || strcmp(row->error, l->error) != 0);
 
     if (!is_news || l->is_reporting)
         return;
@@ -509,7 +509,7 @@ static void peering_link_follow_move(struct peering_link *l, const Store__PeerRo
 void peering_link_tick(struct peering_link *l, const Store__PeerRow *row)
 {
     const uint64_t now_ms = peering_link_now(l), outage_ms = l->context->outage_ms;
-    const bool is_waiting = !l->gate || l->pace.sent > l->pace.acked;
+    const bool is_waiting = !l->remote || l->pace.sent > l->pace.acked;
     /* Before the sync ends, the peer refuses the presence of users that it does not know yet.
      */
     const bool is_compared = peer_report_follow(&l->report, l->context->view, row);
@@ -529,9 +529,9 @@ void peering_link_tick(struct peering_link *l, const Store__PeerRow *row)
         peering_link_connect(l, row);
     else if (is_waiting &&
              now_ms - l->progress_ms >
-                 outage_ms / 3 + (l->gate ? peering_pace_transfer_ms(&l->pace) : 0))
+                 outage_ms / 3 + (l->remote ? peering_pace_transfer_ms(&l->pace) : 0))
         peering_link_fail(l, SPAN("no response"));
-    if (l->gate && !l->is_ending) {
+    if (l->remote && !l->is_ending) {
         if (remote_peer_wants_snapshot(l->context->worker, row->id) || is_synced)
             peering_link_begin_snapshot(l);
         if (now_ms - l->beat_ms >= outage_ms / 15)
@@ -558,6 +558,6 @@ void peering_link_close(struct peering_link *l)
 {
     l->is_closed = true;
     peering_link_fail(l, SPAN("the link is closed"));
-    peering_link_close_gate(l);
+    peering_link_close_remote(l);
     peering_link_release(l);
 }

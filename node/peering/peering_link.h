@@ -3,8 +3,8 @@
  *
  * Only the Raft leader has links. A new stream starts at the first item that the store does not
  * know to be acknowledged, and the peer drops what it already has. While the stream works, the
- * link is the peer's gate (remote_domain.h), so all nodes route transient stanzas to it. It
- * also trims the queue, paces bulk data (peering_pace.h) and records its state.
+ * link is the peer's connection (remote_domain.h), so all nodes route transient stanzas to it.
+ * It also trims the queue, paces bulk data (peering_pace.h) and records its state.
  *
  * Threads: the worker that the peer's key selects. */
 #pragma once

@@ -2,7 +2,7 @@
 /* Intercluster peering on one worker (docs/deploy/peering.md).
  *
  *   session -> log (durable queue) -> link on the leader -> port 7400 of any node -> its log
- *   session -> gate (transient) ----^
+ *   session -> link (transient) ----^
  *
  * The service is idle, and port 7400 closed, until the cluster has a peering CA. Then the last
  * worker of each node listens, and on the leader each peer's link runs on the worker that its

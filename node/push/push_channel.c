@@ -41,10 +41,10 @@ static void push_channel_report(struct push_channel *c, const char *error)
     Admin__PushApp *app = NULL;
 
     if (c->is_reporting ||
-        object_store_read(view, &kinds_push_app, strbuf_span(&c->name), &arena, &app) != 1 ||
+        OBJECT_READ(view, kinds_push_app, strbuf_span(&c->name), &arena, &app) != 1 ||
         app->version != c->version)
         return;
-    if (object_store_read(view, &kinds_push_status, span_text(app->uuid), &arena, &stored) != 1)
+    if (OBJECT_READ(view, kinds_push_status, span_text(app->uuid), &arena, &stored) != 1)
         stored = &status;
     if (strcmp(stored->error, error) == 0)
         return;

@@ -29,8 +29,7 @@ Admin__PushDevice *push_progress_read(const struct push_progress *p, struct span
                                                     hashmap_find(&p->waiting, name)};
     Admin__PushDevice *device = NULL;
 
-    if (object_store_read(im_view(p->worker->im), &kinds_push_device, name, arena, &device) !=
-        1)
+    if (OBJECT_READ(im_view(p->worker->im), kinds_push_device, name, arena, &device) != 1)
         return NULL;
     for (size_t i = 0; i < COUNT_OF(records); i++) {
         if (!records[i])

@@ -255,8 +255,8 @@ static void notify_run_channel(struct push_channel *c)
         CLEANUP(arena_wipe) struct arena arena = {0};
         struct push_target *t = c->first;
         Admin__PushApp *app = NULL;
-        const int rc = object_store_read(im_view(c->worker->im), &kinds_push_app,
-                                         strbuf_span(&c->name), &arena, &app);
+        const int rc = OBJECT_READ(im_view(c->worker->im), kinds_push_app,
+                                   strbuf_span(&c->name), &arena, &app);
         const bool is_wanted = rc == 1 && notify_is_on(t->service);
         const char *bearer = is_wanted ? push_channel_acquire(c, app) : NULL;
         if (is_wanted && !bearer)

@@ -33,7 +33,7 @@
 #include "replication/read/read_room.h"
 
 /* The parts of an export, in order. A cursor has the format "PART NUMBER NODE". */
-enum portable_part {
+enum export_part {
     PART_ACCOUNT,
     PART_ROSTER,
     PART_REQUESTS,
@@ -44,7 +44,7 @@ enum portable_part {
     PART_END
 };
 
-struct portable_writer {
+struct export_writer {
     const struct statedb_view *view;
     struct span user;
     struct strbuf *out;
@@ -57,27 +57,27 @@ struct portable_writer {
     int rc;
 };
 
-static bool writer_is_full(const struct portable_writer *w)
+static bool writer_is_full(const struct export_writer *w)
 {
     return w->out->size - w->start >= XEP0227_EXPORT_SIZE;
 }
 
-static void writer_add(struct portable_writer *w, const struct xml_node *n)
+static void writer_add(struct export_writer *w, const struct xml_node *n)
 {
     xml_writer_node(w->out, n, SPAN(XMPP_NS_PORTABLE));
 }
 
 /* ---- Account ----------------------------------------------------------------------------- */
 
-static void writer_add_bytes(struct portable_writer *w, struct xml_node *parent,
-                             const char *name, ProtobufCBinaryData bytes)
+static void writer_add_bytes(struct export_writer *w, struct xml_node *parent, const char *name,
+                             ProtobufCBinaryData bytes)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     base64_encode(&text, span_of(bytes.data, bytes.len));
     xml_node_add_leaf(&w->arena, parent, name, arena_copy(&w->arena, strbuf_span(&text)));
 }
 
-static void writer_add_verifier(struct portable_writer *w, const Store__Verifier *v)
+static void writer_add_verifier(struct export_writer *w, const Store__Verifier *v)
 {
     if (v->kind < 1 || (int)v->kind > SCRAM_VERIFIER_KINDS)
         return;
@@ -92,7 +92,7 @@ static void writer_add_verifier(struct portable_writer *w, const Store__Verifier
 }
 
 /* Writes a pending subscription request as a presence stanza, outside the roster. */
-static void writer_add_requester(struct portable_writer *w, struct span contact,
+static void writer_add_requester(struct export_writer *w, struct span contact,
                                  const Store__RosterRow *row)
 {
     struct xml_node *n = xml_node_new(&w->arena, "presence", XMPP_NS_CLIENT);
@@ -105,7 +105,7 @@ static void writer_add_requester(struct portable_writer *w, struct span contact,
 }
 
 /* If the address sorts after the cursor, moves the cursor to it and returns true. */
-static bool writer_advance(struct portable_writer *w, struct span address)
+static bool writer_advance(struct export_writer *w, struct span address)
 {
     if (span_compare(address, strbuf_span(&w->node)) <= 0)
         return false;
@@ -116,7 +116,7 @@ static bool writer_advance(struct portable_writer *w, struct span address)
 
 static bool writer_contact(struct span contact, const Store__RosterRow *row, void *arg)
 {
-    struct portable_writer *w = arg;
+    struct export_writer *w = arg;
     struct roster_stanza_item item;
     if (!row->is_listed || !writer_advance(w, contact))
         return true;
@@ -135,7 +135,7 @@ static bool writer_request(struct span contact, const Store__RosterRow *row, voi
 }
 
 /* Returns false to stop. */
-static bool writer_block(struct portable_writer *w, struct span address)
+static bool writer_block(struct export_writer *w, struct span address)
 {
     const bool is_first = w->node.size == 0;
     if (!writer_advance(w, address))
@@ -148,7 +148,7 @@ static bool writer_block(struct portable_writer *w, struct span address)
 }
 
 /* After the block list, which an import then finds in the default list. */
-static void writer_privacy(struct portable_writer *w)
+static void writer_privacy(struct export_writer *w)
 {
     struct xml_node *query = xml_node_new(&w->arena, "query", XMPP_NS_PRIVACY);
     Store__PrivacyLists *lists = NULL;
@@ -167,7 +167,7 @@ static void writer_privacy(struct portable_writer *w)
 
 /* Writes the roster, the subscription requests or the block list from the cursor on. The
  * enclosing element may span several chunks. Returns whether the list is complete. */
-static bool writer_list(struct portable_writer *w, enum portable_part part)
+static bool writer_list(struct export_writer *w, enum export_part part)
 {
     if (part == PART_ROSTER && w->number == 0)
         strbuf_add_text(w->out, "<query xmlns='" XMPP_NS_ROSTER "'>");
@@ -191,7 +191,7 @@ static bool writer_list(struct portable_writer *w, enum portable_part part)
     return true;
 }
 
-static void writer_account(struct portable_writer *w)
+static void writer_account(struct export_writer *w)
 {
     Store__UserRow *row = NULL;
     Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
@@ -217,7 +217,7 @@ static void writer_account(struct portable_writer *w)
 /* ---- Items: vCard, private XML and PEP --------------------------------------------------- */
 
 /* Writes one item. Items of hidden nodes take their legacy form: a vCard or private XML. */
-static void writer_item(struct portable_writer *w, struct span node, const Store__ItemRow *row)
+static void writer_item(struct export_writer *w, struct span node, const Store__ItemRow *row)
 {
     const struct span payload = span_of(row->payload.data, row->payload.len);
     if (!pep_batch_is_hidden(node)) {
@@ -236,7 +236,7 @@ static void writer_item(struct portable_writer *w, struct span node, const Store
     }
 }
 
-static void writer_configuration(struct portable_writer *w, struct span node,
+static void writer_configuration(struct export_writer *w, struct span node,
                                  const Store__ItemNodeRow *row)
 {
     static const Store__ItemOptions standard = STORE__ITEM_OPTIONS__INIT;
@@ -247,7 +247,7 @@ static void writer_configuration(struct portable_writer *w, struct span node,
 }
 
 /* Writes the node's items that follow the cursor, oldest first. */
-static void writer_node_items(struct portable_writer *w, struct span node)
+static void writer_node_items(struct export_writer *w, struct span node)
 {
     uint64_t *numbers = NULL; /* newest first */
     size_t count = 0, capacity = 0;
@@ -273,7 +273,7 @@ static void writer_node_items(struct portable_writer *w, struct span node)
 }
 
 /* The cursor's node if it has items left, or else the next node; SPAN_NONE after the last. */
-static struct span writer_next_node(struct portable_writer *w)
+static struct span writer_next_node(struct export_writer *w)
 {
     READ_EACH (read_item_nodes, it, w->view, w->user, &w->rc) {
         const int order = span_compare(it.node, strbuf_span(&w->node));
@@ -289,7 +289,7 @@ static struct span writer_next_node(struct portable_writer *w)
 }
 
 /* Returns whether all items are written. */
-static bool writer_items(struct portable_writer *w)
+static bool writer_items(struct export_writer *w)
 {
     while (w->rc == 0 && !writer_is_full(w)) {
         const struct span node = writer_next_node(w);
@@ -305,8 +305,7 @@ static bool writer_items(struct portable_writer *w)
 /* ---- Messages --------------------------------------------------------------------------- */
 
 /* Returns false to stop. */
-static bool writer_waiting(struct portable_writer *w, uint64_t index,
-                           const Store__InboxRow *row)
+static bool writer_waiting(struct export_writer *w, uint64_t index, const Store__InboxRow *row)
 {
     Store__MessageRow *message = NULL;
     w->number = index;
@@ -325,7 +324,7 @@ static bool writer_waiting(struct portable_writer *w, uint64_t index,
 static bool writer_archived(const struct read_archive_row *row, void *arg)
 {
     static const struct mam_query any = {0};
-    struct portable_writer *w = arg;
+    struct export_writer *w = arg;
     struct packet *p = packet_of_row(row->message, row->index);
     w->number = row->index;
     strbuf_clear(&w->node);
@@ -339,7 +338,7 @@ static bool writer_archived(const struct read_archive_row *row, void *arg)
 
 /* Writes the messages after w->number, whose placed_us is in w->node. The enclosing element
  * opens in the first chunk and closes in the last. Returns whether all messages are written. */
-static bool writer_messages(struct portable_writer *w, bool is_archive)
+static bool writer_messages(struct export_writer *w, bool is_archive)
 {
     const struct read_archive_query query = {
         .with = SPAN_NONE,
@@ -366,8 +365,8 @@ static bool writer_messages(struct portable_writer *w, bool is_archive)
 
 /* ---- Chunks ------------------------------------------------------------------------------ */
 
-static enum portable_part writer_begin(struct portable_writer *w, struct span cursor,
-                                       bool is_archive_only)
+static enum export_part writer_begin(struct export_writer *w, struct span cursor,
+                                     bool is_archive_only)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     char *end = NULL;
@@ -378,14 +377,14 @@ static enum portable_part writer_begin(struct portable_writer *w, struct span cu
     w->number = strtoull(end, &end, 10);
     if (*end == ' ')
         strbuf_add_text(&w->node, end + 1);
-    return part < PART_END ? (enum portable_part)part : PART_END;
+    return part < PART_END ? (enum export_part)part : PART_END;
 }
 
 int xep0227_export_write(const struct statedb_view *view, struct span user, struct span cursor,
                          bool is_archive_only, struct strbuf *out, struct strbuf *ret_next)
 {
-    struct portable_writer w = {.view = view, .user = user, .out = out, .start = out->size};
-    enum portable_part part = writer_begin(&w, cursor, is_archive_only);
+    struct export_writer w = {.view = view, .user = user, .out = out, .start = out->size};
+    enum export_part part = writer_begin(&w, cursor, is_archive_only);
     bool is_done = true;
 
     while (part < PART_END && is_done && w.rc == 0) {

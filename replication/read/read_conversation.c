@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/util/cleanup.h"
+#include "proto/archive/stored_payload.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
@@ -35,17 +36,6 @@ uint64_t read_conversation_size(const struct statedb_view *view, struct span use
         store__item_node_row__free_unpacked(row, NULL);
     }
     return MIN(size, READ_CONVERSATION_SIZE_MAX);
-}
-
-/* A payload's text has no "<". The second is OMEMO's, whose empty messages lack it. */
-bool read_conversation_is_written(struct span payload)
-{
-    static const char *const tags[] = {"<body", "<payload", "<reactions ", "<retract"};
-
-    for (size_t i = 0; payload.size && i < COUNT_OF(tags); i++)
-        if (memmem(payload.ptr, payload.size, tags[i], strlen(tags[i])))
-            return true;
-    return false;
 }
 
 void read_conversation_hint_write(const struct read_conversation_hint *hint, struct strbuf *out)
@@ -114,7 +104,7 @@ static struct read_conversation_hint chats_hint_of_row(const struct chats_search
         const struct span from = span_text(m->from);
         hint.is_read = !m->is_past &&
                        span_equal(span_first(from, span_index(from, '/')), s->user) &&
-                       read_conversation_is_written(span_of(m->body.data, m->body.len));
+                       stored_payload_is_written(span_of(m->body.data, m->body.len));
         if (m->kind & READ_COMPLIANCE_NO_CONTENT)
             hint.last = CHATS_UNKNOWN; /* a receipt is no activity */
     }
@@ -267,19 +257,6 @@ uint64_t read_conversation_horizon(const struct statedb_view *view)
     return keyspace_tail_u64(strbuf_span(&value), sizeof(uint64_t));
 }
 
-/* Payloads are stored as the XML writer prints them, so a value has no apostrophe. */
-static struct span chats_attribute(struct span payload, const char *attribute)
-{
-    const size_t size = strlen(attribute);
-    const char *found =
-        payload.size ? memmem(payload.ptr, payload.size, attribute, size) : NULL;
-
-    if (!found)
-        return SPAN_NONE;
-    const struct span rest = span_from(payload, (size_t)(found - payload.ptr) + size);
-    return span_first(rest, span_index(rest, '\''));
-}
-
 static bool chats_is_room(struct span address)
 {
     return read_conversation_is_of_room(address) && span_index(address, '/') == address.size;
@@ -288,7 +265,7 @@ static bool chats_is_room(struct span address)
 uint64_t read_conversation_number(struct span payload, const char *attribute, struct span with,
                                   uint64_t tag)
 {
-    const struct span id = chats_attribute(payload, attribute);
+    const struct span id = stored_payload_attribute(payload, attribute);
     return id.size ? read_archive_id_index(id, chats_is_room(with) ? 0 : tag) : 0;
 }
 
@@ -364,9 +341,9 @@ int read_conversation_state(const struct statedb_view *view, struct span user, u
     }
     if (options.size > 0) {
         const struct span payload = strbuf_span(&options);
-        const struct span muted = chats_attribute(payload, " muted='");
+        const struct span muted = stored_payload_attribute(payload, " muted='");
         state->is_muted = span_is(muted, "true") || span_is(muted, "1");
-        state->is_hidden = chats_attribute(payload, " hidden='").size > 0;
+        state->is_hidden = stored_payload_attribute(payload, " hidden='").size > 0;
         state->hidden = read_conversation_number(payload, " hidden='", with, tag);
     }
     return MIN(rc, 0);

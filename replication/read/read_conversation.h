@@ -34,10 +34,6 @@ enum {
 /* The bytes that a user's quota of items grows by, for what the two nodes hold. */
 uint64_t read_conversation_size(const struct statedb_view *view, struct span user);
 
-/* Whether a person wrote the payload, and so has read the conversation. Clients send others by
- * themselves, such as the signals of a call. */
-bool read_conversation_is_written(struct span payload);
-
 struct read_conversation_hint {
     uint64_t last, stamp_us; /* of the last message; last 0: read the archive instead */
     bool is_read;            /* true: nothing is unread; false: unknown */

@@ -5,6 +5,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/strbuf.h"
+#include "proto/archive/stored_payload.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_compliance.h"
@@ -197,12 +198,10 @@ int read_room_defaults(const struct statedb_view *view, struct arena *arena,
 
 bool read_room_is_history(const Store__MessageRow *m)
 {
-    static const char reactions[] = "<reactions xmlns='urn:xmpp:reactions:0'";
-
     if (m->room && (m->room->is_subject || m->room->is_retracted || m->room->only_user[0]))
         return false;
     return !(m->kind & READ_COMPLIANCE_NO_CONTENT) &&
-           !(m->body.len && memmem(m->body.data, m->body.len, reactions, strlen(reactions)));
+           !stored_payload_has_reactions(span_of(m->body.data, m->body.len));
 }
 
 const Store__MessageRow *read_room_private_for(const Store__MessageRow *m, struct span user,
@@ -224,7 +223,7 @@ const Store__MessageRow *read_room_private_for(const Store__MessageRow *m, struc
     }
     if (m->body.len)
         strbuf_add(&text, span_of(m->body.data, m->body.len));
-    strbuf_add_text(&text, "<x xmlns='http://jabber.org/protocol/muc#user'/>"); /* 7.5 */
+    stored_payload_add_muc_user(&text);
     own->body =
         (ProtobufCBinaryData){text.size, (uint8_t *)arena_text(arena, strbuf_span(&text))};
     return own;

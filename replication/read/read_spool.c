@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/util/cleanup.h"
+#include "proto/archive/stored_payload.h"
 #include "replication/log/crc32c.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
@@ -31,19 +32,9 @@ uint32_t read_spool_origin_hash(const Store__MessagePut *put)
 
 uint32_t read_spool_body_hash(struct span body)
 {
-    const struct span start = SPAN("<delay xmlns='urn:xmpp:delay'"), end = SPAN("</delay>");
-    const char *found = body.size ? memmem(body.ptr, body.size, start.ptr, start.size) : NULL;
-    const size_t at = found ? (size_t)(found - body.ptr) : body.size;
-    struct span rest = span_from(body, at);
-    const size_t tag_end = span_index(rest, '>');
+    const struct stored_payload_parts parts = stored_payload_without_delay(body);
 
-    if (found && rest.ptr[tag_end - 1] == '/') {
-        rest = span_from(rest, tag_end + 1);
-    } else if (found) {
-        found = memmem(rest.ptr, rest.size, end.ptr, end.size);
-        rest = span_from(rest, found ? (size_t)(found - rest.ptr) + end.size : 0);
-    }
-    return crc32c_add(crc32c_add(0, span_first(body, at)), rest);
+    return crc32c_add(crc32c_add(0, parts.before), parts.after);
 }
 
 struct original_search {

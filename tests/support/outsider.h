@@ -3,7 +3,8 @@
  * that it is given as one line:
  *
  *     M alice@d.example/a hello                    a message or request; a bounce adds a reason
- *     P alice@d.example/a x@gate.test available    presence: sender, recipient and type */
+ *     P alice@d.example/a x@connection.test available    presence: sender, recipient and type
+ */
 #pragma once
 
 #include "node/im/core/im_worker.h"
@@ -16,7 +17,7 @@
 
 struct outsider {
     struct imworld *w;
-    struct gate *gate;
+    struct remote_domain *remote;
     struct strbuf heard; /* lines not yet consumed; the first byte is a newline */
     bool is_replaced;
 };
@@ -50,18 +51,18 @@ static inline void outsider_replaced(void *arg)
 
 static inline void outsider_open(struct outsider *o, struct imworld *w)
 {
-    static const struct gate_frontend front = {.packet = outsider_packet,
-                                               .presence = outsider_presence,
-                                               .window = outsider_window,
-                                               .replaced = outsider_replaced};
+    static const struct remote_domain_frontend front = {.packet = outsider_packet,
+                                                        .presence = outsider_presence,
+                                                        .window = outsider_window,
+                                                        .replaced = outsider_replaced};
     *o = (struct outsider){.w = w};
     strbuf_add_byte(&o->heard, '\n');
-    o->gate = remote_domain_open(im_worker_of(w->im, SPAN(GATE)), SPAN(GATE), &front, o);
+    o->remote = remote_domain_open(im_worker_of(w->im, SPAN(GATE)), SPAN(GATE), &front, o);
 }
 
 static inline void outsider_close(struct outsider *o)
 {
-    remote_domain_close(o->gate);
+    remote_domain_close(o->remote);
     strbuf_done(&o->heard);
     *o = (struct outsider){0};
 }
@@ -102,7 +103,7 @@ static inline void outsider_say(const struct outsider *o, enum packet_class clas
                                                    .from = SPAN(CONTACT),
                                                    .to = span_text(to),
                                                    .body = span_text(text)});
-    remote_domain_send(o->gate, p);
+    remote_domain_send(o->remote, p);
     packet_unref(p);
 }
 
@@ -115,7 +116,7 @@ static inline void outsider_show(const struct outsider *o, enum presence_kind ki
     if (!presence_is_subscription(&fields))
         fields.from = SPAN(CONTACT "/phone");
     struct presence *p = presence_new(&fields);
-    remote_domain_send_presence(o->gate, p);
+    remote_domain_send_presence(o->remote, p);
     presence_unref(p);
 }
 

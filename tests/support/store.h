@@ -360,12 +360,12 @@ static inline Store__Result store_block(struct store *s, const char *user, const
 /* Records that a component has received its domain's queue up to log index `last`. */
 static inline Store__Result store_taken(struct store *s, const char *domain, uint64_t last)
 {
-    Store__GateProgress gate = STORE__GATE_PROGRESS__INIT;
-    Store__GateProgress *gates[] = {&gate};
+    Store__GateProgress remote = STORE__GATE_PROGRESS__INIT;
+    Store__GateProgress *remote_domains[] = {&remote};
     Store__Progress c = STORE__PROGRESS__INIT;
-    gate.domain = store_text(s, domain);
-    gate.last = last;
-    c.gates = gates;
+    remote.domain = store_text(s, domain);
+    remote.last = last;
+    c.remote_domains = remote_domains;
     c.n_gates = 1;
     return store_apply(s, STORE_COMMAND(PROGRESS, progress, &c));
 }

@@ -14,9 +14,12 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/message/delivery.h"
+#include "node/im/message/receipt_relay.h"
 #include "node/im/presence/availability.h"
+#include "node/im/presence/block_change.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/im/remote/remote_domain.h"
+#include "node/im/room/room_status.h"
 #include "node/im/stream/hold_queue.h"
 #include "node/im/sync/feed.h"
 #include "node/im/sync/session_mirror.h"
@@ -64,7 +67,7 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
         hold_queue_reserved(w, span_of(n->sender_id, SESSION_ID_SIZE), n->n, n->count, &n->by);
         break;
     case ACTOR_MSG_ROOM:
-        w->statuses.deliver(w, n);
+        room_status_deliver(w, n);
         break;
     case ACTOR_MSG_RELEASED:
         send_marks_release(w, &n->by);
@@ -72,12 +75,12 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
     case ACTOR_MSG_RECEIPT:
     case ACTOR_MSG_CONFIRMED:
     case ACTOR_MSG_DECLINED:
-        w->receipts->deliver(w, n);
+        receipt_relay_deliver(w, n);
         break;
     case ACTOR_MSG_BLOCKED:
     case ACTOR_MSG_UNBLOCKED:
     case ACTOR_MSG_HIDDEN:
-        w->block_received(w, user, n);
+        block_change_receive(w, user, n);
         break;
     }
 }

@@ -56,13 +56,12 @@ struct im_worker {
     struct hashmap users;    /* bare JID to struct user */
     struct hashmap sessions; /* id to struct session, while it can be resumed */
     struct hashmap copies;   /* id to struct live_session: mirrors of other nodes' sessions */
-    struct hashmap gates;    /* domain to struct gate_place (remote_domain.h) */
+    struct hashmap remote_domains; /* domain to struct remote_domain_place (remote_domain.h) */
     struct hashmap remote_domains; /* reachable remote domains (remote_presence.h) */
     struct hashmap peers;          /* peer cluster id to its presence (remote_peer.h) */
     bool has_lost_remote_contact;  /* some of that presence may have to be withdrawn */
     struct feed feed;
     struct send_marks marks;
-    const struct receipt_relay *receipts;
     struct progress progress;
     struct position_batch positions;
     struct final_count final_counts;
@@ -95,9 +94,6 @@ struct im_worker {
     struct presentity_queue presentities;
     struct presentity_leases leases;
     struct temporary_presence temporary;
-    /* Set by block_change_open(). */
-    void (*block_changed)(struct user *u, const Store__FeedRow *row, uint64_t index);
-    void (*block_received)(struct im_worker *w, struct span user, const struct actor_msg *n);
     struct group_backlog groups;
     SLIST_HEAD(, hub_link) hubs;
     bool is_open, is_closing, is_closed, is_evict_asked;

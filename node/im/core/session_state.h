@@ -53,7 +53,7 @@ struct session {
     struct send_marks_reservation reservation;
     struct early_delivery early;
     struct pep_notify eventing;
-    struct occupancy *attendances; /* its room occupancies */
+    struct occupancy *occupancies; /* in rooms */
     struct hashmap rooms_left;     /* set of the rooms that it has left (occupancy.h) */
     uint64_t flushed_to;           /* inbox rows up to here were flushed; 0: not flushed */
     uint64_t queried_to;           /* it may have seen archive rows up to here; 0: no query */

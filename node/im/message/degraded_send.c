@@ -200,10 +200,10 @@ static void degraded_send_refuse(struct pending_op *op)
 {
     if (op->packet) {
         degraded_send_bounce(op,
-                             op->is_flying ? "remote-server-timeout" : "resource-constraint");
+                             op->is_proposed ? "remote-server-timeout" : "resource-constraint");
     } else {
         inbound_seq_note_refusal(&op->session->inbound, op->n);
-        session_input_refuse(op, op->is_flying ? ERR_UNKNOWN : ERR_NOT_LEADER);
+        session_input_refuse(op, op->is_proposed ? ERR_UNKNOWN : ERR_NOT_LEADER);
     }
     degraded_send_complete(op);
 }
@@ -212,7 +212,7 @@ static void degraded_send_refuse(struct pending_op *op)
 static bool degraded_send_is_in_flight(const struct pending_op *op)
 {
     for (; op; op = TAILQ_BEFORE(&op->session->ops, op, entry))
-        if (op->is_flying && !op->is_withdrawn && degraded_send_is_spoolable(op))
+        if (op->is_proposed && !op->is_withdrawn && degraded_send_is_spoolable(op))
             return true;
     return false;
 }
@@ -225,7 +225,7 @@ static bool degraded_send_must_divert(const struct pending_op *op, bool is_spool
         return false;
     if (degraded_send_is_spoolable(op))
         return is_spool_required && (w->outage.is_on || !degraded_send_is_in_flight(op));
-    if (op->is_flying)
+    if (op->is_proposed)
         return w->has_spool && w->outage.is_lasting;
     return w->outage.is_on && (op->packet || !pending_op_waits(op));
 }

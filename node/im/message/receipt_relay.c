@@ -29,8 +29,8 @@ static Live__ReceiptOrigin receipt_relay_pack_origin(const struct receipt_relay_
     return m;
 }
 
-static void receipt_relay_answer(struct im_worker *w, struct span sender,
-                                 const struct receipt_relay_origin *origin, bool is_confirmed)
+void receipt_relay_answer(struct im_worker *w, struct span sender,
+                          const struct receipt_relay_origin *origin, bool is_confirmed)
 {
     if (origin->node == w->im->config.node_id) {
         struct actor_msg *msg =
@@ -108,7 +108,7 @@ static void receipt_relay_pass(struct im_worker *w, const struct live_session *t
 
 /* ---- The sender ------------------------------------------------------------------------- */
 
-static bool receipt_relay_fall_back(struct session *s)
+bool receipt_relay_fall_back(struct session *s)
 {
     bool has_any = false;
     TAILQ_EACH (op, &s->ops, entry) {
@@ -127,7 +127,7 @@ static bool receipt_relay_fall_back(struct session *s)
     return has_any;
 }
 
-static void receipt_relay_yield(struct session *s)
+void receipt_relay_yield(struct session *s)
 {
     const struct pending_op *op = TAILQ_FIRST(&s->ops);
     while (op && !op->receipt)
@@ -174,7 +174,7 @@ static struct actor_msg *receipt_relay_msg(const struct session *s, uint64_t n,
     return msg;
 }
 
-static bool receipt_relay_send(struct session *s, uint64_t n, struct packet *p)
+bool receipt_relay_send(struct session *s, uint64_t n, struct packet *p)
 {
     struct im_worker *w = s->worker;
     if (!receipt_relay_is_possible(s, p))
@@ -282,7 +282,7 @@ static void receipt_relay_offer(struct im_worker *w, const struct actor_msg *msg
     }
 }
 
-static void receipt_relay_deliver(struct im_worker *w, const struct actor_msg *msg)
+void receipt_relay_deliver(struct im_worker *w, const struct actor_msg *msg)
 {
     if (msg->kind == ACTOR_MSG_RECEIPT)
         receipt_relay_offer(w, msg);
@@ -290,7 +290,7 @@ static void receipt_relay_deliver(struct im_worker *w, const struct actor_msg *m
         receipt_relay_answered(w, &msg->origin, msg->kind == ACTOR_MSG_CONFIRMED);
 }
 
-static void receipt_relay_receive(struct im_worker *w, uint64_t from, const Live__Note *note)
+void receipt_relay_receive(struct im_worker *w, uint64_t from, const Live__Note *note)
 {
     const Live__Receipt *m = note->body_case == LIVE__NOTE__BODY_RECEIPT ? note->receipt : NULL;
     const Live__ReceiptOrigin *packed = m ? m->origin : note->receipt_answer;
@@ -316,15 +316,4 @@ static void receipt_relay_receive(struct im_worker *w, uint64_t from, const Live
     struct packet *p = packet_of_row(m->stanza, 0);
     receipt_relay_queue(w, s, p, (enum packet_wrap)m->wrap, packed ? &origin : NULL);
     packet_unref(p);
-}
-
-void receipt_relay_open(struct im_worker *w)
-{
-    static const struct receipt_relay relay = {.send = receipt_relay_send,
-                                               .fall_back = receipt_relay_fall_back,
-                                               .yield = receipt_relay_yield,
-                                               .deliver = receipt_relay_deliver,
-                                               .receive = receipt_relay_receive,
-                                               .answer = receipt_relay_answer};
-    w->receipts = &relay;
 }

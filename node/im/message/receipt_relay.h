@@ -34,21 +34,16 @@ struct receipt_relay_origin {
     uint32_t count; /* sessions that are asked to confirm it */
 };
 
-/* The entry points, which the worker's core calls through im_worker.receipts. */
-struct receipt_relay {
-    /* Takes the session's stanza n if it is a receipt that can be relayed. */
-    bool (*send)(struct session *s, uint64_t n, struct packet *p);
-    /* Makes the session's relayed receipts wait for the log, and returns whether it had any.
-     * session_input_pump() proposes them. */
-    bool (*fall_back)(struct session *s);
-    /* The same, only if the session ends or a later stanza needs the log. */
-    void (*yield)(struct session *s);
-    /* Handle ACTOR_MSG_RECEIPT, ACTOR_MSG_CONFIRMED and ACTOR_MSG_DECLINED, and their notes. */
-    void (*deliver)(struct im_worker *w, const struct actor_msg *msg);
-    void (*receive)(struct im_worker *w, uint64_t from, const Live__Note *note);
-    /* Reports to the sender, a bare JID, whether a client has acknowledged the receipt. */
-    void (*answer)(struct im_worker *w, struct span sender,
-                   const struct receipt_relay_origin *origin, bool is_confirmed);
-};
-
-void receipt_relay_open(struct im_worker *w);
+/* Takes the session's stanza n if it is a receipt that can be relayed. */
+bool receipt_relay_send(struct session *s, uint64_t n, struct packet *p);
+/* Makes the session's relayed receipts wait for the log, and returns whether it had any.
+ * session_input_pump() proposes them. */
+bool receipt_relay_fall_back(struct session *s);
+/* The same, only if the session ends or a later stanza needs the log. */
+void receipt_relay_yield(struct session *s);
+/* Handle ACTOR_MSG_RECEIPT, ACTOR_MSG_CONFIRMED and ACTOR_MSG_DECLINED, and their notes. */
+void receipt_relay_deliver(struct im_worker *w, const struct actor_msg *msg);
+void receipt_relay_receive(struct im_worker *w, uint64_t from, const Live__Note *note);
+/* Reports to the sender, a bare JID, whether a client has acknowledged the receipt. */
+void receipt_relay_answer(struct im_worker *w, struct span sender,
+                          const struct receipt_relay_origin *origin, bool is_confirmed);

@@ -15,6 +15,7 @@
 #include "node/im/message/inbox.h"
 #include "node/im/presence/occupation.h"
 #include "node/im/remote/remote_presence.h"
+#include "node/im/room/room_status.h"
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
@@ -319,7 +320,7 @@ static void availability_recompose(struct user *u)
             availability_send(u, l, p->to, p, 0, true);
     }
     for (struct session *s = u->sessions; s; s = s->next)
-        u->worker->statuses.refresh(s, SPAN_NONE);
+        room_status_refresh(s, SPAN_NONE);
 }
 
 void availability_publish(struct user *u, struct span body, bool is_occupied)

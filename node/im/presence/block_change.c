@@ -310,7 +310,7 @@ static void block_change_take_privacy(struct user *u, const Store__FeedRow *row,
 
 /* ---- Interface -------------------------------------------------------------------------- */
 
-static void block_change_take_row(struct user *u, const Store__FeedRow *row, uint64_t index)
+void block_change_apply(struct user *u, const Store__FeedRow *row, uint64_t index)
 {
     if (row->privacy) {
         block_change_take_privacy(u, row, index);
@@ -323,9 +323,7 @@ static void block_change_take_row(struct user *u, const Store__FeedRow *row, uin
                           &(struct block_change){u, span_text(row->removed[i]), index, 0});
 }
 
-/* Handles ACTOR_MSG_BLOCKED, ACTOR_MSG_UNBLOCKED and ACTOR_MSG_HIDDEN. */
-static void block_change_receive(struct im_worker *w, struct span user,
-                                 const struct actor_msg *n)
+void block_change_receive(struct im_worker *w, struct span user, const struct actor_msg *n)
 {
     struct user *u = user_find(w, user);
     const struct span from = n->presence->from;
@@ -344,10 +342,4 @@ static void block_change_receive(struct im_worker *w, struct span user,
                 user_session_blocks(u, &s->live, READ_PRIVACY_PRESENCE_IN, from))
                 session_output_presence(s, n->presence);
     }
-}
-
-void block_change_open(struct im_worker *w)
-{
-    w->block_changed = block_change_take_row;
-    w->block_received = block_change_receive;
 }

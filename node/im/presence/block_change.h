@@ -15,11 +15,8 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/user.h"
 
-/* Sets the worker's callbacks, by which the IM core calls in. */
-void block_change_open(struct im_worker *w);
-
 /* The user's cache already holds the new list. index: of the change. */
-static inline void block_change_apply(struct user *u, const Store__FeedRow *row, uint64_t index)
-{
-    u->worker->block_changed(u, row, index);
-}
+void block_change_apply(struct user *u, const Store__FeedRow *row, uint64_t index);
+
+/* Handles ACTOR_MSG_BLOCKED, ACTOR_MSG_UNBLOCKED and ACTOR_MSG_HIDDEN. */
+void block_change_receive(struct im_worker *w, struct span user, const struct actor_msg *n);

@@ -11,6 +11,7 @@
 #include "node/im/core/user.h"
 #include "node/im/hub/hub_link.h"
 #include "node/im/presence/availability.h"
+#include "node/im/presence/temporary_presence.h"
 #include "proto/presence/stanza_payload.h"
 #include "replication/read/read.h"
 
@@ -241,7 +242,7 @@ void presentity_take_temporary(struct im_worker *w, struct presence *p)
     if (w->is_closing)
         return;
     if (p->kind != PRESENCE_PROBE) {
-        w->temporary.receive(w, p);
+        temporary_presence_receive(w, p);
         return;
     }
     struct presentity_watchers *watchers = hashmap_find(&w->leases.users, user);
@@ -394,7 +395,7 @@ void presentity_all_changed(struct im_worker *w)
     for (size_t position = 0; hashmap_next(&w->publications.users, &position, &user, NULL);)
         if (!user_find(w, user))
             presentity_changed(w, user);
-    w->temporary.refresh(w, SPAN_NONE);
+    temporary_presence_refresh(w, SPAN_NONE);
 }
 
 void presentity_feed_row(struct im_worker *w, const Store__FeedRow *row)
@@ -411,7 +412,7 @@ void presentity_feed_row(struct im_worker *w, const Store__FeedRow *row)
     if (is_account)
         publication_check_user(w, user);
     if (row->kind == STORE__FEED_ROW__KIND__BLOCK)
-        w->temporary.refresh(w, user);
+        temporary_presence_refresh(w, user);
     if ((is_account || is_block || row->kind == STORE__FEED_ROW__KIND__ROSTER) &&
         hashmap_find(&w->leases.users, user))
         presentity_changed(w, user);

@@ -85,7 +85,7 @@ static void temporary_take_resource(struct session *s, struct live_session_watch
         session_output_presence(s, p);
 }
 
-static void temporary_receive(struct im_worker *w, struct presence *p)
+void temporary_presence_receive(struct im_worker *w, struct presence *p)
 {
     const struct user *u = user_find(w, im_bare(p->to));
     struct session *s = u ? u->sessions : NULL;
@@ -212,7 +212,7 @@ static void temporary_start(struct session *s, struct span presentity,
 
 /* ---- Changes in the cluster ------------------------------------------------------------- */
 
-static void temporary_refresh(struct im_worker *w, struct span user)
+void temporary_presence_refresh(struct im_worker *w, struct span user)
 {
     const struct user *u = span_is_none(user) ? NULL : user_find(w, user);
     struct span id;
@@ -228,7 +228,7 @@ static void temporary_refresh(struct im_worker *w, struct span user)
     }
 }
 
-static void temporary_peer_changed(struct im_worker *w, uint64_t peer, bool is_lost)
+void temporary_presence_peer_changed(struct im_worker *w, uint64_t peer, bool is_lost)
 {
     struct span id, presentity;
     void *watch = NULL;
@@ -324,14 +324,6 @@ void temporary_presence_resumed(struct session *s)
         temporary_start(s, presentity, watch);
     }
     (void)temporary_schedule(s);
-}
-
-void temporary_presence_open(struct im_worker *w)
-{
-    w->temporary = (struct temporary_presence){.receive = temporary_receive,
-                                               .refresh = temporary_refresh,
-                                               .peer_changed = temporary_peer_changed,
-                                               .unsubscribe = temporary_presence_unsubscribe};
 }
 
 void temporary_presence_close(struct im_worker *w)

@@ -28,20 +28,11 @@ enum {
     TEMPORARY_PRESENCE_RESOURCES_MAX = 256, /* of one presentity; the excess is not shown */
 };
 
-/* A worker's state. The IM core calls in through the callbacks. */
+/* A worker's state. */
 struct temporary_presence {
     struct hashmap timers; /* by the ids of sessions with subscriptions */
-    /* A resource of a presentity, or its end marker, for the session p->to. */
-    void (*receive)(struct im_worker *w, struct presence *p);
-    /* Probes again for the sessions of a user; SPAN_NONE: of all users. */
-    void (*refresh)(struct im_worker *w, struct span user);
-    /* A peer cluster is unreachable, so its users become unavailable; or it has a new link. */
-    void (*peer_changed)(struct im_worker *w, uint64_t peer, bool is_lost);
-    /* temporary_presence_unsubscribe(). */
-    void (*unsubscribe)(struct session *s, struct span presentity);
 };
 
-void temporary_presence_open(struct im_worker *w);
 void temporary_presence_close(struct im_worker *w);
 
 /* Whether the feature is on, and this bare JID can be a presentity. */
@@ -55,3 +46,10 @@ void temporary_presence_unsubscribe(struct session *s, struct span presentity);
 
 /* Call after a resumption: continues the subscriptions that another node has served. */
 void temporary_presence_resumed(struct session *s);
+
+/* A resource of a presentity, or its end marker, for the session p->to. */
+void temporary_presence_receive(struct im_worker *w, struct presence *p);
+/* Probes again for the sessions of a user; SPAN_NONE: of all users. */
+void temporary_presence_refresh(struct im_worker *w, struct span user);
+/* A peer cluster is unreachable, so its users become unavailable; or it has a new link. */
+void temporary_presence_peer_changed(struct im_worker *w, uint64_t peer, bool is_lost);

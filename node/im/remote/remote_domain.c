@@ -19,23 +19,23 @@
 
 /* A worker's state for one remote domain. Entries of removed domains are not freed, because
  * there are few. */
-struct gate_place {
+struct remote_domain_place {
     char *domain;
-    struct gate *here; /* NULL: this node has no connection */
+    struct remote_domain *here; /* NULL: this node has no connection */
     struct {
         uint64_t id, epoch;
     } nodes[REMOTE_DOMAIN_NODES_MAX]; /* the nodes with a connection; id 0: free slot */
-    struct remote_input_queue ops;    /* from the gate */
-    struct remote_outbox queue;       /* to the gate */
+    struct remote_input_queue ops;    /* from the connection */
+    struct remote_outbox queue;       /* to the connection */
     bool is_held;
     bool is_reached; /* some node has a connection */
     bool is_serving; /* this node's connection is the active one */
 };
 
-struct gate {
+struct remote_domain {
     struct im_worker *worker;
-    struct gate_place *place;
-    const struct gate_frontend *frontend;
+    struct remote_domain_place *place;
+    const struct remote_domain_frontend *frontend;
     void *arg;
 };
 
@@ -55,9 +55,9 @@ static void remote_domain_counted(void *arg);
 static void remote_domain_pass(void *arg, struct actor_msg *n);
 static void remote_domain_hand(void *arg, const struct packet *p);
 
-static struct gate_place *remote_domain_place(struct im_worker *w, struct span domain)
+static struct remote_domain_place *remote_domain_place(struct im_worker *w, struct span domain)
 {
-    struct gate_place *place = hashmap_find(&w->gates, domain);
+    struct remote_domain_place *place = hashmap_find(&w->remote_domains, domain);
     if (!place) {
         place = mem_zeroed(1, sizeof(*place));
         place->domain = mem_text(domain.ptr, domain.size);
@@ -68,24 +68,24 @@ static struct gate_place *remote_domain_place(struct im_worker *w, struct span d
         remote_outbox_open(&place->queue, w, place->domain);
         place->queue.hand = remote_domain_hand;
         place->queue.arg = place;
-        (void)hashmap_set(&w->gates, span_text(place->domain), place);
+        (void)hashmap_set(&w->remote_domains, span_text(place->domain), place);
     }
     return place;
 }
 
 static void remote_domain_send_note(struct im_worker *w, uint64_t to, struct span user,
-                                    Live__RemoteDomain *gate, uint64_t after_index)
+                                    Live__RemoteDomain *remote, uint64_t after_index)
 {
     Live__Note note = LIVE__NOTE__INIT;
     note.after_index = after_index;
     note.body_case = LIVE__NOTE__BODY_REMOTE_DOMAIN;
-    note.remote_domain = gate;
+    note.remote_domain = remote;
     if (w->is_open && !w->is_closing && w->peer_count > 0)
         live_send_note(w, to, user, &note);
 }
 
 static void remote_domain_notify_place(struct im_worker *w, uint64_t to,
-                                       const struct gate_place *place)
+                                       const struct remote_domain_place *place)
 {
     Live__RemoteDomain news = LIVE__REMOTE_DOMAIN__INIT;
     news.is_news = true;
@@ -97,12 +97,13 @@ static void remote_domain_notify_place(struct im_worker *w, uint64_t to,
 void remote_domain_notify(struct im_worker *w, uint64_t to)
 {
     void *value = NULL;
-    for (size_t position = 0; hashmap_next(&w->gates, &position, NULL, &value);)
+    for (size_t position = 0; hashmap_next(&w->remote_domains, &position, NULL, &value);)
         remote_domain_notify_place(w, to, value);
 }
 
 /* The node with the active connection, or 0 if the domain is unreachable. */
-static uint64_t remote_domain_node(const struct im_worker *w, const struct gate_place *place)
+static uint64_t remote_domain_node(const struct im_worker *w,
+                                   const struct remote_domain_place *place)
 {
     uint64_t node = place->here ? w->im->config.node_id : 0;
     for (size_t i = 0; i < REMOTE_DOMAIN_NODES_MAX; i++) {
@@ -116,7 +117,8 @@ static uint64_t remote_domain_node(const struct im_worker *w, const struct gate_
 uint64_t remote_domain_where(const struct im_worker *w, struct span address)
 {
     char key[IM_PEER_KEY_SIZE];
-    const struct gate_place *place = hashmap_find(&w->gates, im_actor(w->im, address, key));
+    const struct remote_domain_place *place =
+        hashmap_find(&w->remote_domains, im_actor(w->im, address, key));
     return place ? remote_domain_node(w, place) : 0;
 }
 
@@ -127,7 +129,7 @@ static bool remote_domain_is_peer(const char *key)
 
 /* Updates the domain's state and notifies local users. opened_at: the node with a new
  * connection, or 0 if one was closed. */
-static void remote_domain_changed(struct im_worker *w, struct gate_place *place,
+static void remote_domain_changed(struct im_worker *w, struct remote_domain_place *place,
                                   uint64_t opened_at)
 {
     const uint64_t node = remote_domain_node(w, place);
@@ -145,14 +147,14 @@ static void remote_domain_changed(struct im_worker *w, struct gate_place *place,
 void remote_domain_peers_changed(struct im_worker *w)
 {
     void *value = NULL;
-    for (size_t position = 0; hashmap_next(&w->gates, &position, NULL, &value);)
+    for (size_t position = 0; hashmap_next(&w->remote_domains, &position, NULL, &value);)
         remote_domain_changed(w, value, 0);
 }
 
 static void remote_domain_receive_news(struct im_worker *w, uint64_t from,
                                        const Live__Note *note)
 {
-    struct gate_place *place = remote_domain_place(w, span_text(note->user));
+    struct remote_domain_place *place = remote_domain_place(w, span_text(note->user));
     const Live__RemoteDomain *news = note->remote_domain;
     size_t at = 0, free_at = REMOTE_DOMAIN_NODES_MAX;
     for (; at < REMOTE_DOMAIN_NODES_MAX && place->nodes[at].id != from; at++)
@@ -166,11 +168,11 @@ static void remote_domain_receive_news(struct im_worker *w, uint64_t from,
     remote_domain_changed(w, place, news->is_open ? from : 0);
 }
 
-/* ---- To a gate -------------------------------------------------------------------------- */
+/* ---- To a connection -------------------------------------------------------------------- */
 
-/* Sends a packet to the gate. may_pass: it may be forwarded to the active node, which first
- * applies the log up to n->after_index. */
-static void remote_domain_packet(struct im_worker *w, struct gate_place *place,
+/* Sends a packet to the connection. may_pass: it may be forwarded to the active node, which
+ * first applies the log up to n->after_index. */
+static void remote_domain_packet(struct im_worker *w, struct remote_domain_place *place,
                                  const struct actor_msg *n, bool may_pass)
 {
     const uint64_t node = may_pass ? remote_domain_node(w, place) : 0;
@@ -178,12 +180,12 @@ static void remote_domain_packet(struct im_worker *w, struct gate_place *place,
     if (place->here && (!may_pass || node == w->im->config.node_id)) {
         place->here->frontend->packet(place->here->arg, n->packet, reason);
     } else if (node) {
-        Live__RemoteDomain gate = LIVE__REMOTE_DOMAIN__INIT;
+        Live__RemoteDomain remote = LIVE__REMOTE_DOMAIN__INIT;
         struct packet_row row;
         packet_borrow_row(n->packet, &row);
-        gate.stanza = &row.message;
-        gate.reason = packet_borrowed(span_text(reason));
-        remote_domain_send_note(w, node, span_text(place->domain), &gate, n->after_index);
+        remote.stanza = &row.message;
+        remote.reason = packet_borrowed(span_text(reason));
+        remote_domain_send_note(w, node, span_text(place->domain), &remote, n->after_index);
     } else if (!reason &&
                (!remote_domain_is_peer(place->domain) || packet_is_request(n->packet))) {
         delivery_bounce(w, n->packet,
@@ -193,25 +195,25 @@ static void remote_domain_packet(struct im_worker *w, struct gate_place *place,
     }
 }
 
-static void remote_domain_presence(struct im_worker *w, struct gate_place *place,
+static void remote_domain_presence(struct im_worker *w, struct remote_domain_place *place,
                                    struct presence *p, bool may_pass)
 {
-    /* Every node has all presence, and sends it to its own gate. */
+    /* Every node has all presence, and sends it to its own connection. */
     const bool is_broadcast = p->kind == PRESENCE_AVAILABLE || p->kind == PRESENCE_UNAVAILABLE;
     const uint64_t node = may_pass && !is_broadcast ? remote_domain_node(w, place) : 0;
     if (place->here && (node == 0 || node == w->im->config.node_id)) {
         place->here->frontend->presence(place->here->arg, p);
     } else if (node) {
-        Live__RemoteDomain gate = LIVE__REMOTE_DOMAIN__INIT;
+        Live__RemoteDomain remote = LIVE__REMOTE_DOMAIN__INIT;
         Live__Presence presence;
         live_session_fill_presence(p, &presence);
-        gate.presence = &presence;
-        remote_domain_send_note(w, node, span_text(place->domain), &gate, 0);
+        remote.presence = &presence;
+        remote_domain_send_note(w, node, span_text(place->domain), &remote, 0);
     }
 }
 
 /* Addresses a broadcast presence or a probe to one contact, and sends it. */
-static void remote_domain_presence_to(struct im_worker *w, struct gate_place *place,
+static void remote_domain_presence_to(struct im_worker *w, struct remote_domain_place *place,
                                       struct span to, const struct actor_msg *n)
 {
     struct presence fields = *n->presence;
@@ -226,13 +228,13 @@ static void remote_domain_presence_to(struct im_worker *w, struct gate_place *pl
     presence_unref(p);
 }
 
-/* Every node reads the event from its feed, and sends it to its own gate. */
-static void remote_domain_event(const struct gate *gate, struct span to,
+/* Every node reads the event from its feed, and sends it to its own connection. */
+static void remote_domain_event(const struct remote_domain *remote, struct span to,
                                 const struct packet *event)
 {
     struct packet fields = *event;
     fields.to = to;
-    gate->frontend->packet(gate->arg, &fields, NULL);
+    remote->frontend->packet(remote->arg, &fields, NULL);
 }
 
 void remote_domain_take(struct im_worker *w, struct span to, const struct actor_msg *n)
@@ -241,8 +243,8 @@ void remote_domain_take(struct im_worker *w, struct span to, const struct actor_
     const struct span domain = im_actor(w->im, to, key);
     /* Allocate no state for a domain that is not configured. */
     const bool is_known =
-        hashmap_find(&w->gates, domain) || im_realm(w->im, to) != ROUTING_ELSEWHERE;
-    struct gate_place *place = is_known ? remote_domain_place(w, domain) : NULL;
+        hashmap_find(&w->remote_domains, domain) || im_realm(w->im, to) != ROUTING_ELSEWHERE;
+    struct remote_domain_place *place = is_known ? remote_domain_place(w, domain) : NULL;
     if (!place && n->kind == ACTOR_MSG_PACKET)
         delivery_bounce(w, n->packet, "remote-server-not-found");
     if (!place)
@@ -262,14 +264,15 @@ void remote_domain_answer(struct im_worker *w, struct packet *p)
 
 static void remote_domain_hand(void *arg, const struct packet *p)
 {
-    const struct gate *gate = ((const struct gate_place *)arg)->here;
-    gate->frontend->packet(gate->arg, p, NULL);
+    const struct remote_domain *remote = ((const struct remote_domain_place *)arg)->here;
+    remote->frontend->packet(remote->arg, p, NULL);
 }
 
 void remote_domain_row(struct im_worker *w, uint64_t index, const Store__FeedRow *row,
                        const Store__MessageRow *message)
 {
-    struct gate_place *place = hashmap_find(&w->gates, routing_domain(span_text(row->user)));
+    struct remote_domain_place *place =
+        hashmap_find(&w->remote_domains, routing_domain(span_text(row->user)));
     if (!place || !place->is_serving)
         return;
     struct packet *p = message ? packet_of_row(message, index) : NULL;
@@ -288,7 +291,7 @@ void remote_domain_introduce(struct im_worker *w, uint64_t node, struct span use
                              struct span contact)
 {
     const struct presence fields = {.kind = PRESENCE_PROBE, .from = contact, .to = user};
-    Live__RemoteDomain gate = LIVE__REMOTE_DOMAIN__INIT;
+    Live__RemoteDomain remote = LIVE__REMOTE_DOMAIN__INIT;
     Live__Presence presence;
     if (node == w->im->config.node_id) {
         availability_probed(w, user, contact, 0);
@@ -296,15 +299,16 @@ void remote_domain_introduce(struct im_worker *w, uint64_t node, struct span use
     }
     struct presence *probe = presence_new(&fields);
     live_session_fill_presence(probe, &presence);
-    gate.presence = &presence;
-    remote_domain_send_note(w, node, user, &gate, 0);
+    remote.presence = &presence;
+    remote_domain_send_note(w, node, user, &remote, 0);
     presence_unref(probe);
 }
 
 void remote_domain_show(struct im_worker *w, uint64_t peer, const Peering__Presence *presence)
 {
     char key[IM_PEER_KEY_SIZE];
-    const struct gate_place *place = hashmap_find(&w->gates, im_peer_key(peer, key));
+    const struct remote_domain_place *place =
+        hashmap_find(&w->remote_domains, im_peer_key(peer, key));
 
     if (place && place->here && place->here->frontend->received)
         place->here->frontend->received(place->here->arg, presence);
@@ -312,7 +316,7 @@ void remote_domain_show(struct im_worker *w, uint64_t peer, const Peering__Prese
 
 /* ---- From other nodes ------------------------------------------------------------------- */
 
-/* Handles presence or a probe for a local user from another node's gate. */
+/* Handles presence or a probe for a local user from another node's connection. */
 static void remote_domain_received_for_user(struct im_worker *w, struct span user,
                                             struct presence *p)
 {
@@ -325,33 +329,34 @@ static void remote_domain_received_for_user(struct im_worker *w, struct span use
 void remote_domain_received(struct im_worker *w, uint64_t from, const Live__Note *note)
 {
     const struct span user = span_text(note->user);
-    const Live__RemoteDomain *gate = note->remote_domain;
-    struct presence *presence = live_session_presence(gate->presence);
-    if (gate->peer) {
+    const Live__RemoteDomain *remote = note->remote_domain;
+    struct presence *presence = live_session_presence(remote->presence);
+    if (remote->peer) {
         im_set_peered(w->im);
-        remote_peer_spread_here(w, gate->peer, span_of(gate->frame.data, gate->frame.len),
+        remote_peer_spread_here(w, remote->peer, span_of(remote->frame.data, remote->frame.len),
                                 note->after_index);
     } else if (im_is_local(w->im, user)) {
         remote_domain_received_for_user(w, user, presence);
-    } else if (gate->is_news) {
+    } else if (remote->is_news) {
         remote_domain_receive_news(w, from, note);
     } else if (presence) {
         remote_domain_presence(w, remote_domain_place(w, user), presence, false);
-    } else if (gate->stanza) {
-        const struct actor_msg n = {.kind = *gate->reason ? ACTOR_MSG_BOUNCE : ACTOR_MSG_PACKET,
-                                    .packet = packet_of_row(gate->stanza, 0),
-                                    .reason = packet_reason(gate->reason)};
+    } else if (remote->stanza) {
+        const struct actor_msg n = {.kind =
+                                        *remote->reason ? ACTOR_MSG_BOUNCE : ACTOR_MSG_PACKET,
+                                    .packet = packet_of_row(remote->stanza, 0),
+                                    .reason = packet_reason(remote->reason)};
         remote_domain_packet(w, remote_domain_place(w, user), &n, false);
         packet_unref(n.packet);
     }
     presence_unref(presence);
 }
 
-/* ---- From a gate ------------------------------------------------------------------------ */
+/* ---- From a connection ------------------------------------------------------------------ */
 
 static void remote_domain_counted(void *arg)
 {
-    struct gate_place *place = arg;
+    struct remote_domain_place *place = arg;
     const bool is_held = place->ops.count >=
                          (place->is_held ? REMOTE_DOMAIN_OPS_MAX / 2 : REMOTE_DOMAIN_OPS_MAX);
     if (is_held != place->is_held && place->here)
@@ -363,19 +368,19 @@ static void remote_domain_counted(void *arg)
  * sessions on all nodes. */
 static void remote_domain_pass(void *arg, struct actor_msg *n)
 {
-    const struct gate_place *place = arg;
+    const struct remote_domain_place *place = arg;
     struct im_worker *w = place->ops.worker;
-    Live__RemoteDomain gate = LIVE__REMOTE_DOMAIN__INIT;
+    Live__RemoteDomain remote = LIVE__REMOTE_DOMAIN__INIT;
     Live__Presence presence;
     if (n->kind == ACTOR_MSG_PRESENCE && im_is_local(w->im, n->presence->to)) {
         live_session_fill_presence(n->presence, &presence);
-        gate.presence = &presence;
-        remote_domain_send_note(w, 0, im_bare(n->presence->to), &gate, n->after_index);
+        remote.presence = &presence;
+        remote_domain_send_note(w, 0, im_bare(n->presence->to), &remote, n->after_index);
     }
     actor_msg_send(w, n);
 }
 
-void remote_domain_send(struct gate *g, struct packet *p)
+void remote_domain_send(struct remote_domain *g, struct packet *p)
 {
     struct im_worker *w = g->worker;
     if (!w->is_open || w->is_closing)
@@ -387,7 +392,7 @@ void remote_domain_send(struct gate *g, struct packet *p)
         remote_input_live(&g->place->ops, actor_msg_of_packet(p));
 }
 
-void remote_domain_send_presence(struct gate *g, struct presence *p)
+void remote_domain_send_presence(struct remote_domain *g, struct presence *p)
 {
     struct im_worker *w = g->worker;
     if (!w->is_open || w->is_closing)
@@ -406,13 +411,14 @@ void remote_domain_send_presence(struct gate *g, struct presence *p)
 
 /* ---- Lifecycle -------------------------------------------------------------------------- */
 
-struct gate *remote_domain_open(struct im_worker *w, struct span domain,
-                                const struct gate_frontend *frontend, void *arg)
+struct remote_domain *remote_domain_open(struct im_worker *w, struct span domain,
+                                         const struct remote_domain_frontend *frontend,
+                                         void *arg)
 {
-    struct gate *g = mem_zeroed(1, sizeof(*g));
-    struct gate_place *place = remote_domain_place(w, domain);
-    const struct gate *former = place->here;
-    *g = (struct gate){.worker = w, .place = place, .frontend = frontend, .arg = arg};
+    struct remote_domain *g = mem_zeroed(1, sizeof(*g));
+    struct remote_domain_place *place = remote_domain_place(w, domain);
+    const struct remote_domain *former = place->here;
+    *g = (struct remote_domain){.worker = w, .place = place, .frontend = frontend, .arg = arg};
     place->here = g;
     if (former && former->frontend->replaced)
         former->frontend->replaced(former->arg);
@@ -423,7 +429,7 @@ struct gate *remote_domain_open(struct im_worker *w, struct span domain,
     return g;
 }
 
-void remote_domain_close(struct gate *g)
+void remote_domain_close(struct remote_domain *g)
 {
     if (g->place->here == g) {
         g->place->here = NULL;
@@ -436,18 +442,18 @@ void remote_domain_close(struct gate *g)
 void remote_domain_stop(struct im_worker *w)
 {
     void *value = NULL;
-    for (size_t position = 0; hashmap_next(&w->gates, &position, NULL, &value);)
-        remote_outbox_done(&((struct gate_place *)value)->queue);
+    for (size_t position = 0; hashmap_next(&w->remote_domains, &position, NULL, &value);)
+        remote_outbox_done(&((struct remote_domain_place *)value)->queue);
 }
 
 void remote_domain_done(struct im_worker *w)
 {
     void *value = NULL;
-    for (size_t position = 0; hashmap_next(&w->gates, &position, NULL, &value);) {
-        struct gate_place *place = value;
+    for (size_t position = 0; hashmap_next(&w->remote_domains, &position, NULL, &value);) {
+        struct remote_domain_place *place = value;
         assert(!place->here);
         free(place->domain);
         free(place);
     }
-    hashmap_done(&w->gates);
+    hashmap_done(&w->remote_domains);
 }

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Remote domains: domains served by an external component that is connected to one or more
- * nodes. A gate is one such connection. The settings `component.DOMAIN` define the domains
- * (replication/read/routing.h).
+ * nodes. A struct remote_domain is one such connection. The settings `component.DOMAIN` define
+ * the domains (replication/read/routing.h).
  *
  * A domain hashes to a worker like a user does, and on every node that worker knows which nodes
  * have a connection. The connection on the lowest node id is active and receives messages,
  * requests and subscriptions; the others are standbys. Presence is sent by each node to its own
- * gate, as it is to sessions.
+ * connection, as it is to sessions.
  *
- * Archived messages and subscription stanzas reach a gate through the log, so they can come
- * from any node and arrive only once committed (remote_outbox.h). Stanzas for an unreachable
- * domain are refused with remote-server-timeout. Messages from a gate to local users are stored
- * like any others (remote_input.h).
+ * Archived messages and subscription stanzas reach a connection through the log, so they can
+ * come from any node and arrive only once committed (remote_outbox.h). Stanzas for an
+ * unreachable domain are refused with remote-server-timeout. Messages from a connection to
+ * local users are stored like any others (remote_input.h).
  *
- * A peer cluster has a gate, too, under its key (im_peer_key()) and only for outbound transient
- * stanzas. Only IQs bounce while it has none (node/peering/peering_link.h).
+ * A peer cluster has a connection, too, under its key (im_peer_key()) and only for outbound
+ * transient stanzas. Only IQs bounce while it has none (node/peering/peering_link.h).
  *
  * Threads: the domain's worker; remote_domain_each() from any thread. */
 #pragma once
@@ -26,7 +26,7 @@
 #include "presenced/live/v1/live.pb-c.h"
 #include "presenced/peering/v1/peering.pb-c.h"
 
-struct gate;
+struct remote_domain;
 struct im;
 struct im_worker;
 struct actor_msg;
@@ -36,12 +36,12 @@ struct presence;
 enum {
     REMOTE_DOMAIN_NODES_MAX = 8, /* nodes with a connection for one domain */
     REMOTE_DOMAIN_OPS_MAX =
-        256, /* inbound stanzas in progress (remote_input.h); then the gate waits */
+        256, /* inbound stanzas in progress (remote_input.h); then the connection waits */
 };
 
-/* Callbacks of a gate's protocol side. They must not close the gate reentrantly. */
-struct gate_frontend {
-    /* reason: NULL, or why a packet from this gate bounced (frontend.h). */
+/* Callbacks of a connection's protocol side. They must not close the connection reentrantly. */
+struct remote_domain_frontend {
+    /* reason: NULL, or why a packet from this connection bounced (frontend.h). */
     void (*packet)(void *arg, const struct packet *p, const char *reason);
     void (*presence)(void *arg, const struct presence *p);
     void (*window)(void *arg, bool is_open);
@@ -54,17 +54,18 @@ struct gate_frontend {
 void remote_domain_each(const struct im *im, bool (*each)(struct span domain, void *arg),
                         void *arg);
 
-struct gate *remote_domain_open(struct im_worker *w, struct span domain,
-                                const struct gate_frontend *frontend, void *arg);
-void remote_domain_close(struct gate *g);
+struct remote_domain *remote_domain_open(struct im_worker *w, struct span domain,
+                                         const struct remote_domain_frontend *frontend,
+                                         void *arg);
+void remote_domain_close(struct remote_domain *g);
 
-/* Calls received() if this worker has the peer's gate. */
+/* Calls received() if this worker has the peer's connection. */
 void remote_domain_show(struct im_worker *w, uint64_t peer, const Peering__Presence *presence);
 
-/* Routes a stanza from the gate; p is borrowed. The sender must be in the gate's domain.
- * Messages may go to local users and to other gates. */
-void remote_domain_send(struct gate *g, struct packet *p);
-void remote_domain_send_presence(struct gate *g, struct presence *p);
+/* Routes a stanza from the connection; p is borrowed. The sender must be in the connection's
+ * domain. Messages may go to local users and to other connections. */
+void remote_domain_send(struct remote_domain *g, struct packet *p);
+void remote_domain_send_presence(struct remote_domain *g, struct presence *p);
 
 /* Sends the server's own reply to a remote entity; p is borrowed. */
 void remote_domain_answer(struct im_worker *w, struct packet *p);
@@ -77,14 +78,15 @@ void remote_domain_take(struct im_worker *w, struct span to, const struct actor_
 /* Handles a MESSAGE or SUBSCRIPTION feed row for a remote JID. message may be NULL. */
 void remote_domain_row(struct im_worker *w, uint64_t index, const Store__FeedRow *row,
                        const Store__MessageRow *message);
-/* Sends a node's gate the presence of a user of this worker that the contact may see. */
+/* Sends a node's connection the presence of a user of this worker that the contact may see. */
 void remote_domain_introduce(struct im_worker *w, uint64_t node, struct span user,
                              struct span contact);
-/* Handles a note about gates from another node. */
+/* Handles a note about connections from another node. */
 void remote_domain_received(struct im_worker *w, uint64_t from, const Live__Note *note);
-/* Sends a node the list of gates that are open here. */
+/* Sends a node the list of connections that are open here. */
 void remote_domain_notify(struct im_worker *w, uint64_t to);
-/* Another node, and with it its gates, was lost or has returned. */
+/* Another node, and with it its connections, was lost or has returned. */
 void remote_domain_peers_changed(struct im_worker *w);
-void remote_domain_stop(struct im_worker *w); /* afterwards nothing of the gates is in flight */
+void remote_domain_stop(
+    struct im_worker *w); /* afterwards nothing of the connections is in flight */
 void remote_domain_done(struct im_worker *w);

@@ -25,7 +25,7 @@ struct remote_input {
     struct presence *presence; /* a subscription stanza, or NULL */
     struct actor_msg *msg;     /* a transient stanza, or NULL */
     struct order_barrier_wait barrier;
-    bool is_flying, is_done; /* durable stanzas: proposed, answered */
+    bool is_proposed, is_done; /* durable stanzas: proposed, answered */
 };
 
 static struct remote_input *remote_input_new(struct remote_input_queue *q)
@@ -117,7 +117,7 @@ static bool remote_input_is_held(struct remote_input *op)
 {
     const struct remote_input_queue *q = op->queue;
     op->barrier.over = remote_input_passed;
-    return !op->is_flying && !op->is_done &&
+    return !op->is_proposed && !op->is_done &&
            order_barrier_holds(&op->barrier, &q->barrier_log, q->worker, SPAN_NONE, op->target);
 }
 
@@ -129,9 +129,9 @@ static bool remote_input_propose(struct remote_input *op)
     const int rc = replica_propose(im_replica(w->im), &op->proposal);
     if (rc < 0)
         op->proposal.rc = rc;
-    op->is_flying = rc == 0;
-    w->pending += op->is_flying;
-    return op->is_flying;
+    op->is_proposed = rc == 0;
+    w->pending += op->is_proposed;
+    return op->is_proposed;
 }
 
 /* Advances the stanzas for one JID. A transient stanza is sent when no earlier stanza is
@@ -157,7 +157,7 @@ static void remote_input_advance(struct remote_input_queue *q, struct span addre
             order_barrier_record(&q->barrier_log, q->worker, target, false);
             q->pass(q->arg, STEAL(op->msg));
             remote_input_free(op);
-        } else if (!op->is_done && (op->is_flying || remote_input_propose(op))) {
+        } else if (!op->is_done && (op->is_proposed || remote_input_propose(op))) {
             is_behind = true;
             is_behind_transient = remote_input_is_transient(op);
         } else {

@@ -12,6 +12,7 @@
 #include "node/im/hub/hub_contact.h"
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
+#include "node/im/presence/temporary_presence.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/stream/session_output.h"
 
@@ -242,7 +243,7 @@ void remote_peer_watch(struct im_worker *w, uint64_t outage_ms)
         if (peer->is_silent || im_worker_now_ms(w) - peer->heard_ms < outage_ms)
             continue;
         peer->is_silent = true;
-        w->temporary.peer_changed(w, peer->id, true);
+        temporary_presence_peer_changed(w, peer->id, true);
         remote_peer_withdraw(w, peer, REMOTE_WITHDRAW_ALL);
     }
 }
@@ -296,7 +297,7 @@ static void remote_peer_take(struct im_worker *w, uint64_t id, const Peering__Fr
     if (peer->is_silent && peer->snapshot == frame->snapshot)
         remote_peer_probe_all(w, id);
     if (peer->is_silent || peer->snapshot != frame->snapshot)
-        w->temporary.peer_changed(w, id, false);
+        temporary_presence_peer_changed(w, id, false);
     peer->is_silent = false;
     if (peer->snapshot >> 32 != frame->snapshot >> 32)
         peer->other_ms = peer->frame_ms;
@@ -354,15 +355,15 @@ void remote_peer_spread_here(struct im_worker *w, uint64_t peer, struct span fra
 void remote_peer_spread(struct im_worker *w, uint64_t peer, struct span frame,
                         uint64_t after_index)
 {
-    Live__RemoteDomain gate = LIVE__REMOTE_DOMAIN__INIT;
+    Live__RemoteDomain remote = LIVE__REMOTE_DOMAIN__INIT;
     Live__Note note = LIVE__NOTE__INIT;
     char key[IM_PEER_KEY_SIZE];
 
-    gate.peer = peer;
-    gate.frame = (ProtobufCBinaryData){frame.size, UNCONST(frame.ptr)};
+    remote.peer = peer;
+    remote.frame = (ProtobufCBinaryData){frame.size, UNCONST(frame.ptr)};
     note.after_index = after_index;
     note.body_case = LIVE__NOTE__BODY_REMOTE_DOMAIN;
-    note.remote_domain = &gate;
+    note.remote_domain = &remote;
     if (w->peer_count > 0)
         live_send_note(w, 0, im_peer_key(peer, key), &note);
     remote_peer_spread_here(w, peer, frame, after_index);

@@ -14,6 +14,7 @@
 #include "node/im/core/user.h"
 #include "node/im/room/room_catchup.h"
 #include "node/im/room/room_join.h"
+#include "node/im/room/room_status.h"
 #include "node/im/stream/session_output.h"
 #include "replication/commit_interest.h"
 #include "replication/read/read_room.h"
@@ -55,7 +56,7 @@ static struct occupancy_room *occupancy_made_room(struct im_worker *w, struct sp
 
 struct occupancy *occupancy_find(const struct session *s, struct span room)
 {
-    struct occupancy *at = s->attendances;
+    struct occupancy *at = s->occupancies;
     while (at && !span_is(room, at->room->name))
         at = at->next_entered;
     return at;
@@ -71,8 +72,8 @@ static struct occupancy *occupancy_add(struct session *s, struct span room,
         at->room = occupancy_made_room(s->worker, room);
         at->next = at->room->first;
         at->room->first = at;
-        at->next_entered = s->attendances;
-        s->attendances = at;
+        at->next_entered = s->occupancies;
+        s->occupancies = at;
     }
     occupancy_set_left(s, room, false);
     free(at->nick);
@@ -85,7 +86,7 @@ static struct occupancy *occupancy_add(struct session *s, struct span room,
 static void occupancy_remove(struct occupancy *at)
 {
     struct occupancy_room *room = at->room;
-    CHAIN_REMOVE(&at->session->attendances, at, next_entered);
+    CHAIN_REMOVE(&at->session->occupancies, at, next_entered);
     CHAIN_REMOVE(&room->first, at, next);
     if (!room->first) {
         hashmap_remove(&at->session->worker->rooms, span_text(room->name));
@@ -115,8 +116,8 @@ void occupancy_set_left(struct session *s, struct span room, bool has_left)
 
 void occupancy_forget(struct session *s)
 {
-    while (s->attendances)
-        occupancy_remove(s->attendances);
+    while (s->occupancies)
+        occupancy_remove(s->occupancies);
 }
 
 void occupancy_restore(struct session *s)
@@ -426,13 +427,13 @@ static void occupancy_refresh(struct im_worker *w, struct session *s, const Stor
     const struct occupancy_room *room = occupancy_find_room(w, name);
 
     if (s)
-        w->statuses.refresh(s, name);
+        room_status_refresh(s, name);
     if (!room || !row->room->occupant->peer ||
         row->room->cause != STORE__ROOM_EVENT__CAUSE__ENTERED || !room->row ||
         room->row->host_peer)
         return;
     for (const struct occupancy *at = room->first; at; at = at->next)
-        w->statuses.refresh(at->session, name);
+        room_status_refresh(at->session, name);
 }
 
 static void occupancy_occupant(struct im_worker *w, uint64_t index, const Store__FeedRow *row)

@@ -11,6 +11,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/room/occupancy.h"
 #include "node/im/room/room_join.h"
+#include "node/im/room/room_status.h"
 #include "node/im/session/takeover.h"
 #include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
@@ -145,7 +146,7 @@ static bool room_catchup_occupant(const Store__RoomOccupantRow *row, void *arg)
 void room_catchup_changes(struct session *s, uint64_t after)
 {
     room_catchup_departures(s, after, NULL);
-    for (const struct occupancy *at = s->attendances; at; at = at->next_entered) {
+    for (const struct occupancy *at = s->occupancies; at; at = at->next_entered) {
         struct room_catchup_walk walk = {at, after};
         Store__RoomOccupantRow *own = NULL;
         if (at->is_welcomed)
@@ -233,7 +234,7 @@ void room_catchup_open(struct room_catchup *a, struct session *s,
     int rc = 0;
     *a = (struct room_catchup){.session = s, .sent = sent};
     occupancy_restore(s);
-    for (struct occupancy *at = s->attendances; at && rc >= 0; at = at->next_entered) {
+    for (struct occupancy *at = s->occupancies; at && rc >= 0; at = at->next_entered) {
         const bool knows = at->entered <= sent->position || takeover_has(sent, at->entered);
         const uint64_t after = MAX(at->entered, sent->position);
         if (!knows) { /* after an earlier join the client may still list departed occupants */
@@ -245,7 +246,7 @@ void room_catchup_open(struct room_catchup *a, struct session *s,
     }
     if (rc < 0)
         log_error("im: room messages cannot be read", LOG_SPAN("user", s->live.bare));
-    if (s->attendances)
+    if (s->occupancies)
         room_catchup_add_overtaken(a);
     if (a->count)
         qsort(a->messages, a->count, sizeof(*a->messages), room_catchup_order);
@@ -319,7 +320,7 @@ void room_catchup_resync(struct im_worker *w)
         room_catchup_open(&missed, s, &sent, position);
         room_catchup_close(&missed);
         room_catchup_changes(s, position);
-        w->statuses.refresh(s, SPAN_NONE);
+        room_status_refresh(s, SPAN_NONE);
     }
     w->feed.position = position;
 }

@@ -73,7 +73,7 @@ static bool room_status_is_overtaken(const struct im_worker *w, const struct act
 }
 
 /* The store may be ahead of the feed. The event for a newer row brings the status with it. */
-static void room_status_deliver(struct im_worker *w, const struct actor_msg *msg)
+void room_status_deliver(struct im_worker *w, const struct actor_msg *msg)
 {
     const struct occupancy_room *room = occupancy_find_room(w, msg->packet->room);
     CLEANUP(room_status_free_occupant) Store__RoomOccupantRow *row = NULL;
@@ -209,11 +209,11 @@ static void room_status_refresh_one(struct session *s, const struct occupancy *a
         room_status_store(s, room, row, e->body);
 }
 
-static void room_status_refresh(struct session *s, struct span room)
+void room_status_refresh(struct session *s, struct span room)
 {
     if (!s->worker->has_level_3 || s->is_ending)
         return;
-    for (const struct occupancy *at = s->attendances; at; at = at->next_entered)
+    for (const struct occupancy *at = s->occupancies; at; at = at->next_entered)
         if (span_is_none(room) || span_is(room, at->room->name))
             room_status_refresh_one(s, at);
 }
@@ -251,7 +251,7 @@ static bool room_status_is_from_former_owner(const struct im_worker *w, struct s
 }
 
 /* A stanza that the client resends after a resumption may be older than the row. */
-static void room_status_publish(struct session *s, const struct actor_msg *msg)
+void room_status_publish(struct session *s, const struct actor_msg *msg)
 {
     CLEANUP(room_status_free_occupant) Store__RoomOccupantRow *row = NULL;
     struct im_worker *w = s->worker;
@@ -276,7 +276,7 @@ static void room_status_publish(struct session *s, const struct actor_msg *msg)
         room_status_refresh_one(s, at);
 }
 
-static void room_status_receive(struct im_worker *w, const Live__Note *note)
+void room_status_receive(struct im_worker *w, const Live__Note *note)
 {
     CLEANUP(room_status_free_occupant) Store__RoomOccupantRow *row = NULL;
     const Live__RoomStatus *m = note->room_status;
@@ -388,10 +388,6 @@ bool room_status_send(struct session *s, uint64_t n, struct packet *p, bool is_s
 
 void room_status_open(struct im_worker *w)
 {
-    w->statuses.publish = room_status_publish;
-    w->statuses.receive = room_status_receive;
-    w->statuses.deliver = room_status_deliver;
-    w->statuses.refresh = room_status_refresh;
     w->status_retry = (struct wheel_timer){.expired = room_status_retry, .arg = w};
 }
 

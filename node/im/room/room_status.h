@@ -18,7 +18,9 @@
 #include <stdint.h>
 
 #include "base/util/span.h"
+#include "presenced/live/v1/live.pb-c.h"
 
+struct actor_msg;
 struct im_worker;
 struct packet;
 struct session;
@@ -34,3 +36,11 @@ void room_status_close(struct im_worker *w);
 bool room_status_set(struct session *s, uint64_t n, struct span room, struct span body);
 /* A groupchat message without content. is_state: it is a chat state, not a marker. */
 bool room_status_send(struct session *s, uint64_t n, struct packet *p, bool is_state);
+
+/* The three steps: on the sender's worker, on another node, and on a worker with occupants. */
+void room_status_publish(struct session *s, const struct actor_msg *msg);
+void room_status_receive(struct im_worker *w, const Live__Note *note);
+void room_status_deliver(struct im_worker *w, const struct actor_msg *msg);
+/* Call when a call or meeting begins or ends, or the store's row of an occupant changes.
+ * room: SPAN_NONE for all rooms of the session. */
+void room_status_refresh(struct session *s, struct span room);

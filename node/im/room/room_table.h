@@ -15,9 +15,6 @@
 #include "presenced/live/v1/live.pb-c.h"
 
 struct commit_interest;
-struct session;
-struct actor_msg;
-struct im_worker;
 
 struct room_table_entry {
     struct room_table_entry *next; /* of the same session */
@@ -31,13 +28,6 @@ struct room_table {
     struct rwlock lock;            /* the owner needs it only to write */
     struct hashmap sessions;       /* id to its first entry */
     struct commit_interest *rooms; /* the rooms with occupants on this worker; any thread */
-    /* The functions of room_status.c, for the modules that it calls itself. */
-    void (*publish)(struct session *s, const struct actor_msg *msg);
-    void (*receive)(struct im_worker *w, const Live__Note *note);
-    void (*deliver)(struct im_worker *w, const struct actor_msg *msg);
-    /* Call when a call or meeting begins or ends, or the store's row of an occupant changes.
-     * room: SPAN_NONE for all rooms of the session. */
-    void (*refresh)(struct session *s, struct span room);
 };
 
 /* While no worker runs. */

@@ -112,7 +112,7 @@ void rooms_leave(struct session *s, uint64_t n, struct span room, struct span bo
     if (body.size <= APPLY_OUTBOX_ITEM_MAX)
         leave->body = im_command_bytes(body);
     command->room_leave = leave;
-    for (const struct occupancy *at = s->attendances; at && room.size == 0;
+    for (const struct occupancy *at = s->occupancies; at && room.size == 0;
          at = at->next_entered)
         occupancy_set_left(s, span_text(at->room->name), true);
     if (room.size)
@@ -192,7 +192,7 @@ bool rooms_has_any(const struct session *s)
     const struct pending_op *op = TAILQ_FIRST(&s->ops);
     while (op && !(op->command && op->command->body_case == STORE__COMMAND__BODY_ROOM_ENTER))
         op = TAILQ_NEXT(op, entry);
-    return s->attendances || op;
+    return s->occupancies || op;
 }
 
 const Store__RoomRow *rooms_row(const struct im_worker *w, struct span room,

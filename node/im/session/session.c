@@ -11,6 +11,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/message/inbox.h"
+#include "node/im/message/receipt_relay.h"
 #include "node/im/presence/availability.h"
 #include "node/im/room/rooms.h"
 #include "node/im/session/binding.h"
@@ -101,7 +102,7 @@ void session_presence(struct session *s, uint64_t n, struct presence *p)
     struct packet *queued = NULL;
 
     /* Other nodes order presence only behind messages that go to the log (M2). */
-    if (s->worker->receipts->fall_back(s))
+    if (receipt_relay_fall_back(s))
         session_input_pump(s);
     if (span_is_none(p->to))
         availability_set(s, n, p);

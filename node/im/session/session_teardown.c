@@ -15,6 +15,7 @@
 #include "node/im/message/delivery.h"
 #include "node/im/message/inbox.h"
 #include "node/im/presence/availability.h"
+#include "node/im/presence/temporary_presence.h"
 #include "node/im/room/occupancy.h"
 #include "node/im/session/resumption.h"
 #include "node/im/stream/hold_queue.h"
@@ -169,7 +170,7 @@ static void session_teardown_leave(struct session *s, enum session_end why)
     struct im_worker *w = s->worker;
     if (hashmap_count(&s->live.watched) && !s->is_fenced && why != SESSION_END_RESUMED &&
         why != SESSION_END_ELSEWHERE)
-        w->temporary.unsubscribe(s, SPAN_NONE);
+        temporary_presence_unsubscribe(s, SPAN_NONE);
     s->is_ending = true;
     s->end = why;
     LIST_INSERT_HEAD(&w->leaving, s, leaving);

@@ -15,6 +15,7 @@
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/im/room/room_catchup.h"
+#include "node/im/room/room_status.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
@@ -339,7 +340,7 @@ void takeover_catch_up(struct session *s, const Store__SessionRow *row,
     availability_suspend(s->user, &s->live, false);
     takeover_changes(s, row->bind_index, since_ms);
     room_catchup_changes(s, changes_after);
-    s->worker->statuses.refresh(s, SPAN_NONE);
+    room_status_refresh(s, SPAN_NONE);
     if (s->live.is_available)
         availability_ask_since(s, since_ms);
     pep_notify_take_over(s, row->bind_index, since_ms);

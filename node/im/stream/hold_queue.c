@@ -8,6 +8,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/message/delivery.h"
+#include "node/im/room/room_status.h"
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_input.h"
 #include "replication/read/read.h"
@@ -94,7 +95,7 @@ void hold_queue_post(struct session *s, struct actor_msg *msg)
     if (msg->after_index < s->live.last_put)
         msg->after_index = s->live.last_put;
     if (msg->kind == ACTOR_MSG_ROOM) {
-        s->worker->statuses.publish(s, msg);
+        room_status_publish(s, msg);
         actor_msg_free(msg);
         return;
     }

@@ -31,7 +31,7 @@ void pending_op_free(struct session *s, struct pending_op *op)
     wheel_cancel(loop_wheel(op->worker->loop), &op->reserving);
     wheel_cancel(loop_wheel(op->worker->loop), &op->confirming);
     op->worker->uncommitted_count -= op->packet != NULL;
-    const Store__Result *result = op->is_flying ? NULL : op->proposal.result;
+    const Store__Result *result = op->is_proposed ? NULL : op->proposal.result;
     if (op->command && s->frontend && s->frontend->change_finished)
         s->frontend->change_finished(s->arg, result ? result->index : 0);
     if (op->command)
@@ -42,7 +42,7 @@ void pending_op_free(struct session *s, struct pending_op *op)
     actor_msg_free(op->msg);
     actor_msg_free(op->receipt);
     op->session = NULL;
-    if (!op->is_flying)
+    if (!op->is_proposed)
         pending_op_free_answered(op);
 }
 

@@ -48,7 +48,7 @@ struct pending_op {
     struct span target;                /* bare recipient JID; points into the stanza */
     uint64_t behind;                   /* if transient: n of the message that it waits for */
     struct order_barrier_wait barrier; /* for a message */
-    bool is_flying;
+    bool is_proposed;
     bool is_withdrawn; /* from the log's path (degraded_send.h); its answer is ignored */
     bool is_spooling;  /* the spool is writing it */
     bool is_telling;   /* being sent to another node */

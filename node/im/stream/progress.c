@@ -122,7 +122,7 @@ void progress_transient(struct session *s, uint64_t n)
 
 void progress_presence(struct session *s, uint64_t n)
 {
-    if (s->live.is_available || !s->attendances) /* leaving its rooms is a stored change */
+    if (s->live.is_available || !s->occupancies) /* leaving its rooms is a stored change */
         progress_transient(s, n);
 }
 

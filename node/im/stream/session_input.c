@@ -13,6 +13,7 @@
 #include "node/im/core/user.h"
 #include "node/im/message/degraded_send.h"
 #include "node/im/message/delivery.h"
+#include "node/im/message/receipt_relay.h"
 #include "node/im/remote/remote_presence.h"
 #include "node/im/session/resumption.h"
 #include "node/im/session/session_teardown.h"
@@ -109,7 +110,7 @@ void session_input_packet(struct session *s, uint64_t n, struct packet *p)
         session_input_moved(s);
         return;
     }
-    if (!refusal && s->worker->receipts->send(s, n, p)) {
+    if (!refusal && receipt_relay_send(s, n, p)) {
         session_input_moved(s);
         return;
     }
@@ -278,7 +279,7 @@ static void session_input_answered(struct proposal *p, void *owner)
     struct session *s = op->session;
     struct im_worker *w = op->worker;
     w->pending--;
-    op->is_flying = false;
+    op->is_proposed = false;
     if (op->is_withdrawn) {
         if (!s)
             pending_op_free_answered(op);
@@ -425,7 +426,7 @@ static bool session_input_waits(struct pending_op *op, const struct inbound_seq_
 
 void session_input_pump(struct session *s)
 {
-    s->worker->receipts->yield(s);
+    receipt_relay_yield(s);
     degraded_send_divert(s);
     while (!s->is_resuming && !s->is_fenced && !s->is_dropped) {
         struct inbound_seq_origin origin;
@@ -462,7 +463,7 @@ void session_input_pump(struct session *s)
             continue;
         }
         inbound_seq_proposed(&s->inbound, op->n);
-        op->is_flying = true;
+        op->is_proposed = true;
         s->worker->pending++;
     }
 }
@@ -527,10 +528,10 @@ void session_input_abandon(struct session *s)
     inbound_seq_abandon(&s->inbound, session_input_keeps, s);
 }
 
-static bool session_input_is_flying(const struct session *s, uint64_t n)
+static bool session_input_is_proposed(const struct session *s, uint64_t n)
 {
     TAILQ_EACH (at, &s->ops, entry)
-        if (at->n == n && (at->is_flying || at->is_spooling))
+        if (at->n == n && (at->is_proposed || at->is_spooling))
             return true;
     return false;
 }
@@ -538,8 +539,8 @@ static bool session_input_is_flying(const struct session *s, uint64_t n)
 static struct pending_op *session_input_droppable(const struct session *s)
 {
     struct pending_op *op = TAILQ_FIRST(&s->ops);
-    while (op && (op->is_flying || op->is_spooling ||
-                  (op->msg && session_input_is_flying(s, op->behind))))
+    while (op && (op->is_proposed || op->is_spooling ||
+                  (op->msg && session_input_is_proposed(s, op->behind))))
         op = TAILQ_NEXT(op, entry);
     return op;
 }

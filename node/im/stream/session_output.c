@@ -8,6 +8,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/message/receipt_relay.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/im/session/session_teardown.h"
 #include "replication/read/read.h"
@@ -340,8 +341,7 @@ uint64_t session_output_confirmed(struct session *s, struct outbound_queue_item 
         if (item->stored)
             trace_acknowledged(s->worker, item->stored, s->live.bare, s->live.resource);
         if (item->origin)
-            s->worker->receipts->answer(s->worker, im_bare(item->packet->from), item->origin,
-                                        true);
+            receipt_relay_answer(s->worker, im_bare(item->packet->from), item->origin, true);
         early_delivery_confirmed(s, item);
         refused_n = MAX(item->refused_n, refused_n);
         outbound_queue_item_free(item);

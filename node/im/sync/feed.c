@@ -376,7 +376,8 @@ static bool feed_wants(uint64_t index, struct span from, struct span to, void *a
     struct im_worker *w = walk->worker;
     return feed_has_sessions(w, to) || feed_has_sessions(w, from) ||
            (w->unreached.is_leading && im_worker_of(w->im, to) == w) ||
-           hashmap_find(&w->gates, routing_domain(to)) || !feed_walk_advance(walk, index);
+           hashmap_find(&w->remote_domains, routing_domain(to)) ||
+           !feed_walk_advance(walk, index);
 }
 
 static bool feed_row(uint64_t index, const Store__FeedRow *row,

@@ -15,9 +15,11 @@
 #include "node/im/message/delivery.h"
 #include "node/im/message/early_delivery.h"
 #include "node/im/message/inbox.h"
+#include "node/im/message/receipt_relay.h"
 #include "node/im/message/trace.h"
 #include "node/im/presence/availability.h"
 #include "node/im/remote/remote_domain.h"
+#include "node/im/room/room_status.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/session_output.h"
@@ -463,11 +465,11 @@ void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note
         session_mirror_released(w, note->released);
         break;
     case LIVE__NOTE__BODY_ROOM_STATUS:
-        w->statuses.receive(w, note);
+        room_status_receive(w, note);
         break;
     case LIVE__NOTE__BODY_RECEIPT:
     case LIVE__NOTE__BODY_RECEIPT_ANSWER:
-        w->receipts->receive(w, from, note);
+        receipt_relay_receive(w, from, note);
         break;
     case LIVE__NOTE__BODY_TRACE:
         trace_receive(w, from, note);

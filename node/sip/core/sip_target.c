@@ -31,8 +31,8 @@ static bool target_is_gateway_host(struct sip_incoming *request, struct span hos
 {
     const Admin__PresenceGateway *gateway = NULL;
     return request->is_gateway &&
-           object_store_read(replica_view(request->context->replica), &kinds_phone_gateway,
-                             request->trunk, &request->arena, &gateway) == 1 &&
+           OBJECT_READ(replica_view(request->context->replica), kinds_phone_gateway,
+                       request->trunk, &request->arena, &gateway) == 1 &&
            (sip_text_is(host, gateway->address) ||
             target_is_among(host, gateway->other_addresses, gateway->n_other_addresses) ||
             target_is_among(host, gateway->domains, gateway->n_domains));

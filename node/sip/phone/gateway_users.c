@@ -262,8 +262,8 @@ static void gateway_users_reload(struct gateway_users *g)
     const size_t former_count = g->count;
 
     g->arena = (struct arena){0};
-    (void)object_store_all(replica_view(g->context->replica), &kinds_phone_gateway, &g->arena,
-                           &g->gateways, &g->count);
+    (void)OBJECT_ALL(replica_view(g->context->replica), kinds_phone_gateway, &g->arena,
+                     &g->gateways, &g->count);
     g->links = arena_zeroed(&g->arena, g->count * sizeof(void *));
     for (size_t i = 0; i < g->count; i++) {
         for (size_t k = 0; !g->links[i] && k < former_count; k++)

@@ -73,8 +73,8 @@ static void watch_report_lines(struct line_watch *watch, const struct line_flags
         if (other == *(uint64_t *)value || (other && !is_changed_too))
             continue;
         arena_reset(&arena);
-        if (object_store_find(replica_view(watch->context->replica), &kinds_phone_line, "uuid",
-                              uuid, &arena, &line) == 1)
+        if (OBJECT_FIND(replica_view(watch->context->replica), kinds_phone_line, "uuid", uuid,
+                        &arena, &line) == 1)
             watch->events.line_changed(watch->events.arg, line);
     }
 }

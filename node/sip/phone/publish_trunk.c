@@ -134,8 +134,8 @@ static void trunk_all_changed(void *arg)
     struct publish_trunk *trunk = arg;
     const Admin__SipTrunk *object = NULL;
 
-    if (object_store_find(trunk_view(trunk), &kinds_phone_trunk, "is_publish_trunk",
-                          SPAN("true"), &arena, &object) != 1) {
+    if (OBJECT_FIND(trunk_view(trunk), kinds_phone_trunk, "is_publish_trunk", SPAN("true"),
+                    &arena, &object) != 1) {
         if (trunk->publisher) { /* back-end subscriptions may still carry the state */
             phone_publisher_begin_sweep(trunk->publisher);
             phone_publisher_sweep(trunk->publisher, PHONE_PUBLISHER_REMOVE);
@@ -155,8 +155,8 @@ static void trunk_store_status(struct publish_trunk *trunk, struct phone_publish
     Admin__TrunkStatus status = ADMIN__TRUNK_STATUS__INIT;
     const Admin__TrunkStatus *stored = NULL;
 
-    if (object_store_read(trunk_view(trunk), &kinds_phone_trunk_status,
-                          SPAN(OBJECT_SINGLETON_NAME), &arena, &stored) == 1 &&
+    if (OBJECT_READ(trunk_view(trunk), kinds_phone_trunk_status, SPAN(OBJECT_SINGLETON_NAME),
+                    &arena, &stored) == 1 &&
         stored->trunk_version == trunk->version && stored->is_up == now.is_up &&
         strcmp(stored->text, now.text) == 0)
         return;

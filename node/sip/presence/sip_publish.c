@@ -65,8 +65,8 @@ static bool sip_publish_is_from_cluster(struct sip_incoming *request)
 {
     const Admin__PresenceGateway *gateway = NULL;
     return request->is_gateway &&
-           object_store_read(replica_view(request->context->replica), &kinds_phone_gateway,
-                             request->trunk, &request->arena, &gateway) == 1 &&
+           OBJECT_READ(replica_view(request->context->replica), kinds_phone_gateway,
+                       request->trunk, &request->arena, &gateway) == 1 &&
            gateway->telephony_cluster[0];
 }
 

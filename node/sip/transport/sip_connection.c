@@ -62,7 +62,7 @@ static struct span connection_number(const struct sip_hop *hop)
 static uint32_t connection_count_address(struct sip_transport *t, struct sip_hop hop,
                                          int change)
 {
-    cidr_customer(hop.address);
+    cidr_client_network(hop.address);
     const struct span key = span_of(hop.address, sizeof(hop.address));
     uint32_t *cell = hashmap_find(&t->addresses, key);
     if (!cell)

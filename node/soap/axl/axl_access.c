@@ -369,10 +369,9 @@ static void access_update_group(struct axl_call *call)
     struct access_update *update = arena_zeroed(call->arena, sizeof(*update));
     const bool is_replaced =
         axl_entity_has_value(xml_node_child(call->arguments, "members", NULL));
-    const int rc = group->role
-                       ? object_store_all(axl_call_view(call), &kinds_directory_app_user,
-                                          call->arena, &update->users, &update->count)
-                       : 0;
+    const int rc = group->role ? OBJECT_ALL(axl_call_view(call), kinds_directory_app_user,
+                                            call->arena, &update->users, &update->count)
+                               : 0;
     if (rc < 0) {
         axl_call_fail_store(call, rc);
         return;

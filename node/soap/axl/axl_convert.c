@@ -39,8 +39,8 @@ bool axl_convert_read_directory(struct axl_input *in, const struct axl_tag *tag,
     if (directory_user_resolve(axl_call_view(call), span_text(axl_call_target(call, "userid")),
                                call->arena, &user, &error) != 1)
         return true; /* the update reports it */
-    if (object_store_read(axl_call_view(call), &kinds_ldap_directory, span_text(text),
-                          call->arena, &directory) == 1)
+    if (OBJECT_READ(axl_call_view(call), kinds_ldap_directory, span_text(text), call->arena,
+                    &directory) == 1)
         text = directory->name;
     if (strcasecmp(text, user->ldap_directory) != 0)
         return axl_call_fail(call, AXL_INVALID_VALUE,

@@ -55,9 +55,8 @@ static struct xml_node *axl_group_record(struct axl_call *call, const Admin__Gro
     Admin__GroupDescription *note = NULL;
     uint64_t users = 0;
     (void)axl_record_add(arena, record, "name", group->name);
-    const bool has_note =
-        object_store_read(axl_call_view(call), &kinds_telephony_group_description,
-                          span_text(group->name), arena, &note) == 1;
+    const bool has_note = OBJECT_READ(axl_call_view(call), kinds_telephony_group_description,
+                                      span_text(group->name), arena, &note) == 1;
     (void)axl_record_add(arena, record, "description", has_note ? note->description : "");
     for (size_t k = 0; k < 2; k++) {
         const struct topology_node *member = NULL;

@@ -123,7 +123,7 @@ struct axl_ils_remotes axl_ils_remotes(const struct statedb_view *view, struct a
     const Admin__IlsClusterList *list = axl_ils_clusters(view, arena);
     struct axl_ils_remotes added = {0}, remotes = {0};
 
-    (void)object_store_all(view, &kinds_ils_remote, arena, &added.all, &added.count);
+    (void)OBJECT_ALL(view, kinds_ils_remote, arena, &added.all, &added.count);
     remotes.all = arena_zeroed(arena, (added.count + list->n_clusters + 1) * sizeof(void *));
     for (size_t i = 0; i < added.count; i++)
         remotes.all[remotes.count++] = added.all[i];

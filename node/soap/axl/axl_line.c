@@ -52,8 +52,7 @@ static const Admin__Line *line_find(struct axl_call *call, const char *pattern,
     int best = 1;
 
     if (same.count == 0 && number.size > 0)
-        same.count =
-            object_store_read(view, &kinds_phone_line, number, call->arena, same.at) == 1;
+        same.count = OBJECT_READ(view, kinds_phone_line, number, call->arena, same.at) == 1;
     for (size_t i = 0; i < same.count; i++) {
         const int match = line_match(same.at[i], partition);
         if (match == 2 && span_is(number, same.at[i]->name))
@@ -128,8 +127,8 @@ bool axl_line_complete(struct axl_input *in)
         const char *target = axl_line_target(call);
         if (!target)
             return false;
-        if (object_store_read(axl_call_view(call), &kinds_phone_line, span_text(target),
-                              call->arena, &former) != 1 ||
+        if (OBJECT_READ(axl_call_view(call), kinds_phone_line, span_text(target), call->arena,
+                        &former) != 1 ||
             strcasecmp(former->name,
                        line_name(former->number, former->partition, call->arena)) != 0)
             return true;
@@ -253,8 +252,8 @@ static void line_save_next(struct axl_call *call, const void *reply)
     const char *target = axl_call_uuid(arena, change->line->uuid);
     const Admin__Line *former = NULL;
     /* Read again, since renaming the user changes the line. */
-    if (object_store_read(axl_call_view(call), &kinds_phone_line, span_text(target), arena,
-                          &former) != 1)
+    if (OBJECT_READ(axl_call_view(call), kinds_phone_line, span_text(target), arena, &former) !=
+        1)
         former = change->line;
     (void)axl_entity_set(&in, LINE_APPEARANCE, "users", "");
     (void)axl_entity_set(&in, LINE_APPEARANCE, "devices", "");

@@ -128,7 +128,7 @@ static const Admin__SipTrunk *axl_publish_trunk(const struct statedb_view *view,
 {
     const Admin__SipTrunk **trunks = NULL;
     size_t count = 0;
-    (void)object_store_all(view, &kinds_phone_trunk, arena, &trunks, &count);
+    (void)OBJECT_ALL(view, kinds_phone_trunk, arena, &trunks, &count);
     for (size_t i = 0; i < count; i++)
         if (trunks[i]->is_publish_trunk)
             return trunks[i];
@@ -194,11 +194,9 @@ static void axl_choose_trunk(struct axl_call *call, const char *value)
     const Admin__SipTrunk *former = axl_publish_trunk(view, call->arena), *trunk = NULL;
 
     if (value[0] &&
-        object_store_read(view, &kinds_phone_trunk, span_text(value), call->arena, &trunk) !=
-            1 &&
-        object_store_read(view, &kinds_phone_trunk,
-                          span_text(axl_call_uuid(call->arena, value)), call->arena,
-                          &trunk) != 1) {
+        OBJECT_READ(view, kinds_phone_trunk, span_text(value), call->arena, &trunk) != 1 &&
+        OBJECT_READ(view, kinds_phone_trunk, span_text(axl_call_uuid(call->arena, value)),
+                    call->arena, &trunk) != 1) {
         (void)axl_call_fail(call, AXL_NOT_FOUND,
                             "Item not valid: the SIP trunk %.100s was not found", value);
         return;

@@ -61,8 +61,8 @@ static void axl_dispatch(struct axl_call *call)
 static enum rpc_role axl_role_of(const struct axl_call *call, const char *name)
 {
     Admin__AppUser *user = NULL;
-    if (object_store_read(axl_call_view(call), &kinds_directory_app_user, span_text(name),
-                          call->arena, &user) != 1)
+    if (OBJECT_READ(axl_call_view(call), kinds_directory_app_user, span_text(name), call->arena,
+                    &user) != 1)
         return RPC_ROLE_UNSET;
     if (directory_appuser_has_role(user, "axl"))
         return RPC_ROLE_ADMIN;

@@ -175,8 +175,8 @@ int axl_sql_system_load_directories(struct axl_sql_loader *l)
 int axl_sql_system_load_authentication(struct axl_sql_loader *l)
 {
     const Admin__LdapAuthentication *a = NULL;
-    const int rc = object_store_read(l->source->view, &kinds_ldap_authentication,
-                                     SPAN(OBJECT_SINGLETON_NAME), &l->arena, &a);
+    const int rc = OBJECT_READ(l->source->view, kinds_ldap_authentication,
+                               SPAN(OBJECT_SINGLETON_NAME), &l->arena, &a);
     if (rc == 1)
         (void)AXL_SQL_ROW(l, axl_sql_row_derived_key(l, "ldap", "authentication"),
                           axl_sql_row_flag(a->enabled), a->bind_dn, a->search_base);
@@ -186,8 +186,8 @@ int axl_sql_system_load_authentication(struct axl_sql_loader *l)
 int axl_sql_system_load_authentication_hosts(struct axl_sql_loader *l)
 {
     const Admin__LdapAuthentication *a = NULL;
-    const int rc = object_store_read(l->source->view, &kinds_ldap_authentication,
-                                     SPAN(OBJECT_SINGLETON_NAME), &l->arena, &a);
+    const int rc = OBJECT_READ(l->source->view, kinds_ldap_authentication,
+                               SPAN(OBJECT_SINGLETON_NAME), &l->arena, &a);
     for (size_t i = 0; rc == 1 && i < a->n_servers; i++) {
         const struct axl_convert_server server =
             axl_convert_server(a, a->servers[i], &l->arena);

@@ -9,8 +9,9 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/topology.h"
 #include "node/soap/epas/epas_rules.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_typed.h"
 
 enum { STATUS_USERS_MAX = 100 };
 
@@ -72,8 +73,8 @@ static void status_ask_next(struct status_logins *logins)
         xml_builder_open(&call->out, "epas:user");
         xml_builder_attr(&call->out, "id", span_text(id));
         request.user = user->address;
-        admin_local_call_fill(&logins->inquiry, "/presenced.admin.v1.SessionService/List",
-                              &request.base);
+        admin_local_call_fill(&logins->inquiry, RPC_PATH(SessionService_List),
+                              RPC_REQUEST(SessionService_List, &request));
         if (admin_local_call_ask(&logins->inquiry, call->web->admin) < 0)
             status_fail(logins, SOAP_ENVELOPE_RECEIVER, "The node is busy or stopping");
         return;

@@ -125,7 +125,7 @@ static bool edge_allows_query(struct edge_service *service, const struct sockadd
 {
     uint8_t address[CIDR_ADDRESS_SIZE];
     cidr_address(peer, address);
-    cidr_customer(address);
+    cidr_client_network(address);
     struct token_bucket *bucket =
         &service->buckets[hashmap_hash(span_of(address, sizeof(address))) % EDGE_BUCKETS];
     if (token_bucket_charge(bucket, EDGE_QUERIES_PER_SECOND * EDGE_QUERY_COST,

@@ -89,9 +89,8 @@ const char *oauth_call_parameter(struct oauth_call *call, const char *name)
 
 bool oauth_call_find_client(struct oauth_call *call, const char *client_id)
 {
-    return client_id[0] &&
-           object_store_read(call->view, &kinds_oauth_client, span_text(client_id), call->arena,
-                             &call->client) == 1;
+    return client_id[0] && OBJECT_READ(call->view, kinds_oauth_client, span_text(client_id),
+                                       call->arena, &call->client) == 1;
 }
 
 /* ---- Client authentication -------------------------------------------------------------- */

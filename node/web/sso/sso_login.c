@@ -246,8 +246,8 @@ void sso_login_begin(struct sso_login *login, const char *provider, enum sso_pur
     const char *asked = oauth_call_url(call->http, ""), *base = sso_choose_base(login, asked);
     login->purpose = purpose;
     login->query = arena_text(call->arena, query.size ? query : SPAN(""));
-    if (object_store_read(call->view, &kinds_sso_provider, span_text(provider), call->arena,
-                          &login->provider) != 1 ||
+    if (OBJECT_READ(call->view, kinds_sso_provider, span_text(provider), call->arena,
+                    &login->provider) != 1 ||
         (purpose == SSO_FOR_TEST && !sso_login_find_test(login))) {
         sso_refuse_openly(login, 404,
                           purpose == SSO_FOR_TEST
@@ -346,8 +346,8 @@ bool sso_login_restore(struct sso_login *login, const char *id, bool is_saml)
     for (size_t i = 0; i < SSO_PURPOSES; i++)
         if (strcmp(claims.scope, sso_purpose_names[i]) == 0)
             login->purpose = (enum sso_purpose)i;
-    if (object_store_find(call->view, &kinds_sso_provider, "uuid", span_text(claims.subject),
-                          call->arena, &login->provider) != 1 ||
+    if (OBJECT_FIND(call->view, kinds_sso_provider, "uuid", span_text(claims.subject),
+                    call->arena, &login->provider) != 1 ||
         sso_site_is_saml(login->provider) != is_saml ||
         (login->purpose != SSO_FOR_TEST &&
          strcasecmp(login->provider->name, login->site.settings->provider) != 0))

@@ -86,8 +86,8 @@ static void profile_serve_jabber_config(struct httpd_request *request)
     const struct web_context *context = request->context;
     const Admin__JabberConfig *file = NULL;
     const int rc =
-        object_store_read(replica_view(context->replica), &kinds_telephony_jabber_config,
-                          span_from(request->message.path, 1), &request->message.arena, &file);
+        OBJECT_READ(replica_view(context->replica), kinds_telephony_jabber_config,
+                    span_from(request->message.path, 1), &request->message.arena, &file);
     uds_cors_allow(request, context);
     if (rc == 1)
         httpd_reply(request, 200, "application/xml", span_text(file->content));
@@ -111,9 +111,9 @@ static void profile_serve_file(struct httpd_request *request)
         return;
     }
     uds_cors_allow(request, context);
-    int rc = is_default ? service_profile_default(view, arena, &profile)
-                        : object_store_find(view, &kinds_telephony_profile, "uuid", id, arena,
-                                            &profile);
+    int rc = is_default
+                 ? service_profile_default(view, arena, &profile)
+                 : OBJECT_FIND(view, kinds_telephony_profile, "uuid", id, arena, &profile);
     struct service_profile_servers inherited = {0};
     if (rc == 0 && is_default)
         rc = service_profile_im_servers(view, NULL, context->node->kind == NODE_CONFIG_CENTRAL,

@@ -103,7 +103,7 @@ bool uds_remote_ask(struct uds_call *call, const char *parameter, struct span na
     size_t total = 0, count = 0;
 
     if (http_msg_find(&call->request->message, "presenced-forwarded").size > 0 ||
-        object_store_all(call->view, &kinds_ils_remote, call->arena, &all, &total) < 0)
+        OBJECT_ALL(call->view, kinds_ils_remote, call->arena, &all, &total) < 0)
         return false;
     for (size_t i = 0; i < total && count < UDS_REMOTE_CLUSTERS_MAX; i++)
         if (all[i]->uds)

@@ -75,7 +75,7 @@ static bool uds_allows_lookup(struct uds_service *service,
     cidr_address(&request->peer, address);
     if (uds_is_trusted(settings, address))
         return true;
-    cidr_customer(address);
+    cidr_client_network(address);
     struct token_bucket *bucket =
         &service->buckets[hashmap_hash(span_of(address, sizeof(address))) % UDS_BUCKETS];
     if (token_bucket_charge(bucket, UDS_LOOKUPS_PER_SECOND * UDS_LOOKUP_COST,
@@ -115,7 +115,7 @@ static void uds_admit(struct uds_service *service, struct uds_call *call,
         return;
     }
     cidr_address(&call->request->peer, address);
-    cidr_customer(address);
+    cidr_client_network(address);
     call->caller = arena_copy(call->arena, span_of(address, sizeof(address)));
     const bool is_for_admins = settings.search_allowed == CLUSTER_SETTINGS_SEARCH_ADMINS;
     call->needs_role = access == UDS_SEARCH && is_for_admins;

@@ -12,7 +12,9 @@
 #include "cluster/services/ldap/ldap_auth.h"
 #include "cluster/services/telephony/service_profile.h"
 #include "node/web/uds/profile_file.h"
+#include "presenced/admin/v1/directory.rpc.h"
 #include "proto/http/http_params.h"
+#include "proto/rpc/rpc_typed.h"
 #include "proto/xml/xml_document.h"
 
 /* A user has no phones here, so these lists are empty. */
@@ -202,7 +204,8 @@ static void uds_update(struct uds_call *call, Admin__EndUserRequest *request)
     q->caller.role = RPC_ROLE_ADMIN;
     admin_local_call_set_address(&q->caller, &call->request->peer);
     (void)snprintf(q->caller.name, sizeof(q->caller.name), "UDS user %s", call->login);
-    admin_local_call_fill(q, "/presenced.admin.v1.EndUserService/Update", &request->base);
+    admin_local_call_fill(q, RPC_PATH(EndUserService_Update),
+                          RPC_REQUEST(EndUserService_Update, request));
     if (admin_local_call_ask(q, call->context->admin) < 0)
         uds_call_fail(call, 503, "the node is busy or stopping; try again");
 }

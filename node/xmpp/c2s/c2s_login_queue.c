@@ -20,7 +20,7 @@ static uint64_t turn_address(const struct c2s *c)
 {
     uint8_t address[CIDR_ADDRESS_SIZE];
     cidr_address(&c->peer, address);
-    cidr_customer(address);
+    cidr_client_network(address);
     return hashmap_hash(span_of(address, sizeof(address)));
 }
 

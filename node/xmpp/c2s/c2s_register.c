@@ -13,8 +13,9 @@
 #include "base/util/mem.h"
 #include "node/auth/register_limit.h"
 #include "node/xmpp/c2s/c2s_state.h"
-#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/rpc_typed.h"
 
 struct c2s_register {
     struct admin_local_call inquiry;
@@ -95,7 +96,8 @@ static void register_ask(struct c2s *c, const struct xmpp_stream_request *reques
                    "in-band registration");
     create.user = arena_text(&arena, request->username);
     create.password = arena_text(&arena, request->password);
-    admin_local_call_fill(&r->inquiry, "/presenced.admin.v1.UserService/Create", &create.base);
+    admin_local_call_fill(&r->inquiry, RPC_PATH(UserService_Create),
+                          RPC_REQUEST(UserService_Create, &create));
     if (admin_local_call_ask(&r->inquiry, service->config.admin) == 0) {
         c->registration = r;
         c2s_hold(c, C2S_HOLD_ANSWER);

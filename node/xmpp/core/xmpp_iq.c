@@ -26,7 +26,7 @@ enum {
     IQ_PEER_ANSWER_MAX = 2016 << 10, /* with its envelope, it fits a peer's frame of 2 MiB */
 };
 
-/* Routes a reply to a remote JID through its domain's gate, which may be on any node. */
+/* Routes a reply to a remote JID through its domain's connection, which may be on any node. */
 static void iq_send_remote(struct im_worker *w, const struct xml_node *answer)
 {
     CLEANUP(strbuf_done) struct strbuf body = {0};

@@ -18,7 +18,7 @@
 #include "replication/read/read_team.h"
 #include "replication/read/routing.h"
 
-struct gathering {
+struct list_builder {
     struct conversation_list *list;
     struct conversation_scan scan;
     struct hashmap entries;       /* by address */
@@ -27,14 +27,14 @@ struct gathering {
     bool has_blocks;
 };
 
-static int gathering_check(struct gathering *l, int rc)
+static int list_check(struct list_builder *l, int rc)
 {
     return conversation_scan_check(&l->scan, rc);
 }
 
 /* ---- Finding the conversations ----------------------------------------------------------- */
 
-static struct conversation_scan_entry *gathering_entry(struct gathering *l, struct span address)
+static struct conversation_scan_entry *list_entry(struct list_builder *l, struct span address)
 {
     struct conversation_scan_entry *e = hashmap_find(&l->entries, address);
 
@@ -46,15 +46,15 @@ static struct conversation_scan_entry *gathering_entry(struct gathering *l, stru
     return e;
 }
 
-static void gathering_add_chat(struct span with, struct read_conversation_hint hint, void *arg)
+static void list_add_chat(struct span with, struct read_conversation_hint hint, void *arg)
 {
-    struct gathering *l = arg;
+    struct list_builder *l = arg;
 
     if (read_conversation_is_of_room(with)) {
         (void)hashmap_set(&l->private_rooms, with, l);
         return;
     }
-    struct conversation_scan_entry *e = gathering_entry(l, with);
+    struct conversation_scan_entry *e = list_entry(l, with);
     e->is_unknown = e->is_unknown || hint.last == 0;
     if (hint.stamp_us < e->stamp_us || (hint.stamp_us == e->stamp_us && hint.last < e->last))
         return;
@@ -63,71 +63,70 @@ static void gathering_add_chat(struct span with, struct read_conversation_hint h
     e->is_read = hint.is_read;
 }
 
-static bool gathering_add_private(const struct read_archive_row *row, void *arg)
+static bool list_add_private(const struct read_archive_row *row, void *arg)
 {
-    struct gathering *l = arg;
+    struct list_builder *l = arg;
     const struct span other = span_text(row->is_sent ? row->message->to : row->message->from);
 
     if (!read_conversation_is_of_room(other) || span_is_none(im_resource(other)) ||
         (l->list->only.size && !span_equal(other, l->list->only)))
         return true;
-    struct conversation_scan_entry *e = gathering_entry(l, other);
+    struct conversation_scan_entry *e = list_entry(l, other);
     e->is_unknown = true;
     e->start_us = row->stamp_us;
     return true;
 }
 
-static bool gathering_add_room(struct span room, void *arg)
+static bool list_add_room(struct span room, void *arg)
 {
     if (read_conversation_is_of_room(room) && span_is_none(im_resource(room)))
-        gathering_entry(arg, room)->is_room = true;
+        list_entry(arg, room)->is_room = true;
     return true;
 }
 
 /* The rooms of the user's affiliations, teams and bookmarks. */
-static void gathering_add_rooms(struct gathering *l)
+static void list_add_rooms(struct list_builder *l)
 {
     struct conversation_list *list = l->list;
     int rc = 0, rooms_rc = 0;
 
-    gathering_check(l, read_conversation_rooms(list->view, list->user, gathering_add_room, l));
+    list_check(l, read_conversation_rooms(list->view, list->user, list_add_room, l));
     READ_EACH (read_team_of, teams, list->view, list->user, &rc) {
         READ_EACH (read_team_rooms, it, list->view, arena_text(&list->arena, teams.team),
                    &rooms_rc)
-            (void)gathering_add_room(it.room, l);
-        if (gathering_check(l, rooms_rc) != 0)
+            (void)list_add_room(it.room, l);
+        if (list_check(l, rooms_rc) != 0)
             break;
     }
-    gathering_check(l, rc);
+    list_check(l, rc);
     READ_EACH (read_item_list, it, list->view, list->user, SPAN(BOOKMARKS_NODE), &rc)
-        (void)gathering_add_room(span_text(it.row->id), l);
-    gathering_check(l, rc);
+        (void)list_add_room(span_text(it.row->id), l);
+    list_check(l, rc);
 }
 
-static void gathering_find(struct gathering *l)
+static void list_find(struct list_builder *l)
 {
     const struct conversation_list *list = l->list;
     const struct span only = list->only;
     struct span room;
 
     if (list->has_rooms && only.size)
-        (void)gathering_add_room(only, l);
+        (void)list_add_room(only, l);
     else if (list->has_rooms)
-        gathering_add_rooms(l);
+        list_add_rooms(l);
     if (list->has_chats && !only.size)
-        gathering_check(l,
-                        read_conversation_chats(list->view, list->user, gathering_add_chat, l));
+        list_check(l, read_conversation_chats(list->view, list->user, list_add_chat, l));
     else if (list->has_chats && hashmap_count(&l->entries) == 0)
-        gathering_add_chat(im_bare(only), (struct read_conversation_hint){0}, l);
+        list_add_chat(im_bare(only), (struct read_conversation_hint){0}, l);
     /* The archive has no index by occupant. */
     for (size_t at = 0; hashmap_next(&l->private_rooms, &at, &room, NULL);)
         conversation_scan_rows(&l->scan, &(struct conversation_scan_entry){.address = room},
-                               CONVERSATION_SCAN_LAST_MAX, gathering_add_private, l);
+                               CONVERSATION_SCAN_LAST_MAX, list_add_private, l);
 }
 
 /* ---- Rooms ------------------------------------------------------------------------------ */
 
-static bool gathering_is_occupant(struct gathering *l, struct span room)
+static bool list_is_occupant(struct list_builder *l, struct span room)
 {
     int rc = 0;
 
@@ -137,18 +136,18 @@ static bool gathering_is_occupant(struct gathering *l, struct span room)
         if (read_room_occupant(l->list->view, room, id, &occupant) == 1)
             return true;
     }
-    gathering_check(l, rc);
+    list_check(l, rc);
     return false;
 }
 
 /* Returns whether the user has a bookmark. */
-static bool gathering_read_bookmark(struct gathering *l, struct conversation_scan_entry *e)
+static bool list_read_bookmark(struct list_builder *l, struct conversation_scan_entry *e)
 {
     struct arena *arena = &l->list->arena;
     Store__ItemRow *row = NULL;
 
-    if (gathering_check(l, read_item(l->list->view, l->list->user, SPAN(BOOKMARKS_NODE),
-                                     e->address, &row)) != 1)
+    if (list_check(l, read_item(l->list->view, l->list->user, SPAN(BOOKMARKS_NODE), e->address,
+                                &row)) != 1)
         return false;
     const struct xml_node *conference =
         pep_batch_element(arena, span_of(row->payload.data, row->payload.len));
@@ -161,13 +160,13 @@ static bool gathering_read_bookmark(struct gathering *l, struct conversation_sca
 }
 
 /* Returns whether the user has an affiliation in person. */
-static bool gathering_read_member(struct gathering *l, struct conversation_scan_entry *e)
+static bool list_read_member(struct list_builder *l, struct conversation_scan_entry *e)
 {
     const struct conversation_list *list = l->list;
     Store__RoomMemberRow *row = NULL;
 
     e->affiliation = read_room_affiliation(list->view, e->address, list->user);
-    if (gathering_check(l, read_room_member(list->view, e->address, list->user, &row)) != 1) {
+    if (list_check(l, read_room_member(list->view, e->address, list->user, &row)) != 1) {
         e->is_of_team = read_room_has_team_of(list->view, e->address, list->user);
         e->since_us = e->is_of_team ? 0 : e->since_us;
         return false;
@@ -180,10 +179,10 @@ static bool gathering_read_member(struct gathering *l, struct conversation_scan_
 }
 
 /* Whether the list has a room of this cluster. It shows messages as muc_iq_may_read() does. */
-static bool gathering_admits(struct gathering *l, struct conversation_scan_entry *e,
-                             const Store__RoomRow *row, bool is_bookmarked)
+static bool list_admits(struct list_builder *l, struct conversation_scan_entry *e,
+                        const Store__RoomRow *row, bool is_bookmarked)
 {
-    const bool is_named = gathering_read_member(l, e) || e->is_of_team || is_bookmarked;
+    const bool is_named = list_read_member(l, e) || e->is_of_team || is_bookmarked;
     const bool is_member = e->affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER;
 
     e->is_unreadable = !is_member && row->config->password[0];
@@ -193,20 +192,19 @@ static bool gathering_admits(struct gathering *l, struct conversation_scan_entry
 }
 
 /* Returns whether the list has the room. */
-static bool gathering_describe_room(struct gathering *l, struct conversation_scan_entry *e)
+static bool list_describe_room(struct list_builder *l, struct conversation_scan_entry *e)
 {
     struct conversation_list *list = l->list;
-    const bool is_bookmarked = gathering_read_bookmark(l, e);
+    const bool is_bookmarked = list_read_bookmark(l, e);
     Store__RoomRow *row = NULL;
 
-    gathering_check(l, read_room(list->view, e->address, &row));
+    list_check(l, read_room(list->view, e->address, &row));
     e->is_unreadable = e->is_remote =
         row ? row->host_peer != 0
             : routing_peer(list->view, list->domain, e->address) > ROUTING_FEDERATION;
     const bool is_listed =
-        e->is_remote ? is_bookmarked : row && gathering_admits(l, e, row, is_bookmarked);
-    e->is_unknown =
-        !e->is_unreadable || (is_listed && row && gathering_is_occupant(l, e->address));
+        e->is_remote ? is_bookmarked : row && list_admits(l, e, row, is_bookmarked);
+    e->is_unknown = !e->is_unreadable || (is_listed && row && list_is_occupant(l, e->address));
     e->stamp_us = e->since_us || !row ? e->since_us : row->created_us;
     if (!e->nick.size)
         e->nick = span_first(list->user, span_index(list->user, '@'));
@@ -222,54 +220,53 @@ static bool gathering_describe_room(struct gathering *l, struct conversation_sca
 
 /* ---- The page ---------------------------------------------------------------------------- */
 
-static void gathering_read_state(struct gathering *l, struct conversation_scan_entry *e,
-                                 unsigned wanted)
+static void list_read_state(struct list_builder *l, struct conversation_scan_entry *e,
+                            unsigned wanted)
 {
-    gathering_check(l, read_conversation_state(l->list->view, l->list->user, l->list->tag,
-                                               e->address, wanted, &e->state));
+    list_check(l, read_conversation_state(l->list->view, l->list->user, l->list->tag,
+                                          e->address, wanted, &e->state));
 }
 
 /* Finds the entry's place in the order. Returns whether the list has it. */
-static bool gathering_describe(struct gathering *l, struct conversation_scan_entry *e)
+static bool list_describe(struct list_builder *l, struct conversation_scan_entry *e)
 {
     const struct conversation_list *list = l->list;
 
     if ((l->has_blocks && read_is_blocked(list->view, list->user, e->address) != 0 &&
          read_privacy_blocks(list->view, list->user, READ_PRIVACY_OTHER, e->address) != 0) ||
-        (e->is_room && !gathering_describe_room(l, e)))
+        (e->is_room && !list_describe_room(l, e)))
         return false;
     if (e->is_unknown)
         conversation_scan_end(&l->scan, e);
-    gathering_read_state(l, e, READ_CONVERSATION_MUTED_HIDDEN);
+    list_read_state(l, e, READ_CONVERSATION_MUTED_HIDDEN);
     e->state.is_hidden = e->state.is_hidden && e->last <= e->state.hidden;
     return (e->is_room || e->last) && (!e->state.is_hidden || list->only.size);
 }
 
-static int gathering_compare(uint64_t stamp_us, struct span address,
-                             const struct conversation_scan_entry *e)
+static int list_compare(uint64_t stamp_us, struct span address,
+                        const struct conversation_scan_entry *e)
 {
     if (stamp_us != e->stamp_us)
         return stamp_us > e->stamp_us ? -1 : 1;
     return span_compare(address, e->address);
 }
 
-static int gathering_order(const void *a, const void *b)
+static int list_order(const void *a, const void *b)
 {
     const struct conversation_scan_entry *const *one = a, *const *other = b;
-    return gathering_compare((*one)->stamp_us, (*one)->address, *other);
+    return list_compare((*one)->stamp_us, (*one)->address, *other);
 }
 
 /* Adds the next entry to the totals, and perhaps to the page. */
-static void gathering_take(struct gathering *l, struct conversation_scan_entry *e)
+static void list_take(struct list_builder *l, struct conversation_scan_entry *e)
 {
     struct conversation_list *list = l->list;
-    const bool is_ahead =
-        !list->after.size || gathering_compare(list->after_us, list->after, e) < 0;
+    const bool is_ahead = !list->after.size || list_compare(list->after_us, list->after, e) < 0;
     const bool fits = is_ahead && list->count < list->max && l->byte_count < MAM_PAGE_BYTES;
     const bool may_be_unread = e->last && !e->is_read;
 
     if (fits || may_be_unread)
-        gathering_read_state(l, e, READ_CONVERSATION_POSITION);
+        list_read_state(l, e, READ_CONVERSATION_POSITION);
     if (may_be_unread)
         conversation_scan_unread(&l->scan, e,
                                  fits || l->scan.row_count < CONVERSATION_LIST_TOTALS_MAX);
@@ -291,10 +288,10 @@ static void gathering_take(struct gathering *l, struct conversation_scan_entry *
 
 int conversation_list_read(struct conversation_list *list)
 {
-    struct gathering l = {.list = list,
-                          .scan = {.view = list->view,
-                                   .user = list->user,
-                                   .horizon = read_conversation_horizon(list->view)}};
+    struct list_builder l = {.list = list,
+                             .scan = {.view = list->view,
+                                      .user = list->user,
+                                      .horizon = read_conversation_horizon(list->view)}};
     void *value = NULL;
     size_t count = 0;
 
@@ -302,15 +299,15 @@ int conversation_list_read(struct conversation_list *list)
     list->is_complete = true;
     l.scan.name = directory_profile_roster_name(
         list->view, directory_profile_visibility(list->view), list->user, true, &list->arena);
-    l.has_blocks = gathering_check(&l, read_has_blocks(list->view, list->user)) == 1;
-    gathering_find(&l);
+    l.has_blocks = list_check(&l, read_has_blocks(list->view, list->user)) == 1;
+    list_find(&l);
     void **order = arena_zeroed(&list->arena, (hashmap_count(&l.entries) + 1) * sizeof(void *));
     for (size_t at = 0; hashmap_next(&l.entries, &at, NULL, &value);)
-        if (gathering_describe(&l, value))
+        if (list_describe(&l, value))
             order[count++] = value;
-    qsort((void *)order, count, sizeof(void *), gathering_order);
+    qsort((void *)order, count, sizeof(void *), list_order);
     for (size_t i = 0; i < count && l.scan.rc == 0; i++)
-        gathering_take(&l, order[i]);
+        list_take(&l, order[i]);
     hashmap_done(&l.entries);
     hashmap_done(&l.private_rooms);
     return l.scan.rc;

@@ -5,6 +5,7 @@
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
 #include "node/xmpp/pep/pep_batch.h"
+#include "proto/archive/stored_payload.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/im/push_content.h"
 #include "replication/read/read.h"
@@ -123,7 +124,7 @@ static bool newest_count_row(const struct read_archive_row *row, void *arg)
     if (newest_number(row) <= position || (!position && row->stamp_us <= e->since_us))
         return false;
     if (span_equal(im_bare(span_text(m->from)), s->user))
-        return !read_conversation_is_written(span_of(m->body.data, m->body.len));
+        return !stored_payload_is_written(span_of(m->body.data, m->body.len));
     if (((m->is_past && !e->is_remote) || (!position && row->index <= s->horizon)) &&
         !newest_is_waiting(s, row->index))
         return false;

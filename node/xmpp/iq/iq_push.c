@@ -84,7 +84,7 @@ static bool enable_read_app(const struct xmpp_iq *iq, const struct xml_node *for
     Admin__PushApp *app = NULL;
 
     if (name.size == 0 || name.size > OBJECT_TEXT_MAX ||
-        object_store_read(xmpp_iq_view(iq), &kinds_push_app, name, iq->arena, &app) != 1)
+        OBJECT_READ(xmpp_iq_view(iq), kinds_push_app, name, iq->arena, &app) != 1)
         return enable_refuse(iq, STANZA_ERROR_ITEM_NOT_FOUND,
                              "the field app names no push app");
     if (!push_provider_is_token(app, span_text(device->token)))
@@ -290,11 +290,10 @@ void iq_push_answered(struct im_worker *w, const struct stanza *answer, struct s
 
     if ((error && enable_is_temporary(error)) ||
         answer->id.size != 2 * (size_t)ENABLE_HANDLE_SIZE ||
-        object_store_find(view, &kinds_push_device, "handle", answer->id, &arena, &device) !=
-            1 ||
+        OBJECT_FIND(view, kinds_push_device, "handle", answer->id, &arena, &device) != 1 ||
         !span_is(from, device->service))
         return;
-    if (object_store_read(view, &kinds_push_status, answer->id, &arena, &failing) != 1)
+    if (OBJECT_READ(view, kinds_push_status, answer->id, &arena, &failing) != 1)
         failing = NULL;
     const bool is_over = error && enable_is_over(error, failing);
     if (is_over)

@@ -36,7 +36,7 @@ struct component_session {
     struct im *im;
     struct stream_channel *channel;
     char *domain;
-    struct gate *gate; /* NULL: closed */
+    struct remote_domain *remote; /* NULL: closed */
 };
 
 /* A stanza from the component. */
@@ -57,9 +57,9 @@ static void component_write(const struct component_session *f, const struct strb
 static void component_fail(struct component_session *f, enum stream_error_condition condition)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
-    if (!f->gate)
+    if (!f->remote)
         return;
-    remote_domain_close(STEAL(f->gate));
+    remote_domain_close(STEAL(f->remote));
     stream_error_format(&out, condition, NULL, SPAN_NONE);
     stream_channel_shut(f->channel, strbuf_span(&out));
 }
@@ -98,10 +98,11 @@ static void component_replaced(void *arg)
     component_fail(arg, STREAM_ERROR_CONFLICT);
 }
 
-static const struct gate_frontend component_gate = {.packet = component_packet,
-                                                    .presence = component_presence,
-                                                    .window = component_window,
-                                                    .replaced = component_replaced};
+static const struct remote_domain_frontend component_frontend = {.packet = component_packet,
+                                                                 .presence = component_presence,
+                                                                 .window = component_window,
+                                                                 .replaced =
+                                                                     component_replaced};
 
 /* ---- From the component ----------------------------------------------------------------- */
 
@@ -148,7 +149,7 @@ static void component_send(const struct component_stanza *in)
         .origin_id = origin_id,
         .body = strbuf_span(&body),
     });
-    remote_domain_send(in->component->gate, p);
+    remote_domain_send(in->component->remote, p);
     packet_unref(p);
 }
 
@@ -177,7 +178,7 @@ static void component_show(const struct component_stanza *in)
         .body = strbuf_span(&body),
         .stamp_us = monoclock_wall_us(),
     });
-    remote_domain_send_presence(in->component->gate, p);
+    remote_domain_send_presence(in->component->remote, p);
     presence_unref(p);
 }
 
@@ -235,7 +236,7 @@ static void component_stanza(void *arg, struct arena *arena, struct xml_node *no
     struct component_session *f = arg;
     struct component_stanza in = {.component = f, .arena = arena};
     enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
-    if (!f->gate)
+    if (!f->remote)
         return; /* the stream has already failed */
     component_adopt(node);
     const int rc = stanza_parse(node, &in.stanza, &condition);
@@ -278,8 +279,8 @@ static void component_gone(void *arg, bool is_orderly)
 {
     struct component_session *f = arg;
     (void)is_orderly;
-    if (f->gate)
-        remote_domain_close(f->gate);
+    if (f->remote)
+        remote_domain_close(f->remote);
     stream_channel_release(f->channel);
     component_session_free(f);
 }
@@ -298,8 +299,8 @@ static void component_arrived(struct message *message, void *owner)
     struct component_session *f = CONTAINER_OF(message, struct component_session, message);
     (void)owner;
     stream_channel_join(f->channel, &component_channel, f);
-    f->gate = remote_domain_open(im_worker_of(f->im, span_text(f->domain)),
-                                 span_text(f->domain), &component_gate, f);
+    f->remote = remote_domain_open(im_worker_of(f->im, span_text(f->domain)),
+                                   span_text(f->domain), &component_frontend, f);
 }
 
 static void component_rejected(struct message *message)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Component session (XEP-0114): translates between a component's stanzas and the IM core. It is
  * the upper end of a stream channel (stream_channel.h) from the connection (component.h), and
- * opens the gate of its domain (node/im/remote/remote_domain.h).
+ * opens the connection of its domain (node/im/remote/remote_domain.h).
  *
  * Threads: component_session_start() on the connection's loop; the rest on the domain's
  * worker. */

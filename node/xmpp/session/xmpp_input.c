@@ -33,7 +33,7 @@
 #include "proto/xmpp/im/presence_stanza.h"
 
 /* An inbound stanza. */
-struct intake {
+struct input_stanza {
     struct xmpp_session *xmpp;
     struct arena *arena;
     struct stanza stanza;
@@ -42,7 +42,7 @@ struct intake {
     bool has_to;
 };
 
-static void intake_answer(const struct intake *in, enum stanza_error_condition condition)
+static void input_answer(const struct input_stanza *in, enum stanza_error_condition condition)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
     if (stanza_may_answer(&in->stanza)) {
@@ -56,7 +56,7 @@ static void intake_answer(const struct intake *in, enum stanza_error_condition c
 /* ---- Messages
  * --------------------------------------------------------------------------------- */
 
-static void intake_message(const struct intake *in)
+static void input_message(const struct input_stanza *in)
 {
     static const enum packet_kind kinds[] = {
         [STANZA_NORMAL] = PACKET_NORMAL,     [STANZA_CHAT] = PACKET_CHAT,
@@ -74,7 +74,7 @@ static void intake_message(const struct intake *in)
     struct message_class class;
 
     if (span_is_none(in->to.local)) { /* the server itself accepts no messages */
-        intake_answer(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
+        input_answer(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
         return;
     }
     message_class_of(&in->stanza, &class);
@@ -106,14 +106,14 @@ static void intake_message(const struct intake *in)
 /* ---- Presence
  * --------------------------------------------------------------------------------- */
 
-static const enum presence_kind intake_presence_kinds[] = {
+static const enum presence_kind input_presence_kinds[] = {
     [STANZA_AVAILABLE] = PRESENCE_AVAILABLE, [STANZA_UNAVAILABLE] = PRESENCE_UNAVAILABLE,
     [STANZA_SUBSCRIBE] = PRESENCE_ASK,       [STANZA_SUBSCRIBED] = PRESENCE_GRANT,
     [STANZA_UNSUBSCRIBE] = PRESENCE_CANCEL,  [STANZA_UNSUBSCRIBED] = PRESENCE_DENY,
     [STANZA_ERROR] = PRESENCE_FAULT,
 };
 
-static void intake_presence(const struct intake *in)
+static void input_presence(const struct input_stanza *in)
 {
     struct session *session = in->xmpp->session;
     struct presence_stanza parsed;
@@ -126,7 +126,7 @@ static void intake_presence(const struct intake *in)
     }
     if (presence_stanza_parse(&in->stanza, in->arena, &parsed) < 0 ||
         (is_subscription && (!in->has_to || span_is_none(in->to.local)))) {
-        intake_answer(in, STANZA_ERROR_BAD_REQUEST);
+        input_answer(in, STANZA_ERROR_BAD_REQUEST);
         return;
     }
     if (in->stanza.type == STANZA_AVAILABLE)
@@ -137,7 +137,7 @@ static void intake_presence(const struct intake *in)
     xmpp_body_write(in->xmpp, in->stanza.node, &body);
     const struct span user = span_text(in->xmpp->user);
     struct presence *p = presence_new(&(struct presence){
-        .kind = intake_presence_kinds[in->stanza.type],
+        .kind = input_presence_kinds[in->stanza.type],
         .priority = parsed.priority,
         .from = is_subscription ? user : session_info_address(session),
         .to = is_subscription ? address_bare(&in->to)
@@ -169,7 +169,7 @@ static void intake_presence(const struct intake *in)
 /* ---- IQ
  * ----------------------------------------------------------------------------------------- */
 
-static void intake_pass_iq(const struct intake *in)
+static void input_pass_iq(const struct input_stanza *in)
 {
     static const enum packet_kind kinds[] = {
         [STANZA_GET] = PACKET_GET,
@@ -196,7 +196,7 @@ static void intake_pass_iq(const struct intake *in)
 }
 
 /* Wraps the stanza for the local handlers (xmpp_iq.h). */
-static struct xmpp_iq intake_request(struct intake *in)
+static struct xmpp_iq input_request(struct input_stanza *in)
 {
     return (struct xmpp_iq){.worker = in->xmpp->worker,
                             .xmpp = in->xmpp,
@@ -207,7 +207,7 @@ static struct xmpp_iq intake_request(struct intake *in)
                             .to = in->to};
 }
 
-static void intake_iq(struct intake *in)
+static void input_iq(struct input_stanza *in)
 {
     const bool is_request = in->stanza.type == STANZA_GET || in->stanza.type == STANZA_SET;
     const bool is_local = im_is_local(in->xmpp->im, address_bare(&in->to));
@@ -215,7 +215,7 @@ static void intake_iq(struct intake *in)
     const bool is_pubsub = is_request && pubsub_service_is(in->xmpp->im, address_full(&in->to));
 
     if (!is_upload && !is_pubsub && (!address_is_bare(&in->to) || !is_local)) {
-        intake_pass_iq(in);
+        input_pass_iq(in);
         return;
     }
     if (!is_request) { /* a reply to our push, ping or caps query */
@@ -223,7 +223,7 @@ static void intake_iq(struct intake *in)
         session_handled(in->xmpp->session, in->n);
         return;
     }
-    struct xmpp_iq iq = intake_request(in);
+    struct xmpp_iq iq = input_request(in);
     if (is_upload)
         iq_upload_handle(&iq);
     else if (is_pubsub)
@@ -236,7 +236,7 @@ static void intake_iq(struct intake *in)
 
 /* Whether the local MUC code handles the stanza. An IQ to a room of a peer cluster is answered
  * by that cluster. */
-static bool intake_is_of_room(const struct intake *in)
+static bool input_is_of_room(const struct input_stanza *in)
 {
     if (in->stanza.kind == STANZA_IQ && address_is_bare(&in->to) &&
         im_peer_of(in->xmpp->im, address_full(&in->to)))
@@ -245,31 +245,31 @@ static bool intake_is_of_room(const struct intake *in)
            im_worker_settings(in->xmpp->worker)->has_rooms;
 }
 
-static void intake_room(struct intake *in)
+static void input_room(struct input_stanza *in)
 {
-    struct xmpp_iq request = intake_request(in);
+    struct xmpp_iq request = input_request(in);
     muc_input_stanza(&request);
 }
 
 /* ---- Dispatch ---------------------------------------------------------------------------- */
 
-static void intake_dispatch(struct intake *in)
+static void input_dispatch(struct input_stanza *in)
 {
     if (in->stanza.kind == STANZA_MESSAGE)
         displayed_marker_take(in->xmpp, in->arena, &in->stanza, &in->to);
-    if (intake_is_of_room(in))
-        intake_room(in);
+    if (input_is_of_room(in))
+        input_room(in);
     else if (in->stanza.kind == STANZA_MESSAGE)
-        intake_message(in);
+        input_message(in);
     else if (in->stanza.kind == STANZA_PRESENCE)
-        intake_presence(in);
+        input_presence(in);
     else
-        intake_iq(in);
+        input_iq(in);
 }
 
 /* RFC 6120, 8.1.2.1: the session's JID replaces `from`, so a stale resource does no harm.
  * Another account's JID closes the stream. */
-static bool intake_is_from_us(const struct intake *in)
+static bool input_is_from_us(const struct input_stanza *in)
 {
     struct address from;
     if (span_is_none(in->stanza.from))
@@ -281,7 +281,7 @@ static bool intake_is_from_us(const struct intake *in)
 
 void xmpp_input_stanza(struct xmpp_session *f, struct arena *arena, struct xml_node *node)
 {
-    struct intake in = {.xmpp = f, .arena = arena};
+    struct input_stanza in = {.xmpp = f, .arena = arena};
     enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
     const int rc = stanza_parse(node, &in.stanza, &condition);
 
@@ -289,7 +289,7 @@ void xmpp_input_stanza(struct xmpp_session *f, struct arena *arena, struct xml_n
         xmpp_session_fail(f, STREAM_ERROR_UNSUPPORTED_STANZA_TYPE, NULL);
         return;
     }
-    if (!intake_is_from_us(&in)) {
+    if (!input_is_from_us(&in)) {
         xmpp_session_fail(f, STREAM_ERROR_INVALID_FROM, NULL);
         return;
     }
@@ -302,9 +302,9 @@ void xmpp_input_stanza(struct xmpp_session *f, struct arena *arena, struct xml_n
     if (!in.has_to && in.stanza.kind != STANZA_PRESENCE)
         in.stanza.to = span_text(f->user);
     if (rc == STANZA_INVALID)
-        intake_answer(&in, condition);
+        input_answer(&in, condition);
     else if (address_parse_in(in.has_to ? in.stanza.to : span_text(f->user), arena, &in.to) < 0)
-        intake_answer(&in, STANZA_ERROR_JID_MALFORMED);
+        input_answer(&in, STANZA_ERROR_JID_MALFORMED);
     else
-        intake_dispatch(&in);
+        input_dispatch(&in);
 }

@@ -79,7 +79,7 @@ static int chat_add_clusters(const struct statedb_view *view, struct chat_site *
     struct chat_hosts *hosts = &site->telephony;
     Admin__TelephonyCluster **all = NULL;
     size_t count = 0;
-    const int rc = object_store_all(view, &kinds_telephony_cluster, site->arena, &all, &count);
+    const int rc = OBJECT_ALL(view, kinds_telephony_cluster, site->arena, &all, &count);
     for (size_t i = 0; rc >= 0 && i < 2 * count; i++) {
         const size_t number = i < count ? i : i - count;
         const Admin__TelephonyCluster *cluster = all[number];

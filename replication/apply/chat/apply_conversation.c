@@ -2,6 +2,7 @@
 #include "replication/apply/chat/apply_conversation.h"
 
 #include "base/util/cleanup.h"
+#include "proto/archive/stored_payload.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/raft/level.h"
@@ -30,7 +31,7 @@ void apply_conversation_sent(struct apply *a, const Store__MessagePut *c)
     if ((c->kind & READ_COMPLIANCE_NO_CONTENT) || !apply_has_level(a, LEVEL_CONVERSATIONS))
         return;
     conversation_put_hint(a, from, to, a->stamp_us,
-                          read_conversation_is_written(span_of(c->body.data, c->body.len)));
+                          stored_payload_is_written(span_of(c->body.data, c->body.len)));
     conversation_put_hint(a, to, from, a->stamp_us, false);
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
+#include "proto/archive/stored_payload.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_message.h"
@@ -126,10 +127,8 @@ static enum refusal groupchat_send_private(struct apply *a, const struct groupch
 /* XEP-0334, 4.2, and RFC 6121, 8.5.2.2.1: a headline is not stored either. */
 static bool groupchat_may_store(const Store__MessagePut *c)
 {
-    static const char hint[] = "<no-store xmlns='urn:xmpp:hints'";
-
     return (c->kind & READ_COMPLIANCE_TYPE_MASK) != STORE__COMPLIANCE_ROW__TYPE__HEADLINE &&
-           !(c->body.len && memmem(c->body.data, c->body.len, hint, strlen(hint)));
+           !stored_payload_has_no_store(span_of(c->body.data, c->body.len));
 }
 
 static bool groupchat_is_archived(struct apply *a, const Store__MessagePut *c, struct span user)

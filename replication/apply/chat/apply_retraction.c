@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "proto/archive/message_content.h"
+#include "proto/archive/stored_payload.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_prefs.h"
 #include "replication/apply/user/apply_address.h"
@@ -27,11 +28,6 @@ struct retraction {
 static struct span retraction_body(const Store__MessageRow *m)
 {
     return span_of(m->body.data, m->body.len);
-}
-
-static bool retraction_has(struct span payload, const char *text)
-{
-    return payload.size > 0 && memmem(payload.ptr, payload.size, text, strlen(text));
 }
 
 static Store__MessageRow *retraction_row(struct apply *a, uint64_t index)
@@ -81,11 +77,11 @@ static bool retraction_is_allowed(const struct retraction *r, const Store__Messa
     const struct span from = span_text(m->from), sender = span_text(r->command->from);
 
     if (m->is_retracted || (m->room && (m->room->is_retracted || m->room->is_subject)) ||
-        retraction_has(retraction_body(m), "urn:xmpp:message-retract:"))
+        stored_payload_names_retraction(retraction_body(m)))
         return false;
     if (m->room && span_equal(apply_bare(from), r->owner))
         return m->room->nick[0] && strcmp(m->room->nick, r->groupchat->nick) == 0;
-    if (!m->room && retraction_has(retraction_body(m), "http://jabber.org/protocol/muc#user"))
+    if (!m->room && stored_payload_names_muc_user(retraction_body(m)))
         return span_equal(from, sender);
     return span_equal(apply_address_now(r->a, apply_bare(from), index), apply_bare(sender));
 }
@@ -117,7 +113,7 @@ static bool retraction_find_correction(const struct read_archive_row *row, void 
     struct retraction *r = arg;
     struct message_content content;
 
-    if (!retraction_has(retraction_body(row->message), "urn:xmpp:message-correct:"))
+    if (!stored_payload_names_correction(retraction_body(row->message)))
         return retraction_spend(r, row->message);
     message_content_read(retraction_body(row->message), r->a->arena, &content);
     if (span_equal(content.corrects, r->id) && row->index < r->a->index)
@@ -193,8 +189,7 @@ static struct span retraction_id(struct apply *a, const Store__MessagePut *c)
     const struct span payload = span_of(c->body.data, c->body.len);
     struct message_content content;
 
-    if (!retraction_has(payload, "urn:xmpp:message-retract:") ||
-        !apply_has_level(a, LEVEL_RETRACTIONS))
+    if (!stored_payload_names_retraction(payload) || !apply_has_level(a, LEVEL_RETRACTIONS))
         return SPAN("");
     message_content_read(payload, a->arena, &content);
     return content.retracts;

@@ -48,7 +48,7 @@ static void where_a_peer_is(void **state)
 {
     static const struct {
         int family;
-        const char *text, *address, *customer;
+        const char *text, *address, *client_network;
     } peers[] = {
         {AF_INET, "192.0.2.7", "192.0.2.7", "192.0.2.7"},
         {AF_INET6, "::ffff:192.0.2.7", "192.0.2.7", "192.0.2.7"},
@@ -68,8 +68,8 @@ static void where_a_peer_is(void **state)
         cidr_address(&peer, address);
         assert_int_equal(cidr_parse(span_text(peers[i].address), &want), 0);
         assert_memory_equal(address, want.bytes, sizeof(address));
-        cidr_customer(address);
-        assert_int_equal(cidr_parse(span_text(peers[i].customer), &want), 0);
+        cidr_client_network(address);
+        assert_int_equal(cidr_parse(span_text(peers[i].client_network), &want), 0);
         assert_memory_equal(address, want.bytes, sizeof(address));
     }
 }

@@ -53,17 +53,17 @@ static void post_case_holds(void **state)
 {
     const struct post_case *c = *state;
     struct cluster_post post = {.wants_taken = c->wants_taken, .wants_all = c->wants_all};
-    struct live_post_tray tray = {0};
+    struct live_post_done_queue done_queue = {0};
     size_t steps = 0;
     bool is_taken = false;
     strbuf_add_text(&post.batch, "messages");
-    struct live_post *p = live_post_new(&post, &tray);
+    struct live_post *p = live_post_new(&post, &done_queue);
     live_post_hold(p);
     live_post_hold(p);
     live_post_offered(p, true);
     while (c->steps[steps]) {
         post_step(p, c->steps[steps++]);
-        const struct cluster_post *home = live_post_next_home(&tray, &is_taken);
+        const struct cluster_post *home = live_post_next_home(&done_queue, &is_taken);
         assert_int_equal(home != NULL, steps == c->home_after);
         if (!home)
             continue;
@@ -77,29 +77,29 @@ static void a_post_without_streams_returns_unacknowledged(void **state)
 {
     (void)state;
     struct cluster_post posts[2] = {{.to = 1}, {.to = 2, .wants_taken = true}};
-    struct live_post_tray tray = {0};
+    struct live_post_done_queue done_queue = {0};
     bool is_taken = true;
     for (size_t i = 0; i < 2; i++)
-        live_post_offered(live_post_new(&posts[i], &tray), true);
-    assert_ptr_equal(live_post_next_home(&tray, &is_taken), &posts[0]);
+        live_post_offered(live_post_new(&posts[i], &done_queue), true);
+    assert_ptr_equal(live_post_next_home(&done_queue, &is_taken), &posts[0]);
     assert_false(is_taken);
-    assert_ptr_equal(live_post_next_home(&tray, &is_taken), &posts[1]);
+    assert_ptr_equal(live_post_next_home(&done_queue, &is_taken), &posts[1]);
     assert_false(is_taken);
-    assert_null(live_post_next_home(&tray, &is_taken));
+    assert_null(live_post_next_home(&done_queue, &is_taken));
 }
 
 static void a_skipped_node_fails_a_post_that_wants_all(void **state)
 {
     (void)state;
     struct cluster_post post = {.wants_taken = true, .wants_all = true};
-    struct live_post_tray tray = {0};
+    struct live_post_done_queue done_queue = {0};
     bool is_taken = true;
-    struct live_post *p = live_post_new(&post, &tray);
+    struct live_post *p = live_post_new(&post, &done_queue);
     live_post_hold(p);
     live_post_offered(p, false);
     live_post_unload(p);
     live_post_leave(p, true);
-    assert_ptr_equal(live_post_next_home(&tray, &is_taken), &post);
+    assert_ptr_equal(live_post_next_home(&done_queue, &is_taken), &post);
     assert_false(is_taken);
 }
 

@@ -19,9 +19,9 @@ static void post_fill(struct cluster_post *p, size_t count, size_t size, bool wa
 
 /* Queues a post on the stream, and drops the poster's own reference. */
 static int stream_post(struct live_stream *s, struct cluster_post *p,
-                       struct live_post_tray *tray)
+                       struct live_post_done_queue *done_queue)
 {
-    struct live_post *shared = live_post_new(p, tray);
+    struct live_post *shared = live_post_new(p, done_queue);
     const int rc = live_stream_add(s, shared);
     live_post_offered(shared, true);
     return rc;
@@ -40,11 +40,11 @@ static size_t stream_send_frame(struct live_stream *s)
     return size;
 }
 
-static int returned(struct live_post_tray *tray, bool is_taken)
+static int returned(struct live_post_done_queue *done_queue, bool is_taken)
 {
     bool was_taken = false;
     int count = 0;
-    while (live_post_next_home(tray, &was_taken)) {
+    while (live_post_next_home(done_queue, &was_taken)) {
         assert_int_equal(was_taken, is_taken);
         count++;
     }
@@ -57,25 +57,25 @@ static void a_large_post_is_sent_in_several_frames(void **state)
     const size_t field = SIZE + 3, all = COUNT * field;
     (void)state;
     struct live_stream s = {0};
-    struct live_post_tray tray = {0};
+    struct live_post_done_queue done_queue = {0};
     struct cluster_post large, small;
     post_fill(&large, COUNT, SIZE, true);
     post_fill(&small, 1, 1, false);
     live_stream_begin(&s, 1, LIVE_STREAM_WINDOW);
-    assert_int_equal(stream_post(&s, &large, &tray), 0);
-    assert_int_equal(stream_post(&s, &small, &tray), 0);
+    assert_int_equal(stream_post(&s, &large, &done_queue), 0);
+    assert_int_equal(stream_post(&s, &small, &done_queue), 0);
     const size_t whole = LIVE_STREAM_FRAME_SIZE / field * field; /* messages are not split */
     size_t sent = 0;
     for (size_t size; (size = stream_send_frame(&s)) > 0; sent += size)
         assert_true(size == whole || !s.first);
     assert_int_equal(sent, all + 3);
-    assert_int_equal(returned(&tray, false), 1); /* the small one has been sent */
+    assert_int_equal(returned(&done_queue, false), 1); /* the small one has been sent */
     live_stream_was_taken(&s, all - 1);
-    assert_int_equal(returned(&tray, true), 0);
+    assert_int_equal(returned(&done_queue, true), 0);
     live_stream_was_taken(&s, sent + 1); /* more than was sent: ignored */
-    assert_int_equal(returned(&tray, true), 0);
+    assert_int_equal(returned(&done_queue, true), 0);
     live_stream_was_taken(&s, all);
-    assert_int_equal(returned(&tray, true), 1);
+    assert_int_equal(returned(&done_queue, true), 1);
     strbuf_done(&large.batch);
     strbuf_done(&small.batch);
     live_stream_end(&s);
@@ -86,11 +86,11 @@ static void data_in_flight_is_limited_to_the_window(void **state)
     enum { SIZE = 100000 };
     (void)state;
     struct live_stream s = {0};
-    struct live_post_tray tray = {0};
+    struct live_post_done_queue done_queue = {0};
     struct cluster_post p;
     post_fill(&p, 30, SIZE, false); /* each message is larger than a frame */
     live_stream_begin(&s, 1, LIVE_STREAM_WINDOW);
-    assert_int_equal(stream_post(&s, &p, &tray), 0);
+    assert_int_equal(stream_post(&s, &p, &done_queue), 0);
     size_t frames = 0;
     while (stream_send_frame(&s) > 0)
         frames++;
@@ -101,7 +101,7 @@ static void data_in_flight_is_limited_to_the_window(void **state)
     assert_int_not_equal(stream_send_frame(&s), 0);
     assert_int_equal(stream_send_frame(&s), 0);
     live_stream_end(&s);
-    assert_int_equal(returned(&tray, false), 1);
+    assert_int_equal(returned(&done_queue, false), 1);
     assert_int_equal(s.queued, 0);
     strbuf_done(&p.batch);
 }
@@ -111,21 +111,21 @@ static void the_queue_has_a_limit(void **state)
     enum { COUNT = 64, SIZE = 1024 * 1024 - 4 };
     (void)state;
     struct live_stream s = {0};
-    struct live_post_tray tray = {0};
+    struct live_post_done_queue done_queue = {0};
     struct cluster_post p[COUNT], more;
     live_stream_begin(&s, 1, LIVE_STREAM_WINDOW);
     for (size_t i = 0; i < COUNT; i++) {
         post_fill(&p[i], 1, SIZE, i % 2);
-        assert_int_equal(stream_post(&s, &p[i], &tray), 0);
+        assert_int_equal(stream_post(&s, &p[i], &done_queue), 0);
     }
     assert_int_equal(s.queued, LIVE_STREAM_QUEUE_MAX);
     post_fill(&more, 1, 1, false);
-    assert_int_equal(stream_post(&s, &more, &tray), ERR_FULL);
-    assert_int_equal(returned(&tray, false), 1);
+    assert_int_equal(stream_post(&s, &more, &done_queue), ERR_FULL);
+    assert_int_equal(returned(&done_queue, false), 1);
     more.to = 7; /* a unicast post may exceed the limit: its sender waits */
-    assert_int_equal(stream_post(&s, &more, &tray), 0);
+    assert_int_equal(stream_post(&s, &more, &done_queue), 0);
     live_stream_end(&s);
-    assert_int_equal(returned(&tray, false), COUNT + 1);
+    assert_int_equal(returned(&done_queue, false), COUNT + 1);
     strbuf_done(&more.batch);
     for (size_t i = 0; i < COUNT; i++)
         strbuf_done(&p[i].batch);

@@ -19,7 +19,7 @@
     "<archive xmlns='urn:xmpp:pie:0#mam'><result xmlns='urn:xmpp:mam:2' id='1'>"               \
     "<forwarded xmlns='urn:xmpp:forward:0'>" in "</forwarded></result></archive>"
 
-static const struct portable_case {
+static const struct import_case {
     const char *name, *in;
     const char *want; /* commands, then skipped elements; NULL: malformed XML */
 } cases[] = {
@@ -85,9 +85,9 @@ static void write_command(struct strbuf *out, const Store__Command *c)
                       c->message_put->to);
 }
 
-static void portable_case_holds(void **state)
+static void import_case_holds(void **state)
 {
-    const struct portable_case *t = *state;
+    const struct import_case *t = *state;
     struct arena arena = {0};
     struct strbuf got = {0};
     struct xep0227_import in = {.arena = &arena, .user = "a@d"};
@@ -107,6 +107,6 @@ int main(void)
 {
     struct CMUnitTest tests[COUNT_OF(cases)];
     size_t n = 0;
-    XML_TEXT_ROWS(tests, n, cases, portable_case_holds);
+    XML_TEXT_ROWS(tests, n, cases, import_case_holds);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

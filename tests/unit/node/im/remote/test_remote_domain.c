@@ -176,7 +176,7 @@ static void no_state_is_kept_for_unknown_domains(void **state)
     outsider_open(&o, &t->c.nodes[N1]);
     outsider_say(&o, PACKET_PASS, "x@nowhere.test", "hello");
     outsider_await(&o, "M " CONTACT " hello remote-server-not-found");
-    assert_null(hashmap_find(&im_worker_of(im, nowhere)->gates, nowhere));
+    assert_null(hashmap_find(&im_worker_of(im, nowhere)->remote_domains, nowhere));
     outsider_close(&o);
 }
 

@@ -12,7 +12,7 @@
 static struct imworld world;
 static struct xmppclient alice, bob;
 
-static int intake_setup(void **state)
+static int input_setup(void **state)
 {
     (void)state;
     imworld_make(&world);
@@ -21,7 +21,7 @@ static int intake_setup(void **state)
     return 0;
 }
 
-static int intake_teardown(void **state)
+static int input_teardown(void **state)
 {
     (void)state;
     xmppclient_done(&alice);
@@ -30,13 +30,13 @@ static int intake_teardown(void **state)
     return 0;
 }
 
-struct intake_case {
+struct input_case {
     const char *name, *sent;
     const char *at_bob; /* expected in Bob's input */
     const char *lacks;  /* must not be in Bob's input */
 };
 
-static const struct intake_case delivered[] = {
+static const struct input_case delivered[] = {
     {"from is added", "<message to='" BOB "' type='chat'><body>b</body></message>",
      "from='alice@" IMWORLD_DOMAIN "/x'", NULL},
     {"own full address",
@@ -85,7 +85,7 @@ static void valid_stanzas_are_delivered(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(delivered); i++) {
-        const struct intake_case *c = &delivered[i];
+        const struct input_case *c = &delivered[i];
         xmppclient_forget(&bob);
         xmppclient_send(&alice, c->sent);
         xmppclient_settle(&alice);
@@ -233,16 +233,15 @@ static void declining_the_default_list_during_an_upgrade(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(valid_stanzas_are_delivered, intake_setup,
-                                        intake_teardown),
-        cmocka_unit_test_setup_teardown(invalid_stanzas_get_a_stanza_error, intake_setup,
-                                        intake_teardown),
-        cmocka_unit_test_setup_teardown(some_stanzas_are_ignored, intake_setup,
-                                        intake_teardown),
-        cmocka_unit_test_setup_teardown(some_stanzas_cause_a_stream_error, intake_setup,
-                                        intake_teardown),
+        cmocka_unit_test_setup_teardown(valid_stanzas_are_delivered, input_setup,
+                                        input_teardown),
+        cmocka_unit_test_setup_teardown(invalid_stanzas_get_a_stanza_error, input_setup,
+                                        input_teardown),
+        cmocka_unit_test_setup_teardown(some_stanzas_are_ignored, input_setup, input_teardown),
+        cmocka_unit_test_setup_teardown(some_stanzas_cause_a_stream_error, input_setup,
+                                        input_teardown),
         cmocka_unit_test_setup_teardown(declining_the_default_list_during_an_upgrade,
-                                        intake_setup, intake_teardown),
+                                        input_setup, input_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
