@@ -41,7 +41,7 @@ static void held_free_archives(struct hashmap *archives)
 static bool held_found_policy(struct held_update *u, struct span name)
 {
     Store__ArchivePolicy policy;
-    Store__RoomRow *room = NULL;
+    READ_OWNED Store__RoomRow *room = NULL;
 
     u->rc = read_account_policy(u->view, name, &policy);
     if (u->rc == 0)
@@ -50,7 +50,6 @@ static bool held_found_policy(struct held_update *u, struct span name)
         strbuf_add(&u->names, name);
         strbuf_add_byte(&u->names, '\0');
     }
-    store__room_row__free_unpacked(room, NULL);
     return u->rc >= 0;
 }
 

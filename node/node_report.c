@@ -19,11 +19,10 @@ void node_report_status(struct node_report *report, const struct node_config *co
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     struct replica_status status;
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
     replica_status(replica, &status);
     const bool has_cluster = read_cluster(replica_view(replica), &cluster) > 0;
     const char *quorum = status.is_ready ? "" : ", no quorum";
-    store__cluster_row__free_unpacked(cluster, NULL);
 
     if (status.health.reason)
         strbuf_printf(&text, "impaired: %s", impairment_text(status.health.reason)->trouble);

@@ -95,13 +95,11 @@ static void node_workers_opened(int rc, const char *why, void *arg)
 static bool node_may_serve_alone(const struct presence_node *node,
                                  const struct replica_status *status)
 {
-    Store__NodeRow *self = NULL;
+    READ_OWNED Store__NodeRow *self = NULL;
     if (status->leader_id != 0 || monoclock_ms() - node->started_ms < NODE_QUORUM_WAIT_MS ||
         read_node(replica_view(node->replica), status->node_id, &self) != 1)
         return false;
-    const bool is_member = !self->is_removed && self->epoch > 0;
-    store__node_row__free_unpacked(self, NULL);
-    return is_member;
+    return !self->is_removed && self->epoch > 0;
 }
 
 /* Starts serving once the cluster has a domain, and the replica accepts proposals or the wait
@@ -110,7 +108,7 @@ static void node_try_serving(void *arg)
 {
     struct presence_node *node = arg;
     struct replica_status status;
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
 
     node_notify(node);
     replica_status(node->replica, &status);
@@ -128,7 +126,6 @@ static void node_try_serving(void *arg)
     if (loaded < 0)
         node_store_failed(loaded, why.data, node->config->data_dir);
     if (node->config->role == NODE_CONFIG_WITNESS) {
-        store__cluster_row__free_unpacked(cluster, NULL);
         atomic_cell_set(&node->phase, NODE_VOTING);
         node_notify(node);
         log_info("node: ready, as a witness");
@@ -140,7 +137,6 @@ static void node_try_serving(void *arg)
         log_warn("node: no quorum, serving from local state",
                  LOG_U64("applied", status.applied_index), LOG_U64("log", status.last_index));
     const int rc = worker_set_open(node->workers, cluster->domain, &why);
-    store__cluster_row__free_unpacked(cluster, NULL);
     for (unsigned i = 0; i < worker_set_worker_count(node->workers); i++)
         node_monitor_add_loop(node->watch, worker_set_loop(node->workers, i));
     if (rc < 0) {

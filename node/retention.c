@@ -118,14 +118,13 @@ static uint64_t retention_days(const struct retention *r,
     if (r->user.size == 0)
         return settings->archive_days;
     const struct statedb_view *view = replica_view(r->config.replica);
-    Store__RoomRow *room = NULL;
+    READ_OWNED Store__RoomRow *room = NULL;
     if (read_account_policy(view, strbuf_span(&r->user), &policy) < 0 ||
         read_room(view, strbuf_span(&r->user), &room) < 0)
         return 0;
     if (room && room->archive)
         policy =
             (Store__ArchivePolicy){.kind = room->archive->kind, .days = room->archive->days};
-    store__room_row__free_unpacked(room, NULL);
     switch (policy.kind) {
     case STORE__ARCHIVE_POLICY__KIND__DAYS:
         return policy.days;

@@ -114,7 +114,7 @@ static bool ticket_keys_is_due(const struct ticket_keys *t, const Store__TicketK
 static void ticket_keys_look(struct wheel_timer *timer, void *arg)
 {
     struct ticket_keys *t = arg;
-    Store__TicketKeyRow *row = NULL;
+    READ_OWNED Store__TicketKeyRow *row = NULL;
     (void)timer;
 
     const int rc = read_ticket_key(replica_view(t->config.replica), &row);
@@ -124,8 +124,6 @@ static void ticket_keys_look(struct wheel_timer *timer, void *arg)
         ticket_keys_take(t, row);
     if (rc >= 0 && !t->is_proposed && ticket_keys_is_due(t, row))
         ticket_keys_propose(t, row ? row->index : 0);
-    if (row)
-        store__ticket_key_row__free_unpacked(row, NULL);
     loop_timer_after(t->config.loop, &t->timer, TICKET_KEYS_LOOK_MS);
 }
 

@@ -99,7 +99,7 @@ static const char *web_unavailable(void *arg)
 {
     struct web_thread *thread = arg;
     struct replica_status status;
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
     replica_status(thread->context.replica, &status);
     if (status.health.is_releasing)
         return "This node cannot serve: use another one";
@@ -108,7 +108,6 @@ static const char *web_unavailable(void *arg)
     const bool has_cluster = read_cluster(replica_view(thread->context.replica), &cluster) == 1;
     const bool is_alone =
         status.leader_id == 0 && monoclock_ms() - thread->opened_ms > WEB_LEADER_WAIT_MS;
-    store__cluster_row__free_unpacked(cluster, NULL);
     if (has_cluster && (status.is_ready || is_alone)) {
         web_server_set_available(thread->server);
         return NULL;

@@ -246,11 +246,9 @@ static void worker_set_listen(const struct worker_set *workers)
  */
 static uint64_t worker_set_next_epoch(const struct worker_set *workers, uint64_t node_id)
 {
-    Store__NodeRow *row = NULL;
+    READ_OWNED Store__NodeRow *row = NULL;
     (void)read_node(replica_view(workers->config.replica), node_id, &row);
-    const uint64_t epoch = (row ? row->epoch : 0) + 1;
-    store__node_row__free_unpacked(row, NULL);
-    return epoch;
+    return (row ? row->epoch : 0) + 1;
 }
 
 int worker_set_open(struct worker_set *workers, const char *domain, struct strbuf *why)

@@ -148,16 +148,14 @@ static int recovery_choose_end(struct recovery *r, uint64_t before, struct strbu
 static int recovery_read_state(struct recovery *r, struct strbuf *why)
 {
     const struct statedb_view *view = statedb_view(r->statedb);
-    Store__ClusterRow *cluster = NULL;
-    Store__NodeRow *self = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__NodeRow *self = NULL;
     const int found = read_cluster(view, &cluster);
     if (found == 1)
         r->report.domain = arena_copy(&r->arena, span_text(cluster->domain)).ptr;
-    store__cluster_row__free_unpacked(cluster, NULL);
     const int known = read_node(view, r->node_id, &self);
     const bool is_full =
         known == 1 && !self->is_removed && self->role != STORE__NODE_ROLE__NODE_WITNESS;
-    store__node_row__free_unpacked(self, NULL);
     r->report.lost = r->lost;
     int rc = 0;
     READ_EACH (read_node_table, it, view, &rc)

@@ -62,14 +62,13 @@ static void fill_defaults(struct replica_config *c)
  * node to have it. */
 static int check_role(const struct replica *r, struct strbuf *why)
 {
-    Store__NodeRow *row = NULL;
+    READ_OWNED Store__NodeRow *row = NULL;
     const int rc = read_node(statedb_view(r->statedb), r->config.node_id, &row);
     if (rc < 0)
         strbuf_printf(why, "%s: this node's row cannot be read", r->data_dir);
     if (rc <= 0)
         return rc;
     const bool is_witness = row->role == STORE__NODE_ROLE__NODE_WITNESS;
-    store__node_row__free_unpacked(row, NULL);
     if (is_witness == r->config.is_witness)
         return 0;
     strbuf_printf(why,

@@ -102,7 +102,7 @@ static bool submit_supports_level(struct replicator *r)
  * earlier incarnations that are not in the log yet are refused. */
 static void submit_up(struct replicator *r, uint64_t leader, uint64_t now_ms)
 {
-    Store__NodeRow *row = NULL;
+    READ_OWNED Store__NodeRow *row = NULL;
     struct proposal up = {.rc = 0};
     if (!submit_can_go_up(r) || (r->up_asked_ms && now_ms - r->up_asked_ms < SUBMIT_UP_MS) ||
         !submit_supports_level(r))
@@ -115,8 +115,6 @@ static void submit_up(struct replicator *r, uint64_t leader, uint64_t now_ms)
     r->up_asked_ms = now_ms;
     proposal_fill_node_up(&up, r->config->node_id, r->config->node_name,
                           (row ? row->epoch : 0) + 1, r->boot_id);
-    if (row)
-        store__node_row__free_unpacked(row, NULL);
     const struct span entry = strbuf_span(&up.command);
     submit_send(r, leader, &entry, 1);
     proposal_release(&up);
@@ -124,7 +122,7 @@ static void submit_up(struct replicator *r, uint64_t leader, uint64_t now_ms)
 
 void replicator_submit_look_up(struct replicator *r)
 {
-    Store__NodeRow *row = NULL;
+    READ_OWNED Store__NodeRow *row = NULL;
     if (r->is_up || read_node(statedb_view(r->statedb), r->config->node_id, &row) != 1)
         return;
     if (row->boot_id == r->boot_id) {
@@ -132,7 +130,6 @@ void replicator_submit_look_up(struct replicator *r)
         r->own.epoch = row->epoch;
         r->io.changed(r->io.arg);
     }
-    store__node_row__free_unpacked(row, NULL);
 }
 
 /* A follower's commit takes two round trips. */

@@ -91,28 +91,22 @@ const Store__NodeRow *node_view_find(const struct node_view *v, uint64_t id)
 
 bool node_view_has_left(const struct node_view *v, const struct statedb_view *view, uint64_t id)
 {
-    Store__NodeRow *row = NULL;
+    READ_OWNED Store__NodeRow *row = NULL;
     if (node_view_find(v, id) || read_node(view, id, &row) != 1)
         return false;
-    const bool is_removed = row->is_removed;
-    store__node_row__free_unpacked(row, NULL);
-    return is_removed;
+    return row->is_removed;
 }
 
 bool node_view_is_lost(const struct statedb_view *view, uint64_t id)
 {
-    Store__NodeRow *row = NULL;
-    const bool is_lost = read_node(view, id, &row) == 1 && row->is_lost;
-    store__node_row__free_unpacked(row, NULL);
-    return is_lost;
+    READ_OWNED Store__NodeRow *row = NULL;
+    return read_node(view, id, &row) == 1 && row->is_lost;
 }
 
 uint64_t node_view_replaced_by(const struct statedb_view *view, uint64_t id)
 {
-    Store__NodeRow *row = NULL;
-    const uint64_t successor = read_node(view, id, &row) == 1 ? row->replaced_by : 0;
-    store__node_row__free_unpacked(row, NULL);
-    return successor;
+    READ_OWNED Store__NodeRow *row = NULL;
+    return read_node(view, id, &row) == 1 ? row->replaced_by : 0;
 }
 
 const Store__GroupRow *node_view_group(const struct node_view *v, uint64_t node_id)

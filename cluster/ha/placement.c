@@ -152,18 +152,13 @@ struct placement_home placement_find_assigned(const struct placement *p, struct 
 
 struct placement_home placement_find(const struct placement *p, struct span user)
 {
-    Store__ObjectRow *row = NULL;
-    Admin__EndUser *entry = NULL;
+    READ_OWNED Store__ObjectRow *row = NULL;
+    READ_OWNED Admin__EndUser *entry = NULL;
     /* The key may be a socket address (redirect_choose), which is no valid name in the store.
      */
     if (p->view && p->count > 1 && span_index(user, '\0') == user.size &&
         read_object(p->view, READ_OBJECT_USER, user, &row) == 1)
         entry = (Admin__EndUser *)protobuf_c_message_unpack(&admin__end_user__descriptor, NULL,
                                                             row->data.len, row->data.data);
-    const struct placement_home home =
-        placement_find_assigned(p, user, entry ? entry->presence_server : "");
-    if (entry)
-        protobuf_c_message_free_unpacked(&entry->base, NULL);
-    store__object_row__free_unpacked(row, NULL);
-    return home;
+    return placement_find_assigned(p, user, entry ? entry->presence_server : "");
 }

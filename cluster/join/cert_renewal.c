@@ -187,12 +187,11 @@ bool cert_renewal_new_authority(const struct statedb_view *view, struct arena *a
                                 Store__AuthorityPut *put)
 {
     CLEANUP(strbuf_wipe) struct strbuf certificate = {0}, key = {0};
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
     if (read_cluster(view, &cluster) != 1)
         return false;
     cluster_ca_make(span_of(cluster->cluster_id.data, cluster->cluster_id.len),
                     cert_renewal_now_s(), &certificate, &key);
-    store__cluster_row__free_unpacked(cluster, NULL);
     put->certificate = arena_text(arena, strbuf_span(&certificate));
     put->key = arena_text(arena, strbuf_span(&key));
     put->fingerprint.len = CLUSTER_CA_FINGERPRINT_SIZE;

@@ -33,7 +33,7 @@ static void formation_describe(struct formation *f, struct arena *arena, Link__S
     const struct join_client_self *self = f->identity->self;
     const struct statedb_view *view = replica_view(f->identity->replica);
     const bool has_certificate = cert_renewal_is_known(f->identity);
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
     struct replica_status status;
     replica_status(f->identity->replica, &status);
     link__seed_state__init(ret);
@@ -52,7 +52,6 @@ static void formation_describe(struct formation *f, struct arena *arena, Link__S
     ret->cluster_id.data = (uint8_t *)arena_text(
         arena, span_of(cluster->cluster_id.data, cluster->cluster_id.len));
     ret->can_enroll = has_certificate && status.is_ready && status.leader_id != 0;
-    store__cluster_row__free_unpacked(cluster, NULL);
 }
 
 void formation_answer(struct rpc_call *call, const ProtobufCMessage *message)

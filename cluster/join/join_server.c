@@ -142,14 +142,13 @@ static enum refusal join_server_token_fault(const struct rpc_call *call,
                                             uint8_t hash[JOIN_TOKEN_HASH_SIZE])
 {
     const struct statedb_view *view = replica_view(link_context_of(call)->replica);
-    Store__JoinTokenRow *token = NULL;
+    READ_OWNED Store__JoinTokenRow *token = NULL;
     if (request->secret.len != JOIN_TOKEN_SECRET_SIZE)
         return REFUSAL_TOKEN_UNKNOWN;
     join_token_hash(request->secret.data, hash);
     if (read_node_token(view, span_of(hash, JOIN_TOKEN_HASH_SIZE), &token) != 1)
         return REFUSAL_TOKEN_UNKNOWN;
     const bool is_used = token->node_id != 0 && token->node_id != request->node_id;
-    store__join_token_row__free_unpacked(token, NULL);
     return is_used ? REFUSAL_TOKEN_USED : REFUSAL_NONE;
 }
 
@@ -254,10 +253,9 @@ static bool join_server_may_replace(struct rpc_call *call, const Link__JoinReque
 {
     const struct link_context *context = link_context_of(call);
     const struct statedb_view *view = replica_view(context->replica);
-    Store__NodeRow *row = NULL;
+    READ_OWNED Store__NodeRow *row = NULL;
     const bool is_known = read_node(view, id, &row) == 1,
                is_removed = is_known && row->is_removed;
-    store__node_row__free_unpacked(row, NULL);
     if (!is_known)
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
                       "that member is still catching up");

@@ -21,7 +21,7 @@ static void account_add_verifier(struct auth_account *account, const Store__Veri
 static int account_of_user(const struct statedb_view *view, const Admin__EndUser *user,
                            struct auth_account *ret_account)
 {
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     const int rc = read_user(view, span_text(user->address), &row);
     if (rc <= 0)
         return rc;
@@ -38,7 +38,6 @@ static int account_of_user(const struct statedb_view *view, const Admin__EndUser
                                            ldap_auth_is_enabled(view, user->ldap_directory)};
     for (size_t i = 0; !ret_account->uses_ldap && i < row->n_verifiers; i++)
         account_add_verifier(ret_account, row->verifiers[i]);
-    store__user_row__free_unpacked(row, NULL);
     return 1;
 }
 

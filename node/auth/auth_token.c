@@ -200,13 +200,12 @@ static bool token_skip_earlier_holders(const struct token_check *check)
 {
     struct jwt_claims *claims = &check->token->claims;
     const struct auth_account *account = &check->token->account;
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     if (!check->is_foreign || !claims->ldap_id[0] ||
         strcmp(claims->ldap_id, account->directory.ldap_id) != 0 ||
         read_user(check->view, span_text(account->name), &row) != 1)
         return false;
     const uint64_t since_ms = row->created_us / 1000 + 1;
-    store__user_row__free_unpacked(row, NULL);
     if (claims->login_ms >= since_ms)
         return false;
     claims->login_ms = since_ms;

@@ -21,14 +21,12 @@ static void fake_verifier_hash(struct span key, struct span text,
 static int fake_verifier_key(const struct statedb_view *view,
                              uint8_t key[FAKE_VERIFIER_KEY_SIZE])
 {
-    Store__ClusterRow *row = NULL;
+    READ_OWNED Store__ClusterRow *row = NULL;
     const int rc = read_cluster(view, &row);
     if (rc < 0)
         return rc;
     fake_verifier_hash(rc ? span_of(row->cluster_id.data, row->cluster_id.len) : SPAN(""),
                        SPAN("verifiers of unknown users"), key);
-    if (rc)
-        store__cluster_row__free_unpacked(row, NULL);
     return 0;
 }
 

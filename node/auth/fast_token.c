@@ -126,12 +126,10 @@ bool fast_token_is_open(const struct fast_token *tokens)
 
 uint64_t fast_token_credentials(const struct fast_token *tokens, struct span user)
 {
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     if (read_user(replica_view(tokens->replica), user, &row) != 1)
         return 0;
-    const uint64_t index = row->credentials_index;
-    store__user_row__free_unpacked(row, NULL);
-    return index;
+    return row->credentials_index;
 }
 
 bool fast_token_is_renewable(const struct fast_token *tokens, struct span user)
@@ -286,7 +284,7 @@ static enum sasl_exchange_verdict token_look_at_user(struct token_call *call)
 
 static void token_look(struct token_call *call)
 {
-    Store__TokenRow *row = NULL;
+    READ_OWNED Store__TokenRow *row = NULL;
     if (call->login_index)
         *call->login_index = replica_applied(call->tokens->replica);
     const enum sasl_exchange_verdict account = token_look_at_user(call);
@@ -302,8 +300,6 @@ static void token_look(struct token_call *call)
         token_catch_up(call);
     else
         token_decide(call, SASL_EXCHANGE_WRONG);
-    if (row)
-        store__token_row__free_unpacked(row, NULL);
 }
 
 struct token_call *fast_token_check(struct fast_token *tokens, struct sasl_exchange *x,

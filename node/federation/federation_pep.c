@@ -114,15 +114,13 @@ void federation_pep_split_key(struct span key, struct span *ret_user, struct spa
 bool federation_pep_follows(const struct federation_context *c, struct span user,
                             struct span contact)
 {
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
 
     /* An older node does not pass on the answer to a capabilities request. */
     if (!read_node_has_level(c->view, LEVEL_FEDERATED_PEP) ||
         read_roster_item(c->view, user, im_bare(contact), &row) != 1)
         return false;
-    const bool is_subscribed = row->is_to;
-    store__roster_row__free_unpacked(row, NULL);
-    return is_subscribed;
+    return row->is_to;
 }
 
 /* Removes the resource with a full JID; all of them for a bare JID or SPAN_NONE. Returns

@@ -23,13 +23,12 @@ static struct span remote_occupant_id(const struct federation_input *in)
 /* The sender's nick in the room; SPAN_NONE if it is not an occupant. */
 static struct span remote_occupant_nick(const struct federation_input *in)
 {
-    Store__RoomOccupantRow *row = NULL;
+    READ_OWNED Store__RoomOccupantRow *row = NULL;
 
     if (read_room_occupant(in->context->view, address_bare(&in->to), remote_occupant_id(in),
                            &row) != 1)
         return SPAN_NONE;
     const struct span nick = arena_copy(in->arena, span_text(row->nick));
-    store__room_occupant_row__free_unpacked(row, NULL);
     return nick;
 }
 
@@ -180,7 +179,7 @@ static void remote_occupant_invite(const struct federation_input *in,
 {
     struct xml_node *n = xml_node_new(in->arena, "message", XMPP_NS_CLIENT);
     const struct span room = address_bare(&in->to), user = address_bare(&in->from);
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
 
     if (m->person_count != 1) {
         federation_input_refuse(in, STANZA_ERROR_NOT_ACCEPTABLE);
@@ -195,7 +194,6 @@ static void remote_occupant_invite(const struct federation_input *in,
     else
         muc_message_add_decline(in->arena, n, user, m->users->reason);
     remote_occupant_relay(in, n, address_bare(&m->users->address), STORE__ROOM_ROLE__ROLE_NONE);
-    store__room_row__free_unpacked(row, NULL);
 }
 
 static void remote_occupant_to_room(const struct federation_input *in)
@@ -248,7 +246,7 @@ static void remote_occupant_iq_to_occupant(const struct federation_input *in,
 {
     const struct span nick = remote_occupant_iq_nick(in);
     Store__RoomMessage about = STORE__ROOM_MESSAGE__INIT;
-    Store__RoomOccupantRow *target = NULL;
+    READ_OWNED Store__RoomOccupantRow *target = NULL;
 
     if (span_is_none(nick)) { /* XEP-0410, 3.2 */
         federation_input_refuse(in, STANZA_ERROR_NOT_ACCEPTABLE);
@@ -265,7 +263,6 @@ static void remote_occupant_iq_to_occupant(const struct federation_input *in,
         stanza->to = federation_input_text(in, span_text(target->address));
         remote_occupant_pass(in, stanza);
         stanza->occupant = NULL;
-        store__room_occupant_row__free_unpacked(target, NULL);
     }
 }
 

@@ -23,14 +23,12 @@
 /* An IQ between occupants is shown as from room/nick, so the sender must hold that nick. */
 static bool remote_holds_nick(const struct im *im, const struct packet *p)
 {
-    Store__RoomOccupantRow *occupant = NULL;
+    READ_OWNED Store__RoomOccupantRow *occupant = NULL;
 
     if (packet_is_message(p) || p->room.size == 0 || p->nick.size == 0 ||
         read_room_nick(im_view(im), p->room, p->nick, &occupant) != 1)
         return false;
-    const bool holds = span_equal(im_bare(span_text(occupant->address)), im_bare(p->from));
-    store__room_occupant_row__free_unpacked(occupant, NULL);
-    return holds;
+    return span_equal(im_bare(span_text(occupant->address)), im_bare(p->from));
 }
 
 static void remote_answer_request(struct im_worker *w, const Peering__Stanza *from,

@@ -36,14 +36,13 @@ static struct push_device_list select_list(const struct select_job *job, struct 
 {
     struct push_device_list kept = {0};
     const struct push_device_list all = push_device_list(job->view, user, arena);
-    Store__UserRow *account = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
 
     if (all.count == 0 || read_user(job->view, user, &account) != 1)
         return kept;
     for (size_t i = 0; i < all.count && !account->is_disabled && !account->is_im_disabled; i++)
         if (all.devices[i]->user_created_us == account->created_us)
             kept.devices[kept.count++] = all.devices[i];
-    store__user_row__free_unpacked(account, NULL);
     return kept;
 }
 
@@ -204,7 +203,7 @@ static bool select_in_room(struct select_job *job, const Admin__PushRoom *joined
 {
     const struct span user = im_bare(span_text(device->name));
     const struct live_session *l = select_session(job, user, span_text(device->resource));
-    Store__RoomOccupantRow *occupant = NULL;
+    READ_OWNED Store__RoomOccupantRow *occupant = NULL;
 
     if (l)
         (void)read_room_occupant(job->view, span_text(job->event->row->user),
@@ -219,8 +218,6 @@ static bool select_in_room(struct select_job *job, const Admin__PushRoom *joined
         select_notify(job, device, l,
                       (struct push_select_notice){
                           .kind = select_kind_in_room(job, user, nick, occupant)});
-    if (occupant)
-        store__room_occupant_row__free_unpacked(occupant, NULL);
     return access != PUSH_ROOM_STALE;
 }
 
@@ -323,22 +320,18 @@ bool push_select_is_withdrawn(const struct im_worker *w, struct span user, struc
                               const struct push_select_notice *notice)
 {
     const struct statedb_view *view = im_view(w->im);
-    Store__RosterRow *contact = NULL;
-    Store__SessionRow *session = NULL;
+    READ_OWNED Store__RosterRow *contact = NULL;
+    READ_OWNED Store__SessionRow *session = NULL;
 
     if (notice->kind == PUSH_CONTENT_REQUEST) {
         if (read_roster_item(view, user, sender, &contact) != 1)
             return true;
-        const bool is_answered = !contact->is_pending_in;
-        store__roster_row__free_unpacked(contact, NULL);
-        return is_answered;
+        return !contact->is_pending_in;
     }
     if (notice->follows_inbox && read_inbox_has(view, user, notice->index) == 0)
         return true;
     if (!notice->has_session ||
         read_session(view, span_of(notice->session_id, SESSION_ID_SIZE), &session) != 1)
         return false;
-    const bool is_acknowledged = session->position >= notice->index;
-    store__session_row__free_unpacked(session, NULL);
-    return is_acknowledged;
+    return session->position >= notice->index;
 }

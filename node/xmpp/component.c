@@ -168,13 +168,12 @@ static const struct stream_channel_lower component_lower = {.write = component_w
 static bool component_secret(const struct component *c, char ret_proof[COMPONENT_PROOF_SIZE])
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
-    Store__SettingRow *row = NULL;
+    READ_OWNED Store__SettingRow *row = NULL;
     strbuf_printf(&name, ROUTING_SETTING "%s", c->domain);
     if (read_setting(im_view(c->service->config.im), name.data, &row) < 1)
         return false;
     component_proof_make(span_text(c->id), span_text(row->value), ret_proof);
     OPENSSL_cleanse(row->value, strlen(row->value));
-    store__setting_row__free_unpacked(row, NULL);
     return true;
 }
 

@@ -193,7 +193,7 @@ static bool writer_list(struct export_writer *w, enum export_part part)
 
 static void writer_account(struct export_writer *w)
 {
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
     const int found = read_user(w->view, w->user, &row);
     if (found != 1) {
@@ -205,7 +205,6 @@ static void writer_account(struct export_writer *w)
     struct xml_node *state = xml_node_new(&w->arena, "account", IMPORT_ACCOUNT_NS);
     if (row->is_disabled)
         xml_node_set(&w->arena, state, "disabled", SPAN("true"));
-    store__user_row__free_unpacked(row, NULL);
     const int rc = read_account_policy(w->view, w->user, &policy);
     w->rc = rc < 0 ? rc : 0;
     if (policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD)
@@ -261,12 +260,11 @@ static void writer_node_items(struct export_writer *w, struct span node)
     }
     w->number = 0;
     for (size_t i = count; i > 0 && w->rc == 0 && !writer_is_full(w); i--) {
-        Store__ItemRow *row = NULL;
+        READ_OWNED Store__ItemRow *row = NULL;
         const uint64_t number = numbers[i - 1];
         if (number <= after || read_item_at(w->view, w->user, node, number, &row) != 1)
             continue;
         writer_item(w, node, row);
-        store__item_row__free_unpacked(row, NULL);
         w->number = i > 1 ? number : 0;
     }
     free(numbers);
@@ -307,13 +305,12 @@ static bool writer_items(struct export_writer *w)
 /* Returns false to stop. */
 static bool writer_waiting(struct export_writer *w, uint64_t index, const Store__InboxRow *row)
 {
-    Store__MessageRow *message = NULL;
+    READ_OWNED Store__MessageRow *message = NULL;
     w->number = index;
     if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE ||
         read_message(w->view, index, &message) != 1)
         return true;
     struct packet *p = packet_of_row(read_room_private_for(message, w->user, &w->arena), index);
-    store__message_row__free_unpacked(message, NULL);
     struct xml_node *n = xmpp_render_plain(&w->arena, p, p->from);
     delay_add(&w->arena, n, address_domain_of(w->user), p->stamp_us);
     writer_add(w, n);

@@ -157,7 +157,7 @@ bool read_settings_next(struct read_settings *it)
 static int read_counters(const struct statedb_view *view, struct span user, Store__UserRow *row)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    Store__CountersRow *counters = NULL;
+    READ_OWNED Store__CountersRow *counters = NULL;
 
     keyspace_text(&key, KEYSPACE_GROUP, user);
     const int rc = READ_ROW(view, KEYSPACE_COUNTERS, &key, store__counters_row, &counters);
@@ -166,7 +166,6 @@ static int read_counters(const struct statedb_view *view, struct span user, Stor
     row->inbox_count = counters->inbox_count;
     row->roster_count = counters->roster_count;
     row->last_seen_us = counters->last_seen_us;
-    store__counters_row__free_unpacked(counters, NULL);
     return 0;
 }
 
@@ -192,15 +191,12 @@ bool read_is_login_outdated(const struct statedb_view *view, struct span user,
                             uint64_t login_index)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
 
     keyspace_text(&key, KEYSPACE_GROUP, user);
     if (!login_index || READ_ROW(view, KEYSPACE_USERS, &key, store__user_row, &row) != 1)
         return false;
-    const bool is_outdated =
-        row->credentials_index > login_index || row->revoked_index > login_index;
-    store__user_row__free_unpacked(row, NULL);
-    return is_outdated;
+    return row->credentials_index > login_index || row->revoked_index > login_index;
 }
 
 static int read_user_found(struct span key, ProtobufCMessage *message, void *arg)
@@ -358,15 +354,13 @@ static int read_session_found(struct span key, ProtobufCMessage *message, void *
 static int read_session_named(struct span key, ProtobufCMessage *none, void *arg)
 {
     const struct read_caller *c = arg;
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
 
     (void)none;
     const int rc = read_session(c->view, keyspace_tail(key, KEYSPACE_SESSION_SIZE), &row);
     if (rc != 1)
         return rc < 0 ? rc : 1; /* ended between the two reads */
-    const int going = read_session_found(key, &row->base, arg);
-    store__session_row__free_unpacked(row, NULL);
-    return going;
+    return read_session_found(key, &row->base, arg);
 }
 
 int read_sessions_of(const struct statedb_view *view, struct span user, read_session_fn each,
@@ -470,13 +464,13 @@ uint64_t read_mark(const struct statedb_view *view, struct span session_id, uint
     keyspace_mark(&key, KEYSPACE_GROUP, session_id, seq - number);
     if (statedb_get(view, KEYSPACE_MARKS, strbuf_span(&key), &value) < 1)
         return 0;
-    Store__MarkRow *row = store__mark_row__unpack(NULL, value.size, (uint8_t *)value.data);
+    READ_OWNED Store__MarkRow *row =
+        store__mark_row__unpack(NULL, value.size, (uint8_t *)value.data);
     if (!row)
         return 0;
     for (size_t i = 0; i < row->n_seqs && i < row->n_messages; i++)
         if (row->seqs[i] == number)
             message = row->messages[i];
-    store__mark_row__free_unpacked(row, NULL);
     return message;
 }
 

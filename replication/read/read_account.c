@@ -46,7 +46,7 @@ static int account_read_policy(const struct statedb_view *view, struct span user
                                bool with_teams, Store__ArchivePolicy *ret_policy)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    Store__CountersRow *row = NULL;
+    READ_OWNED Store__CountersRow *row = NULL;
 
     store__archive_policy__init(ret_policy);
     keyspace_text(&key, KEYSPACE_GROUP, user);
@@ -56,13 +56,11 @@ static int account_read_policy(const struct statedb_view *view, struct span user
     uint64_t weight = 0;
     note_weigh(row->policy, true, &weight, ret_policy);
     for (size_t i = 0; with_teams && i < row->n_teams; i++) {
-        Store__TeamRow *team = NULL;
+        READ_OWNED Store__TeamRow *team = NULL;
         if (read_team(view, row->teams[i], &team) != 1)
             continue;
         note_weigh(team->archive, false, &weight, ret_policy);
-        store__team_row__free_unpacked(team, NULL);
     }
-    store__counters_row__free_unpacked(row, NULL);
     return 1;
 }
 

@@ -167,12 +167,11 @@ static int archive_stamp(const struct archive_range *r, struct span value, uint6
         *ret_us = keyspace_tail_u64(value, sizeof(uint64_t));
         return 0;
     }
-    Store__ArchiveRow *row =
+    READ_OWNED Store__ArchiveRow *row =
         store__archive_row__unpack(NULL, value.size, (const uint8_t *)value.ptr);
     if (!row)
         return ERR_CORRUPT;
     *ret_us = row->stamp_us;
-    store__archive_row__free_unpacked(row, NULL);
     return 0;
 }
 
@@ -424,7 +423,7 @@ static int archive_visit(const struct archive_range *r, uint64_t index, archive_
                          void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    Store__MessageRow *m = NULL;
+    READ_OWNED Store__MessageRow *m = NULL;
     struct read_archive_row row;
 
     int rc = read_message(r->view, index, &m);
@@ -432,7 +431,6 @@ static int archive_visit(const struct archive_range *r, uint64_t index, archive_
         return rc < 0 ? rc : 1; /* trimmed since the scan began */
     if (archive_describe(r, index, read_room_private_for(m, r->user, &arena), &row))
         rc = each(&row, arg);
-    store__message_row__free_unpacked(m, NULL);
     return rc;
 }
 

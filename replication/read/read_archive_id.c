@@ -11,13 +11,11 @@ enum { ARCHIVE_ID_SIZE = 40 };
 
 uint64_t read_archive_id_tag(const struct statedb_view *view, struct span owner)
 {
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
 
     if (read_user(view, owner, &row) != 1)
         return 0;
-    const uint64_t tag = row->arrived_us;
-    store__user_row__free_unpacked(row, NULL);
-    return tag;
+    return row->arrived_us;
 }
 
 struct span read_archive_id_text(struct arena *arena, uint64_t tag, uint64_t index)

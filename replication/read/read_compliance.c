@@ -10,6 +10,7 @@
 #include "replication/read/read_core.h"
 #include "replication/read/read_node.h"
 #include "replication/state/keyspace.h"
+#include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
 void read_compliance_state_key(struct strbuf *key, uint32_t group)
@@ -34,7 +35,7 @@ void read_compliance_download_key(struct strbuf *key, uint32_t group, struct spa
 int read_compliance_state(const struct statedb_view *view, Store__ComplianceState *ret_state)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    Store__ComplianceState *row = NULL;
+    READ_OWNED Store__ComplianceState *row = NULL;
     uint32_t level = 0;
 
     store__compliance_state__init(ret_state);
@@ -46,7 +47,6 @@ int read_compliance_state(const struct statedb_view *view, Store__ComplianceStat
     ret_state->hold_count = row->hold_count;
     ret_state->room_hold_count = row->room_hold_count;
     ret_state->first_index = row->first_index;
-    store__compliance_state__free_unpacked(row, NULL);
     if (!ret_state->records_all && !ret_state->hold_count && !ret_state->room_hold_count)
         return 0;
     /* Until the first row, a node may still return to an earlier release. */

@@ -5,6 +5,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/read/read_core.h"
+#include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
 /* The Raft group, an empty text, the table and the ID. */

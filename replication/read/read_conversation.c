@@ -15,6 +15,7 @@
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
 #include "replication/read/routing.h"
+#include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
 #define CHATS_UNKNOWN UINT64_MAX /* as the last index, which is then outside every period */
@@ -31,9 +32,8 @@ uint64_t read_conversation_size(const struct statedb_view *view, struct span use
     uint64_t size = 0;
 
     for (size_t i = 0; i < COUNT_OF(nodes); i++) {
-        Store__ItemNodeRow *row = NULL;
+        READ_OWNED Store__ItemNodeRow *row = NULL;
         size += read_item_node(view, user, span_text(nodes[i]), &row) == 1 ? row->size : 0;
-        store__item_node_row__free_unpacked(row, NULL);
     }
     return MIN(size, READ_CONVERSATION_SIZE_MAX);
 }
@@ -98,7 +98,7 @@ static struct read_conversation_hint chats_hint_of_row(const struct chats_search
 {
     struct read_conversation_hint hint = {keyspace_tail_u64(key, sizeof(uint64_t)),
                                           keyspace_tail_u64(value, sizeof(uint64_t)), false};
-    Store__MessageRow *m = NULL;
+    READ_OWNED Store__MessageRow *m = NULL;
 
     if (read_message(s->view, hint.last, &m) == 1) {
         const struct span from = span_text(m->from);
@@ -108,7 +108,6 @@ static struct read_conversation_hint chats_hint_of_row(const struct chats_search
         if (m->kind & READ_COMPLIANCE_NO_CONTENT)
             hint.last = CHATS_UNKNOWN; /* a receipt is no activity */
     }
-    store__message_row__free_unpacked(m, NULL);
     return hint;
 }
 
@@ -273,19 +272,17 @@ uint64_t read_conversation_position(const struct statedb_view *view, struct span
                                     struct span with, uint64_t tag, uint64_t index)
 {
     const uint64_t number = read_conversation_number(payload, " id='", with, tag);
-    Store__RoomRow *room = NULL;
-    Store__MessageRow *m = NULL;
+    READ_OWNED Store__RoomRow *room = NULL;
+    READ_OWNED Store__MessageRow *m = NULL;
 
     if (number < index) { /* an imported message's index says nothing about the live ones */
         const bool is_placed = number > 0 && read_message(view, number, &m) == 1 &&
                                m->is_placed && (!chats_is_room(with) || span_is(with, m->to));
-        store__message_row__free_unpacked(m, NULL);
         return is_placed ? 0 : number;
     }
     /* The IDs of another cluster's room are its indexes. */
     const bool is_remote =
         chats_is_room(with) && (read_room(view, with, &room) != 1 || room->host_peer);
-    store__room_row__free_unpacked(room, NULL);
     return is_remote ? number : 0;
 }
 
@@ -293,7 +290,7 @@ uint64_t read_conversation_position(const struct statedb_view *view, struct span
 static int chats_item(const struct statedb_view *view, struct span user, const char *node,
                       struct read_address_period period, uint64_t *index, struct strbuf *out)
 {
-    Store__ItemRow *row = NULL;
+    READ_OWNED Store__ItemRow *row = NULL;
     uint64_t number = 0;
 
     int rc = read_item_number(view, user, span_text(node), period.address, &number);
@@ -307,7 +304,6 @@ static int chats_item(const struct statedb_view *view, struct span user, const c
     strbuf_clear(out);
     if (row->payload.len)
         strbuf_add(out, span_of(row->payload.data, row->payload.len));
-    store__item_row__free_unpacked(row, NULL);
     return 1;
 }
 

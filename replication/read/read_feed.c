@@ -99,14 +99,12 @@ static struct span feed_bare(const char *address)
 static int feed_is_local(struct feed_merge *m, struct span bare)
 {
     if (!m->has_domain) {
-        Store__ClusterRow *row = NULL;
+        READ_OWNED Store__ClusterRow *row = NULL;
         const int rc = read_cluster(m->view, &row);
         if (rc < 0)
             return rc;
-        if (rc == 1) {
+        if (rc == 1)
             strbuf_add_text(&m->domain, row->domain);
-            store__cluster_row__free_unpacked(row, NULL);
-        }
         m->has_domain = true;
     }
     return routing_serves(m->view, strbuf_span(&m->domain), routing_domain(bare));

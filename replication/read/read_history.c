@@ -7,6 +7,7 @@
 #include "base/util/err.h"
 #include "proto/archive/message_text.h"
 #include "replication/read/read_room.h"
+#include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
 enum { PAST_NUMBER = sizeof(uint64_t), PAST_SUFFIX = 3 * PAST_NUMBER };
@@ -67,13 +68,11 @@ int read_history_places(const struct statedb_view *view, uint64_t time_us, uint6
     const int rc = statedb_get(view, KEYSPACE_ARCHIVE_WITH, strbuf_span(&key), &value);
     if (rc != 1)
         return rc;
-    Store__ImportedRow *row =
+    READ_OWNED Store__ImportedRow *row =
         store__imported_row__unpack(NULL, value.size, (const uint8_t *)value.data);
     if (!row)
         return ERR_CORRUPT;
-    const int places = (row->sender ? 1 : 0) | (row->recipient ? 2 : 0) | (row->record ? 4 : 0);
-    store__imported_row__free_unpacked(row, NULL);
-    return places;
+    return (row->sender ? 1 : 0) | (row->recipient ? 2 : 0) | (row->record ? 4 : 0);
 }
 
 int read_history_imports(const struct statedb_view *view, uint64_t from_us,
@@ -202,11 +201,10 @@ struct span read_history_room_now(const struct statedb_view *view, struct span f
     read_history_digest(former, digest);
     for (int i = 0; i < 2; i++) {
         CLEANUP(strbuf_done) struct strbuf address = {0};
-        Store__RoomRow *row = NULL;
+        READ_OWNED Store__RoomRow *row = NULL;
         read_history_room_address(former, domain, i == 1, &address);
         (void)read_room(view, strbuf_span(&address), &row);
         const bool is_found = read_history_room_has_digest(row, digest);
-        store__room_row__free_unpacked(row, NULL);
         if (is_found)
             return arena_copy(arena, strbuf_span(&address));
     }

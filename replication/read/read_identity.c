@@ -63,17 +63,15 @@ int read_identity(const struct statedb_view *view, struct span address, struct a
                   char **ret_id)
 {
     const struct span user = identity_bare(address);
-    Store__ObjectRow *entry = NULL;
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__ObjectRow *entry = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
 
     *ret_id = UNCONST("");
     int rc = read_object(view, READ_OBJECT_USER, user, &entry);
     if (rc == 1) {
         *ret_id = arena_text(arena, span_text(entry->uuid));
-        store__object_row__free_unpacked(entry, NULL);
     } else if (rc == 0 && (rc = read_user(view, user, &row)) == 1) {
         *ret_id = read_identity_of_row(view, user, row, arena);
-        store__user_row__free_unpacked(row, NULL);
     }
     return rc;
 }

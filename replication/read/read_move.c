@@ -85,18 +85,15 @@ static bool moves_has_home(const struct statedb_view *view, struct span user,
     const struct read_peer_list peers = read_peer_all(view, arena);
     const uint64_t home = read_peer_home(view, user);
     char *address = arena_text(arena, user);
-    Store__UserRow *account = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
 
     for (size_t i = 0; i < peers.count; i++)
         if (read_move_find_account(view, peers.rows[i]->id, id, arena) ||
             (peers.rows[i]->id == home &&
              (!row->move_id || !read_peer_is_current(peers.rows[i]))))
             return true;
-    const bool is_here = read_identity_follow(view, id, arena, &address) == 1 &&
-                         read_user(view, span_text(address), &account) == 1 &&
-                         !account->is_im_disabled;
-    store__user_row__free_unpacked(account, NULL);
-    return is_here;
+    return read_identity_follow(view, id, arena, &address) == 1 &&
+           read_user(view, span_text(address), &account) == 1 && !account->is_im_disabled;
 }
 
 bool read_move_is_lost(const struct statedb_view *view, struct span user,

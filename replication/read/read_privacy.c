@@ -202,14 +202,13 @@ static int privacy_read_counters(const struct statedb_view *view, struct span us
                                  bool *ret_has_blocks)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    Store__CountersRow *row = NULL;
+    READ_OWNED Store__CountersRow *row = NULL;
 
     keyspace_text(&key, KEYSPACE_GROUP, user);
     int rc = READ_ROW(view, KEYSPACE_COUNTERS, &key, store__counters_row, &row);
     *ret_has_blocks = rc == 1 && row->block_count > 0;
     if (rc == 1)
         rc = row->has_privacy != 0;
-    store__counters_row__free_unpacked(row, NULL);
     return rc;
 }
 

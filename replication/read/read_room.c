@@ -329,7 +329,7 @@ int read_room_nick(const struct statedb_view *view, struct span room, struct spa
                    Store__RoomOccupantRow **ret_row)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    Store__RoomNickRow *row = NULL;
+    READ_OWNED Store__RoomNickRow *row = NULL;
 
     keyspace_room_text(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_NICK, room, nick);
     int rc = READ_ROW(view, KEYSPACE_ROOMS, &key, store__room_nick_row, &row);
@@ -339,7 +339,6 @@ int read_room_nick(const struct statedb_view *view, struct span room, struct spa
         const ProtobufCBinaryData id = row->session_ids[0];
         rc = read_room_occupant(view, room, span_of(id.data, id.len), ret_row);
     }
-    store__room_nick_row__free_unpacked(row, NULL);
     return rc;
 }
 
@@ -347,24 +346,21 @@ int read_room_nick_each(const struct statedb_view *view, struct span room, struc
                         read_room_occupant_fn each, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    Store__RoomNickRow *row = NULL;
+    READ_OWNED Store__RoomNickRow *row = NULL;
     bool is_over = false;
 
     keyspace_room_text(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_NICK, room, nick);
     int rc = READ_ROW(view, KEYSPACE_ROOMS, &key, store__room_nick_row, &row);
     for (size_t i = 0; rc == 1 && i < row->n_session_ids && !is_over; i++) {
         const ProtobufCBinaryData id = row->session_ids[i];
-        Store__RoomOccupantRow *occupant = NULL;
+        READ_OWNED Store__RoomOccupantRow *occupant = NULL;
         const int found = read_room_occupant(view, room, span_of(id.data, id.len), &occupant);
         if (found < 0)
             rc = found;
         if (found != 1)
             continue;
         is_over = !each(occupant, arg);
-        store__room_occupant_row__free_unpacked(occupant, NULL);
     }
-    if (row)
-        store__room_nick_row__free_unpacked(row, NULL);
     return rc < 0 ? rc : 0;
 }
 
@@ -406,7 +402,7 @@ int read_room_entered(const struct statedb_view *view, struct span session_id,
                       read_room_entered_fn each, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    Store__RoomSessionRow *row = NULL;
+    READ_OWNED Store__RoomSessionRow *row = NULL;
 
     keyspace_room_session(&key, KEYSPACE_GROUP, session_id);
     const int rc = READ_ROW(view, KEYSPACE_ROOMS, &key, store__room_session_row, &row);
@@ -415,7 +411,6 @@ int read_room_entered(const struct statedb_view *view, struct span session_id,
     for (size_t i = 0; i < row->n_rooms; i++)
         if (!each(span_text(row->rooms[i]), arg))
             break;
-    store__room_session_row__free_unpacked(row, NULL);
     return 0;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/raft/command.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/read_history.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
@@ -40,14 +41,13 @@ static Store__SourceRow *source_read_row(const struct statedb_view *view,
     const int rc = statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value);
     if (rc != 1)
         return rc == 0 ? row : NULL;
-    Store__SourceRow *stored =
+    READ_OWNED Store__SourceRow *stored =
         store__source_row__unpack(NULL, value.size, (const uint8_t *)value.data);
     if (!stored)
         return NULL;
     row->as_of_us = stored->as_of_us;
     for (; row->n_values < MIN(stored->n_values, capacity); row->n_values++)
         row->values[row->n_values] = stored->values[row->n_values];
-    store__source_row__free_unpacked(stored, NULL);
     return row;
 }
 

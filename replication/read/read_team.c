@@ -143,14 +143,13 @@ int read_team_of(const struct statedb_view *view, struct span user, read_team_na
                  void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    Store__CountersRow *row = NULL;
+    READ_OWNED Store__CountersRow *row = NULL;
 
     keyspace_text(&key, KEYSPACE_GROUP, user);
     const int rc = READ_ROW(view, KEYSPACE_COUNTERS, &key, store__counters_row, &row);
     for (size_t i = 0; rc == 1 && i < row->n_teams; i++)
         if (!each(span_text(row->teams[i]), arg))
             break;
-    store__counters_row__free_unpacked(row, NULL);
     return rc < 0 ? rc : 0;
 }
 

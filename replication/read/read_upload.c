@@ -9,8 +9,8 @@
 enum read_upload_state read_upload_state(const struct statedb_view *view, struct span id)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    Store__UploadRow *upload = NULL;
-    Store__UploaderRow *uploader = NULL;
+    READ_OWNED Store__UploadRow *upload = NULL;
+    READ_OWNED Store__UploaderRow *uploader = NULL;
     enum read_upload_state state = READ_UPLOAD_VALID;
 
     keyspace_mention(&key, KEYSPACE_GROUP, SPAN(""), KEYSPACE_MENTION_UPLOAD, id);
@@ -21,8 +21,6 @@ enum read_upload_state read_upload_state(const struct statedb_view *view, struct
     if (READ_ROW(view, KEYSPACE_MENTIONS, &key, store__uploader_row, &uploader) == 1 &&
         upload->index < uploader->revoked_index)
         state = uploader->is_erased ? READ_UPLOAD_ERASED : READ_UPLOAD_REVOKED;
-    store__upload_row__free_unpacked(upload, NULL);
-    store__uploader_row__free_unpacked(uploader, NULL);
     return state;
 }
 

@@ -23,7 +23,7 @@ int routing_of(const struct statedb_view *view, struct span own, struct span add
 {
     char name[sizeof(ROUTING_SETTING) + ROUTING_DOMAIN_MAX];
     const struct span domain = routing_domain(address);
-    Store__SettingRow *row = NULL;
+    READ_OWNED Store__SettingRow *row = NULL;
 
     const int served = routing_serves(view, own, domain);
     if (served != 0)
@@ -34,8 +34,6 @@ int routing_of(const struct statedb_view *view, struct span own, struct span add
     const int rc = read_setting(view, name, &row);
     if (rc < 0)
         return rc;
-    if (row)
-        store__setting_row__free_unpacked(row, NULL);
     return rc == 1 ? ROUTING_COMPONENT : ROUTING_ELSEWHERE;
 }
 

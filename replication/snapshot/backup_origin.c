@@ -65,10 +65,9 @@ static bool origin_add_group(struct origin_builder *b, const Store__GroupRow *ro
     group->fallback_s = row->fallback_s;
     group->nodes = arena_zeroed(b->arena, (row->n_node_ids + 1) * sizeof(char *));
     for (size_t i = 0; i < row->n_node_ids; i++) {
-        Store__NodeRow *node = NULL;
+        READ_OWNED Store__NodeRow *node = NULL;
         if (read_node(b->view, row->node_ids[i], &node) == 1)
             group->nodes[group->n_nodes++] = origin_text(b, node->name);
-        store__node_row__free_unpacked(node, NULL);
     }
     if (group->n_nodes > 0)
         b->groups[b->record.n_groups++] = group;
@@ -78,7 +77,7 @@ static bool origin_add_group(struct origin_builder *b, const Store__GroupRow *ro
 static int origin_add_cluster(struct origin_builder *b, struct strbuf *authorities)
 {
     CLEANUP(read_node_authority_done) Store__AuthorityRow *authority = NULL;
-    Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
     int rc = read_cluster(b->view, &cluster);
 
     if (rc != 1)
@@ -87,7 +86,6 @@ static int origin_add_cluster(struct origin_builder *b, struct strbuf *authoriti
     b->record.deployment_id.data = (uint8_t *)arena_text(
         b->arena, span_of(cluster->cluster_id.data, cluster->cluster_id.len));
     b->original.cluster_id = b->record.deployment_id;
-    store__cluster_row__free_unpacked(cluster, NULL);
     rc = read_node_authority(b->view, &authority);
     if (rc == 1)
         strbuf_printf(authorities, "%s%s%s", authority->certificate, authority->former,
@@ -106,7 +104,7 @@ static int origin_add_cluster(struct origin_builder *b, struct strbuf *authoriti
 static int origin_inherit(struct origin_builder *b, struct strbuf *authorities)
 {
     Store__RestoreRecord *record = &b->record;
-    Store__ObjectRow *row = NULL;
+    READ_OWNED Store__ObjectRow *row = NULL;
     ProtobufCMessage *message = NULL;
     int rc = read_object(b->view, kinds_access_restore.id, SPAN(OBJECT_SINGLETON_NAME), &row);
 
@@ -114,7 +112,6 @@ static int origin_inherit(struct origin_builder *b, struct strbuf *authorities)
         return rc;
     rc = rpc_message_unpack(kinds_access_restore.type, span_of(row->data.data, row->data.len),
                             b->arena, &message);
-    store__object_row__free_unpacked(row, NULL);
     if (rc < 0)
         return ERR_CORRUPT;
     const Store__RestoreRecord *former = (const Store__RestoreRecord *)message;

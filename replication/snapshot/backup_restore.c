@@ -66,7 +66,7 @@ static int backup_restore_find_sessions(const struct backup_restore *r, struct s
                                false, &scan);
     while (rc == 0 && statedb_scan_next(scan, &key, &value)) {
         struct backup_restore_session session = {.epoch = 0};
-        Store__SessionRow *row =
+        READ_OWNED Store__SessionRow *row =
             store__session_row__unpack(NULL, value.size, (const uint8_t *)value.ptr);
         if (!row || row->session_id.len != sizeof(session.id)) {
             rc = ERR_CORRUPT;
@@ -75,7 +75,6 @@ static int backup_restore_find_sessions(const struct backup_restore *r, struct s
             session.epoch = row->epoch;
             strbuf_add(found, span_of(&session, sizeof(session)));
         }
-        store__session_row__free_unpacked(row, NULL);
     }
     const int closed = statedb_scan_close(scan);
     return rc < 0 ? rc : closed;
@@ -156,12 +155,11 @@ static void backup_restore_forget(struct backup_restore *r)
 static int backup_restore_check_domain(const struct backup_restore *r,
                                        const Store__ClusterInit *init, struct strbuf *why)
 {
-    Store__ClusterRow *row = NULL;
+    READ_OWNED Store__ClusterRow *row = NULL;
     const int rc = read_cluster(statedb_view(r->db), &row);
     const bool is_same = rc == 1 && strcmp(row->domain, init->domain) == 0;
     if (!is_same)
         strbuf_printf(why, "the state does not belong to %s", init->domain);
-    store__cluster_row__free_unpacked(row, NULL);
     return rc < 0 ? rc : is_same ? 0 : ERR_PROTOCOL;
 }
 

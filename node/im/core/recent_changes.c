@@ -5,6 +5,7 @@
 
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
+#include "replication/read/read_cursor.h"
 
 struct recent_changes_departure {
     struct recent_changes_departure *newer;  /* next departure of any user */
@@ -102,11 +103,9 @@ bool recent_changes_each_item(const struct recent_changes *r, uint64_t after,
         const struct recent_changes_item *item = &r->items[i % RECENT_CHANGES_ITEMS_MAX];
         if (item->index <= after)
             continue;
-        Store__FeedRow *row = store__feed_row__unpack(NULL, item->size, item->row);
+        READ_OWNED Store__FeedRow *row = store__feed_row__unpack(NULL, item->size, item->row);
         if (row)
             each(row, arg);
-        if (row)
-            store__feed_row__free_unpacked(row, NULL);
     }
     return true;
 }

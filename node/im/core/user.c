@@ -62,7 +62,7 @@ static void user_clear_blocks(struct user *u)
 
 int user_refresh_contact(struct user *u, struct span contact)
 {
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     free(STEAL(u->subscribers));
     if (!u->is_loaded)
         return 0;
@@ -70,8 +70,6 @@ int user_refresh_contact(struct user *u, struct span contact)
     if (rc < 0)
         return rc;
     user_set_contact(u, contact, row);
-    if (row)
-        store__roster_row__free_unpacked(row, NULL);
     return 0;
 }
 
@@ -325,7 +323,7 @@ bool user_blocks_packet(struct user *u, const struct packet *p)
 bool user_hides_from(struct user *u, const struct live_session *l, struct span address,
                      bool is_available)
 {
-    Store__RosterRow *item = NULL;
+    READ_OWNED Store__RosterRow *item = NULL;
     if (!user_session_blocks(u, l, READ_PRIVACY_PRESENCE_OUT, address))
         return false;
     if (is_available || !u->privacy)
@@ -333,7 +331,6 @@ bool user_hides_from(struct user *u, const struct live_session *l, struct span a
     (void)read_roster_stored_item(im_view(u->worker->im), user_name(u), im_bare(address),
                                   &item);
     const uint64_t index = MAX(u->privacy_index, item ? item->index : 0);
-    store__roster_row__free_unpacked(item, NULL);
     return index <= u->worker->feed.position;
 }
 
@@ -380,17 +377,15 @@ struct user *user_made(struct im_worker *w, struct span name)
 
 bool user_is_enabled(const struct im *im, struct span name)
 {
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     if (read_user(im_view(im), name, &row) < 1)
         return false;
-    const bool is_enabled = !row->is_disabled && !row->is_im_disabled;
-    store__user_row__free_unpacked(row, NULL);
-    return is_enabled;
+    return !row->is_disabled && !row->is_im_disabled;
 }
 
 int user_open(struct im_worker *w, struct span name, struct user **ret_user)
 {
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     int rc = read_user(im_view(w->im), name, &row);
     if (rc < 0)
         return rc;
@@ -401,7 +396,6 @@ int user_open(struct im_worker *w, struct span name, struct user **ret_user)
     rc = read_roster_version(im_view(w->im), name, row, &changed_index);
     if (row->block_index > changed_index)
         changed_index = row->block_index;
-    store__user_row__free_unpacked(row, NULL);
     if (rc < 0)
         return rc;
     if (is_disabled)

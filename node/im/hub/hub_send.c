@@ -43,16 +43,14 @@ static void hub_send_finish(struct hub_send_call *c, int rc, const char *reason)
 static bool hub_send_is_hidden(struct im_worker *w, const struct packet *p)
 {
     const struct span from = im_bare(p->from), to = im_bare(p->to);
-    Store__UserRow *account = NULL;
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
 
     if (span_equal(from, to) || read_user(im_view(w->im), to, &account) != 1)
         return false;
-    store__user_row__free_unpacked(account, NULL);
     if (read_roster_item(im_view(w->im), to, from, &row) != 1)
         return true;
     const bool is_subscribed = row->is_from;
-    store__roster_row__free_unpacked(row, NULL);
     return !is_subscribed;
 }
 
@@ -87,9 +85,9 @@ static void hub_send_propose(struct hub_send_call *c, struct im_worker *w)
         im_command_borrow_put(w, c->packet, &put);
         proposal_fill(&c->proposal, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
     } else {
-        Store__Command *command = im_command_subscribe(w, c->presence->from, c->presence);
+        READ_OWNED Store__Command *command =
+            im_command_subscribe(w, c->presence->from, c->presence);
         proposal_fill(&c->proposal, command);
-        store__command__free_unpacked(command, NULL);
     }
     c->proposal.home = w->loop;
     c->proposal.answered = hub_send_answered;

@@ -39,7 +39,7 @@ void announcement_deliver(struct im_worker *w, const Store__Announce *announce)
 static void announcement_send_stored(struct session *s, Store__Announce__Kind kind,
                                      uint64_t away_since_us)
 {
-    Store__AnnouncementRow *row = NULL;
+    READ_OWNED Store__AnnouncementRow *row = NULL;
     if (read_account_announcement(im_view(s->worker->im), kind, &row) != 1)
         return;
     if (row->stamp_us > away_since_us) {
@@ -47,21 +47,19 @@ static void announcement_send_stored(struct session *s, Store__Announce__Kind ki
         session_output_packet(s, p, PACKET_WRAP_NONE, false, false);
         packet_unref(p);
     }
-    store__announcement_row__free_unpacked(row, NULL);
 }
 
 /* A user has already received an announcement if another session is available, or if it was
  * made before the user was last seen. No per-user delivery record is needed. */
 void announcement_on_login(struct session *s)
 {
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     for (const struct live_session *l = s->user->live_sessions; l; l = l->next)
         if (l != &s->live && l->is_available)
             return;
     if (read_user(im_view(s->worker->im), user_name(s->user), &row) != 1)
         return;
     const uint64_t last_seen_us = row->last_seen_us;
-    store__user_row__free_unpacked(row, NULL);
     if (last_seen_us == 0)
         announcement_send_stored(s, STORE__ANNOUNCE__KIND__WELCOME, 0);
     announcement_send_stored(s, STORE__ANNOUNCE__KIND__DAY, last_seen_us);

@@ -244,10 +244,9 @@ void delivery_bounced(struct im_worker *w, struct span user, struct packet *p,
  * stored one is, but dropped for an offline user. */
 static bool delivery_is_known(struct im_worker *w, struct span user)
 {
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     if (read_user(im_view(w->im), user, &row) < 1)
         return false;
-    store__user_row__free_unpacked(row, NULL);
     return true;
 }
 

@@ -73,13 +73,11 @@ static uint64_t early_delivery_content(const struct packet *p)
 static bool early_delivery_is_from_former(const struct im_worker *w, const struct packet *p,
                                           const struct early_delivery_copy *copy)
 {
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
     if (memcmp(copy->identity.sender_id, p->sender_id, PACKET_SENDER_SIZE) == 0 ||
         read_session(im_view(w->im), span_of(p->sender_id, PACKET_SENDER_SIZE), &row) < 1)
         return false;
-    const bool is_former = row->bind_index <= copy->applied;
-    store__session_row__free_unpacked(row, NULL);
-    return is_former;
+    return row->bind_index <= copy->applied;
 }
 
 /* A message that was in flight when the quorum went is committed when it returns. Meanwhile its
@@ -104,13 +102,11 @@ static struct early_delivery_copy *early_delivery_resent(const struct session *s
 static bool early_delivery_has_stanza(const struct im_worker *w, const struct packet *p,
                                       uint64_t n, bool is_end_enough)
 {
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
     if (read_session(im_view(w->im), span_of(p->sender_id, PACKET_SENDER_SIZE), &row) < 1)
         return is_end_enough && p->bound_index &&
                p->bound_index <= replica_applied(im_replica(w->im));
-    const bool has_it = row->durable_n >= n || (is_end_enough && row->ended_us);
-    store__session_row__free_unpacked(row, NULL);
-    return has_it;
+    return row->durable_n >= n || (is_end_enough && row->ended_us);
 }
 
 static bool early_delivery_has_new_holder(const struct im_worker *w, const struct packet *p)

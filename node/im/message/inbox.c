@@ -17,12 +17,10 @@ static bool inbox_is_read(const struct session *s, uint64_t index)
 {
     if (index > s->queried_to)
         return false;
-    Store__MessageRow *row = NULL;
+    READ_OWNED Store__MessageRow *row = NULL;
     if (read_message(im_view(s->worker->im), index, &row) < 1)
         return false;
-    const bool is_kept = row->class_ == STORE__MESSAGE_CLASS__KEEP;
-    store__message_row__free_unpacked(row, NULL);
-    return is_kept;
+    return row->class_ == STORE__MESSAGE_CLASS__KEEP;
 }
 
 /* Whether the row is queued for this session, or for another session with a connected client. A
@@ -113,14 +111,13 @@ void inbox_route(struct user *u)
         return;
     int rc = 0;
     READ_EACH (read_inbox, it, im_view(u->worker->im), user_name(u), 0, &rc) {
-        Store__MessageRow *message = NULL;
+        READ_OWNED Store__MessageRow *message = NULL;
         if (it.index > position)
             break;
         if (it.row->kind != STORE__INBOX_ROW__KIND__MESSAGE || user_row(u, it.index) ||
             read_message(im_view(u->worker->im), it.index, &message) < 1)
             continue;
         struct packet *p = packet_of_row(message, it.index);
-        store__message_row__free_unpacked(message, NULL);
         delivery_stored(u, p, true);
         packet_unref(p);
     }

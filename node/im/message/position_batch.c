@@ -24,16 +24,14 @@ static void positions_answered(int rc, const Store__Result *result, void *arg)
 static bool positions_need_options(struct im_worker *w, const char *user,
                                    const Store__ItemOptions *wanted)
 {
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
 
     if (read_item_node(im_view(w->im), span_text(user), SPAN(READ_CONVERSATION_POSITIONS),
                        &node) != 1)
         return false;
-    const bool differs = node->options->access != wanted->access ||
-                         node->options->items_max != wanted->items_max ||
-                         node->options->last != wanted->last || node->options->is_volatile;
-    store__item_node_row__free_unpacked(node, NULL);
-    return differs;
+    return node->options->access != wanted->access ||
+           node->options->items_max != wanted->items_max ||
+           node->options->last != wanted->last || node->options->is_volatile;
 }
 
 static Store__ItemStep *positions_add_step(struct arena *arena, Store__ItemsChange *change,

@@ -15,13 +15,12 @@
 bool domain_item_get(const struct im *im, struct span node, struct span id,
                      struct strbuf *ret_payload)
 {
-    Store__ItemRow *row = NULL;
+    READ_OWNED Store__ItemRow *row = NULL;
 
     if (read_item(im_view(im), im_domain(im), node, id, &row) != 1)
         return false;
     if (row->payload.len)
         strbuf_add(ret_payload, span_of(row->payload.data, row->payload.len));
-    store__item_row__free_unpacked(row, NULL);
     return true;
 }
 

@@ -76,7 +76,7 @@ struct packet *item_event_of_change(const struct statedb_view *view, const Store
                                     const Store__ItemOptions *options)
 {
     Store__FeedRow event = *row;
-    Store__ItemRow *item = NULL;
+    READ_OWNED Store__ItemRow *item = NULL;
 
     if (row->step != STORE__ITEM_STEP__KIND__PUBLISH)
         return item_event_new(&event, 0);
@@ -85,6 +85,5 @@ struct packet *item_event_of_change(const struct statedb_view *view, const Store
         return NULL;
     event.body = item_event_payload(options, item);
     struct packet *p = item_event_new(&event, item->stamp_us);
-    store__item_row__free_unpacked(item, NULL);
     return p;
 }

@@ -61,13 +61,12 @@ static bool last_seen_is_online(const struct user *u)
 /* Seconds since the user was last seen or, without any login, since the account was created. */
 static uint64_t last_seen_away_s(const struct last_seen *l)
 {
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     const uint64_t now_us = wallclock_us();
 
     if (read_user(im_view(l->im), span_text(l->user), &row) != 1)
         return UINT64_MAX;
     const uint64_t since_us = row->last_seen_us ? row->last_seen_us : row->created_us;
-    store__user_row__free_unpacked(row, NULL);
     return now_us > since_us ? (now_us - since_us) / 1000000 : 0;
 }
 

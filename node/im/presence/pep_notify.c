@@ -38,15 +38,13 @@ static bool pep_notify_is_in_group(const Store__RosterRow *row,
 static bool pep_notify_is_contact(const struct statedb_view *view, struct span owner,
                                   struct span reader, const Store__ItemOptions *options)
 {
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
 
     if (!options)
         return read_roster_is_subscriber(view, owner, im_bare(reader));
     if (read_roster_item(view, owner, im_bare(reader), &row) != 1)
         return false;
-    const bool is_one = row->is_from && pep_notify_is_in_group(row, options);
-    store__roster_row__free_unpacked(row, NULL);
-    return is_one;
+    return row->is_from && pep_notify_is_in_group(row, options);
 }
 
 bool pep_notify_is_trusted(const struct statedb_view *view, struct span owner,
@@ -215,7 +213,7 @@ static bool pep_notify_may_get_last(struct pep_notify_last *last,
 {
     const struct statedb_view *view = im_view(last->session->worker->im);
     const struct span reader = session_info_address(last->session);
-    Store__ItemNodeRow *row = NULL;
+    READ_OWNED Store__ItemNodeRow *row = NULL;
 
     if (!directory_profile_is_photo(node->name)) {
         if (node->access == STORE__ITEM_ACCESS__ACCESS_OPEN && !node->has_blocks)
@@ -227,11 +225,8 @@ static bool pep_notify_may_get_last(struct pep_notify_last *last,
             return last->is_subscriber;
         }
     }
-    const bool may_get =
-        read_item_node(view, node->owner, node->name, &row) == 1 &&
-        pep_notify_may_get(view, node->owner, node->name, row->options, reader);
-    store__item_node_row__free_unpacked(row, NULL);
-    return may_get;
+    return read_item_node(view, node->owner, node->name, &row) == 1 &&
+           pep_notify_may_get(view, node->owner, node->name, row->options, reader);
 }
 
 static void pep_notify_last_node(const struct pep_cache_node *node, void *arg)
@@ -326,7 +321,7 @@ static void pep_notify_replay_row(const Store__FeedRow *row, void *arg)
     struct pep_notify *e = &s->eventing;
     const struct statedb_view *view = im_view(s->worker->im);
     const struct span owner = span_text(row->user);
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
 
     if (pubsub_notify_is_for(row))
         return;
@@ -347,8 +342,6 @@ static void pep_notify_replay_row(const Store__FeedRow *row, void *arg)
     if (p)
         session_output_event(s, p, true);
     packet_unref(p);
-    if (node)
-        store__item_node_row__free_unpacked(node, NULL);
 }
 
 static void pep_notify_replay(struct session *s)
@@ -493,7 +486,7 @@ void pep_notify_changed(struct im_worker *w, uint64_t index, const Store__FeedRo
 {
     const struct statedb_view *view = im_view(w->im);
     const struct span owner = span_text(row->user);
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
 
     recent_changes_published(&w->recent, index, row);
     if (pubsub_notify_is_for(row)) {
@@ -512,8 +505,6 @@ void pep_notify_changed(struct im_worker *w, uint64_t index, const Store__FeedRo
     if (p)
         pep_notify_send(w, owner, span_text(row->contact), options, p, index);
     packet_unref(p);
-    if (node)
-        store__item_node_row__free_unpacked(node, NULL);
 }
 
 void pep_notify_received(struct im_worker *w, struct span user, struct packet *p)
@@ -578,12 +569,11 @@ void pep_notify_answer_remote(struct im_worker *w, const Peering__LastItemsReque
         const struct span photo = directory_profile_photo_node(
             view, owner, span_text(request->nodes[i]), span_text(request->from));
         const char *name = photo.size ? photo.ptr : request->nodes[i];
-        Store__ItemNodeRow *node = NULL;
+        READ_OWNED Store__ItemNodeRow *node = NULL;
         if (read_item_node(view, owner, span_text(name), &node) == 1 &&
             pep_notify_sends_last(node->options->last, is_subscribed) &&
             pep_notify_may_get(view, owner, span_text(name), node->options,
                                span_text(request->from)))
             pep_notify_reply(w, request, name);
-        store__item_node_row__free_unpacked(node, NULL);
     }
 }

@@ -22,7 +22,7 @@ enum { PRESENTITY_SESSIONS_MAX = COMPOSITION_INPUTS_MAX - PUBLICATION_PER_USER_M
 enum watcher_permission presentity_permission(const struct im *im, struct span presentity,
                                               struct span subscriber, bool is_approved)
 {
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     if (!user_is_enabled(im, presentity))
         return WATCHER_NO_USER;
     if (subscriber.size == 0 || span_equal(subscriber, presentity))
@@ -38,7 +38,6 @@ enum watcher_permission presentity_permission(const struct im *im, struct span p
     if (read_roster_item(im_view(im), presentity, subscriber, &row) < 1)
         return WATCHER_REJECTED;
     const bool is_from = row->is_from, is_pending = row->is_pending_in;
-    store__roster_row__free_unpacked(row, NULL);
     if (is_from)
         return WATCHER_ACTIVE;
     return is_pending ? WATCHER_PENDING : WATCHER_REJECTED;
@@ -48,7 +47,7 @@ enum watcher_permission presentity_remote_permission(const struct im *im,
                                                      struct span presentity,
                                                      struct span subscriber)
 {
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     if (!user_is_enabled(im, subscriber) || !im_peer_of(im, presentity))
         return WATCHER_NO_USER;
     if (read_privacy_blocks(im_view(im), subscriber, READ_PRIVACY_PRESENCE_IN, presentity) != 0)
@@ -57,7 +56,6 @@ enum watcher_permission presentity_remote_permission(const struct im *im,
     if (read_roster_item(im_view(im), subscriber, presentity, &row) < 1)
         return WATCHER_REJECTED;
     const bool is_to = row->is_to, is_pending = row->is_pending_out;
-    store__roster_row__free_unpacked(row, NULL);
     if (is_to)
         return WATCHER_ACTIVE;
     return is_pending ? WATCHER_PENDING : WATCHER_REJECTED;
@@ -88,12 +86,10 @@ bool presentity_probe_remote(struct im_worker *w, struct span subscriber,
 static bool presentity_admits(const struct im_worker *w, struct span user, struct span watcher)
 {
     bool is_approved = w->settings.has_auto_accept;
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
 
-    if (!is_approved && read_roster_item(im_view(w->im), user, im_bare(watcher), &row) == 1) {
+    if (!is_approved && read_roster_item(im_view(w->im), user, im_bare(watcher), &row) == 1)
         is_approved = row->is_approved;
-        store__roster_row__free_unpacked(row, NULL);
-    }
     if (!is_approved) {
         CLEANUP(arena_done) struct arena arena = {0};
         Store__RosterRow supplied;

@@ -48,14 +48,13 @@ static void pubsub_notify_send(struct im_worker *w, const Store__FeedRow *row,
 static void pubsub_notify_row(struct im_worker *w, const Store__FeedRow *row,
                               const struct session *only)
 {
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
 
     if (row->options) /* the node was deleted */
         pubsub_notify_send(w, row, row->options, only);
     else if (read_item_node(im_view(w->im), span_text(row->user), span_text(row->contact),
                             &node) == 1)
         pubsub_notify_send(w, row, node->options, only);
-    store__item_node_row__free_unpacked(node, NULL);
 }
 
 void pubsub_notify_changed(struct im_worker *w, const Store__FeedRow *row)

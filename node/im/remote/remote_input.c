@@ -14,6 +14,7 @@
 #include "node/im/message/delivery.h"
 #include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
+#include "replication/read/read_cursor.h"
 #include "replication/replica.h"
 
 struct remote_input {
@@ -202,10 +203,9 @@ void remote_input_message(struct remote_input_queue *q, struct packet *p)
 void remote_input_subscription(struct remote_input_queue *q, const struct presence *p)
 {
     struct remote_input *op = remote_input_new(q);
-    Store__Command *command = im_command_subscribe(q->worker, im_bare(p->from), p);
+    READ_OWNED Store__Command *command = im_command_subscribe(q->worker, im_bare(p->from), p);
     op->presence = presence_new(p);
     proposal_fill(&op->proposal, command);
-    store__command__free_unpacked(command, NULL);
     op->target = im_bare(op->presence->to);
     remote_input_advance(q, op->target);
 }

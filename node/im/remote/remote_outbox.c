@@ -75,12 +75,11 @@ void remote_outbox_begin(struct remote_outbox *q)
     /* Stops at the feed position: later messages arrive through the feed. */
     READ_EACH (read_inbox, it, im_view(q->worker->im), span_text(q->domain), q->handed_to,
                &rc) {
-        Store__MessageRow *row = NULL;
+        READ_OWNED Store__MessageRow *row = NULL;
         if (it.index > q->worker->feed.position)
             break;
         if (read_message(im_view(q->worker->im), it.index, &row) == 1) {
             struct packet *p = packet_of_row(row, it.index);
-            store__message_row__free_unpacked(row, NULL);
             remote_outbox_hand(q, p);
             packet_unref(p);
         }

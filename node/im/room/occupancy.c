@@ -124,12 +124,9 @@ void occupancy_restore(struct session *s)
 {
     int rc = 0;
     READ_EACH (read_room_entered, it, im_view(s->worker->im), session_info_id(s), &rc) {
-        Store__RoomOccupantRow *row = NULL;
-        if (read_room_occupant(im_view(s->worker->im), it.room, session_info_id(s), &row) ==
-            1) {
+        READ_OWNED Store__RoomOccupantRow *row = NULL;
+        if (read_room_occupant(im_view(s->worker->im), it.room, session_info_id(s), &row) == 1)
             (void)occupancy_add(s, it.room, row);
-            store__room_occupant_row__free_unpacked(row, NULL);
-        }
     }
     if (rc < 0)
         log_error("im: rooms of a session cannot be read", LOG_SPAN("user", s->live.bare));
@@ -169,10 +166,9 @@ void occupancy_each_shown(const struct occupancy *at, read_room_occupant_fn each
         return;
     }
     for (size_t position = 0; hashmap_next(&at->room->shown, &position, &id, NULL);) {
-        Store__RoomOccupantRow *row = NULL;
+        READ_OWNED Store__RoomOccupantRow *row = NULL;
         if (read_room_occupant(view, name, id, &row) == 1 && !row->is_hidden)
             (void)each(row, arg);
-        store__room_occupant_row__free_unpacked(row, NULL);
     }
 }
 
@@ -378,12 +374,11 @@ void occupancy_notify_status(const struct im_worker *w, const struct occupancy_r
 static void occupancy_notify_rest(const struct im_worker *w, const struct occupancy_room *room,
                                   const char *nick, const struct session *except)
 {
-    Store__RoomOccupantRow *rest = NULL;
+    READ_OWNED Store__RoomOccupantRow *rest = NULL;
     struct occupancy_current presence;
     if (read_room_nick(im_view(w->im), span_text(room->name), span_text(nick), &rest) != 1)
         return;
     occupancy_notify_all(room, occupancy_presence(room, rest, &presence), except);
-    store__room_occupant_row__free_unpacked(rest, NULL);
 }
 
 static void occupancy_left(const struct im_worker *w, const struct occupancy_room *room,

@@ -73,12 +73,9 @@ void room_catchup_log_done(struct room_catchup_log *log)
 static bool room_catchup_has_nick(const struct occupancy *at, struct span room,
                                   struct span nick)
 {
-    Store__RoomOccupantRow *row = NULL;
-    const bool is_seen =
-        read_room_nick(im_view(at->session->worker->im), room, nick, &row) == 1 &&
-        (!row->is_hidden || span_is(nick, at->nick));
-    store__room_occupant_row__free_unpacked(row, NULL);
-    return is_seen;
+    READ_OWNED Store__RoomOccupantRow *row = NULL;
+    return read_room_nick(im_view(at->session->worker->im), room, nick, &row) == 1 &&
+           (!row->is_hidden || span_is(nick, at->nick));
 }
 
 static void room_catchup_notify_departure(struct session *s, const Store__FeedRow *row)
@@ -111,14 +108,13 @@ static void room_catchup_departures(struct session *s, uint64_t after,
             &log->departures[i % ROOM_CATCHUP_DEPARTURES_MAX];
         if (d->index <= after)
             continue;
-        Store__FeedRow *row = store__feed_row__unpack(NULL, d->size, d->row);
+        READ_OWNED Store__FeedRow *row = store__feed_row__unpack(NULL, d->size, d->row);
         if (!row)
             continue;
         const struct occupancy *at = occupancy_find(s, span_text(row->user));
         const bool is_former = at && d->index <= at->entered;
         if (joined ? is_former && at == joined : !is_former)
             room_catchup_notify_departure(s, row);
-        store__feed_row__free_unpacked(row, NULL);
     }
 }
 
@@ -148,7 +144,7 @@ void room_catchup_changes(struct session *s, uint64_t after)
     room_catchup_departures(s, after, NULL);
     for (const struct occupancy *at = s->occupancies; at; at = at->next_entered) {
         struct room_catchup_walk walk = {at, after};
-        Store__RoomOccupantRow *own = NULL;
+        READ_OWNED Store__RoomOccupantRow *own = NULL;
         if (at->is_welcomed)
             continue;
         occupancy_each_shown(at, room_catchup_occupant, &walk);
@@ -156,7 +152,6 @@ void room_catchup_changes(struct session *s, uint64_t after)
                                session_info_id(s), &own) == 1 &&
             own->is_hidden)
             (void)room_catchup_occupant(own, &walk);
-        store__room_occupant_row__free_unpacked(own, NULL);
     }
 }
 
@@ -209,7 +204,7 @@ static int room_catchup_read(struct room_catchup *a, struct span room, uint64_t 
 static void room_catchup_add_overtaken(struct room_catchup *a)
 {
     for (size_t i = a->sent->had_count; i < a->sent->count; i++) {
-        Store__MessageRow *row = NULL;
+        READ_OWNED Store__MessageRow *row = NULL;
         const uint64_t message = a->sent->messages[i];
         if (message > a->sent->position ||
             read_message(im_view(a->session->worker->im), message, &row) != 1)
@@ -218,7 +213,6 @@ static void room_catchup_add_overtaken(struct room_catchup *a)
             row->room ? occupancy_find(a->session, im_bare(span_text(row->to))) : NULL;
         if (at && message > at->entered) /* otherwise it is join history */
             room_catchup_add(a, message);
-        store__message_row__free_unpacked(row, NULL);
     }
 }
 
@@ -257,7 +251,7 @@ void room_catchup_show(struct room_catchup *a, uint64_t before)
     struct session *s = a->session;
     while (a->shown_count < a->count && a->messages[a->shown_count] < before) {
         const uint64_t index = a->messages[a->shown_count++];
-        Store__MessageRow *row = NULL;
+        READ_OWNED Store__MessageRow *row = NULL;
         if (read_message(im_view(s->worker->im), index, &row) != 1)
             continue; /* erased */
         struct packet *p = packet_of_row(row, index);
@@ -267,7 +261,6 @@ void room_catchup_show(struct room_catchup *a, uint64_t before)
             !(read_room_is_private(row) && outbound_queue_has_message(&s->outbound, index)))
             session_output_packet(s, p, PACKET_WRAP_NONE, true, true);
         packet_unref(p);
-        store__message_row__free_unpacked(row, NULL);
     }
 }
 

@@ -133,7 +133,7 @@ static void room_join_subject(const struct occupancy *at)
                             .to = room,
                             .room = room,
                             .body = SPAN("")};
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
     (void)read_room(room_join_view(at), room, &row);
     const Store__RoomSubject *subject = row ? row->subject : NULL;
     if (subject && subject->message < at->entered) { /* a later one arrives through the feed */
@@ -146,8 +146,6 @@ static void room_join_subject(const struct occupancy *at)
     struct packet *p = packet_new(&fields);
     session_output_entry(at->session, p, at->entered);
     packet_unref(p);
-    if (row)
-        store__room_row__free_unpacked(row, NULL);
 }
 
 void room_join_show(const struct occupancy *at, const Store__RoomEvent *event)

@@ -63,13 +63,11 @@ static void room_status_fan_out(struct im_worker *w, const Live__RoomStatus *not
 static bool room_status_is_overtaken(const struct im_worker *w, const struct actor_msg *msg,
                                      const struct occupancy_room *room)
 {
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
     if (room->last_message <= msg->after_index ||
         read_session(im_view(w->im), span_of(msg->sender_id, SESSION_ID_SIZE), &row) < 1)
         return false;
-    const bool is_overtaken = row->durable_n > msg->n;
-    store__session_row__free_unpacked(row, NULL);
-    return is_overtaken;
+    return row->durable_n > msg->n;
 }
 
 /* The store may be ahead of the feed. The event for a newer row brings the status with it. */
@@ -244,10 +242,8 @@ static void room_status_publish_state(struct session *s, uint64_t n, uint64_t af
 static bool room_status_is_from_former_owner(const struct im_worker *w, struct span id,
                                              uint64_t epoch)
 {
-    Store__SessionRow *row = NULL;
-    const bool is_former = read_session(im_view(w->im), id, &row) == 1 && row->epoch > epoch;
-    store__session_row__free_unpacked(row, NULL);
-    return is_former;
+    READ_OWNED Store__SessionRow *row = NULL;
+    return read_session(im_view(w->im), id, &row) == 1 && row->epoch > epoch;
 }
 
 /* A stanza that the client resends after a resumption may be older than the row. */

@@ -128,11 +128,10 @@ void room_table_sweep(struct room_table *t, const struct statedb_view *view, uin
     for (size_t at = 0; at < ids.size; at += SESSION_ID_SIZE) {
         id = span_of(ids.data + at, SESSION_ID_SIZE);
         for (const struct room_table_entry *e = room_table_first(t, id), *next; e; e = next) {
-            Store__RoomOccupantRow *row = NULL;
+            READ_OWNED Store__RoomOccupantRow *row = NULL;
             next = e->next;
             if (read_room_occupant(view, e->room, id, &row) == 0)
                 room_table_remove(t, id, e->room, index);
-            store__room_occupant_row__free_unpacked(row, NULL);
         }
     }
 }

@@ -53,12 +53,10 @@ static ProtobufCBinaryData rooms_secret(void)
 
 void rooms_reach(struct session *s, struct span room, size_t times)
 {
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
     size_t count = 1;
-    if (read_room(im_view(s->worker->im), room, &row) == 1) {
+    if (read_room(im_view(s->worker->im), room, &row) == 1)
         count += row->occupant_count;
-        store__room_row__free_unpacked(row, NULL);
-    }
     fanout_limit_add(s, times * count);
 }
 

@@ -117,7 +117,7 @@ static bool binding_takes_over(const struct session_request *r,
 static void binding_bound(struct session_request *r)
 {
     struct im_worker *w = r->worker;
-    Store__SessionRow *row = claim_row(r);
+    READ_OWNED Store__SessionRow *row = claim_row(r);
     if (!row) {
         const int rc =
             r->proposal.rc < 0 ? r->proposal.rc : binding_refusal(r->proposal.result);
@@ -131,7 +131,6 @@ static void binding_bound(struct session_request *r)
     /* Process the feed up to the claim before the session receives anything. */
     if (row->claim_index > w->feed.position)
         feed_follow(w, row->claim_index);
-    store__session_row__free_unpacked(row, NULL);
     binding_add(s);
     if (w->is_closing || binding_is_outdated(r)) {
         /* The other sessions have already ended, and this one was never announced. */
@@ -178,7 +177,7 @@ static void binding_settle(struct session *s, const Store__SessionRow *row)
 static void binding_confirmed(struct session_request *r)
 {
     struct session *s = r->session;
-    Store__SessionRow *row = claim_row(r);
+    READ_OWNED Store__SessionRow *row = claim_row(r);
     s->claim_count--;
     s->is_resuming = false;
     if (!row)
@@ -189,8 +188,6 @@ static void binding_confirmed(struct session_request *r)
         binding_settle(s, row);
     if (row && binding_is_outdated(r))
         session_teardown_end(s, SESSION_END_REVOKED);
-    if (row)
-        store__session_row__free_unpacked(row, NULL);
     claim_free(r);
     if (s->is_ending)
         session_teardown_settle(s);

@@ -86,7 +86,7 @@ static void resumption_complete(struct session *s)
  * takeover, the input after the safe count is discarded, and the client resends it. */
 static void resumption_rewind(struct session *s)
 {
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
     session_input_drop(s);
     if (!TAILQ_EMPTY(&s->ops)) /* in flight */
         return;
@@ -97,7 +97,6 @@ static void resumption_rewind(struct session *s)
     const uint64_t safe = MAX(s->inbound.safe, MAX(s->safe_local, row->safe));
     inbound_seq_done(&s->inbound);
     inbound_seq_restore(&s->inbound, safe, row->durable_n);
-    store__session_row__free_unpacked(row, NULL);
     outbound_queue_drop_refusals(&s->outbound, safe);
     s->is_dropped = false;
     s->safe_wanted = safe;
@@ -147,7 +146,7 @@ static void resumption_renumber(struct session *s, uint64_t h)
 static void resumption_claimed(struct session_request *r)
 {
     struct session *s = r->session;
-    Store__SessionRow *row = claim_row(r);
+    READ_OWNED Store__SessionRow *row = claim_row(r);
     r->session = NULL;
     s->claim_count--;
     s->is_resuming = false;
@@ -157,8 +156,6 @@ static void resumption_claimed(struct session_request *r)
         live_session_drop_marks(&s->live);
     }
     if (s->is_ending) {
-        if (row)
-            store__session_row__free_unpacked(row, NULL);
         claim_answer_resume(r, SESSION_RESUME_UNKNOWN, NULL, 0);
         session_teardown_settle(s);
         return;
@@ -176,7 +173,6 @@ static void resumption_claimed(struct session_request *r)
     if (row->safe > s->safe_applied)
         s->safe_applied = row->safe;
     s->awaits_ack = resumption_may_be_abandoned(row);
-    store__session_row__free_unpacked(row, NULL);
     resumption_renumber(s, r->h);
     s->resume = r;
     s->safe_wanted = s->inbound.last_n;
@@ -405,7 +401,7 @@ static void resumption_elsewhere(struct session_request *r)
     struct im_worker *w = r->worker;
     const struct span id = span_of(r->id, SESSION_ID_SIZE);
     const struct live_session *copy = hashmap_find(&w->copies, id);
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
     const int rc = read_session(im_view(w->im), id, &row);
     const bool is_mine = rc == 1 && strcmp(row->user, r->user_name) == 0;
     const bool is_living = is_mine && row->ended_us == 0;
@@ -426,8 +422,6 @@ static void resumption_elsewhere(struct session_request *r)
         resumption_take_over(r, row);
     else
         resumption_end_row(r, row);
-    if (row)
-        store__session_row__free_unpacked(row, NULL);
 }
 
 static void resumption_here(struct session_request *r, struct session *s)
@@ -455,12 +449,10 @@ static void resumption_here(struct session_request *r, struct session *s)
 /* Whether the store shows that another node has resumed the session. */
 static bool resumption_has_moved(const struct session *s)
 {
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
     if (s->is_resuming || read_session(im_view(s->worker->im), session_info_id(s), &row) < 1)
         return false;
-    const bool has_moved = row->ended_us == 0 && row->epoch > s->live.epoch;
-    store__session_row__free_unpacked(row, NULL);
-    return has_moved;
+    return row->ended_us == 0 && row->epoch > s->live.epoch;
 }
 
 /* Returns false if h is impossible. While awaits_ack is set, a higher h is not checked: it can
@@ -573,9 +565,8 @@ static void resumption_timed_out(struct wheel_timer *t, void *arg)
 static uint64_t resumption_known_epoch(const struct im_worker *w, struct span id)
 {
     const struct live_session *copy = hashmap_find(&w->copies, id);
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
     const uint64_t stored = read_session(im_view(w->im), id, &row) == 1 ? row->epoch : 0;
-    store__session_row__free_unpacked(row, NULL);
     return MAX(stored, copy ? copy->epoch : 0);
 }
 

@@ -201,13 +201,10 @@ static void session_teardown_leave(struct session *s, enum session_end why)
  * claim is applied here. */
 static bool session_teardown_is_taken_over(const struct session *s, enum session_end why)
 {
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
     if (!s->is_fenced || read_session(im_view(s->worker->im), session_info_id(s), &row) < 1)
         return false;
-    const bool is_taken_over =
-        row->ended_us == 0 && (why == SESSION_END_RESUMED || row->epoch > s->live.epoch);
-    store__session_row__free_unpacked(row, NULL);
-    return is_taken_over;
+    return row->ended_us == 0 && (why == SESSION_END_RESUMED || row->epoch > s->live.epoch);
 }
 
 void session_teardown_end(struct session *s, enum session_end why)

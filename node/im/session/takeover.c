@@ -158,7 +158,7 @@ static void takeover_inbox_row(struct takeover_walk *walk, uint64_t index,
                                const Store__InboxRow *row)
 {
     struct session *s = walk->session;
-    Store__MessageRow *message = NULL;
+    READ_OWNED Store__MessageRow *message = NULL;
     const bool is_mine =
         span_equal(session_info_id(s), span_of(row->session_id.data, row->session_id.len));
     const bool is_bounce = row->kind == STORE__INBOX_ROW__KIND__BOUNCE;
@@ -178,7 +178,6 @@ static void takeover_inbox_row(struct takeover_walk *walk, uint64_t index,
             ? (!is_in_feed || walk->is_last) && !outbound_queue_has_message(&s->outbound, index)
             : !is_in_feed && !walk->is_last;
     struct packet *p = is_due ? packet_of_row(message, index) : NULL;
-    store__message_row__free_unpacked(message, NULL);
     if (!p)
         return;
     if (!walk->is_last)
@@ -277,14 +276,12 @@ static void takeover_messages(struct session *s, const Store__SessionRow *row,
 /* Whether the row is a subscription request that is still pending. */
 static bool takeover_is_open(const struct session *s, const Store__FeedRow *row)
 {
-    Store__RosterRow *item = NULL;
+    READ_OWNED Store__RosterRow *item = NULL;
     if (row->subscription != STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK ||
         read_roster_item(im_view(s->worker->im), s->live.bare, span_text(row->contact), &item) <
             1)
         return false;
-    const bool is_open = item->is_pending_in;
-    store__roster_row__free_unpacked(item, NULL);
-    return is_open;
+    return item->is_pending_in;
 }
 
 static bool takeover_change(uint64_t index, const Store__FeedRow *row,

@@ -349,14 +349,11 @@ bool spool_is_catching_up(const struct spool *spool)
 /* A file that was copied from a running node would collide with that node's numbers. */
 static bool spool_may_commit_for(const struct spool *spool, uint64_t node_id)
 {
-    Store__NodeRow *row = NULL;
+    READ_OWNED Store__NodeRow *row = NULL;
     if (node_id == spool->node_id ||
         (spool->count && spool->entries[spool->count - 1].node_id == node_id))
         return true;
-    const bool is_removed =
-        read_node(replica_view(spool->replica), node_id, &row) == 1 && row->is_removed;
-    store__node_row__free_unpacked(row, NULL);
-    return is_removed;
+    return read_node(replica_view(spool->replica), node_id, &row) == 1 && row->is_removed;
 }
 
 static void spool_load_record(const struct spool_file_record *record, void *arg)
@@ -364,13 +361,12 @@ static void spool_load_record(const struct spool_file_record *record, void *arg)
     struct spool *spool = arg;
 
     if (record->type == SPOOL_FILE_MESSAGE) {
-        Store__MessagePut *put = spool_unpack(record->payload);
+        READ_OWNED Store__MessagePut *put = spool_unpack(record->payload);
         if (put && spool_may_commit_for(spool, put->spooled->node_id) &&
             put->spooled->sequence > spool->last_sequence) {
             spool_add_entry(spool, put, record->offset, record->payload.size);
             spool_index_entry(spool, put);
         }
-        store__message_put__free_unpacked(put, NULL);
     } else if (record->payload.size == sizeof(uint64_t)) {
         const uint64_t sequence = keyspace_tail_u64(record->payload, sizeof(sequence));
         if (record->type == SPOOL_FILE_DELIVERED)

@@ -33,7 +33,7 @@ const char *spool_send_refusal(const struct im_worker *w, const struct packet *p
 {
     const struct statedb_view *view = im_view(w->im);
     const struct span sender = im_bare(p->from), recipient = im_bare(p->to);
-    Store__UserRow *user = NULL;
+    READ_OWNED Store__UserRow *user = NULL;
 
     if (span_equal(sender, recipient))
         return NULL;
@@ -43,7 +43,6 @@ const char *spool_send_refusal(const struct im_worker *w, const struct packet *p
     if (realm != ROUTING_OURS)
         return realm == ROUTING_ELSEWHERE ? "remote-server-not-found" : NULL;
     const bool exists = read_user(view, recipient, &user) == 1;
-    store__user_row__free_unpacked(user, NULL);
     return exists && read_privacy_blocks(view, p->to, READ_PRIVACY_MESSAGE, p->from) == 0
                ? NULL
                : "service-unavailable";

@@ -25,12 +25,10 @@ static struct span final_count_id(const struct final_count_entry *e)
 
 static bool final_count_is_missing(const struct im_worker *w, const struct final_count_entry *e)
 {
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
     if (read_session(im_view(w->im), final_count_id(e), &row) < 1)
         return false;
-    const bool is_missing = row->ended_us && row->epoch == e->epoch && row->safe < e->safe;
-    store__session_row__free_unpacked(row, NULL);
-    return is_missing;
+    return row->ended_us && row->epoch == e->epoch && row->safe < e->safe;
 }
 
 static void final_count_schedule(struct final_count *f, uint64_t delay_ms)

@@ -196,12 +196,11 @@ static void hold_queue_send_release(struct im_worker *w, struct span user,
 /* The message went without this answer, so no entry can carry its mark. */
 static void hold_queue_release_late(struct im_worker *w, const struct send_marks_mark *by)
 {
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
     const struct span id = span_of(by->session_id, SESSION_ID_SIZE);
     if (by->seq == 0 || w->is_closing || read_session(im_view(w->im), id, &row) < 1)
         return;
     hold_queue_send_release(w, span_text(row->user), by);
-    store__session_row__free_unpacked(row, NULL);
 }
 
 void hold_queue_reserved(struct im_worker *w, struct span session_id, uint64_t n, size_t count,

@@ -323,13 +323,12 @@ static void session_input_answered(struct proposal *p, void *owner)
 
 static void session_input_repair(struct session *s)
 {
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
     if (read_session(im_view(s->worker->im), session_info_id(s), &row) < 1) {
         session_teardown_fence(s);
         return;
     }
     inbound_seq_repair(&s->inbound, row->durable_n);
-    store__session_row__free_unpacked(row, NULL);
 }
 
 /* Packs the message directly, without copying it into a command: its packet stays until it is
@@ -368,7 +367,7 @@ static bool session_input_may_be_queued(const struct pending_op *op)
 {
     const struct im *im = op->worker->im;
     const Store__Command *c = op->command;
-    Store__RoomRow *room = NULL;
+    READ_OWNED Store__RoomRow *room = NULL;
 
     if (c && c->body_case == STORE__COMMAND__BODY_SUBSCRIBE)
         return im_peer_of(im, span_text(c->subscribe->to)) != 0;
@@ -378,9 +377,7 @@ static bool session_input_may_be_queued(const struct pending_op *op)
     if (span_is_none(op->packet->room) || !span_equal(op->packet->to, op->packet->room) ||
         read_room(im_view(im), op->packet->room, &room) != 1)
         return false;
-    const bool has_mirrors = room->n_mirrors > 0;
-    store__room_row__free_unpacked(room, NULL);
-    return has_mirrors;
+    return room->n_mirrors > 0;
 }
 
 static int session_input_propose(struct pending_op *op,

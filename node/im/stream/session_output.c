@@ -78,14 +78,11 @@ void session_output_entry(struct session *s, struct packet *p, uint64_t entry)
 /* An error for the user's own message passes, because it would wait for ever. */
 static bool session_output_is_denied(const struct session *s, uint64_t index)
 {
-    Store__MessageRow *row = NULL;
+    READ_OWNED Store__MessageRow *row = NULL;
     if (!s->user->privacy || read_message(im_view(s->worker->im), index, &row) < 1)
         return false;
-    const bool is_denied =
-        !row->refusal[0] && !row->is_bounced &&
-        user_filters(s->user, &s->live, READ_PRIVACY_MESSAGE, span_text(row->from));
-    store__message_row__free_unpacked(row, NULL);
-    return is_denied;
+    return !row->refusal[0] && !row->is_bounced &&
+           user_filters(s->user, &s->live, READ_PRIVACY_MESSAGE, span_text(row->from));
 }
 
 void session_output_inbox(struct session *s, uint64_t index)
@@ -195,23 +192,21 @@ static void session_output_render_roster(struct session *s,
                                          struct strbuf *wire)
 {
     const struct span contact = span_text(item->contact);
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     read_roster_item(im_view(s->worker->im), user_name(s->user), contact, &row);
     const uint64_t version =
         row && item->version && row->index > item->version ? row->index : item->version;
     s->frontend->render_roster_item(s->arg, contact, row, version, wire);
-    if (row)
-        store__roster_row__free_unpacked(row, NULL);
 }
 
 static void session_output_render_blocks(struct session *s,
                                          const struct outbound_queue_item *item,
                                          struct strbuf *wire)
 {
-    Store__FeedRow *change = store__feed_row__unpack(NULL, item->change_size, item->change);
+    READ_OWNED Store__FeedRow *change =
+        store__feed_row__unpack(NULL, item->change_size, item->change);
     if (change && s->frontend->render_block_push)
         s->frontend->render_block_push(s->arg, change, wire);
-    store__feed_row__free_unpacked(change, NULL);
 }
 
 static void session_output_render(struct session *s, struct outbound_queue_item *item)
@@ -275,12 +270,11 @@ static int session_output_is_obsolete(struct session *s, const struct outbound_q
         return true;
     if (item->packet)
         return false;
-    Store__MessageRow *message = NULL;
+    READ_OWNED Store__MessageRow *message = NULL;
     const int rc = read_message(im_view(s->worker->im), item->stored, &message);
     if (rc < 1)
         return rc < 0 ? rc : true;
     struct packet *p = packet_of_row(message, item->stored);
-    store__message_row__free_unpacked(message, NULL);
     const bool was_early = !item->bounce && early_delivery_stored(s, p);
     outbound_queue_load(&s->outbound, p);
     return was_early;

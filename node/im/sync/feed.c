@@ -439,11 +439,10 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
 
 static struct packet *feed_packet(const struct im_worker *w, uint64_t index)
 {
-    Store__MessageRow *row = NULL;
+    READ_OWNED Store__MessageRow *row = NULL;
     if (read_message(im_view(w->im), index, &row) < 1)
         return NULL; /* erased meanwhile */
     struct packet *p = packet_of_row(row, index);
-    store__message_row__free_unpacked(row, NULL);
     return p;
 }
 

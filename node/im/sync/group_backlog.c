@@ -275,7 +275,7 @@ static unsigned backlog_concerned_roles(const struct backlog_change *c)
 static bool backlog_needs_few_members(const struct backlog_change *c)
 {
     struct im_worker *w = c->worker;
-    Store__ContactGroupRow *row = NULL;
+    READ_OWNED Store__ContactGroupRow *row = NULL;
 
     if (c->event->affects_presence || c->names_all_viewers)
         return false;
@@ -284,10 +284,8 @@ static bool backlog_needs_few_members(const struct backlog_change *c)
         if (u && u->sessions)
             return false;
     }
-    const bool are_few = read_contact_group(im_view(w->im), c->event->id, &row) == 1 &&
-                         hashmap_count(&w->leases.users) < row->member_count;
-    store__contact_group_row__free_unpacked(row, NULL);
-    return are_few;
+    return read_contact_group(im_view(w->im), c->event->id, &row) == 1 &&
+           hashmap_count(&w->leases.users) < row->member_count;
 }
 
 static void backlog_note_watched_members(struct backlog_change *c)
@@ -309,12 +307,11 @@ static void backlog_note_watched_members(struct backlog_change *c)
 static bool backlog_is_roster_older(const struct user *u, uint64_t index)
 {
     const struct statedb_view *view = im_view(u->worker->im);
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     uint64_t version = 0;
     const bool is_read = read_user(view, user_name(u), &row) == 1 &&
                          read_roster_version(view, user_name(u), row, &version) == 0;
 
-    store__user_row__free_unpacked(row, NULL);
     return is_read && version < index;
 }
 
@@ -344,10 +341,9 @@ static void backlog_add_session(struct backlog_change *c, struct session *s, uns
 
 static bool backlog_is_removed(const struct user *u)
 {
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     const int rc = read_user(im_view(u->worker->im), user_name(u), &row);
 
-    store__user_row__free_unpacked(row, NULL);
     return rc == 0;
 }
 
@@ -416,12 +412,11 @@ void group_backlog_follow(struct im_worker *w, uint64_t index,
 /* Whether the user may have had a role at the event. Does not read the group's users. */
 static bool backlog_may_concern(struct backlog_change *c, struct span user)
 {
-    Store__UserContactGroupsRow *groups = NULL;
+    READ_OWNED Store__UserContactGroupsRow *groups = NULL;
     const int rc = read_contact_group_of(im_view(c->worker->im), user, &groups);
     const bool has_role = read_contact_group_is_member(groups, c->event->id) ||
                           read_contact_group_is_watcher(groups, c->event->id);
 
-    store__user_contact_groups_row__free_unpacked(groups, NULL);
     if (rc < 0 || has_role)
         return true;
     backlog_read_roles(c, 0);

@@ -45,13 +45,9 @@ static struct group_backlog_task push_take(struct group_backlog_queue *queue, st
 
 static bool push_is_listed(const struct session *s, struct span contact)
 {
-    Store__RosterRow *row = NULL;
-    const bool is_listed =
-        read_roster_item(im_view(s->worker->im), s->live.bare, contact, &row) == 1 &&
-        row->is_listed;
-
-    store__roster_row__free_unpacked(row, NULL);
-    return is_listed;
+    READ_OWNED Store__RosterRow *row = NULL;
+    return read_roster_item(im_view(s->worker->im), s->live.bare, contact, &row) == 1 &&
+           row->is_listed;
 }
 
 /* The former node may not have delivered the revocation. For an old change the resources that

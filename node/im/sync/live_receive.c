@@ -62,13 +62,12 @@ static uint64_t live_receive_epoch(const Live__Note *note)
 /* Whether the session's stanza n is in the log here, or will never be. */
 static bool live_receive_has_stanza(const struct im_worker *w, const Live__Note *note)
 {
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
     const struct span id = live_receive_session_id(note);
     if (note->after_n == 0 || span_is_none(id) || read_session(im_view(w->im), id, &row) < 1)
         return true;
     const bool has_it = row->ended_us || row->durable_n >= note->after_n ||
                         row->epoch > live_receive_epoch(note); /* sent by a former owner */
-    store__session_row__free_unpacked(row, NULL);
     return has_it;
 }
 

@@ -167,7 +167,7 @@ static bool session_mirror_is_good(const struct im_worker *w, const Live__Note *
 {
     const Live__Session *m = note->session;
     const struct span address = span_text(m->address);
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
     if (m->session_id.len != SESSION_ID_SIZE || im_resource(address).size == 0 ||
         !span_is(im_bare(address), note->user))
         return false;
@@ -175,9 +175,7 @@ static bool session_mirror_is_good(const struct im_worker *w, const Live__Note *
         return true; /* provisional */
     if (read_session(im_view(w->im), span_of(m->session_id.data, m->session_id.len), &row) < 1)
         return note->after_index > replica_applied(im_replica(w->im));
-    const bool is_good = row->ended_us == 0 && strcmp(row->user, note->user) == 0;
-    store__session_row__free_unpacked(row, NULL);
-    return is_good;
+    return row->ended_us == 0 && strcmp(row->user, note->user) == 0;
 }
 
 static struct live_session *session_mirror_new(struct im_worker *w, const Live__Session *m)
@@ -491,7 +489,7 @@ void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note
 static bool session_mirror_is_over(const struct im_worker *w, const struct live_session *l,
                                    bool is_log_skipped)
 {
-    Store__SessionRow *row = NULL;
+    READ_OWNED Store__SessionRow *row = NULL;
     if (l->is_replaced)
         return im_worker_now_ms(w) - l->changed_ms > SESSION_MIRROR_SUCCESSOR_MS;
     if (l->epoch == 0 || w->outage.is_total) { /* no log entry will end it */
@@ -502,9 +500,7 @@ static bool session_mirror_is_over(const struct im_worker *w, const struct live_
         return false;
     if (read_session(im_view(w->im), session_mirror_id(l), &row) < 1)
         return true;
-    const bool is_over = row->ended_us != 0;
-    store__session_row__free_unpacked(row, NULL);
-    return is_over;
+    return row->ended_us != 0;
 }
 
 /* Withdraws inherited presence if the new session's client has sent none in time. */

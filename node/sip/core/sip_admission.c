@@ -61,12 +61,11 @@ static uint64_t admission_now_s(void)
 static const uint8_t *admission_key(struct sip_admission *a)
 {
     char hex[SIP_DIGEST_HEX_MAX];
-    Store__ClusterRow *row = NULL;
+    READ_OWNED Store__ClusterRow *row = NULL;
     if (a->has_key || read_cluster(replica_view(a->context->replica), &row) != 1)
         return a->key;
     sip_digest_ha1(SIP_DIGEST_SHA256, SPAN("SIP"), SPAN("nonces"),
                    span_of(row->cluster_id.data, row->cluster_id.len), hex);
-    store__cluster_row__free_unpacked(row, NULL);
     memcpy(a->key, hex, sizeof(a->key));
     a->has_key = true;
     return a->key;

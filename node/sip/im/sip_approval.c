@@ -33,13 +33,11 @@ static void sip_approval_end(struct sip_approval *a)
 /* Another client of the user may have answered meanwhile. */
 static bool sip_approval_is_pending(const struct sip_approval *a)
 {
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     if (read_roster_item(im_view(a->context->im), span_text(a->user), span_text(a->subscriber),
                          &row) < 1)
         return false;
-    const bool is_pending = row->is_pending_in;
-    store__roster_row__free_unpacked(row, NULL);
-    return is_pending;
+    return row->is_pending_in;
 }
 
 static bool sip_approval_is_denial(const struct sip_subscriber_news *news)

@@ -149,7 +149,7 @@ static bool sip_delivery_prune(struct sip_delivery *d)
 static void sip_delivery_send_receipt(const struct sip_delivery *d)
 {
     CLEANUP(strbuf_done) struct strbuf payload = {0};
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     if (read_roster_item(im_view(d->context->im), span_text(d->user), im_bare(d->packet->from),
                          &row) < 1)
         return;
@@ -165,7 +165,6 @@ static void sip_delivery_send_receipt(const struct sip_delivery *d)
                                    .body = strbuf_span(&payload)};
     if (row->is_from)
         hub_send_message(d->context->hub, &receipt, NULL, NULL);
-    store__roster_row__free_unpacked(row, NULL);
 }
 
 /* Whether another attempt would get the same status. */

@@ -47,7 +47,7 @@ static bool listing_is_active(const struct sip_context *context,
                               const struct sip_dialog *dialog)
 {
     const struct statedb_view *view = replica_view(context->replica);
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     if (dialog->subscriber.size == 0 || dialog->presentity.size == 0 ||
         span_equal(dialog->subscriber, dialog->presentity) ||
         (dialog->package == SIP_DIALOG_LINE &&
@@ -57,9 +57,7 @@ static bool listing_is_active(const struct sip_context *context,
         return true;
     if (read_roster_item(view, dialog->presentity, dialog->subscriber, &row) < 1)
         return false;
-    const bool is_from = row->is_from;
-    store__roster_row__free_unpacked(row, NULL);
-    return is_from;
+    return row->is_from;
 }
 
 static void listing_add_dialogs(const struct sip_context *context,

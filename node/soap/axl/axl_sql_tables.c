@@ -10,6 +10,7 @@
 #include "node/soap/axl/axl_sql_system.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_telephony.h"
+#include "replication/read/read_cursor.h"
 
 static const char *sql_user_number(struct axl_sql_loader *l, const char *address)
 {
@@ -86,12 +87,10 @@ static bool sql_add_last_access(const void *object, void *arg)
 {
     struct axl_sql_loader *l = arg;
     const Admin__EndUser *u = object;
-    Store__UserRow *account = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
     if (read_user(l->source->view, span_text(u->address), &account) < 0)
         l->rc = SQLITE_IOERR;
     const uint64_t seconds = account ? account->last_seen_us / 1000000 : 0;
-    if (account)
-        store__user_row__free_unpacked(account, NULL);
     return AXL_SQL_ROW(l, u->uuid, u->uuid, axl_sql_row_number(l, seconds));
 }
 

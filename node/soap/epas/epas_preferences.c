@@ -22,7 +22,7 @@ enum {
 /* The stored element, an empty one if there is none, or NULL if the store cannot be read. */
 static struct xml_node *preferences_load(struct epas_call *call, const char *user)
 {
-    Store__ItemRow *row = NULL;
+    READ_OWNED Store__ItemRow *row = NULL;
     struct xml_node *root = NULL;
     const char *error = NULL;
     const int rc = read_item(call->view, span_text(user), SPAN(PREFERENCES_NODE),
@@ -32,8 +32,6 @@ static struct xml_node *preferences_load(struct epas_call *call, const char *use
     if (rc == 0 || xml_document_parse(span_of(row->payload.data, row->payload.len), call->arena,
                                       &root, &error) < 0)
         root = xml_node_new(call->arena, "properties", PREFERENCES_NS);
-    if (row)
-        store__item_row__free_unpacked(row, NULL);
     return root;
 }
 

@@ -46,7 +46,7 @@ static void *pws_listing_subscription(struct pws_admin_query *q, const struct pw
 {
     Admin__PwsSubscription *row = arena_zeroed(&q->arena, sizeof(*row));
     const struct pws_entry *notifier = pws_store_find(e->service, PWS_NOTIFIER, e->id, NULL);
-    Store__NodeRow *node = NULL;
+    READ_OWNED Store__NodeRow *node = NULL;
     admin__pws_subscription__init(row);
     row->id = e->id;
     row->application = pws_listing_text(q, e->value->application);
@@ -57,7 +57,6 @@ static void *pws_listing_subscription(struct pws_admin_query *q, const struct pw
     if (notifier && read_node(replica_view(e->service->web.replica),
                               notifier->record->owner_node, &node) == 1)
         row->node = pws_listing_text(q, node->name);
-    store__node_row__free_unpacked(node, NULL);
     return row;
 }
 

@@ -216,14 +216,13 @@ struct xml_node *muc_render_event(struct arena *arena, const struct packet *p,
 struct xml_node *muc_render_gone(struct arena *arena, const struct statedb_view *view,
                                  struct span room)
 {
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
 
     if (read_room_tombstone(view, room, &row) != 1)
         return NULL;
     struct xml_node *error =
         muc_presence_gone(arena, muc_text(arena, row->tombstone->alternate),
                           muc_text(arena, row->tombstone->reason));
-    store__room_row__free_unpacked(row, NULL);
     return error;
 }
 
@@ -272,7 +271,7 @@ struct xml_node *muc_render_sent(struct arena *arena, const struct packet *p)
 struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
                             const struct packet *p, enum stanza_kind *ret_kind)
 {
-    Store__RoomRow *own = NULL;
+    READ_OWNED Store__RoomRow *own = NULL;
     const Store__RoomRow *row = rooms_row(f->worker, p->room, &own);
     Store__FeedRow *unpacked = NULL;
     struct xml_node *n = NULL;
@@ -295,7 +294,5 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
                 : feed || packet_is_message(p) ? STANZA_MESSAGE
                                                : STANZA_IQ;
     store__feed_row__free_unpacked(unpacked, NULL);
-    if (own)
-        store__room_row__free_unpacked(own, NULL);
     return n;
 }

@@ -25,6 +25,7 @@
 #include "proto/xmpp/im/carbons.h"
 #include "proto/xmpp/im/roster_stanza.h"
 #include "replication/read/read_archive_id.h"
+#include "replication/read/read_cursor.h"
 
 static struct xml_node *render_error(struct arena *arena, const char *reason);
 
@@ -78,7 +79,7 @@ static struct xml_node *render_pubsub_event(struct arena *arena, const struct pa
         [STORE__ITEM_STEP__KIND__CONFIGURE] = PUBSUB_STANZA_CONFIGURE,
         [STORE__ITEM_STEP__KIND__DELETE] = PUBSUB_STANZA_DELETE,
     };
-    Store__FeedRow *row =
+    READ_OWNED Store__FeedRow *row =
         store__feed_row__unpack(NULL, p->body.size, (const uint8_t *)p->body.ptr);
     struct xml_node *event = NULL;
 
@@ -90,7 +91,6 @@ static struct xml_node *render_pubsub_event(struct arena *arena, const struct pa
             arena_copy(arena, span_text(row->item)),
             row->body.len ? arena_copy(arena, span_of(row->body.data, row->body.len))
                           : SPAN_NONE);
-    store__feed_row__free_unpacked(row, NULL);
     return event;
 }
 

@@ -52,8 +52,8 @@ struct history_message {
 static int history_read_policy(const struct import_migration *m, struct span owner,
                                bool is_room, Store__ArchivePolicy *ret_policy)
 {
-    Store__UserRow *user = NULL;
-    Store__RoomRow *room = NULL;
+    READ_OWNED Store__UserRow *user = NULL;
+    READ_OWNED Store__RoomRow *room = NULL;
     const int rc =
         is_room ? read_room(m->in.view, owner, &room) : read_user(m->in.view, owner, &user);
 
@@ -62,8 +62,6 @@ static int history_read_policy(const struct import_migration *m, struct span own
         ret_policy->days = room->archive->days;
     }
     const int policy_rc = user ? read_account_policy(m->in.view, owner, ret_policy) : 0;
-    store__user_row__free_unpacked(user, NULL);
-    store__room_row__free_unpacked(room, NULL);
     return policy_rc < 0 ? policy_rc : rc;
 }
 

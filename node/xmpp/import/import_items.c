@@ -36,12 +36,11 @@ static struct span import_payload(const struct xep0227_import *in,
 
 static bool import_has_node(struct xep0227_import *in, struct span node)
 {
-    Store__ItemNodeRow *row = NULL;
+    READ_OWNED Store__ItemNodeRow *row = NULL;
     if (*import_output_slot(in, "node", node))
         return true;
     if (!in->view || read_item_node(in->view, span_text(in->user), node, &row) != 1)
         return false;
-    store__item_node_row__free_unpacked(row, NULL);
     return true;
 }
 
@@ -50,12 +49,11 @@ static bool import_is_occupied(const struct xep0227_import *in, struct span node
                                struct span id)
 {
     const struct span user = span_text(in->user);
-    Store__ItemNodeRow *row = NULL;
+    READ_OWNED Store__ItemNodeRow *row = NULL;
     uint64_t number = 0;
     if (!in->view || read_item_node(in->view, user, node, &row) != 1)
         return false;
     const bool is_full = row->count > 0 && (!row->options || row->options->items_max == 0);
-    store__item_node_row__free_unpacked(row, NULL);
     return is_full || read_item_number(in->view, user, node, id, &number) == 1;
 }
 

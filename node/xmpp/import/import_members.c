@@ -102,11 +102,10 @@ static void members_add_bookmark(struct import_migration *m, const struct import
 {
     struct arena *arena = m->in.arena;
     struct xml_node *bookmark = xml_node_new(arena, "conference", BOOKMARKS_NODE);
-    Store__UserRow *account = NULL;
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__UserRow *account = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
 
     const bool has_account = read_user(m->in.view, span_text(user), &account) == 1;
-    store__user_row__free_unpacked(account, NULL);
     if (!has_account && !(item->is_user_planned && m->call->is_dry_run)) {
         import_migration_warn(m, "no bookmark, because this is not a user here; repeat the "
                                  "migration once the user exists");
@@ -116,7 +115,6 @@ static void members_add_bookmark(struct import_migration *m, const struct import
         xml_node_set_copy(arena, bookmark, "name", span_text(row->config->name));
     if (!row || !row->config->password[0]) /* a member need not know the password */
         xml_node_set(arena, bookmark, "autojoin", SPAN("true"));
-    store__room_row__free_unpacked(row, NULL);
     if (item->nick[0])
         (void)xml_node_add_leaf(arena, bookmark, "nick", span_text(item->nick));
     Store__SourceRow *known =
@@ -186,12 +184,11 @@ static void members_import(struct import_migration *m, const struct import_room 
 {
     const Store__SourceRow *list =
         import_migration_source(m, KEYSPACE_SOURCE_MEMBERS, room->former, "", 1);
-    Store__RoomMemberRow *row = NULL;
+    READ_OWNED Store__RoomMemberRow *row = NULL;
     const int rc =
         read_room_member(m->in.view, span_text(room->address), span_text(wanted.address), &row);
     Store__RoomAffiliation here = row ? row->affiliation : MEMBERS_NONE;
 
-    store__room_member_row__free_unpacked(row, NULL);
     if (rc < 0 || !list) {
         import_migration_refuse(m, "the store cannot be read");
         return;

@@ -255,7 +255,7 @@ static bool room_is_from_feed(const struct import_migration *m, const Admin__Mig
 
 void import_rooms_add(struct import_migration *m, const Admin__MigratedRoom *item)
 {
-    Store__RoomRow *here = NULL;
+    READ_OWNED Store__RoomRow *here = NULL;
 
     if (room_is_from_feed(m, item)) {
         import_migration_skip(m, "the room belongs to this cluster's own room service");
@@ -272,5 +272,4 @@ void import_rooms_add(struct import_migration *m, const Admin__MigratedRoom *ite
     room->is_done = room->exists;
     if (room->exists && !item->keeps_subject)
         room_import_subject(m, room, item, here ? here->subject : NULL);
-    store__room_row__free_unpacked(here, NULL);
 }

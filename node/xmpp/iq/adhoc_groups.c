@@ -12,6 +12,7 @@
 #include "replication/apply/refusal.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_contact_group.h"
+#include "replication/read/read_cursor.h"
 
 #define GROUPS_FORM_TYPE "urn:presenced:contact-groups"
 #define GROUPS_ADD       GROUPS_FORM_TYPE "#add"
@@ -112,10 +113,9 @@ static void groups_ask_which(struct xmpp_iq *iq, const struct adhoc *adhoc, stru
     if (rc >= 0 && !span_is_none(search))
         rc = read_contact_group_search(view, search, groups_offer_found, &offer);
     for (size_t i = 0; span_is_none(search) && offer.mine && i < offer.mine->n_added; i++) {
-        Store__ContactGroupRow *row = NULL;
+        READ_OWNED Store__ContactGroupRow *row = NULL;
         if (read_contact_group(view, offer.mine->added[i], &row) == 1)
             groups_offer(&offer, offer.mine->added[i], row);
-        store__contact_group_row__free_unpacked(row, NULL);
     }
     store__user_contact_groups_row__free_unpacked(offer.mine, NULL);
     if (offer.count == GROUPS_OFFERED_MAX || offer.examined == GROUPS_EXAMINED_MAX)

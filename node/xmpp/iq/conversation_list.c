@@ -144,7 +144,7 @@ static bool list_is_occupant(struct list_builder *l, struct span room)
 static bool list_read_bookmark(struct list_builder *l, struct conversation_scan_entry *e)
 {
     struct arena *arena = &l->list->arena;
-    Store__ItemRow *row = NULL;
+    READ_OWNED Store__ItemRow *row = NULL;
 
     if (list_check(l, read_item(l->list->view, l->list->user, SPAN(BOOKMARKS_NODE), e->address,
                                 &row)) != 1)
@@ -155,7 +155,6 @@ static bool list_read_bookmark(struct list_builder *l, struct conversation_scan_
     e->name = conference ? xml_node_attr(conference, "name") : SPAN_NONE;
     e->nick = nick ? xml_node_text(nick, arena) : SPAN_NONE;
     e->since_us = row->stamp_us;
-    store__item_row__free_unpacked(row, NULL);
     return true;
 }
 
@@ -163,7 +162,7 @@ static bool list_read_bookmark(struct list_builder *l, struct conversation_scan_
 static bool list_read_member(struct list_builder *l, struct conversation_scan_entry *e)
 {
     const struct conversation_list *list = l->list;
-    Store__RoomMemberRow *row = NULL;
+    READ_OWNED Store__RoomMemberRow *row = NULL;
 
     e->affiliation = read_room_affiliation(list->view, e->address, list->user);
     if (list_check(l, read_room_member(list->view, e->address, list->user, &row)) != 1) {
@@ -174,7 +173,6 @@ static bool list_read_member(struct list_builder *l, struct conversation_scan_en
     if (!e->nick.size)
         e->nick = arena_copy(&l->list->arena, span_text(row->nick));
     e->since_us = e->since_us ? MIN(e->since_us, row->stamp_us) : row->stamp_us;
-    store__room_member_row__free_unpacked(row, NULL);
     return true;
 }
 
@@ -196,7 +194,7 @@ static bool list_describe_room(struct list_builder *l, struct conversation_scan_
 {
     struct conversation_list *list = l->list;
     const bool is_bookmarked = list_read_bookmark(l, e);
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
 
     list_check(l, read_room(list->view, e->address, &row));
     e->is_unreadable = e->is_remote =
@@ -214,7 +212,6 @@ static bool list_describe_room(struct list_builder *l, struct conversation_scan_
         e->secret = arena_copy(&list->arena, span_of(row->secret.data, row->secret.len));
         e->shows_addresses = row->config->is_open;
     }
-    store__room_row__free_unpacked(row, NULL);
     return is_listed;
 }
 
@@ -228,7 +225,7 @@ static void list_read_state(struct list_builder *l, struct conversation_scan_ent
 }
 
 /* Finds the entry's place in the order. Returns whether the list has it. */
-static bool list_describe(struct list_builder *l, struct conversation_scan_entry *e)
+static bool list_describe_entry(struct list_builder *l, struct conversation_scan_entry *e)
 {
     const struct conversation_list *list = l->list;
 
@@ -303,7 +300,7 @@ int conversation_list_read(struct conversation_list *list)
     list_find(&l);
     void **order = arena_zeroed(&list->arena, (hashmap_count(&l.entries) + 1) * sizeof(void *));
     for (size_t at = 0; hashmap_next(&l.entries, &at, NULL, &value);)
-        if (list_describe(&l, value))
+        if (list_describe_entry(&l, value))
             order[count++] = value;
     qsort((void *)order, count, sizeof(void *), list_order);
     for (size_t i = 0; i < count && l.scan.rc == 0; i++)

@@ -26,7 +26,7 @@
 
 bool iq_entity_is_shown(const struct xmpp_iq *iq)
 {
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     if (span_is_none(iq->to.local) || span_equal(address_full(&iq->to), iq->requester))
         return true; /* the server, or the requester's own account */
     const int rc =
@@ -34,7 +34,6 @@ bool iq_entity_is_shown(const struct xmpp_iq *iq)
     if (rc <= 0)
         return false;
     const bool is_shown = row->is_from;
-    store__roster_row__free_unpacked(row, NULL);
     const struct span from =
         iq->xmpp ? session_info_address(iq->xmpp->session) : iq->stanza->from;
     return is_shown && read_privacy_blocks(xmpp_iq_view(iq), address_bare(&iq->to),

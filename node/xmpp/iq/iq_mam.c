@@ -44,7 +44,7 @@ static int archive_refuse(struct archive_request *r, enum stanza_error_condition
 
 static void archive_find_room(struct archive_request *r)
 {
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
 
     r->is_of_room = rooms_is(im_worker_im(r->iq->worker), archive_owner(r));
     if (!r->is_of_room)
@@ -54,8 +54,6 @@ static void archive_find_room(struct archive_request *r)
     r->page.shows_addresses = row && row->config && row->config->is_open;
     r->page.secret =
         row ? arena_copy(r->iq->arena, span_of(row->secret.data, row->secret.len)) : SPAN_NONE;
-    if (row)
-        store__room_row__free_unpacked(row, NULL);
 }
 
 /* ---- Parsing the query ------------------------------------------------------------------- */

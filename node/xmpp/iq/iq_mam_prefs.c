@@ -43,7 +43,7 @@ static struct xml_node *prefs_stored(struct arena *arena, const struct statedb_v
                                      struct span user)
 {
     struct archive_prefs prefs = {.default_mode = ARCHIVE_PREFS_ALWAYS};
-    Store__ArchivePrefs *row = NULL;
+    READ_OWNED Store__ArchivePrefs *row = NULL;
     const int rc = read_prefs(view, user, &row);
 
     if (rc < 0)
@@ -56,7 +56,6 @@ static struct xml_node *prefs_stored(struct arena *arena, const struct statedb_v
         prefs.always = prefs_spans(arena, row->always, row->n_always);
         prefs.never_count = row->n_never;
         prefs.never = prefs_spans(arena, row->never, row->n_never);
-        store__archive_prefs__free_unpacked(row, NULL);
     }
     return archive_prefs_node(arena, &prefs);
 }

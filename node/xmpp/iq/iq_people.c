@@ -8,6 +8,7 @@
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/pep/user_vcard.h"
 #include "proto/xmpp/ext/vcard.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/read_roster.h"
 
 /* An attribute has the text of the first field of that type, or of its part. */
@@ -52,11 +53,10 @@ static void people_describe_remote(struct xmpp_iq *iq, struct span user,
                                    struct xml_node *person)
 {
     const struct statedb_view *view = xmpp_iq_view(iq);
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     const bool is_subscribed =
         read_roster_item(view, iq->requester, user, &row) == 1 && row->is_to;
 
-    store__roster_row__free_unpacked(row, NULL);
     people_set(iq->arena, person, "name",
                directory_profile_roster_name(view, directory_profile_visibility(view), user,
                                              is_subscribed, iq->arena));

@@ -126,8 +126,8 @@ static void enable_store(const struct xmpp_iq *iq, Admin__PushDevice *device)
     unsigned char random[ENABLE_HANDLE_SIZE];
     char digits[2 * ENABLE_HANDLE_SIZE];
     const struct span session_id = session_info_id(iq->xmpp->session);
-    Store__SessionRow *session = NULL;
-    Store__UserRow *user = NULL;
+    READ_OWNED Store__SessionRow *session = NULL;
+    READ_OWNED Store__UserRow *user = NULL;
 
     entropy_fill(random, sizeof(random));
     device->name = push_device_name(iq->requester, device, iq->arena);
@@ -140,11 +140,8 @@ static void enable_store(const struct xmpp_iq *iq, Admin__PushDevice *device)
         device->user_created_us = user->created_us;
         device->credentials_index = user->credentials_index;
     }
-    store__user_row__free_unpacked(user, NULL);
-    if (read_session(xmpp_iq_view(iq), session_id, &session) == 1) {
+    if (read_session(xmpp_iq_view(iq), session_id, &session) == 1)
         device->bind_index = session->bind_index;
-        store__session_row__free_unpacked(session, NULL);
-    }
     for (size_t i = 0; i < known.count; i++) {
         if (strcmp(known.devices[i]->name, device->name) == 0)
             same = known.devices[i];

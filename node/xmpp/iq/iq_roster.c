@@ -62,12 +62,11 @@ static void roster_get(struct xmpp_iq *iq, const struct xml_node *payload)
                                 : directory_profile_roster_mode(view);
     CLEANUP(strbuf_done) struct strbuf version = {0};
     uint64_t known = 0, index = 0;
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
 
     session_want_roster(iq->xmpp->session);
     const bool is_read =
         read_user(view, user, &row) == 1 && read_roster_version(view, user, row, &index) == 0;
-    store__user_row__free_unpacked(row, NULL);
     if (!is_read) {
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
         return;
@@ -109,11 +108,10 @@ static bool roster_is_supplied_name(const struct xmpp_iq *iq,
                                     const struct roster_stanza_item *item)
 {
     const struct statedb_view *view = xmpp_iq_view(iq);
-    Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     const bool is_subscribed =
         read_roster_item(view, iq->requester, item->jid, &row) == 1 && row->is_to;
 
-    store__roster_row__free_unpacked(row, NULL);
     return item->name.size > 0 &&
            span_equal(item->name,
                       directory_profile_roster_name(view, directory_profile_roster_mode(view),
@@ -131,7 +129,7 @@ static void roster_removed(struct session *s, struct span ticket, int rc,
     const struct span contact = span_first(ticket, span_index(ticket, '\0'));
     const struct span request = span_from(ticket, contact.size + 1);
     Store__RosterRow supplied;
-    Store__UserRow *row = NULL;
+    READ_OWNED Store__UserRow *row = NULL;
     uint64_t version = 0;
 
     if (rc < 0 || refusal_of(result) != REFUSAL_NOT_ALLOWED ||
@@ -147,7 +145,6 @@ static void roster_removed(struct session *s, struct span ticket, int rc,
     if (read_user(view, session_user(s), &row) == 1 &&
         read_roster_version(view, session_user(s), row, &version) == 0)
         session_output_roster(s, contact, version);
-    store__user_row__free_unpacked(row, NULL);
 }
 
 static void roster_set(struct xmpp_iq *iq, const struct xml_node *payload)

@@ -77,14 +77,13 @@ void iq_upload_base(const struct upload_config *place, const struct cluster_sett
 
 static int upload_key(const struct xmpp_iq *iq, uint8_t ret_key[UPLOAD_SLOT_KEY_SIZE])
 {
-    Store__TicketKeyRow *row = NULL;
+    READ_OWNED Store__TicketKeyRow *row = NULL;
     const int rc = read_ticket_key(xmpp_iq_view(iq), &row);
     if (rc < 1)
         return ERR_NOT_FOUND;
     upload_slot_key(span_of(row->secret.data, row->secret.len), ret_key);
     OPENSSL_cleanse(row->secret.data, row->secret.len);
     OPENSSL_cleanse(row->former.data, row->former.len);
-    store__ticket_key_row__free_unpacked(row, NULL);
     return 0;
 }
 

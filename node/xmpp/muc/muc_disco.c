@@ -167,14 +167,12 @@ static void disco_room_info(struct xmpp_iq *iq, const Store__RoomRow *row, struc
 
 static void disco_nick(struct xmpp_iq *iq)
 {
-    Store__RoomMemberRow *member = NULL;
+    READ_OWNED Store__RoomMemberRow *member = NULL;
 
     (void)read_room_member(xmpp_iq_view(iq), address_bare(&iq->to), iq->requester, &member);
     xmpp_iq_result(iq,
                    muc_info_nick(iq->arena, member && member->nick[0] ? span_text(member->nick)
                                                                       : SPAN_NONE));
-    if (member)
-        store__room_member_row__free_unpacked(member, NULL);
 }
 
 static void disco_room_items(struct xmpp_iq *iq)
@@ -198,7 +196,7 @@ static void disco_room_items(struct xmpp_iq *iq)
 
 static void disco_of_room(struct xmpp_iq *iq, enum disco_request request, struct span node)
 {
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
     const bool is_of_service = request == DISCO_INFO && node.size == iq->to.domain.size &&
                                strncasecmp(node.ptr, iq->to.domain.ptr, node.size) == 0;
 
@@ -211,8 +209,6 @@ static void disco_of_room(struct xmpp_iq *iq, enum disco_request request, struct
         disco_room_info(iq, row, node);
     else
         disco_room_items(iq);
-    if (row)
-        store__room_row__free_unpacked(row, NULL);
 }
 
 void muc_disco_handle(struct xmpp_iq *iq, const struct xml_node *payload)

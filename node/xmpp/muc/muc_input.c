@@ -201,7 +201,7 @@ static void muc_pass_on(struct xmpp_iq *in, const struct muc_message *m)
     struct xml_node *n = xml_node_new(in->arena, "message", XMPP_NS_CLIENT);
     const struct span room = address_bare(&in->to), user = span_text(in->xmpp->user);
     const struct muc_message_user *person = m->users;
-    Store__RoomRow *own = NULL;
+    READ_OWNED Store__RoomRow *own = NULL;
 
     /* Each stanza becomes one log entry, so a client must send one stanza per invitee. */
     if (m->person_count != 1 || (!im_is_local(in->xmpp->im, address_bare(&person->address)) &&
@@ -220,8 +220,6 @@ static void muc_pass_on(struct xmpp_iq *in, const struct muc_message *m)
         muc_message_add_decline(in->arena, n, user, person->reason);
     muc_send_made(in, n, address_bare(&person->address), PACKET_QUEUE,
                   STORE__ROOM_ROLE__ROLE_NONE);
-    if (own)
-        store__room_row__free_unpacked(own, NULL);
 }
 
 static void muc_ask_voice(struct xmpp_iq *in)

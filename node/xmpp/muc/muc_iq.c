@@ -85,13 +85,12 @@ struct muc_iq_requester muc_iq_requester(const struct xmpp_iq *iq)
 bool muc_iq_may_read(const struct xmpp_iq *iq)
 {
     const struct muc_iq_requester requester = muc_iq_requester(iq);
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
 
     if (read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row) != 1)
         return false;
     const bool is_free =
         !row->config || (!row->config->is_members_only && !row->config->password[0]);
-    store__room_row__free_unpacked(row, NULL);
     return requester.role != STORE__ROOM_ROLE__ROLE_NONE ||
            requester.affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER ||
            (is_free && requester.affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_OUTCAST);
@@ -206,20 +205,18 @@ void muc_iq_grant_voice(struct xmpp_iq *in, struct span nick)
 static bool muc_iq_may_register(const struct xmpp_iq *iq)
 {
     const Store__RoomAffiliation affiliation = muc_iq_requester(iq).affiliation;
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
 
     if (affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_NONE)
         return affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_OUTCAST;
     (void)read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row);
-    const bool is_open = row && row->config && !row->config->is_members_only;
-    store__room_row__free_unpacked(row, NULL);
-    return is_open;
+    return row && row->config && !row->config->is_members_only;
 }
 
 static void muc_iq_register(struct xmpp_iq *iq, const struct xml_node *payload)
 {
     enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
-    Store__RoomMemberRow *member = NULL;
+    READ_OWNED Store__RoomMemberRow *member = NULL;
     Store__RoomStep *step = NULL;
     struct muc_register r;
 
@@ -239,8 +236,6 @@ static void muc_iq_register(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_result(iq, muc_register_form(iq->arena, member && member->nick[0]
                                                             ? span_text(member->nick)
                                                             : SPAN_NONE));
-        if (member)
-            store__room_member_row__free_unpacked(member, NULL);
         return;
     case MUC_REGISTER_CANCEL:
         xmpp_iq_result(iq, NULL);
@@ -271,7 +266,7 @@ static struct muc_moderate_by muc_iq_moderator(const struct xmpp_iq *iq)
     const struct span room = address_bare(&iq->to);
     const struct span nick = muc_iq_seat_of(iq).nick;
     struct muc_moderate_by by = {SPAN_NONE, SPAN_NONE};
-    Store__RoomRow *own = NULL;
+    READ_OWNED Store__RoomRow *own = NULL;
     const Store__RoomRow *row = rooms_row(iq->worker, room, &own);
 
     if (!span_is_none(nick))
@@ -279,8 +274,6 @@ static struct muc_moderate_by muc_iq_moderator(const struct xmpp_iq *iq)
     if (row && !span_is_none(nick))
         by.occupant_id = muc_presence_occupant_id(
             iq->arena, span_of(row->secret.data, row->secret.len), iq->requester);
-    if (own)
-        store__room_row__free_unpacked(own, NULL);
     return by;
 }
 
@@ -322,14 +315,13 @@ static void muc_iq_moderate(struct xmpp_iq *iq, const struct xml_node *payload)
  * avatars. Returns false if the request is not handled here. */
 static bool muc_iq_vcard(struct xmpp_iq *iq, const struct xml_node *payload, struct span nick)
 {
-    Store__RoomOccupantRow *occupant = NULL;
+    READ_OWNED Store__RoomOccupantRow *occupant = NULL;
 
     if (iq->stanza->type != STANZA_GET || !xml_node_is(payload, "vCard", XMPP_NS_VCARD) ||
         read_room_nick(xmpp_iq_view(iq), address_bare(&iq->to), iq->to.resource, &occupant) !=
             1)
         return false;
     const struct span owner = arena_copy(iq->arena, im_bare(span_text(occupant->address)));
-    store__room_occupant_row__free_unpacked(occupant, NULL);
     if (im_peer_of(iq->xmpp->im, owner))
         return false; /* the occupant's own cluster or server answers */
     struct xml_node *vcard = muc_vcard_of_occupant(xmpp_iq_view(iq), address_bare(&iq->to),
@@ -378,12 +370,11 @@ static void muc_iq_self_ping(struct xmpp_iq *iq)
 {
     const struct statedb_view *view = xmpp_iq_view(iq);
     const struct span room = address_bare(&iq->to);
-    Store__RoomRow *own = NULL;
+    READ_OWNED Store__RoomRow *own = NULL;
     const Store__RoomRow *row = rooms_row(iq->worker, room, &own);
     const uint64_t host = row ? row->host_peer : 0;
     const Store__PeerRow *peer = host ? read_peer(view, host, iq->arena) : NULL;
 
-    store__room_row__free_unpacked(own, NULL);
     if (peer && (!peer->is_up || remote_peer_is_silent(iq->worker, host) ||
                  read_peer_room_sequence(view, host, room) & READ_PEER_ROOM_GAP))
         xmpp_iq_fail(iq, STANZA_ERROR_REMOTE_SERVER_TIMEOUT);
@@ -446,10 +437,8 @@ static const struct muc_iq_handler {
 
 static bool muc_iq_has_room(const struct xmpp_iq *iq)
 {
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
     const int rc = read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row);
-    if (row)
-        store__room_row__free_unpacked(row, NULL);
     return rc == 1;
 }
 

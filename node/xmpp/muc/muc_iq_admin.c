@@ -84,14 +84,13 @@ static bool lists_team_user(struct lists_teams *t, struct span user)
 static int lists_add_teams(struct xmpp_iq *iq, struct lists_walk *walk)
 {
     struct lists_teams teams = {.iq = iq, .walk = walk, .left = LISTS_TEAM_USERS_MAX};
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
     int rc = read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row);
 
     for (size_t i = 0; rc >= 0 && row && i < row->n_teams; i++)
         READ_EACH (read_team_users, it, xmpp_iq_view(iq), row->teams[i], SPAN_NONE, &rc)
             if (!lists_team_user(&teams, it.user))
                 break;
-    store__room_row__free_unpacked(row, NULL);
     hashmap_done(&teams.seen);
     return rc;
 }
@@ -122,13 +121,11 @@ static void lists_show(struct xmpp_iq *iq, const struct muc_admin_item *wanted)
 /* An occupant's bare JID, for an affiliation change that names only the nick. */
 static struct span lists_address(const struct xmpp_iq *iq, struct span nick)
 {
-    Store__RoomOccupantRow *row = NULL;
+    READ_OWNED Store__RoomOccupantRow *row = NULL;
     struct span address = SPAN_NONE;
 
     if (read_room_nick(xmpp_iq_view(iq), address_bare(&iq->to), nick, &row) == 1)
         address = arena_copy(iq->arena, im_bare(span_text(row->address)));
-    if (row)
-        store__room_occupant_row__free_unpacked(row, NULL);
     return address;
 }
 
@@ -161,7 +158,7 @@ static enum stanza_error_condition lists_affiliation_error(const struct xmpp_iq 
                                                            const Store__RoomStep *step)
 {
     const bool is_ban = step->affiliation == ROOM_PRIVILEGE_OUTCAST;
-    Store__RoomMemberRow *member = NULL;
+    READ_OWNED Store__RoomMemberRow *member = NULL;
 
     if (by.affiliation < ROOM_PRIVILEGE_ADMIN) /* XEP-0045, 9 */
         return STANZA_ERROR_FORBIDDEN;
@@ -170,7 +167,6 @@ static enum stanza_error_condition lists_affiliation_error(const struct xmpp_iq 
     (void)read_room_member(xmpp_iq_view(iq), address_bare(&iq->to), span_text(step->address),
                            &member);
     const Store__RoomAffiliation former = member ? member->affiliation : ROOM_PRIVILEGE_NONE;
-    store__room_member_row__free_unpacked(member, NULL);
     if (room_privilege_may_affiliate((struct room_privilege){by.affiliation, by.role}, former,
                                      step->affiliation))
         return LISTS_NO_ERROR;
@@ -183,13 +179,12 @@ static enum stanza_error_condition lists_role_error(const struct xmpp_iq *iq,
                                                     struct muc_iq_requester by,
                                                     const Store__RoomStep *step)
 {
-    Store__RoomOccupantRow *row = NULL;
+    READ_OWNED Store__RoomOccupantRow *row = NULL;
 
     if (read_room_nick(xmpp_iq_view(iq), address_bare(&iq->to), span_text(step->nick), &row) !=
         1)
         return LISTS_NO_ERROR;
     const struct room_privilege of = room_privilege_of(row);
-    store__room_occupant_row__free_unpacked(row, NULL);
     if (step->role == ROOM_PRIVILEGE_VISITOR && of.role > step->role &&
         of.affiliation >= by.affiliation) /* 8.4 */
         return STANZA_ERROR_NOT_ALLOWED;
@@ -237,7 +232,7 @@ static void lists_change(struct xmpp_iq *iq, const struct muc_admin *request,
 static bool lists_may_see(const struct xmpp_iq *iq, const struct muc_admin_item *wanted,
                           struct muc_iq_requester requester)
 {
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
     const bool is_public = wanted->has_affiliation && wanted->affiliation >= MUC_MEMBER &&
                            requester.affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER;
     const bool is_for_owners = wanted->has_affiliation && wanted->affiliation >= MUC_ADMIN;
@@ -249,9 +244,7 @@ static bool lists_may_see(const struct xmpp_iq *iq, const struct muc_admin_item 
         return true;
     if (!is_public || read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row) != 1)
         return false;
-    const bool is_open = row->config && row->config->is_open;
-    store__room_row__free_unpacked(row, NULL);
-    return is_open;
+    return row->config && row->config->is_open;
 }
 
 void muc_iq_admin_handle(struct xmpp_iq *iq, const struct xml_node *payload)

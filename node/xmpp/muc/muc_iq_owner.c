@@ -241,7 +241,7 @@ static void options_answer(struct xmpp_iq *iq, const Store__RoomRow *row,
 void muc_iq_owner_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 {
     enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
-    Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
     struct muc_owner request;
 
     if (muc_owner_parse(payload, iq->stanza->type == STANZA_SET, iq->arena, &request,
@@ -253,6 +253,4 @@ void muc_iq_owner_handle(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
     else
         options_answer(iq, row, &request);
-    if (row)
-        store__room_row__free_unpacked(row, NULL);
 }

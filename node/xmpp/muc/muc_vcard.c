@@ -15,7 +15,7 @@
 static void muc_vcard_get(struct xmpp_iq *iq)
 {
     struct xml_node *vcard = xml_node_new(iq->arena, "vCard", XMPP_NS_VCARD);
-    Store__RoomVcard *row = NULL;
+    READ_OWNED Store__RoomVcard *row = NULL;
     const int rc = read_room_vcard(xmpp_iq_view(iq), address_bare(&iq->to), &row);
 
     if (rc == 1)
@@ -24,7 +24,6 @@ static void muc_vcard_get(struct xmpp_iq *iq)
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
     else
         xmpp_iq_result(iq, vcard);
-    store__room_vcard__free_unpacked(row, NULL);
 }
 
 /* Hashes the embedded photos. Returns why they are not acceptable, or NULL. */
@@ -82,23 +81,18 @@ void muc_vcard_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 
 bool muc_vcard_is_open(const struct statedb_view *view, struct span room)
 {
-    Store__RoomRow *row = NULL;
-    const bool is_open =
-        read_room(view, room, &row) == 1 && row->config && row->config->is_open;
-
-    store__room_row__free_unpacked(row, NULL);
-    return is_open;
+    READ_OWNED Store__RoomRow *row = NULL;
+    return read_room(view, room, &row) == 1 && row->config && row->config->is_open;
 }
 
 struct xml_node *muc_vcard_of_occupant(const struct statedb_view *view, struct span room,
                                        struct span owner, struct span reader,
                                        struct span reader_nick, struct arena *arena)
 {
-    Store__RoomOccupantRow *seat = NULL;
+    READ_OWNED Store__RoomOccupantRow *seat = NULL;
     const bool sees_addresses =
         muc_vcard_is_open(view, room) || (read_room_nick(view, room, reader_nick, &seat) == 1 &&
                                           seat->role == STORE__ROOM_ROLE__ROLE_MODERATOR);
 
-    store__room_occupant_row__free_unpacked(seat, NULL);
     return user_vcard_read(view, owner, reader, !sees_addresses, arena);
 }

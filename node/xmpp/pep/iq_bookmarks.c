@@ -65,12 +65,10 @@ static struct bookmarks_row *bookmarks_find(struct bookmarks_rows *all, struct s
 /* Sets the node options of XEP-0402, 4.2, unless the node already exists. */
 static void bookmarks_set_options(const struct xmpp_iq *iq, Store__ItemStep *step)
 {
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
 
-    if (read_item_node(xmpp_iq_view(iq), iq->requester, SPAN(BOOKMARKS_NODE), &node) == 1) {
-        store__item_node_row__free_unpacked(node, NULL);
+    if (read_item_node(xmpp_iq_view(iq), iq->requester, SPAN(BOOKMARKS_NODE), &node) == 1)
         return;
-    }
     step->options = arena_zeroed(iq->arena, sizeof(*step->options));
     store__item_options__init(step->options);
     step->options->fields = APPLY_ITEM_ACCESS | APPLY_ITEM_ITEMS_MAX | APPLY_ITEM_LAST;

@@ -123,7 +123,7 @@ static void pubsub_show_form(struct xmpp_iq *iq, struct span node,
 
 static void pubsub_show_options(struct xmpp_iq *iq, struct span node)
 {
-    Store__ItemNodeRow *row = NULL;
+    READ_OWNED Store__ItemNodeRow *row = NULL;
 
     if (pep_batch_is_hidden(node) ||
         read_item_node(xmpp_iq_view(iq), iq->requester, node, &row) != 1) {
@@ -131,7 +131,6 @@ static void pubsub_show_options(struct xmpp_iq *iq, struct span node)
         return;
     }
     const struct pubsub_stanza_options options = iq_pubsub_options_of(iq->arena, row->options);
-    store__item_node_row__free_unpacked(row, NULL);
     pubsub_show_form(iq, node, &options);
 }
 
@@ -165,16 +164,14 @@ static bool pubsub_is_supplied(const struct xmpp_iq *iq, struct span node)
 
 bool iq_pubsub_has_node(const struct xmpp_iq *iq, struct span node)
 {
-    Store__ItemNodeRow *row = NULL;
+    READ_OWNED Store__ItemNodeRow *row = NULL;
 
     if (pubsub_is_supplied(iq, node))
         return true;
     if (span_is_none(iq->to.local) ||
         read_item_node(xmpp_iq_view(iq), address_full(&iq->to), node, &row) != 1)
         return false;
-    const bool may_read = pubsub_may_read(iq, node, row->options);
-    store__item_node_row__free_unpacked(row, NULL);
-    return may_read;
+    return pubsub_may_read(iq, node, row->options);
 }
 
 static void pubsub_read_vcard4(struct xmpp_iq *iq, const struct pubsub_stanza *request,

@@ -105,10 +105,9 @@ void legacy_bookmarks_published(struct xmpp_session *f, struct span node)
 
 void legacy_bookmarks_set_interest(struct xmpp_session *f)
 {
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
 
     if (read_item_node(im_view(f->im), span_text(f->user), SPAN(BOOKMARKS_NODE), &node) != 1)
         return; /* the user has never had bookmarks */
-    store__item_node_row__free_unpacked(node, NULL);
     legacy_bookmarks_notify_soon(f);
 }

@@ -88,12 +88,11 @@ struct xml_node *pep_batch_element(struct arena *arena, struct span payload)
 struct xml_node *pep_batch_stored(const struct statedb_view *view, struct span owner,
                                   struct span node, struct span id, struct arena *arena)
 {
-    Store__ItemRow *row = NULL;
+    READ_OWNED Store__ItemRow *row = NULL;
 
     if (read_item(view, owner, node, id, &row) != 1)
         return NULL;
     const struct span payload = arena_copy(arena, span_of(row->payload.data, row->payload.len));
-    store__item_row__free_unpacked(row, NULL);
     return pep_batch_element(arena, payload);
 }
 

@@ -125,14 +125,11 @@ struct span pubsub_change_new_id(struct arena *arena)
 static bool pubsub_change_is_itemless(const struct xmpp_iq *iq, struct span owner,
                                       const struct pubsub_stanza *request)
 {
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
 
     if (read_item_node(xmpp_iq_view(iq), owner, request->node, &node) != 1)
         return request->options.is_volatile && request->options.omits_payloads;
-    const bool is_itemless =
-        node->options->is_volatile && (node->options->fields & APPLY_ITEM_OMITS_PAYLOADS);
-    store__item_node_row__free_unpacked(node, NULL);
-    return is_itemless;
+    return node->options->is_volatile && (node->options->fields & APPLY_ITEM_OMITS_PAYLOADS);
 }
 
 /* A publication without an item (XEP-0060, 7.1.3.6). Such a node also accepts one with an item,

@@ -95,12 +95,11 @@ static void pubsub_page_answer_part(struct xmpp_iq *iq, const struct pubsub_stan
     }
     size_t end = from;
     for (; end < to && size < PUBSUB_PAGE_SIZE_MAX; end++) {
-        Store__ItemRow *row = NULL;
+        READ_OWNED Store__ItemRow *row = NULL;
         if (read_item_at(xmpp_iq_view(iq), address_full(&iq->to), node, l->numbers[end],
                          &row) != 1)
             continue; /* deleted meanwhile */
         size += pubsub_page_add(iq, pubsub, row);
-        store__item_row__free_unpacked(row, NULL);
     }
     if (request->rsm.is_present || end < to) {
         const bool is_empty = end == from;
@@ -122,12 +121,11 @@ static void pubsub_page_answer_ids(struct xmpp_iq *iq, const struct pubsub_stanz
     size_t size = 0;
 
     for (size_t i = 0; i < request->item_count && size < PUBSUB_PAGE_SIZE_MAX; i++) {
-        Store__ItemRow *row = NULL;
+        READ_OWNED Store__ItemRow *row = NULL;
         if (read_item(xmpp_iq_view(iq), address_full(&iq->to), node, request->items[i].id,
                       &row) != 1)
             continue;
         size += pubsub_page_add(iq, pubsub, row);
-        store__item_row__free_unpacked(row, NULL);
     }
     if (!pubsub->first_child->first_child) /* XEP-0060, 6.5.9.11 */
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);

@@ -29,11 +29,10 @@ static enum user_avatar avatar_find(const struct statedb_view *view, struct span
 {
     const struct span name =
         span_text(is_photo ? DIRECTORY_PROFILE_PHOTO_METADATA : AVATAR_METADATA);
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
 
     if (read_item_node(view, owner, name, &node) != 1)
         return USER_AVATAR_NEVER;
-    store__item_node_row__free_unpacked(node, NULL);
     READ_EACH (read_item_list, it, view, owner, name, NULL) {
         const struct xml_node *metadata = pep_batch_element(
             arena, span_of((const char *)it.row->payload.data, it.row->payload.len));
@@ -49,15 +48,13 @@ static enum user_avatar avatar_find(const struct statedb_view *view, struct span
 static bool avatar_is_visible(const struct statedb_view *view, struct span owner,
                               struct user_avatar_reader reader)
 {
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
 
     if (read_item_node(view, owner, SPAN(AVATAR_DATA), &node) != 1)
         return false;
-    const bool may_see =
-        (reader.sees_vcard && node->options->access == STORE__ITEM_ACCESS__ACCESS_PRESENCE) ||
-        pep_notify_may_see(view, owner, node->options, reader.address);
-    store__item_node_row__free_unpacked(node, NULL);
-    return may_see;
+    return (reader.sees_vcard &&
+            node->options->access == STORE__ITEM_ACCESS__ACCESS_PRESENCE) ||
+           pep_notify_may_see(view, owner, node->options, reader.address);
 }
 
 /* Returns the node with the data of the avatar that the reader sees, or NULL. */
@@ -87,14 +84,13 @@ void user_avatar_show(const struct statedb_view *view, struct span owner,
 {
     struct avatar avatar = {0};
     const char *node = avatar_for(view, owner, reader, arena, &avatar);
-    Store__ItemRow *row = NULL;
+    READ_OWNED Store__ItemRow *row = NULL;
 
     if (!node || xml_node_child(vcard, "PHOTO", XMPP_NS_VCARD) ||
         read_item(view, owner, span_text(node), avatar.id, &row) != 1)
         return;
     const struct xml_node *data =
         pep_batch_element(arena, span_of((const char *)row->payload.data, row->payload.len));
-    store__item_row__free_unpacked(row, NULL);
     if (!data)
         return;
     avatar.data = xml_node_text(data, arena);

@@ -91,11 +91,10 @@ struct xml_node *user_vcard_summary(const struct statedb_view *view, struct span
 struct xml_node *user_vcard_as_vcard4(const struct statedb_view *view, struct span owner,
                                       struct span reader, struct arena *arena)
 {
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
     const bool is_published = read_item_node(view, owner, SPAN(VCARD4_NODE), &node) == 1 &&
                               node->count > 0 && !directory_profile_overrides_vcard(view);
 
-    store__item_node_row__free_unpacked(node, NULL);
     const struct xml_node *supplied =
         is_published ? NULL : user_vcard_supplied(view, owner, reader, arena);
     return supplied ? vcard4_of_legacy(arena, vcard_merged(view, owner, supplied, arena))

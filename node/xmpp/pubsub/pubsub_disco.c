@@ -170,7 +170,7 @@ void pubsub_disco_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 {
     struct span name = SPAN_NONE;
     const bool is_info = disco_parse(payload, &name) == DISCO_INFO;
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
 
     if (name.size == 0 && is_info)
         xmpp_iq_result(iq, disco_info(iq->arena, &pubsub_disco_service, SPAN_NONE));
@@ -183,5 +183,4 @@ void pubsub_disco_handle(struct xmpp_iq *iq, const struct xml_node *payload)
         pubsub_disco_metadata(iq, name, node);
     else
         pubsub_disco_items(iq, name, node);
-    store__item_node_row__free_unpacked(node, NULL);
 }

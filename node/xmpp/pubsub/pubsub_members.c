@@ -83,7 +83,7 @@ static void pubsub_members_send_last(struct session *s, struct span name, uint64
 {
     const struct im *im = im_worker_im(session_worker(s));
     CLEANUP(strbuf_done) struct strbuf service = {0};
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
 
     strbuf_add_text(&service, APPLY_PUBSUB_SERVICE);
     strbuf_add(&service, im_domain(im));
@@ -95,7 +95,6 @@ static void pubsub_members_send_last(struct session *s, struct span name, uint64
         READ_EACH (read_item_list, it, im_view(im), last.service, name, NULL)
             if (!pubsub_members_send_item(&last, it.number, it.row))
                 break;
-    store__item_node_row__free_unpacked(node, NULL);
 }
 
 static void pubsub_members_subscribed(struct session *s, struct span ticket, int rc,
@@ -175,7 +174,7 @@ static void pubsub_members_add(const struct pubsub_members_listing *l, struct sp
 static void pubsub_members_of_node(struct xmpp_iq *iq, struct pubsub_members_listing *listing)
 {
     const struct pubsub_admin *r = listing->request;
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
 
     if (read_item_node(xmpp_iq_view(iq), iq->to.domain, r->node, &node) != 1) {
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
@@ -188,7 +187,6 @@ static void pubsub_members_of_node(struct xmpp_iq *iq, struct pubsub_members_lis
         pubsub_members_add(listing, r->node, node);
         xmpp_iq_result(iq, listing->pubsub);
     }
-    store__item_node_row__free_unpacked(node, NULL);
 }
 
 void pubsub_members_handle(struct xmpp_iq *iq, const struct pubsub_admin *request)

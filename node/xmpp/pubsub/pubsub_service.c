@@ -49,7 +49,7 @@ void pubsub_service_list(const struct xmpp_iq *iq, struct xml_node *items)
 /* Retrieves items, or the configuration form. */
 static void pubsub_service_read(struct xmpp_iq *iq, const struct pubsub_stanza *request)
 {
-    Store__ItemNodeRow *node = NULL;
+    READ_OWNED Store__ItemNodeRow *node = NULL;
 
     if (read_item_node(xmpp_iq_view(iq), iq->to.domain, request->node, &node) != 1) {
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
@@ -67,7 +67,6 @@ static void pubsub_service_read(struct xmpp_iq *iq, const struct pubsub_stanza *
         xmpp_iq_result(
             iq, pubsub_admin_configuration(iq->arena, request->node, &options,
                                            (enum pubsub_admin_model)node->publish_model));
-    store__item_node_row__free_unpacked(node, NULL);
 }
 
 static void pubsub_service_fill_defaults(struct pubsub_stanza_options *o)

@@ -272,7 +272,7 @@ static void put_pace(struct wheel_timer *timer, void *arg)
 bool upload_put_is_allowed(const struct upload_config *place, struct span query,
                            struct upload_slot *slot)
 {
-    Store__TicketKeyRow *row = NULL;
+    READ_OWNED Store__TicketKeyRow *row = NULL;
     uint8_t key[UPLOAD_SLOT_KEY_SIZE];
     const uint64_t now_s = monoclock_wall_us() / 1000000;
     if (read_upload_state(replica_view(place->replica), slot->id) != READ_UPLOAD_VALID ||
@@ -287,7 +287,6 @@ bool upload_put_is_allowed(const struct upload_config *place, struct span query,
     OPENSSL_cleanse(key, sizeof(key));
     OPENSSL_cleanse(row->secret.data, row->secret.len);
     OPENSSL_cleanse(row->former.data, row->former.len);
-    store__ticket_key_row__free_unpacked(row, NULL);
     return is_allowed;
 }
 

@@ -2,6 +2,7 @@
 #include "replication/apply/chat/apply_prefs.h"
 
 #include "replication/apply/user/apply_policy.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/read_roster.h"
 
 enum { PREFS_NAMES_MAX = 1000 }; /* addresses per list */
@@ -105,9 +106,6 @@ bool apply_prefs_archives(struct apply *a, struct span user, struct span with, b
     if (prefs->default_mode != STORE__ARCHIVE_PREFS__DEFAULT__ROSTER)
         return prefs->default_mode == STORE__ARCHIVE_PREFS__DEFAULT__ALWAYS;
 
-    Store__RosterRow *row = NULL;
-    const bool is_listed =
-        apply_checked(a, read_roster_item(a->view, user, with, &row)) == 1 && row->is_listed;
-    store__roster_row__free_unpacked(row, NULL);
-    return is_listed;
+    READ_OWNED Store__RosterRow *row = NULL;
+    return apply_checked(a, read_roster_item(a->view, user, with, &row)) == 1 && row->is_listed;
 }

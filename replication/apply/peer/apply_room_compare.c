@@ -72,12 +72,8 @@ bool apply_room_compare_is_stray(struct apply *a, uint64_t peer,
 bool apply_room_compare_is_live(struct apply *a, const Store__RoomOccupantRow *occupant)
 {
     const struct span id = span_of(occupant->session_id.data, occupant->session_id.len);
-    Store__SessionRow *session = NULL;
-    const bool is_live =
-        apply_checked(a, read_session(a->view, id, &session)) == 1 && !session->ended_us;
-
-    store__session_row__free_unpacked(session, NULL);
-    return is_live;
+    READ_OWNED Store__SessionRow *session = NULL;
+    return apply_checked(a, read_session(a->view, id, &session)) == 1 && !session->ended_us;
 }
 
 struct room_compare_walk {

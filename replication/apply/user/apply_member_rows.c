@@ -2,6 +2,7 @@
 #include "replication/apply/user/apply_member_rows.h"
 
 #include "replication/apply/user/roster_side.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/read_roster.h"
 
 struct member_listing {
@@ -74,7 +75,7 @@ void apply_member_rows_migrate(struct apply *a, struct span user)
 static void member_store(struct apply *a, struct span user, struct span contact)
 {
     struct roster_side s = roster_side_load(a, user, contact);
-    Store__RosterRow *item = NULL;
+    READ_OWNED Store__RosterRow *item = NULL;
 
     if (!s.supplied.is_to || !s.supplied.is_from ||
         apply_checked(a, read_roster_item(a->view, user, contact, &item)) != 1)
@@ -82,7 +83,6 @@ static void member_store(struct apply *a, struct span user, struct span contact)
     s.row = *item;
     s.is_touched = s.is_silent = true;
     roster_side_save(a, &s);
-    store__roster_row__free_unpacked(item, NULL);
 }
 
 void apply_member_rows_store(struct apply *a, struct span user)

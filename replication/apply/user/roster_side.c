@@ -3,6 +3,7 @@
 
 #include "replication/apply/apply.h"
 #include "replication/raft/level.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/read_roster.h"
 
 struct roster_side roster_side_load(struct apply *a, struct span user, struct span contact)
@@ -66,7 +67,7 @@ void roster_side_count(struct apply *a, const struct roster_side *s)
 /* Privacy lists may depend on the item, so their owner's feed rows have its former state. */
 static Store__PrivacyEvent *roster_privacy_event(struct apply *a, const struct roster_side *s)
 {
-    Store__RosterRow *item = NULL;
+    READ_OWNED Store__RosterRow *item = NULL;
 
     if (!apply_counters(a, s->user)->has_privacy)
         return NULL;
@@ -78,7 +79,6 @@ static Store__PrivacyEvent *roster_privacy_event(struct apply *a, const struct r
     event->former_item =
         APPLY_UNPACK(a, span_of(packed, item ? store__roster_row__pack(item, packed) : 0),
                      store__roster_row);
-    store__roster_row__free_unpacked(item, NULL);
     return event;
 }
 
