@@ -327,7 +327,7 @@ void admin_conn_accepted_tcp(int fd, const struct sockaddr_storage *peer, void *
     struct admin_conn_home *home = arg;
     uint8_t client_network[CIDR_ADDRESS_SIZE];
     cidr_address(peer, client_network);
-    cidr_customer(client_network);
+    cidr_client_network(client_network);
     if (conn_count_from(home, client_network) >= CONNECTIONS_PER_ADDRESS_MAX) {
         (void)close(fd);
         listener_release(home->tcp);

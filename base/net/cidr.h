@@ -31,4 +31,3 @@ void cidr_client_network(uint8_t address[CIDR_ADDRESS_SIZE]);
 /* Removes and returns the first item of a list separated by spaces and commas; SPAN_NONE at the
  * end. */
 struct span cidr_next(struct span *list);
-#define cidr_customer cidr_client_network /* Former names */

@@ -23,6 +23,7 @@
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
@@ -77,17 +78,12 @@ static struct cluster_ca_node join_server_node(const Link__JoinRequest *request)
 
 /* ---- After NodeJoin is applied ----------------------------------------------------------- */
 
-static void join_server_free_cluster(Store__ClusterRow **row)
-{
-    store__cluster_row__free_unpacked(*row, NULL);
-}
-
 /* Issues the node's certificate. The leader dials the node as soon as it is in the table. */
 static void join_server_welcome(struct rpc_call *call, const Link__JoinRequest *request)
 {
     const struct statedb_view *view = replica_view(link_context_of(call)->replica);
     CLEANUP(read_node_authority_done) Store__AuthorityRow *authority = NULL;
-    CLEANUP(join_server_free_cluster) Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__ClusterRow *cluster = NULL;
     CLEANUP(node_cert_done) struct node_cert cert = {0};
     CLEANUP(strbuf_done) struct strbuf why = {0};
     const struct cluster_ca_node node = join_server_node(request);
@@ -225,7 +221,8 @@ static void join_server_propose(struct rpc_call *call, const Link__JoinRequest *
 
 void join_server_join(struct rpc_call *call, const ProtobufCMessage *message)
 {
-    const Link__JoinRequest *request = (const Link__JoinRequest *)message;
+    (void)message;
+    const Link__JoinRequest *request = RPC_CALL_REQUEST(call, Link__JoinRequest);
     uint8_t hash[JOIN_TOKEN_HASH_SIZE];
     Store__NodeJoin join = STORE__NODE_JOIN__INIT;
     join.token_hash = (ProtobufCBinaryData){.len = sizeof(hash), .data = hash};
@@ -288,7 +285,8 @@ static void join_server_warn_of_spool(const struct rpc_call *call, const char *n
 
 void join_server_rejoin(struct rpc_call *call, const ProtobufCMessage *message)
 {
-    const Link__JoinRequest *request = (const Link__JoinRequest *)message;
+    (void)message;
+    const Link__JoinRequest *request = RPC_CALL_REQUEST(call, Link__JoinRequest);
     const struct statedb_view *view = replica_view(link_context_of(call)->replica);
     const struct cluster_ca_node node = join_server_node(request);
     CLEANUP(strbuf_done) struct strbuf why = {0};
@@ -342,7 +340,8 @@ static int join_server_find_namesake(const struct statedb_view *view,
 
 void join_server_enroll(struct rpc_call *call, const ProtobufCMessage *message)
 {
-    const Link__JoinRequest *request = (const Link__JoinRequest *)message;
+    (void)message;
+    const Link__JoinRequest *request = RPC_CALL_REQUEST(call, Link__JoinRequest);
     const struct statedb_view *view = replica_view(link_context_of(call)->replica);
     struct join_server_namesake old = {.name = request->node_name};
     Store__NodeJoin join = STORE__NODE_JOIN__INIT;

@@ -217,9 +217,10 @@ static bool caller_admits(struct link_server_conn *c, struct rpc_call *call,
 
 static void method_hello(struct rpc_call *call, const ProtobufCMessage *request)
 {
+    (void)request;
     struct link_server_conn *c = call->caller.line;
     const struct link_server_config *config = &caller_server(c)->config;
-    const Link__Hello *hello = (const void *)request;
+    const Link__Hello *hello = RPC_CALL_REQUEST(call, Link__Hello);
     int version = 0;
     if (!caller_admits(c, call, hello, &version))
         return;

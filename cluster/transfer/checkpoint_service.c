@@ -77,7 +77,8 @@ static void ask_checkpoint_source(struct rpc_call *call,
 
 void checkpoint_service_open(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Link__CheckpointRequest *asked = (const Link__CheckpointRequest *)request;
+    (void)request;
+    const Link__CheckpointRequest *asked = RPC_CALL_REQUEST(call, Link__CheckpointRequest);
     const struct checkpoint_source_request what = {.index = asked->index,
                                                    .is_for_witness = asked->is_witness,
                                                    .form = asked->accepts_reference
@@ -88,7 +89,8 @@ void checkpoint_service_open(struct rpc_call *call, const ProtobufCMessage *requ
 
 void checkpoint_service_read(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Link__ChunkRequest *asked = (const Link__ChunkRequest *)request;
+    (void)request;
+    const Link__ChunkRequest *asked = RPC_CALL_REQUEST(call, Link__ChunkRequest);
     if (asked->id == 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "a checkpoint id is required");
         return;

@@ -358,7 +358,8 @@ static void file_job_read_done(uv_work_t *work, int status)
 
 void file_service_read(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Link__FileRequest *asked = (const Link__FileRequest *)request;
+    (void)request;
+    const Link__FileRequest *asked = RPC_CALL_REQUEST(call, Link__FileRequest);
     struct file_job *job = file_job_new(call, asked->id);
     job->offset = asked->offset;
     (void)uv_queue_work(loop_uv(job->service->pulls.loop), &job->work, file_job_read,
@@ -387,8 +388,9 @@ static void file_job_listed(uv_work_t *work, int status)
 
 void file_service_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
+    (void)request;
     struct file_job *job = file_job_new(call, "");
-    job->folder = ((const Link__FileFolder *)request)->folder;
+    job->folder = RPC_CALL_REQUEST(call, Link__FileFolder)->folder;
     (void)uv_queue_work(loop_uv(job->service->pulls.loop), &job->work, file_job_list,
                         file_job_listed);
 }
@@ -454,7 +456,8 @@ static void file_job_compared(uv_work_t *work, int status)
 
 void file_service_copy(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Link__FileLabel *asked = (const Link__FileLabel *)request;
+    (void)request;
+    const Link__FileLabel *asked = RPC_CALL_REQUEST(call, Link__FileLabel);
     struct file_job *job = file_job_new(call, asked->id);
     job->rc = file_service_label(asked, &job->wanted);
     if (job->rc < 0)

@@ -84,27 +84,23 @@ static void calendar_set_text(char **field, const char *text)
     *field = mem_text(text, strlen(text));
 }
 
-static bool calendar_assign_user(const void *object, void *arg)
+static void calendar_assign_user(struct calendar_context *context, const Admin__EndUser *entry)
 {
-    const Admin__EndUser *entry = object;
-    struct calendar_context *context = arg;
-
     if (!entry->calendar_presence || !directory_user_has_im(entry))
-        return true;
+        return;
     const char *mailbox = entry->mail[0]            ? entry->mail
                           : entry->directory_uri[0] ? entry->directory_uri
                                                     : entry->address;
     struct calendar_source *source = calendar_source_for(context, mailbox);
     if (!source) {
         context->unassigned_count++;
-        return true;
+        return;
     }
     struct calendar_user *user = calendar_user_get(context, entry->address);
     user->source = source;
     calendar_set_text(&user->mailbox, mailbox);
     calendar_set_text(&user->user_id, entry->name);
     calendar_set_text(&user->upn, entry->user_principal_name);
-    return true;
 }
 
 static int calendar_load(struct calendar_context *context, const struct statedb_view *view)
@@ -119,7 +115,8 @@ static int calendar_load(struct calendar_context *context, const struct statedb_
     context->unassigned_count = 0;
     int rc = calendar_load_sources(context, view);
     if (context->sources)
-        rc = directory_user_list(view, SPAN(""), calendar_assign_user, context);
+        DIRECTORY_USER_EACH (entry, view, SPAN(""), &rc)
+            calendar_assign_user(context, entry);
     for (size_t at = 0; hashmap_next(&context->users, &at, NULL, &value);) {
         struct calendar_user *user = value;
         user->is_own = im_hub_is_responsible(context->hub, span_text(user->address));

@@ -90,8 +90,9 @@ static const Store__PeerToken *peering_find_token(const Store__PeeringRow *ident
 
 static void peering_handle_join(struct rpc_call *call, const ProtobufCMessage *request)
 {
+    (void)request;
     struct peering_context *context = peering_context_of(call);
-    const Peering__JoinRequest *ask = (const void *)request;
+    const Peering__JoinRequest *ask = RPC_CALL_REQUEST(call, Peering__JoinRequest);
     const Store__PeeringRow *identity = read_peer_identity(context->view, &call->arena);
     const char *fault = peer_info_fault(ask->cluster);
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
@@ -171,8 +172,9 @@ static void peering_handle_deliver(struct rpc_call *call, const ProtobufCMessage
 
 static void peering_handle_link_state(struct rpc_call *call, const ProtobufCMessage *request)
 {
+    (void)request;
     const struct peering_context *context = peering_context_of(call);
-    const Peering__LinkStateRequest *ask = (const void *)request;
+    const Peering__LinkStateRequest *ask = RPC_CALL_REQUEST(call, Peering__LinkStateRequest);
     const uint64_t peer = call->caller.node_id;
     Peering__LinkState answer = PEERING__LINK_STATE__INIT;
     struct replica_status status;

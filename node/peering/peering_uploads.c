@@ -274,14 +274,15 @@ void peering_uploads_handle(struct peering_uploads *uploads, struct rpc_call *ca
         return;
     }
     if (request->descriptor == &peering__upload_slot__descriptor) {
-        uploads_check_slot(uploads, call, (const Peering__UploadSlot *)request);
+        uploads_check_slot(uploads, call, RPC_CALL_REQUEST(call, Peering__UploadSlot));
         return;
     }
     struct uploads_job job = {.uploads = uploads,
                               .call = call,
                               .is_copy = request->descriptor == &link__file_label__descriptor};
-    const Link__FileLabel *label = job.is_copy ? (const Link__FileLabel *)request : NULL;
-    const Link__FileRequest *read = job.is_copy ? NULL : (const Link__FileRequest *)request;
+    const Link__FileLabel *label = job.is_copy ? RPC_CALL_REQUEST(call, Link__FileLabel) : NULL;
+    const Link__FileRequest *read =
+        job.is_copy ? NULL : RPC_CALL_REQUEST(call, Link__FileRequest);
     const char *id = label ? label->id : read->id;
 
     if (!file_store_is_id(span_text(id)) ||

@@ -10,7 +10,6 @@
 #include "replication/read/read_core.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
-#include "replication/state/statedb_scan.h"
 
 int read_row(const struct statedb_view *view, enum keyspace_cf cf, const struct strbuf *key,
              const ProtobufCMessageDescriptor *type, void *ret_row)
@@ -26,64 +25,6 @@ int read_row(const struct statedb_view *view, enum keyspace_cf cf, const struct 
     memcpy(ret_row, &row, sizeof(void *)); /* the caller's type starts with this base */
     return 1;
 }
-
-int read_rows(struct statedb_scan *scan, const ProtobufCMessageDescriptor *type,
-              read_each_fn each, void *arg)
-{
-    struct span key, value;
-    int going = 1;
-
-    while (going == 1 && statedb_scan_next(scan, &key, &value)) {
-        READ_OWNED ProtobufCMessage *row = type ? read_cursor_unpack(type, value) : NULL;
-        going = type && !row ? ERR_CORRUPT : each(key, row, arg);
-    }
-    const int rc = statedb_scan_close(scan);
-    return going < 0 ? going : rc;
-}
-
-int read_walk(const struct statedb_view *view, enum keyspace_cf cf, const struct strbuf *from,
-              size_t prefix_size, const ProtobufCMessageDescriptor *type, read_each_fn each,
-              void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf upper = {0};
-    struct statedb_scan *scan = NULL;
-
-    strbuf_add(&upper, span_first(strbuf_span(from), prefix_size));
-    keyspace_after_prefix(&upper);
-    const int rc =
-        statedb_scan_open(view, cf, strbuf_span(from),
-                          upper.size ? strbuf_span(&upper) : SPAN_NONE, false, &scan);
-    return rc < 0 ? rc : read_rows(scan, type, each, arg);
-}
-
-int read_table(const struct statedb_view *view, enum keyspace_cluster kind, bool is_backwards,
-               const ProtobufCMessageDescriptor *type, read_each_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
-    struct statedb_scan *scan = NULL;
-
-    keyspace_cluster(&lower, KEYSPACE_GROUP, kind);
-    strbuf_add(&upper, strbuf_span(&lower));
-    keyspace_after_prefix(&upper);
-    const int rc = statedb_scan_open(view, KEYSPACE_CLUSTER, strbuf_span(&lower),
-                                     strbuf_span(&upper), is_backwards, &scan);
-    return rc < 0 ? rc : read_rows(scan, type, each, arg);
-}
-
-/* The caller's callback and argument, passed through read_walk(). */
-struct read_caller {
-    const struct statedb_view *view;
-    union {
-        read_setting_fn setting;
-        read_user_fn user;
-        read_block_fn block;
-        read_session_fn session;
-        read_mark_fn mark;
-        read_inbox_fn inbox;
-    } each;
-    void *arg;
-    size_t left;
-};
 
 /* ---- Cluster and settings --------------------------------------------------------------- */
 
@@ -117,22 +58,6 @@ int read_setting(const struct statedb_view *view, const char *name, Store__Setti
 
     keyspace_text(&key, KEYSPACE_GROUP, span_text(name));
     return READ_ROW(view, KEYSPACE_SETTINGS, &key, store__setting_row, ret_row);
-}
-
-static int read_setting_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    const struct read_caller *c = arg;
-    return c->each.setting(keyspace_text_at(key, 0), (Store__SettingRow *)row, c->arg);
-}
-
-int read_settings(const struct statedb_view *view, read_setting_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct read_caller c = {.each.setting = each, .arg = arg};
-
-    strbuf_add_u32be(&key, KEYSPACE_GROUP);
-    return read_walk(view, KEYSPACE_SETTINGS, &key, key.size, &store__setting_row__descriptor,
-                     read_setting_found, &c);
 }
 
 struct read_settings read_settings_open(const struct statedb_view *view, int *ret_rc)
@@ -199,36 +124,6 @@ bool read_is_login_outdated(const struct statedb_view *view, struct span user,
     return row->credentials_index > login_index || row->revoked_index > login_index;
 }
 
-static int read_user_found(struct span key, ProtobufCMessage *message, void *arg)
-{
-    struct read_caller *c = arg;
-    Store__UserRow *row = (Store__UserRow *)message;
-    const struct span user = keyspace_text_at(key, 0);
-
-    if (c->left == 0)
-        return 0;
-    c->left--;
-    const int rc = read_counters(c->view, user, row);
-    if (rc < 0)
-        return rc;
-    return c->each.user(user, row, c->arg) && c->left > 0;
-}
-
-int read_users(const struct statedb_view *view, struct span after, size_t max,
-               read_user_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct read_caller c = {.view = view, .each.user = each, .arg = arg, .left = max};
-
-    keyspace_text(&key, KEYSPACE_GROUP, after);
-    if (span_is_none(after))
-        key.size--;
-    else
-        strbuf_add_byte(&key, '\0'); /* the first key after it */
-    return read_walk(view, KEYSPACE_USERS, &key, sizeof(uint32_t), &store__user_row__descriptor,
-                     read_user_found, &c);
-}
-
 struct read_users read_users_open(const struct statedb_view *view, struct span after,
                                   size_t max, int *ret_rc)
 {
@@ -257,23 +152,6 @@ bool read_users_next(struct read_users *it)
 }
 
 /* ---- Blocks and preferences ------------------------------------------------------------- */
-
-static int read_block_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    const struct read_caller *c = arg;
-    return c->each.block(keyspace_text_at(key, 1), (Store__BlockRow *)row, c->arg);
-}
-
-int read_blocks(const struct statedb_view *view, struct span user, read_block_fn each,
-                void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct read_caller c = {.each.block = each, .arg = arg};
-
-    keyspace_text(&key, KEYSPACE_GROUP, user);
-    return read_walk(view, KEYSPACE_BLOCKS, &key, key.size, &store__block_row__descriptor,
-                     read_block_found, &c);
-}
 
 struct read_blocks read_blocks_open(const struct statedb_view *view, struct span user,
                                     int *ret_rc)
@@ -342,37 +220,6 @@ int read_session(const struct statedb_view *view, struct span session_id,
     return READ_ROW(view, KEYSPACE_SESSIONS, &key, store__session_row, ret_row);
 }
 
-static int read_session_found(struct span key, ProtobufCMessage *message, void *arg)
-{
-    const struct read_caller *c = arg;
-    const Store__SessionRow *row = (Store__SessionRow *)message;
-
-    (void)key;
-    return row->ended_us ? 1 : c->each.session(row, c->arg);
-}
-
-static int read_session_named(struct span key, ProtobufCMessage *none, void *arg)
-{
-    const struct read_caller *c = arg;
-    READ_OWNED Store__SessionRow *row = NULL;
-
-    (void)none;
-    const int rc = read_session(c->view, keyspace_tail(key, KEYSPACE_SESSION_SIZE), &row);
-    if (rc != 1)
-        return rc < 0 ? rc : 1; /* ended between the two reads */
-    return read_session_found(key, &row->base, arg);
-}
-
-int read_sessions_of(const struct statedb_view *view, struct span user, read_session_fn each,
-                     void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct read_caller c = {.view = view, .each.session = each, .arg = arg};
-
-    keyspace_text(&key, KEYSPACE_GROUP, user);
-    return read_walk(view, KEYSPACE_SESSIONS_OF, &key, key.size, NULL, read_session_named, &c);
-}
-
 struct read_sessions_of read_sessions_of_open(const struct statedb_view *view, struct span user,
                                               int *ret_rc)
 {
@@ -401,16 +248,6 @@ bool read_sessions_of_next(struct read_sessions_of *it)
             return true;
     }
     return false;
-}
-
-int read_sessions(const struct statedb_view *view, read_session_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct read_caller c = {.each.session = each, .arg = arg};
-
-    strbuf_add_u32be(&key, KEYSPACE_GROUP);
-    return read_walk(view, KEYSPACE_SESSIONS, &key, key.size, &store__session_row__descriptor,
-                     read_session_found, &c);
 }
 
 struct read_sessions read_sessions_open(const struct statedb_view *view, int *ret_rc)
@@ -510,26 +347,6 @@ int read_message(const struct statedb_view *view, uint64_t index, Store__Message
     return 1;
 }
 
-static int read_inbox_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    const struct read_caller *c = arg;
-    return c->each.inbox(keyspace_tail_u64(key, sizeof(uint64_t)), (Store__InboxRow *)row,
-                         c->arg);
-}
-
-int read_inbox(const struct statedb_view *view, struct span user, uint64_t after,
-               read_inbox_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct read_caller c = {.each.inbox = each, .arg = arg};
-
-    if (after == UINT64_MAX)
-        return 0;
-    keyspace_user_number(&key, KEYSPACE_GROUP, user, after + 1);
-    return read_walk(view, KEYSPACE_INBOX, &key, key.size - sizeof(uint64_t),
-                     &store__inbox_row__descriptor, read_inbox_found, &c);
-}
-
 struct read_inbox read_inbox_open(const struct statedb_view *view, struct span user,
                                   uint64_t after, int *ret_rc)
 {
@@ -567,25 +384,6 @@ int read_token(const struct statedb_view *view, struct span user, struct span ag
 
     keyspace_token(&key, KEYSPACE_GROUP, user, agent);
     return READ_ROW(view, KEYSPACE_TOKENS, &key, store__token_row, ret_row);
-}
-
-int read_iterations(const struct statedb_view *view, read_iterations_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
-    struct statedb_scan *scan = NULL;
-    struct span key, value;
-
-    keyspace_cluster(&lower, KEYSPACE_GROUP, KEYSPACE_CLUSTER_ITERATIONS);
-    keyspace_cluster(&upper, KEYSPACE_GROUP, KEYSPACE_CLUSTER_ITERATIONS + 1);
-    const int rc = statedb_scan_open(view, KEYSPACE_CLUSTER, strbuf_span(&lower),
-                                     strbuf_span(&upper), false, &scan);
-    if (rc < 0)
-        return rc;
-    while (statedb_scan_next(scan, &key, &value) &&
-           each(keyspace_tail_u64(key, sizeof(uint64_t)),
-                keyspace_tail_u64(value, sizeof(uint64_t)), arg))
-        ;
-    return statedb_scan_close(scan);
 }
 
 struct read_iterations read_iterations_open(const struct statedb_view *view, int *ret_rc)

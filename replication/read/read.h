@@ -26,8 +26,6 @@ int read_group(const struct statedb_view *view, const char *name, Store__GroupRo
 int read_setting(const struct statedb_view *view, const char *name,
                  Store__SettingRow **ret_row);
 
-typedef bool (*read_setting_fn)(struct span name, const Store__SettingRow *row, void *arg);
-int read_settings(const struct statedb_view *view, read_setting_fn each, void *arg);
 struct read_settings {
     struct read_cursor cursor;
     struct span name;
@@ -44,9 +42,6 @@ bool read_is_login_outdated(const struct statedb_view *view, struct span user,
                             uint64_t login_index);
 
 /* Users after a name (SPAN_NONE: from the first), in byte order, at most max. */
-typedef bool (*read_user_fn)(struct span user, const Store__UserRow *row, void *arg);
-int read_users(const struct statedb_view *view, struct span after, size_t max,
-               read_user_fn each, void *arg);
 struct read_users {
     struct read_cursor cursor;
     size_t left;
@@ -58,9 +53,6 @@ struct read_users read_users_open(const struct statedb_view *view, struct span a
 bool read_users_next(struct read_users *it);
 
 /* A user with privacy lists first has a row with an empty address (read_privacy.h). */
-typedef bool (*read_block_fn)(struct span address, const Store__BlockRow *row, void *arg);
-int read_blocks(const struct statedb_view *view, struct span user, read_block_fn each,
-                void *arg);
 struct read_blocks {
     struct read_cursor cursor;
     struct span address;
@@ -94,9 +86,6 @@ static inline uint64_t read_session_h_of(const Store__SessionRow *row, uint64_t 
     return claims == 1 ? row->claim_h : row->former_claim_h[claims - 2];
 }
 /* Active sessions, of one user or of all. */
-typedef bool (*read_session_fn)(const Store__SessionRow *row, void *arg);
-int read_sessions_of(const struct statedb_view *view, struct span user, read_session_fn each,
-                     void *arg);
 struct read_sessions_of {
     struct read_cursor cursor;
     const Store__SessionRow *row;
@@ -105,7 +94,6 @@ struct read_sessions_of read_sessions_of_open(const struct statedb_view *view, s
                                               int *ret_rc);
 bool read_sessions_of_next(struct read_sessions_of *it);
 
-int read_sessions(const struct statedb_view *view, read_session_fn each, void *arg);
 struct read_sessions {
     struct read_cursor cursor;
     const Store__SessionRow *row;
@@ -124,9 +112,6 @@ uint64_t read_mark(const struct statedb_view *view, struct span session_id, uint
 int read_message(const struct statedb_view *view, uint64_t index, Store__MessageRow **ret_row);
 
 /* Inbox rows after a log index, in order. */
-typedef bool (*read_inbox_fn)(uint64_t index, const Store__InboxRow *row, void *arg);
-int read_inbox(const struct statedb_view *view, struct span user, uint64_t after,
-               read_inbox_fn each, void *arg);
 struct read_inbox {
     struct read_cursor cursor;
     uint64_t index;
@@ -144,8 +129,6 @@ int read_token(const struct statedb_view *view, struct span user, struct span ag
                Store__TokenRow **ret_row);
 
 /* The number of users per password iteration count, in ascending order of iterations. */
-typedef bool (*read_iterations_fn)(uint64_t iterations, uint64_t users, void *arg);
-int read_iterations(const struct statedb_view *view, read_iterations_fn each, void *arg);
 struct read_iterations {
     struct read_cursor cursor;
     uint64_t iterations, users;

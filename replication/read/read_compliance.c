@@ -11,7 +11,6 @@
 #include "replication/read/read_node.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
-#include "replication/state/statedb_scan.h"
 
 void read_compliance_state_key(struct strbuf *key, uint32_t group)
 {

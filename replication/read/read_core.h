@@ -10,7 +10,6 @@
 #include "replication/read/row_type.h"
 #include "replication/state/keyspace.h"
 
-struct statedb_scan;
 struct statedb_view;
 
 /* The cursor's next row, or NULL. message: see row_type.h. */
@@ -22,25 +21,8 @@ static inline struct span read_tagged_text(struct span key, unsigned nth)
     return span_from(keyspace_text_at(key, nth), 1);
 }
 
-/* Called with each row of a walk; row is NULL if the family's values are not protobuf messages.
- * Returns 1 to continue, 0 to stop, or an error. */
-typedef int (*read_each_fn)(struct span key, ProtobufCMessage *row, void *arg);
-
-/* Walks all rows of one keyspace_cluster() tag, forwards or backwards. */
-int read_table(const struct statedb_view *view, enum keyspace_cluster kind, bool is_backwards,
-               const ProtobufCMessageDescriptor *type, read_each_fn each, void *arg);
-
 /* Reads the row at a key. Returns 1, 0 or an error. ret_row must have the message's type. */
 #define READ_ROW(view, cf, key, message, ret_row)                                              \
     read_row(view, cf, key, &message##__descriptor, (ROW_TYPE(message) **){ret_row})
 int read_row(const struct statedb_view *view, enum keyspace_cf cf, const struct strbuf *key,
              const ProtobufCMessageDescriptor *type, void *ret_row);
-
-/* Walks the keys from `from` on that share its first prefix_size bytes. */
-int read_walk(const struct statedb_view *view, enum keyspace_cf cf, const struct strbuf *from,
-              size_t prefix_size, const ProtobufCMessageDescriptor *type, read_each_fn each,
-              void *arg);
-
-/* Calls each() for the rows of a scan, and closes the scan. */
-int read_rows(struct statedb_scan *scan, const ProtobufCMessageDescriptor *type,
-              read_each_fn each, void *arg);

@@ -11,8 +11,6 @@
 struct statedb_view;
 
 /* All groups in the order of their names. */
-typedef bool (*read_group_fn)(const Store__GroupRow *row, void *arg);
-int read_group_table(const struct statedb_view *view, read_group_fn each, void *arg);
 struct read_group_table {
     struct read_cursor cursor;
     const Store__GroupRow *row;
@@ -21,8 +19,6 @@ struct read_group_table read_group_table_open(const struct statedb_view *view, i
 bool read_group_table_next(struct read_group_table *it);
 
 /* The recent node state changes, newest first. */
-typedef bool (*read_group_event_fn)(const Store__NodeEventRow *row, void *arg);
-int read_group_events(const struct statedb_view *view, read_group_event_fn each, void *arg);
 struct read_group_events {
     struct read_cursor cursor;
     const Store__NodeEventRow *row;

@@ -5,28 +5,6 @@
 #include "base/util/strbuf.h"
 #include "replication/read/read_core.h"
 #include "replication/state/statedb.h"
-#include "replication/state/statedb_scan.h"
-
-struct read_item_caller {
-    read_item_node_fn node;
-    read_item_fn item;
-    void *arg;
-};
-
-/* Walks the rows whose keys begin with a prefix. */
-static int read_item_walk(const struct statedb_view *view, const struct strbuf *prefix,
-                          bool is_backwards, const ProtobufCMessageDescriptor *type,
-                          read_each_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf upper = {0};
-    struct statedb_scan *scan = NULL;
-
-    strbuf_add(&upper, strbuf_span(prefix));
-    keyspace_after_prefix(&upper);
-    const int rc = statedb_scan_open(view, KEYSPACE_ITEMS, strbuf_span(prefix),
-                                     strbuf_span(&upper), is_backwards, &scan);
-    return rc < 0 ? rc : read_rows(scan, type, each, arg);
-}
 
 int read_item_node(const struct statedb_view *view, struct span user, struct span node,
                    Store__ItemNodeRow **ret_row)
@@ -35,24 +13,6 @@ int read_item_node(const struct statedb_view *view, struct span user, struct spa
 
     keyspace_item_node(&key, KEYSPACE_GROUP, user, KEYSPACE_ITEM_NODE, node);
     return READ_ROW(view, KEYSPACE_ITEMS, &key, store__item_node_row, ret_row);
-}
-
-static int read_item_node_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    const struct read_item_caller *c = arg;
-    /* The name follows the row's type byte. */
-    return c->node(span_from(keyspace_text_at(key, 1), 1), (Store__ItemNodeRow *)row, c->arg);
-}
-
-int read_item_nodes(const struct statedb_view *view, struct span user, read_item_node_fn each,
-                    void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct read_item_caller c = {.node = each, .arg = arg};
-
-    keyspace_item_node(&key, KEYSPACE_GROUP, user, KEYSPACE_ITEM_NODE, SPAN_NONE);
-    return read_item_walk(view, &key, false, &store__item_node_row__descriptor,
-                          read_item_node_found, &c);
 }
 
 struct read_item_nodes read_item_nodes_open(const struct statedb_view *view, struct span user,
@@ -100,22 +60,6 @@ int read_item(const struct statedb_view *view, struct span user, struct span nod
     const int rc = read_item_number(view, user, node, id, &number);
 
     return rc == 1 ? read_item_at(view, user, node, number, ret_row) : rc;
-}
-
-static int read_item_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    const struct read_item_caller *c = arg;
-    return c->item(keyspace_tail_u64(key, sizeof(uint64_t)), (Store__ItemRow *)row, c->arg);
-}
-
-int read_item_each(const struct statedb_view *view, struct span user, struct span node,
-                   read_item_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct read_item_caller c = {.item = each, .arg = arg};
-
-    keyspace_item_node(&key, KEYSPACE_GROUP, user, KEYSPACE_ITEM_NUMBER, node);
-    return read_item_walk(view, &key, true, &store__item_row__descriptor, read_item_found, &c);
 }
 
 struct read_item_list read_item_list_open(const struct statedb_view *view, struct span user,

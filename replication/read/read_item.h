@@ -16,9 +16,6 @@ int read_item_node(const struct statedb_view *view, struct span user, struct spa
                    Store__ItemNodeRow **ret_row);
 
 /* All nodes of a user, in byte order. */
-typedef bool (*read_item_node_fn)(struct span node, const Store__ItemNodeRow *row, void *arg);
-int read_item_nodes(const struct statedb_view *view, struct span user, read_item_node_fn each,
-                    void *arg);
 struct read_item_nodes {
     struct read_cursor cursor;
     struct span node;
@@ -38,9 +35,6 @@ int read_item_number(const struct statedb_view *view, struct span user, struct s
                      struct span id, uint64_t *ret_number);
 
 /* The items of a node, the newest first. */
-typedef bool (*read_item_fn)(uint64_t number, const Store__ItemRow *row, void *arg);
-int read_item_each(const struct statedb_view *view, struct span user, struct span node,
-                   read_item_fn each, void *arg);
 struct read_item_list {
     struct read_cursor cursor;
     uint64_t number;

@@ -8,25 +8,6 @@
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 
-struct node_caller {
-    read_node_fn each;
-    void *arg;
-};
-
-static int node_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    const struct node_caller *caller = arg;
-    (void)key;
-    return caller->each((const Store__NodeRow *)row, caller->arg);
-}
-
-int read_node_table(const struct statedb_view *view, read_node_fn each, void *arg)
-{
-    struct node_caller caller = {.each = each, .arg = arg};
-    return read_table(view, KEYSPACE_CLUSTER_NODE, false, &store__node_row__descriptor,
-                      node_found, &caller);
-}
-
 struct read_node_table read_node_table_open(const struct statedb_view *view, int *ret_rc)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};

@@ -18,8 +18,6 @@ static inline bool read_node_was_removed(const Store__NodeRow *row)
 }
 
 /* All nodes in the order of their ids, including removed ones: check is_removed. */
-typedef bool (*read_node_fn)(const Store__NodeRow *row, void *arg);
-int read_node_table(const struct statedb_view *view, read_node_fn each, void *arg);
 struct read_node_table {
     struct read_cursor cursor;
     const Store__NodeRow *row;

@@ -6,13 +6,6 @@
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 
-struct object_walk {
-    size_t key_offset; /* of the object's key in a row's key */
-    read_object_fn each;
-    read_object_key_fn each_key;
-    void *arg;
-};
-
 void read_object_key_begin(struct strbuf *key, uint32_t group, enum keyspace_object tag)
 {
     keyspace_text(key, group, SPAN(""));
@@ -43,36 +36,6 @@ int read_object_exists(const struct statedb_view *view, uint32_t kind, struct sp
     read_object_key_begin(&at, KEYSPACE_GROUP, KEYSPACE_OBJECT_ROW);
     read_object_key_add(&at, kind, key);
     return statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&at), &value);
-}
-
-static int object_walk_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    const struct object_walk *walk = arg;
-    const struct span name = span_from(span_first(key, key.size - 1), walk->key_offset);
-
-    if (walk->each_key)
-        return walk->each_key(name, walk->arg);
-    return walk->each(name, (const Store__ObjectRow *)row, walk->arg);
-}
-
-int read_object_list(const struct statedb_view *view, uint32_t kind, struct span prefix,
-                     struct span after, read_object_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf at = {0};
-
-    read_object_key_begin(&at, KEYSPACE_GROUP, KEYSPACE_OBJECT_ROW);
-    strbuf_add_u32be(&at, kind);
-    struct object_walk walk = {.key_offset = at.size, .each = each, .arg = arg};
-    if (after.size > 0 && span_has_prefix(after, prefix)) {
-        strbuf_add(&at, after);
-        strbuf_add(&at, SPAN("\0\0"));
-    } else if (span_compare(after, prefix) > 0) {
-        return 0;
-    } else {
-        strbuf_add(&at, prefix);
-    }
-    return read_walk(view, KEYSPACE_MENTIONS, &at, walk.key_offset + prefix.size,
-                     &store__object_row__descriptor, object_walk_found, &walk);
 }
 
 struct read_object_list read_object_list_open(const struct statedb_view *view, uint32_t kind,
@@ -115,18 +78,6 @@ int read_object_unique(const struct statedb_view *view, uint32_t kind, uint32_t 
     strbuf_add_u32be(&at, kind);
     read_object_key_add(&at, index, value);
     return statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&at), ret_key);
-}
-
-int read_object_indexed(const struct statedb_view *view, uint32_t kind, uint32_t index,
-                        struct span value, read_object_key_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf at = {0};
-
-    read_object_key_begin(&at, KEYSPACE_GROUP, KEYSPACE_OBJECT_INDEX);
-    strbuf_add_u32be(&at, kind);
-    read_object_key_add(&at, index, value);
-    struct object_walk walk = {.key_offset = at.size, .each_key = each, .arg = arg};
-    return read_walk(view, KEYSPACE_MENTIONS, &at, at.size, NULL, object_walk_found, &walk);
 }
 
 struct read_object_indexed read_object_indexed_open(const struct statedb_view *view,

@@ -36,9 +36,6 @@ int read_object_exists(const struct statedb_view *view, uint32_t kind, struct sp
 
 /* The objects whose keys begin with prefix, in key order, after a key (empty: from the first).
  */
-typedef bool (*read_object_fn)(struct span key, const Store__ObjectRow *row, void *arg);
-int read_object_list(const struct statedb_view *view, uint32_t kind, struct span prefix,
-                     struct span after, read_object_fn each, void *arg);
 struct read_object_list {
     struct read_cursor cursor;
     size_t key_offset; /* of the object's key in a row's key */
@@ -55,9 +52,6 @@ int read_object_unique(const struct statedb_view *view, uint32_t kind, uint32_t 
                        struct span value, struct strbuf *ret_key);
 
 /* The keys of the objects that have a value in a non-unique index. */
-typedef bool (*read_object_key_fn)(struct span key, void *arg);
-int read_object_indexed(const struct statedb_view *view, uint32_t kind, uint32_t index,
-                        struct span value, read_object_key_fn each, void *arg);
 struct read_object_indexed {
     struct read_cursor cursor;
     size_t key_offset; /* of the object's key in a row's key */

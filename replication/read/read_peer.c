@@ -185,24 +185,6 @@ static struct statedb_scan *peer_scan_open(const struct statedb_view *view,
     return scan;
 }
 
-void read_peer_outbox(const struct statedb_view *view, uint64_t peer, uint64_t after,
-                      struct arena *arena, read_peer_item_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf from = {0};
-    struct span key, value;
-
-    read_peer_key(&from, KEYSPACE_PEER_OUTBOX, peer, SPAN_NONE);
-    strbuf_add_u64be(&from, after + 1);
-    struct statedb_scan *scan = peer_scan_open(view, &from, from.size - sizeof(after));
-    while (scan && statedb_scan_next(scan, &key, &value)) {
-        const Store__PeerOutboxRow *row =
-            ROW_TYPE_CALL(store__peer_outbox_row, peer_row_unpack, value, arena);
-        if (!row || !row->item || !each(row, value.size, arg))
-            break;
-    }
-    (void)statedb_scan_close(scan);
-}
-
 struct read_peer_outbox read_peer_outbox_open(const struct statedb_view *view, uint64_t peer,
                                               uint64_t after, struct arena *arena, int *ret_rc)
 {

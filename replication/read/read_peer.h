@@ -74,9 +74,6 @@ struct read_peer_list read_peer_all(const struct statedb_view *view, struct aren
 uint64_t read_peer_home(const struct statedb_view *view, struct span address);
 
 /* Queued items after a position. size: bytes of the stored row. */
-typedef bool (*read_peer_item_fn)(const Store__PeerOutboxRow *row, size_t size, void *arg);
-void read_peer_outbox(const struct statedb_view *view, uint64_t peer, uint64_t after,
-                      struct arena *arena, read_peer_item_fn each, void *arg);
 struct read_peer_outbox {
     struct read_cursor cursor;
     struct arena *arena;

@@ -15,14 +15,6 @@
 #include "replication/read/routing.h"
 #include "replication/state/statedb.h"
 
-struct read_room_caller {
-    read_room_fn room;
-    read_room_member_fn member;
-    read_room_occupant_fn occupant;
-    void *arg;
-    size_t left; /* rooms left in the page */
-};
-
 /* ---- Rooms ------------------------------------------------------------------------------ */
 
 static int read_room_row(const struct statedb_view *view, struct span room, bool is_tombstone,
@@ -61,35 +53,6 @@ int read_room_vcard(const struct statedb_view *view, struct span room,
 
     keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_VCARD, room);
     return READ_ROW(view, KEYSPACE_ROOMS, &key, store__room_vcard, ret_row);
-}
-
-static int read_room_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    struct read_room_caller *c = arg;
-
-    if (c->left == 0)
-        return 0;
-    if (((Store__RoomRow *)row)->tombstone)
-        return 1;
-    c->left--;
-    /* The name follows the row's type byte. */
-    return c->room(span_from(keyspace_text_at(key, 0), 1), (Store__RoomRow *)row, c->arg);
-}
-
-int read_room_page(const struct statedb_view *view, struct span after, size_t max,
-                   read_room_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct read_room_caller c = {.room = each, .arg = arg, .left = max};
-
-    keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM, SPAN_NONE);
-    const size_t prefix_size = key.size;
-    if (!span_is_none(after)) {
-        keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM, after);
-        strbuf_add_byte(&key, '\0'); /* the first key after it */
-    }
-    return read_walk(view, KEYSPACE_ROOMS, &key, prefix_size, &store__room_row__descriptor,
-                     read_room_found, &c);
 }
 
 struct read_room_page read_room_page_open(const struct statedb_view *view, struct span after,
@@ -279,23 +242,6 @@ Store__RoomAffiliation read_room_affiliation(const struct statedb_view *view, st
                : STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
 }
 
-static int read_room_member_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    const struct read_room_caller *c = arg;
-    return c->member(keyspace_text_at(key, 1), (Store__RoomMemberRow *)row, c->arg);
-}
-
-int read_room_members(const struct statedb_view *view, struct span room,
-                      read_room_member_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct read_room_caller c = {.member = each, .arg = arg};
-
-    keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_MEMBER, room);
-    return read_walk(view, KEYSPACE_ROOMS, &key, key.size, &store__room_member_row__descriptor,
-                     read_room_member_found, &c);
-}
-
 struct read_room_members read_room_members_open(const struct statedb_view *view,
                                                 struct span room, int *ret_rc)
 {
@@ -364,24 +310,6 @@ int read_room_nick_each(const struct statedb_view *view, struct span room, struc
     return rc < 0 ? rc : 0;
 }
 
-static int read_room_occupant_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    const struct read_room_caller *c = arg;
-    (void)key;
-    return c->occupant((Store__RoomOccupantRow *)row, c->arg);
-}
-
-int read_room_occupants(const struct statedb_view *view, struct span room,
-                        read_room_occupant_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct read_room_caller c = {.occupant = each, .arg = arg};
-
-    keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_OCCUPANT, room);
-    return read_walk(view, KEYSPACE_ROOMS, &key, key.size,
-                     &store__room_occupant_row__descriptor, read_room_occupant_found, &c);
-}
-
 struct read_room_occupants read_room_occupants_open(const struct statedb_view *view,
                                                     struct span room, int *ret_rc)
 {
@@ -396,22 +324,6 @@ bool read_room_occupants_next(struct read_room_occupants *it)
 {
     it->row = READ_NEXT(&it->cursor, store__room_occupant_row);
     return it->row != NULL;
-}
-
-int read_room_entered(const struct statedb_view *view, struct span session_id,
-                      read_room_entered_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    READ_OWNED Store__RoomSessionRow *row = NULL;
-
-    keyspace_room_session(&key, KEYSPACE_GROUP, session_id);
-    const int rc = READ_ROW(view, KEYSPACE_ROOMS, &key, store__room_session_row, &row);
-    if (rc != 1)
-        return rc;
-    for (size_t i = 0; i < row->n_rooms; i++)
-        if (!each(span_text(row->rooms[i]), arg))
-            break;
-    return 0;
 }
 
 struct read_room_entered read_room_entered_open(const struct statedb_view *view,

@@ -89,9 +89,6 @@ int read_room_vcard(const struct statedb_view *view, struct span room,
                     Store__RoomVcard **ret_row);
 
 /* Rooms after a name (SPAN_NONE: from the first), in byte order, at most max. */
-typedef bool (*read_room_fn)(struct span room, const Store__RoomRow *row, void *arg);
-int read_room_page(const struct statedb_view *view, struct span after, size_t max,
-                   read_room_fn each, void *arg);
 struct read_room_page {
     struct read_cursor cursor;
     size_t left;
@@ -117,10 +114,6 @@ static inline bool read_room_is_for_domains(Store__RoomAffiliation affiliation)
     return affiliation <= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER;
 }
 /* Members, admins, owners and outcasts, in the order of their addresses. */
-typedef bool (*read_room_member_fn)(struct span address, const Store__RoomMemberRow *row,
-                                    void *arg);
-int read_room_members(const struct statedb_view *view, struct span room,
-                      read_room_member_fn each, void *arg);
 struct read_room_members {
     struct read_cursor cursor;
     struct span address;
@@ -140,8 +133,6 @@ typedef bool (*read_room_occupant_fn)(const Store__RoomOccupantRow *row, void *a
 int read_room_nick_each(const struct statedb_view *view, struct span room, struct span nick,
                         read_room_occupant_fn each, void *arg);
 /* All sessions in a room, in unspecified order. */
-int read_room_occupants(const struct statedb_view *view, struct span room,
-                        read_room_occupant_fn each, void *arg);
 struct read_room_occupants {
     struct read_cursor cursor;
     const Store__RoomOccupantRow *row;
@@ -151,9 +142,6 @@ struct read_room_occupants read_room_occupants_open(const struct statedb_view *v
 bool read_room_occupants_next(struct read_room_occupants *it);
 
 /* The rooms that a session is in. */
-typedef bool (*read_room_entered_fn)(struct span room, void *arg);
-int read_room_entered(const struct statedb_view *view, struct span session_id,
-                      read_room_entered_fn each, void *arg);
 struct read_room_entered {
     struct read_cursor cursor;
     const Store__RoomSessionRow *row;

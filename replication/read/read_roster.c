@@ -9,23 +9,9 @@
 #include "base/util/mem.h"
 #include "replication/read/read_contact_group.h"
 #include "replication/read/read_core.h"
+#include "replication/read/read_cursor.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
-
-static void roster_free_groups(Store__UserContactGroupsRow **row)
-{
-    store__user_contact_groups_row__free_unpacked(*row, NULL);
-}
-
-static void roster_free_group(Store__ContactGroupRow **row)
-{
-    store__contact_group_row__free_unpacked(*row, NULL);
-}
-
-static void roster_free_row(Store__RosterRow **row)
-{
-    store__roster_row__free_unpacked(*row, NULL);
-}
 
 /* Sets *ret_id to the next of a user's groups, each once. Start with *position = 0. */
 static bool roster_next_group(const Store__UserContactGroupsRow *groups, size_t *position,
@@ -100,7 +86,7 @@ static void roster_merge(Store__RosterRow *row, const Store__RosterRow *stored)
 int read_roster_supplied(const struct statedb_view *view, struct span user, struct span contact,
                          struct arena *arena, Store__RosterRow *ret_row)
 {
-    CLEANUP(roster_free_groups) Store__UserContactGroupsRow *mine = NULL, *theirs = NULL;
+    READ_OWNED Store__UserContactGroupsRow *mine = NULL, *theirs = NULL;
     uint64_t id = 0;
 
     store__roster_row__init(ret_row);
@@ -108,7 +94,7 @@ int read_roster_supplied(const struct statedb_view *view, struct span user, stru
     if (rc == 1)
         rc = read_contact_group_of(view, contact, &theirs);
     for (size_t at = 0; rc >= 0 && theirs && roster_next_group(mine, &at, &id);) {
-        CLEANUP(roster_free_group) Store__ContactGroupRow *group = NULL;
+        READ_OWNED Store__ContactGroupRow *group = NULL;
         const bool is_member = read_contact_group_is_member(theirs, id);
         if (is_member || read_contact_group_is_watcher(theirs, id))
             rc = read_contact_group(view, id, &group);
@@ -144,7 +130,7 @@ int read_roster_item(const struct statedb_view *view, struct span user, struct s
                      Store__RosterRow **ret_row)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    CLEANUP(roster_free_row) Store__RosterRow *stored = NULL;
+    READ_OWNED Store__RosterRow *stored = NULL;
     Store__RosterRow row;
 
     int rc = read_roster_supplied(view, user, contact, &arena, &row);
@@ -165,7 +151,7 @@ bool read_roster_is_subscriber(const struct statedb_view *view, struct span user
                                struct span contact)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    CLEANUP(roster_free_row) Store__RosterRow *stored = NULL;
+    READ_OWNED Store__RosterRow *stored = NULL;
     Store__RosterRow row;
 
     return (read_roster_stored_item(view, user, contact, &stored) == 1 && stored->is_from) ||
@@ -214,7 +200,7 @@ static int roster_compare_parts(const void *left, const void *right)
 
 static int roster_expand(struct roster_walk *w, struct span packed)
 {
-    CLEANUP(roster_free_groups)
+    READ_OWNED
     Store__UserContactGroupsRow *groups =
         store__user_contact_groups_row__unpack(NULL, packed.size, (const uint8_t *)packed.ptr);
     int rc = groups ? 0 : ERR_CORRUPT;
@@ -222,7 +208,7 @@ static int roster_expand(struct roster_walk *w, struct span packed)
     uint64_t id = 0;
 
     for (size_t at = 0; rc >= 0 && roster_next_group(groups, &at, &id);) {
-        CLEANUP(roster_free_group) Store__ContactGroupRow *group = NULL;
+        READ_OWNED Store__ContactGroupRow *group = NULL;
         rc = read_contact_group(w->view, id, &group);
         if (!group || (w->scope == ROSTER_WITH_PRESENCE && !group->options->has_presence))
             continue;
@@ -268,7 +254,7 @@ static bool roster_emit(struct roster_walk *w, const Store__RosterRow *stored)
 /* Passes on the items up to a stored one. Returns 1 to continue, 0 to stop, or an error. */
 static int roster_take_stored(struct roster_walk *w, struct span contact, struct span packed)
 {
-    CLEANUP(roster_free_row)
+    READ_OWNED
     Store__RosterRow *stored =
         store__roster_row__unpack(NULL, packed.size, (const uint8_t *)packed.ptr);
 
@@ -346,13 +332,13 @@ struct roster_summary {
 static int roster_summarize(const struct statedb_view *view, struct span user,
                             struct roster_summary *ret_summary)
 {
-    CLEANUP(roster_free_groups) Store__UserContactGroupsRow *groups = NULL;
+    READ_OWNED Store__UserContactGroupsRow *groups = NULL;
     int rc = read_contact_group_of(view, user, &groups);
     uint64_t id = 0;
 
     *ret_summary = (struct roster_summary){0};
     for (size_t at = 0; rc >= 0 && roster_next_group(groups, &at, &id);) {
-        CLEANUP(roster_free_group) Store__ContactGroupRow *group = NULL;
+        READ_OWNED Store__ContactGroupRow *group = NULL;
         rc = read_contact_group(view, id, &group);
         if (!group)
             continue;

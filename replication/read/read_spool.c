@@ -12,7 +12,6 @@
 #include "replication/read/read_node.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
-#include "replication/state/statedb_scan.h"
 
 int read_spool_committed(const struct statedb_view *view, uint64_t node_id,
                          uint64_t *ret_sequence)

@@ -5,12 +5,6 @@
 #include "replication/read/read_core.h"
 #include "replication/state/keyspace.h"
 
-struct team_caller {
-    read_team_fn each;
-    read_team_name_fn each_name;
-    void *arg;
-};
-
 int read_team(const struct statedb_view *view, const char *name, Store__TeamRow **ret_row)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
@@ -26,26 +20,6 @@ static void team_begin_after(struct strbuf *key, struct span after)
         return;
     strbuf_add(key, after);
     strbuf_add(key, SPAN("\0\0"));
-}
-
-static int team_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    const struct team_caller *c = arg;
-    const struct span name = span_from(keyspace_text_at(key, 0), 1); /* after the type byte */
-    return c->each(name, (const Store__TeamRow *)row, c->arg);
-}
-
-int read_team_list(const struct statedb_view *view, struct span after, read_team_fn each,
-                   void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct team_caller c = {.each = each, .arg = arg};
-
-    keyspace_team(&key, KEYSPACE_GROUP, SPAN(""));
-    const size_t prefix_size = --key.size; /* drop the name's NUL */
-    team_begin_after(&key, after);
-    return read_walk(view, KEYSPACE_CLUSTER, &key, prefix_size, &store__team_row__descriptor,
-                     team_found, &c);
 }
 
 struct read_team_list read_team_list_open(const struct statedb_view *view, struct span after,
@@ -66,26 +40,6 @@ bool read_team_list_next(struct read_team_list *it)
     if (it->row)
         it->name = read_tagged_text(it->cursor.key, 0);
     return it->row != NULL;
-}
-
-static int team_user_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    const struct team_caller *c = arg;
-    (void)row;
-    return c->each_name(span_from(keyspace_text_at(key, 1), 1), c->arg);
-}
-
-int read_team_users(const struct statedb_view *view, const char *team, struct span after,
-                    read_team_name_fn each, void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct team_caller c = {.each_name = each, .arg = arg};
-
-    keyspace_text(&key, KEYSPACE_GROUP, span_text(team));
-    strbuf_add_byte(&key, KEYSPACE_MENTION_TEAM);
-    const size_t prefix_size = key.size;
-    team_begin_after(&key, after);
-    return read_walk(view, KEYSPACE_MENTIONS, &key, prefix_size, NULL, team_user_found, &c);
 }
 
 struct read_team_users read_team_users_open(const struct statedb_view *view, const char *team,
@@ -109,17 +63,6 @@ bool read_team_users_next(struct read_team_users *it)
     return true;
 }
 
-int read_team_rooms(const struct statedb_view *view, const char *team, read_team_name_fn each,
-                    void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct team_caller c = {.each_name = each, .arg = arg};
-
-    keyspace_text(&key, KEYSPACE_GROUP, span_text(team));
-    strbuf_add_byte(&key, KEYSPACE_MENTION_TEAM_ROOM);
-    return read_walk(view, KEYSPACE_MENTIONS, &key, key.size, NULL, team_user_found, &c);
-}
-
 struct read_team_rooms read_team_rooms_open(const struct statedb_view *view, const char *team,
                                             int *ret_rc)
 {
@@ -137,20 +80,6 @@ bool read_team_rooms_next(struct read_team_rooms *it)
         return false;
     it->room = read_tagged_text(it->cursor.key, 1);
     return true;
-}
-
-int read_team_of(const struct statedb_view *view, struct span user, read_team_name_fn each,
-                 void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    READ_OWNED Store__CountersRow *row = NULL;
-
-    keyspace_text(&key, KEYSPACE_GROUP, user);
-    const int rc = READ_ROW(view, KEYSPACE_COUNTERS, &key, store__counters_row, &row);
-    for (size_t i = 0; rc == 1 && i < row->n_teams; i++)
-        if (!each(span_text(row->teams[i]), arg))
-            break;
-    return rc < 0 ? rc : 0;
 }
 
 struct read_team_of read_team_of_open(const struct statedb_view *view, struct span user,

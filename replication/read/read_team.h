@@ -14,9 +14,6 @@ struct statedb_view;
 int read_team(const struct statedb_view *view, const char *name, Store__TeamRow **ret_row);
 
 /* Teams after a name (SPAN_NONE: from the first), in byte order. */
-typedef bool (*read_team_fn)(struct span name, const Store__TeamRow *row, void *arg);
-int read_team_list(const struct statedb_view *view, struct span after, read_team_fn each,
-                   void *arg);
 struct read_team_list {
     struct read_cursor cursor;
     struct span name;
@@ -27,9 +24,6 @@ struct read_team_list read_team_list_open(const struct statedb_view *view, struc
 bool read_team_list_next(struct read_team_list *it);
 
 /* Users of a team after a name (SPAN_NONE: from the first), in byte order. */
-typedef bool (*read_team_name_fn)(struct span name, void *arg);
-int read_team_users(const struct statedb_view *view, const char *team, struct span after,
-                    read_team_name_fn each, void *arg);
 struct read_team_users {
     struct read_cursor cursor;
     struct span user;
@@ -39,8 +33,6 @@ struct read_team_users read_team_users_open(const struct statedb_view *view, con
 bool read_team_users_next(struct read_team_users *it);
 
 /* The rooms that have the team as a member, in byte order. */
-int read_team_rooms(const struct statedb_view *view, const char *team, read_team_name_fn each,
-                    void *arg);
 struct read_team_rooms {
     struct read_cursor cursor;
     struct span room;
@@ -50,8 +42,6 @@ struct read_team_rooms read_team_rooms_open(const struct statedb_view *view, con
 bool read_team_rooms_next(struct read_team_rooms *it);
 
 /* The teams of a user. */
-int read_team_of(const struct statedb_view *view, struct span user, read_team_name_fn each,
-                 void *arg);
 struct read_team_of {
     struct read_cursor cursor;
     const Store__CountersRow *row;

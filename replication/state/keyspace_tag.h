@@ -150,19 +150,3 @@ enum keyspace_room { KEYSPACE_ROOM_TAGS(KEYSPACE_TAG_CONSTANT) };
     X(KEYSPACE_PROBE_VALUE, 'v')                                                               \
     X(KEYSPACE_PROBE_COUNT, 'n') /* name: empty */
 enum keyspace_probe { KEYSPACE_PROBE_TAGS(KEYSPACE_TAG_CONSTANT) };
-
-/* Former names, until their last users are converted. */
-#include "replication/raft/level.h"
-#define APPLY_TEAM_LINK_LEVEL       LEVEL_TEAM_LINKS
-#define READ_HISTORY_LEVEL          LEVEL_IMPORTED_HISTORY
-#define READ_SOURCE_LEVEL           LEVEL_MIGRATION_SOURCES
-#define READ_TIME_LEVEL             LEVEL_TIME
-#define READ_OBJECT_ROW             KEYSPACE_OBJECT_ROW
-#define READ_OBJECT_UNIQUE          KEYSPACE_OBJECT_UNIQUE
-#define READ_CONTACT_GROUP_MEMBERS  KEYSPACE_CONTACT_GROUP_MEMBERS
-#define READ_CONTACT_GROUP_WATCHERS KEYSPACE_CONTACT_GROUP_WATCHERS
-#define READ_PEER_ENTRY             KEYSPACE_PEER_ENTRY
-#define READ_PEER_HOME              KEYSPACE_PEER_HOME
-#define READ_SOURCE_USER            KEYSPACE_SOURCE_USER
-#define READ_SOURCE_CONTACTS        KEYSPACE_SOURCE_CONTACTS
-#define READ_SOURCE_CONTACT         KEYSPACE_SOURCE_CONTACT

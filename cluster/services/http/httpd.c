@@ -497,7 +497,7 @@ static void httpd_admit(struct httpd *server, int fd, const struct sockaddr_stor
     c->server = server;
     c->origin.peer = *peer;
     cidr_address(peer, c->client_network);
-    cidr_customer(c->client_network);
+    cidr_client_network(c->client_network);
     if (!httpd_count_address(server, c->client_network, is_shared))
         (void)close(fd);
     else if (httpd_connection_start(c, fd) == 0)

@@ -103,7 +103,7 @@ bool login_record_add(struct login_record *record, const struct login_record_ent
                                                                     : RECORD_SUCCESSES];
     uint8_t network[CIDR_ADDRESS_SIZE];
     memcpy(network, entry->address, sizeof(network));
-    cidr_customer(network);
+    cidr_client_network(network);
     const char *key = entry->account_id ? entry->account_id : entry->account;
     struct record_group *group =
         record_group_of(kind, is_known ? span_text(key) : span_of(network, sizeof(network)));

@@ -56,7 +56,7 @@ struct im_worker {
     struct hashmap users;    /* bare JID to struct user */
     struct hashmap sessions; /* id to struct session, while it can be resumed */
     struct hashmap copies;   /* id to struct live_session: mirrors of other nodes' sessions */
-    struct hashmap remote_domains; /* domain to struct remote_domain_place (remote_domain.h) */
+    struct hashmap remote_places;  /* domain to struct remote_domain_place (remote_domain.h) */
     struct hashmap remote_domains; /* reachable remote domains (remote_presence.h) */
     struct hashmap peers;          /* peer cluster id to its presence (remote_peer.h) */
     bool has_lost_remote_contact;  /* some of that presence may have to be withdrawn */

@@ -57,7 +57,7 @@ static void remote_domain_hand(void *arg, const struct packet *p);
 
 static struct remote_domain_place *remote_domain_place(struct im_worker *w, struct span domain)
 {
-    struct remote_domain_place *place = hashmap_find(&w->remote_domains, domain);
+    struct remote_domain_place *place = hashmap_find(&w->remote_places, domain);
     if (!place) {
         place = mem_zeroed(1, sizeof(*place));
         place->domain = mem_text(domain.ptr, domain.size);
@@ -68,7 +68,7 @@ static struct remote_domain_place *remote_domain_place(struct im_worker *w, stru
         remote_outbox_open(&place->queue, w, place->domain);
         place->queue.hand = remote_domain_hand;
         place->queue.arg = place;
-        (void)hashmap_set(&w->remote_domains, span_text(place->domain), place);
+        (void)hashmap_set(&w->remote_places, span_text(place->domain), place);
     }
     return place;
 }
@@ -97,7 +97,7 @@ static void remote_domain_notify_place(struct im_worker *w, uint64_t to,
 void remote_domain_notify(struct im_worker *w, uint64_t to)
 {
     void *value = NULL;
-    for (size_t position = 0; hashmap_next(&w->remote_domains, &position, NULL, &value);)
+    for (size_t position = 0; hashmap_next(&w->remote_places, &position, NULL, &value);)
         remote_domain_notify_place(w, to, value);
 }
 
@@ -118,7 +118,7 @@ uint64_t remote_domain_where(const struct im_worker *w, struct span address)
 {
     char key[IM_PEER_KEY_SIZE];
     const struct remote_domain_place *place =
-        hashmap_find(&w->remote_domains, im_actor(w->im, address, key));
+        hashmap_find(&w->remote_places, im_actor(w->im, address, key));
     return place ? remote_domain_node(w, place) : 0;
 }
 
@@ -147,7 +147,7 @@ static void remote_domain_changed(struct im_worker *w, struct remote_domain_plac
 void remote_domain_peers_changed(struct im_worker *w)
 {
     void *value = NULL;
-    for (size_t position = 0; hashmap_next(&w->remote_domains, &position, NULL, &value);)
+    for (size_t position = 0; hashmap_next(&w->remote_places, &position, NULL, &value);)
         remote_domain_changed(w, value, 0);
 }
 
@@ -243,7 +243,7 @@ void remote_domain_take(struct im_worker *w, struct span to, const struct actor_
     const struct span domain = im_actor(w->im, to, key);
     /* Allocate no state for a domain that is not configured. */
     const bool is_known =
-        hashmap_find(&w->remote_domains, domain) || im_realm(w->im, to) != ROUTING_ELSEWHERE;
+        hashmap_find(&w->remote_places, domain) || im_realm(w->im, to) != ROUTING_ELSEWHERE;
     struct remote_domain_place *place = is_known ? remote_domain_place(w, domain) : NULL;
     if (!place && n->kind == ACTOR_MSG_PACKET)
         delivery_bounce(w, n->packet, "remote-server-not-found");
@@ -272,7 +272,7 @@ void remote_domain_row(struct im_worker *w, uint64_t index, const Store__FeedRow
                        const Store__MessageRow *message)
 {
     struct remote_domain_place *place =
-        hashmap_find(&w->remote_domains, routing_domain(span_text(row->user)));
+        hashmap_find(&w->remote_places, routing_domain(span_text(row->user)));
     if (!place || !place->is_serving)
         return;
     struct packet *p = message ? packet_of_row(message, index) : NULL;
@@ -308,7 +308,7 @@ void remote_domain_show(struct im_worker *w, uint64_t peer, const Peering__Prese
 {
     char key[IM_PEER_KEY_SIZE];
     const struct remote_domain_place *place =
-        hashmap_find(&w->remote_domains, im_peer_key(peer, key));
+        hashmap_find(&w->remote_places, im_peer_key(peer, key));
 
     if (place && place->here && place->here->frontend->received)
         place->here->frontend->received(place->here->arg, presence);
@@ -442,18 +442,18 @@ void remote_domain_close(struct remote_domain *g)
 void remote_domain_stop(struct im_worker *w)
 {
     void *value = NULL;
-    for (size_t position = 0; hashmap_next(&w->remote_domains, &position, NULL, &value);)
+    for (size_t position = 0; hashmap_next(&w->remote_places, &position, NULL, &value);)
         remote_outbox_done(&((struct remote_domain_place *)value)->queue);
 }
 
 void remote_domain_done(struct im_worker *w)
 {
     void *value = NULL;
-    for (size_t position = 0; hashmap_next(&w->remote_domains, &position, NULL, &value);) {
+    for (size_t position = 0; hashmap_next(&w->remote_places, &position, NULL, &value);) {
         struct remote_domain_place *place = value;
         assert(!place->here);
         free(place->domain);
         free(place);
     }
-    hashmap_done(&w->remote_domains);
+    hashmap_done(&w->remote_places);
 }

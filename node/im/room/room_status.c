@@ -19,19 +19,10 @@
 #include "replication/commit_interest.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/read_room.h"
 
 enum { ROOM_STATUS_RETRY_MS = 1000 };
-
-static void room_status_free_occupant(Store__RoomOccupantRow **row)
-{
-    store__room_occupant_row__free_unpacked(*row, NULL);
-}
-
-static void room_status_free_room(Store__RoomRow **row)
-{
-    store__room_row__free_unpacked(*row, NULL);
-}
 
 static struct span room_status_bytes(ProtobufCBinaryData bytes)
 {
@@ -74,7 +65,7 @@ static bool room_status_is_overtaken(const struct im_worker *w, const struct act
 void room_status_deliver(struct im_worker *w, const struct actor_msg *msg)
 {
     const struct occupancy_room *room = occupancy_find_room(w, msg->packet->room);
-    CLEANUP(room_status_free_occupant) Store__RoomOccupantRow *row = NULL;
+    READ_OWNED Store__RoomOccupantRow *row = NULL;
     struct packet fields = *msg->packet;
 
     if (!room ||
@@ -192,8 +183,8 @@ static bool room_status_show(struct session *s, uint64_t n, struct span room,
 
 static void room_status_refresh_one(struct session *s, const struct occupancy *at)
 {
-    CLEANUP(room_status_free_occupant) Store__RoomOccupantRow *row = NULL;
-    CLEANUP(room_status_free_room) Store__RoomRow *stored = NULL;
+    READ_OWNED Store__RoomOccupantRow *row = NULL;
+    READ_OWNED Store__RoomRow *stored = NULL;
     struct im_worker *w = s->worker;
     const struct span room = span_text(at->room->name), id = session_info_id(s);
 
@@ -249,7 +240,7 @@ static bool room_status_is_from_former_owner(const struct im_worker *w, struct s
 /* A stanza that the client resends after a resumption may be older than the row. */
 void room_status_publish(struct session *s, const struct actor_msg *msg)
 {
-    CLEANUP(room_status_free_occupant) Store__RoomOccupantRow *row = NULL;
+    READ_OWNED Store__RoomOccupantRow *row = NULL;
     struct im_worker *w = s->worker;
     struct packet *p = msg->packet;
     const struct occupancy *at = occupancy_find(s, p->room);
@@ -274,7 +265,7 @@ void room_status_publish(struct session *s, const struct actor_msg *msg)
 
 void room_status_receive(struct im_worker *w, const Live__Note *note)
 {
-    CLEANUP(room_status_free_occupant) Store__RoomOccupantRow *row = NULL;
+    READ_OWNED Store__RoomOccupantRow *row = NULL;
     const Live__RoomStatus *m = note->room_status;
     const struct span id = span_of(m->session_id.data, m->session_id.len);
     const struct span room = span_text(m->room);
@@ -337,8 +328,8 @@ static void room_status_put(struct session *s, uint64_t n, struct packet *p, siz
 
 bool room_status_set(struct session *s, uint64_t n, struct span room, struct span body)
 {
-    CLEANUP(room_status_free_room) Store__RoomRow *row = NULL;
-    CLEANUP(room_status_free_occupant) Store__RoomOccupantRow *own = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomOccupantRow *own = NULL;
     struct im_worker *w = s->worker;
 
     if (!w->has_level_3 || body.size > ROOM_STATUS_SIZE_MAX || room_status_is_unsettled(s) ||
@@ -362,7 +353,7 @@ bool room_status_set(struct session *s, uint64_t n, struct span room, struct spa
 
 bool room_status_send(struct session *s, uint64_t n, struct packet *p, bool is_state)
 {
-    CLEANUP(room_status_free_room) Store__RoomRow *row = NULL;
+    READ_OWNED Store__RoomRow *row = NULL;
     const struct im_worker *w = s->worker;
     const struct occupancy *at = occupancy_find(s, p->room);
 

@@ -376,7 +376,7 @@ static bool feed_wants(uint64_t index, struct span from, struct span to, void *a
     struct im_worker *w = walk->worker;
     return feed_has_sessions(w, to) || feed_has_sessions(w, from) ||
            (w->unreached.is_leading && im_worker_of(w->im, to) == w) ||
-           hashmap_find(&w->remote_domains, routing_domain(to)) ||
+           hashmap_find(&w->remote_places, routing_domain(to)) ||
            !feed_walk_advance(walk, index);
 }
 

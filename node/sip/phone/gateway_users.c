@@ -198,18 +198,6 @@ static void gateway_users_nodes_changed(void *arg)
     gateway_users_queue_all(arg, false, false);
 }
 
-static bool gateway_users_take_listed(const void *object, void *arg)
-{
-    const Admin__EndUser *entry = object;
-    struct gateway_users *g = arg;
-
-    if (directory_user_has_im(entry) && entry->address[0])
-        (void)gateway_user_of(g, span_text(entry->address));
-    strbuf_clear(&g->listed);
-    strbuf_add_text(&g->listed, entry->name);
-    return ++g->list_count < GATEWAY_LIST_USERS;
-}
-
 /* Adds the next users of the directory. */
 static void gateway_users_list(struct gateway_users *g)
 {
@@ -217,8 +205,15 @@ static void gateway_users_list(struct gateway_users *g)
 
     g->listed = (struct strbuf){0};
     g->list_count = 0;
-    (void)object_store_list(replica_view(g->context->replica), &kinds_directory_user, SPAN(""),
-                            strbuf_span(&after), gateway_users_take_listed, g);
+    OBJECT_EACH_FROM (kinds_directory_user, entry, replica_view(g->context->replica), SPAN(""),
+                      strbuf_span(&after), NULL) {
+        if (directory_user_has_im(entry) && entry->address[0])
+            (void)gateway_user_of(g, span_text(entry->address));
+        strbuf_clear(&g->listed);
+        strbuf_add_text(&g->listed, entry->name);
+        if (++g->list_count >= GATEWAY_LIST_USERS)
+            break;
+    }
     g->is_listing = g->list_count == GATEWAY_LIST_USERS;
     if (!g->is_listing)
         strbuf_done(&g->listed);

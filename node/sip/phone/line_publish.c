@@ -295,38 +295,26 @@ static void line_publish_handle(struct sip_incoming *request, void *state)
     presence_state_unref(c.calls);
 }
 
-struct dead_source {
-    struct span name;
-    struct object_batch batch;
-    size_t count;
-};
-
-static bool line_publish_end_call(const void *object, void *arg)
-{
-    const Admin__LineState *state = object;
-    struct dead_source *dead = arg;
-
-    if ((state->flags & LINE_PUBLISH_CALL) && span_is(dead->name, state->publisher)) {
-        phone_state_delete(&dead->batch, state);
-        dead->count++;
-    }
-    return !object_batch_is_full(&dead->batch);
-}
-
 /* A PBX is named by its address here, so a source has one server. */
 static void line_publish_source_died(void *arg, struct span name, uint64_t server)
 {
     (void)server;
     const struct line_publisher *publisher = arg;
     struct replica *replica = publisher->context->replica;
-    struct dead_source dead = {.name = name};
+    struct object_batch batch = {0};
+    size_t count = 0;
 
-    (void)object_store_list(replica_view(replica), &kinds_phone_line_state, SPAN(""), SPAN(""),
-                            line_publish_end_call, &dead);
-    if (dead.count > 0)
-        commit_send(publisher->context->replica, publisher->context->loop,
-                    object_batch_command(&dead.batch), NULL, NULL);
-    object_batch_done(&dead.batch);
+    OBJECT_EACH (kinds_phone_line_state, state, replica_view(replica), NULL) {
+        if ((state->flags & LINE_PUBLISH_CALL) && span_is(name, state->publisher)) {
+            phone_state_delete(&batch, state);
+            count++;
+        }
+        if (object_batch_is_full(&batch))
+            break;
+    }
+    if (count > 0)
+        commit_send(replica, publisher->context->loop, object_batch_command(&batch), NULL, NULL);
+    object_batch_done(&batch);
 }
 
 static void *line_publish_open(struct sip_context *context)

@@ -34,24 +34,6 @@ static uint64_t line_flags_get(const struct line_flags *flags, struct span uuid)
     return value ? *value : 0;
 }
 
-static bool line_flags_add(const void *object, void *arg)
-{
-    const Admin__LineState *state = object;
-    const struct span uuid = span_of(state->name, strcspn(state->name, "/"));
-    struct line_flags *flags = arg;
-
-    if (!state->flags || (state->expires_us && state->expires_us <= flags->now_us))
-        return true;
-    if (state->expires_us && state->expires_us < flags->next_expiry_us)
-        flags->next_expiry_us = state->expires_us;
-    uint64_t *value = arena_zeroed(&flags->arena, sizeof(*value));
-    *value = state->flags | line_flags_get(flags, uuid);
-    if (state->calls.len)
-        *value += hashmap_hash(span_of(state->calls.data, state->calls.len)) << 32;
-    (void)hashmap_set(&flags->by_uuid, uuid, value);
-    return true;
-}
-
 static void line_flags_done(struct line_flags *flags)
 {
     hashmap_done(&flags->by_uuid);
@@ -84,8 +66,19 @@ static void watch_read_states(struct line_watch *watch, bool is_reported)
     CLEANUP(line_flags_done) struct line_flags former = watch->flags;
 
     watch->flags = (struct line_flags){.now_us = wallclock_us(), .next_expiry_us = UINT64_MAX};
-    (void)object_store_list(replica_view(watch->context->replica), &kinds_phone_line_state,
-                            SPAN(""), SPAN(""), line_flags_add, &watch->flags);
+    OBJECT_EACH (kinds_phone_line_state, state, replica_view(watch->context->replica), NULL) {
+        const struct span uuid = span_of(state->name, strcspn(state->name, "/"));
+
+        if (!state->flags || (state->expires_us && state->expires_us <= watch->flags.now_us))
+            continue;
+        if (state->expires_us && state->expires_us < watch->flags.next_expiry_us)
+            watch->flags.next_expiry_us = state->expires_us;
+        uint64_t *value = arena_zeroed(&watch->flags.arena, sizeof(*value));
+        *value = state->flags | line_flags_get(&watch->flags, uuid);
+        if (state->calls.len)
+            *value += hashmap_hash(span_of(state->calls.data, state->calls.len)) << 32;
+        (void)hashmap_set(&watch->flags.by_uuid, uuid, value);
+    }
     if (!is_reported)
         return;
     watch_report_lines(watch, &watch->flags, &former, true);

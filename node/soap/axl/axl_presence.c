@@ -16,13 +16,6 @@ static void presence_get_version(struct axl_call *call)
     axl_call_finish(call);
 }
 
-static bool presence_add_telephony_server(const void *object, void *arg)
-{
-    const Admin__TelephonyCluster *cluster = object;
-    xml_builder_leaf(arg, "servername", cluster->address);
-    return true;
-}
-
 /* A central cluster knows its telephony clusters only by their publishers. */
 static void presence_get_cluster(struct axl_call *call)
 {
@@ -41,8 +34,9 @@ static void presence_get_cluster(struct axl_call *call)
     xml_builder_open(out, "cucmservernames");
     for (size_t i = 0; !is_central && i < servers->topology.count; i++)
         xml_builder_leaf(out, "servername", servers->topology.nodes[i].address);
-    const int rc = object_store_list(axl_call_view(call), &kinds_telephony_cluster, SPAN(""),
-                                     SPAN(""), presence_add_telephony_server, out);
+    int rc = 0;
+    OBJECT_EACH (kinds_telephony_cluster, cluster, axl_call_view(call), &rc)
+        xml_builder_leaf(out, "servername", cluster->address);
     if (rc < 0)
         axl_call_fail_store(call, rc);
     else

@@ -118,58 +118,46 @@ int axl_sql_system_load_parameters(struct axl_sql_loader *l)
 
 /* ---- Configuration objects -------------------------------------------------------------- */
 
-static bool sql_add_profile(const void *object, void *arg)
-{
-    const Admin__ServiceProfile *p = object;
-    return AXL_SQL_ROW(arg, p->uuid, p->name, p->description, axl_sql_row_flag(p->is_default));
-}
-
 int axl_sql_system_load_profiles(struct axl_sql_loader *l)
 {
-    return object_store_list(l->source->view, &kinds_telephony_profile, SPAN(""), SPAN(""),
-                             sql_add_profile, l);
-}
-
-static bool sql_add_service(const void *object, void *arg)
-{
-    const Admin__UcService *s = object;
-    return AXL_SQL_ROW(arg, s->uuid, s->name, s->description, s->host,
-                       axl_sql_row_number(arg, s->port));
+    int rc = 0;
+    OBJECT_EACH (kinds_telephony_profile, p, l->source->view, &rc)
+        if (!AXL_SQL_ROW(l, p->uuid, p->name, p->description, axl_sql_row_flag(p->is_default)))
+            break;
+    return rc;
 }
 
 int axl_sql_system_load_services(struct axl_sql_loader *l)
 {
-    return object_store_list(l->source->view, &kinds_telephony_service, SPAN(""), SPAN(""),
-                             sql_add_service, l);
-}
-
-static bool sql_add_app_user(const void *object, void *arg)
-{
-    const Admin__AppUser *user = object;
-    return AXL_SQL_ROW(arg, user->uuid, user->name);
+    int rc = 0;
+    OBJECT_EACH (kinds_telephony_service, s, l->source->view, &rc)
+        if (!AXL_SQL_ROW(l, s->uuid, s->name, s->description, s->host,
+                         axl_sql_row_number(l, s->port)))
+            break;
+    return rc;
 }
 
 int axl_sql_system_load_app_users(struct axl_sql_loader *l)
 {
-    return object_store_list(l->source->view, &kinds_directory_app_user, SPAN(""), SPAN(""),
-                             sql_add_app_user, l);
+    int rc = 0;
+    OBJECT_EACH (kinds_directory_app_user, user, l->source->view, &rc)
+        if (!AXL_SQL_ROW(l, user->uuid, user->name))
+            break;
+    return rc;
 }
 
 /* ---- LDAP ------------------------------------------------------------------------------- */
 
-static bool sql_add_directory(const void *object, void *arg)
-{
-    const Admin__LdapDirectory *d = object;
-    return AXL_SQL_ROW(
-        arg, d->uuid, d->name, d->bind_dn, d->search_base,
-        axl_sql_row_foreign_key(arg, &kinds_ldap_filter, d->filter),
-        axl_sql_row_foreign_key(arg, &kinds_directory_template, d->feature_group_template));
-}
-
 int axl_sql_system_load_directories(struct axl_sql_loader *l)
 {
-    return object_store_list(l->source->view, &kinds_ldap_directory, SPAN(""), SPAN(""),
-                             sql_add_directory, l);
+    int rc = 0;
+    OBJECT_EACH (kinds_ldap_directory, d, l->source->view, &rc)
+        if (!AXL_SQL_ROW(l, d->uuid, d->name, d->bind_dn, d->search_base,
+                         axl_sql_row_foreign_key(l, &kinds_ldap_filter, d->filter),
+                         axl_sql_row_foreign_key(l, &kinds_directory_template,
+                                                 d->feature_group_template)))
+            break;
+    return rc;
 }
 
 int axl_sql_system_load_authentication(struct axl_sql_loader *l)
@@ -208,21 +196,19 @@ int axl_sql_system_load_user_groups(struct axl_sql_loader *l)
     return 0;
 }
 
-static bool sql_add_app_user_groups(const void *object, void *arg)
-{
-    struct axl_sql_loader *l = arg;
-    const Admin__AppUser *user = object;
-    for (size_t i = 0; i < user->n_roles; i++) {
-        const struct axl_access_group *g = axl_access_find(user->roles[i]);
-        if (g)
-            (void)AXL_SQL_ROW(l, axl_sql_row_derived_key(l, user->uuid, g->name), user->uuid,
-                              axl_sql_row_derived_key(l, AXL_ACCESS_UUID_TYPE, g->name));
-    }
-    return l->rc == SQLITE_OK;
-}
-
 int axl_sql_system_load_app_user_groups(struct axl_sql_loader *l)
 {
-    return object_store_list(l->source->view, &kinds_directory_app_user, SPAN(""), SPAN(""),
-                             sql_add_app_user_groups, l);
+    int rc = 0;
+    OBJECT_EACH (kinds_directory_app_user, user, l->source->view, &rc) {
+        for (size_t i = 0; i < user->n_roles; i++) {
+            const struct axl_access_group *g = axl_access_find(user->roles[i]);
+            if (g)
+                (void)AXL_SQL_ROW(l, axl_sql_row_derived_key(l, user->uuid, g->name),
+                                  user->uuid,
+                                  axl_sql_row_derived_key(l, AXL_ACCESS_UUID_TYPE, g->name));
+        }
+        if (l->rc != SQLITE_OK)
+            break;
+    }
+    return rc;
 }

@@ -11,6 +11,7 @@
 #include "node/soap/epas/epas_list.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/read_peer.h"
 
 /* Limit on group renames and deletions per request; each reads the whole roster. */
@@ -18,12 +19,6 @@ enum { CONTACTS_GROUP_CHANGES_MAX = 50 };
 
 static const struct epas_status contacts_unreadable = {EPAS_UNAVAILABLE,
                                                        "The store cannot be read"};
-
-static void contacts_free_row(Store__RosterRow **row)
-{
-    if (*row)
-        store__roster_row__free_unpacked(*row, NULL);
-}
 
 static bool contacts_has_group(const Store__RosterRow *row, const char *group)
 {
@@ -116,7 +111,7 @@ static void contacts_describe(struct epas_call *call, const struct epas_entry *e
 
 static void contacts_plan_add(struct epas_call *call, struct epas_entry *entry)
 {
-    CLEANUP(contacts_free_row) Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     Admin__EndUser *user = NULL;
     if (!contacts_read(call, entry, &row))
         return;
@@ -145,7 +140,7 @@ static void contacts_plan_add(struct epas_call *call, struct epas_entry *entry)
 /* A contact that is in no other group leaves the roster. */
 static void contacts_plan_delete(struct epas_call *call, struct epas_entry *entry)
 {
-    CLEANUP(contacts_free_row) Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     const char *group = epas_call_attribute(call, entry->parent, "name");
     if (!contacts_read(call, entry, &row) ||
         contacts_refuse_supplied(call, entry, span_text(entry->address), group))
@@ -165,7 +160,7 @@ static void contacts_plan_delete(struct epas_call *call, struct epas_entry *entr
 
 static void contacts_plan_nickname(struct epas_call *call, struct epas_entry *entry)
 {
-    CLEANUP(contacts_free_row) Store__RosterRow *row = NULL;
+    READ_OWNED Store__RosterRow *row = NULL;
     if (!contacts_read(call, entry, &row))
         return;
     if (row)

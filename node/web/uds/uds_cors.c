@@ -9,23 +9,6 @@
 
 #define CORS_SCHEME "https://"
 
-struct cors_search {
-    struct span origin;
-    bool is_found;
-};
-
-static bool cors_look_at_client(const void *object, void *arg)
-{
-    const Admin__OauthClient *client = object;
-    struct cors_search *search = arg;
-    for (size_t i = 0; i < client->n_redirect_uris; i++) {
-        const struct span uri = span_text(client->redirect_uris[i]);
-        search->is_found |= span_has_prefix(uri, search->origin) &&
-                            span_has_prefix(span_from(uri, search->origin.size), SPAN("/"));
-    }
-    return !search->is_found;
-}
-
 /* The host of "HOST[:PORT]"; an IPv6 address loses its brackets. */
 static struct span cors_host(struct span authority)
 {
@@ -37,7 +20,6 @@ static struct span cors_host(struct span authority)
 static bool cors_is_allowed(struct http_msg *m, const struct statedb_view *view,
                             struct span origin)
 {
-    struct cors_search search = {.origin = origin};
     struct topology topology;
     if (!span_has_prefix(origin, SPAN(CORS_SCHEME)))
         return false;
@@ -49,9 +31,15 @@ static bool cors_is_allowed(struct http_msg *m, const struct statedb_view *view,
     for (size_t i = 0; i < topology.count; i++)
         if (span_is(host, topology.nodes[i].address))
             return true;
-    (void)object_store_list(view, &kinds_oauth_client, SPAN(""), SPAN(""), cors_look_at_client,
-                            &search);
-    return search.is_found;
+    OBJECT_EACH (kinds_oauth_client, client, view, NULL) {
+        for (size_t i = 0; i < client->n_redirect_uris; i++) {
+            const struct span uri = span_text(client->redirect_uris[i]);
+            if (span_has_prefix(uri, origin) &&
+                span_has_prefix(span_from(uri, origin.size), SPAN("/")))
+                return true;
+        }
+    }
+    return false;
 }
 
 void uds_cors_allow(struct httpd_request *request, const struct web_context *context)

@@ -54,15 +54,6 @@ static void chat_add_host(struct chat_hosts *hosts, const char *name, unsigned p
     hosts->at[hosts->count++].port = port;
 }
 
-static bool chat_add_service(const void *object, void *arg)
-{
-    const Admin__UcService *service = object;
-    struct chat_site *site = arg;
-    if (strcmp(service->service_type, kinds_telephony_sections[0].type) == 0)
-        chat_add_host(&site->nodes, service->host, site->services_port, site->arena);
-    return true;
-}
-
 /* Returns its port, or 0 if the URL is empty. */
 static unsigned chat_add_url(struct chat_hosts *hosts, const char *url, struct arena *arena)
 {
@@ -129,8 +120,10 @@ static int chat_read_site(const struct c2s_config *config, const struct sockaddr
         chat_add_host(&ret_site->edge, edge->host, edge->https_port, arena);
         return 0;
     }
-    rc = object_store_list(view, &kinds_telephony_service, SPAN(""), SPAN(""), chat_add_service,
-                           ret_site);
+    OBJECT_EACH (kinds_telephony_service, service, view, &rc)
+        if (strcmp(service->service_type, kinds_telephony_sections[0].type) == 0)
+            chat_add_host(&ret_site->nodes, service->host, ret_site->services_port,
+                          ret_site->arena);
     for (size_t i = 0; i < topology.count; i++) {
         CLEANUP(strbuf_done) struct strbuf name = {0};
         redirect_host(topology.nodes[i].name, topology.nodes[i].address, config->domain, &name);

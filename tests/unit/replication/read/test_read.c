@@ -81,6 +81,12 @@ static void rows_that_cannot_be_read_are_an_error(void **state)
     READ_EACH (read_users, it, store_view(&s), SPAN_NONE, 10, &rc)
         add_user(&out, it.user);
     assert_int_equal(rc, ERR_CORRUPT);
+    assert_string_equal(out.data, "alice bob "); /* no row follows the failed one */
+
+    /* A loop that ends before that row succeeds. */
+    READ_EACH (read_users, it, store_view(&s), SPAN_NONE, 10, &rc)
+        break;
+    assert_int_equal(rc, 0);
 
     /* The applier also reports a corrupt row. */
     Store__UserPut c = STORE__USER_PUT__INIT;
