@@ -4,6 +4,7 @@
  * input is taken as the body of a command itself. Afterwards counters tell what is there,
  * nobody sees whom he may not see, and every inbox row has its message, which the feed
  * shows. */
+#include "replication/apply/refusal.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_team.h"
@@ -274,6 +275,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct program p = {data, data + size};
 
     fuzz_open();
+    fuzz_check_refusal(span_of(data, size));
     const struct store saved = store;
     store.batch = statedb_batch_begin(store.db);
     for (int i = 0; i < STEPS_MAX && p.pos < p.end; i++)

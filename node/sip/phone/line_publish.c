@@ -313,7 +313,8 @@ static void line_publish_source_died(void *arg, struct span name, uint64_t serve
             break;
     }
     if (count > 0)
-        commit_send(replica, publisher->context->loop, object_batch_command(&batch), NULL, NULL);
+        commit_send(replica, publisher->context->loop, object_batch_command(&batch), NULL,
+                    NULL);
     object_batch_done(&batch);
 }
 
