@@ -30,6 +30,7 @@ from browser import Browser
 from cases import case, expect, wait_for
 from debian_root import DebianRoot, host
 from clusterwork import Writer
+from manual import commands
 from server import (ADMIN_PORT, DOMAIN, PASSWORD, ROOT, START_LIMIT_S, Server, free_address,
                     make_authority, make_certificate, openssl)
 from signing_key import signing_key
@@ -324,10 +325,9 @@ def manual(page):
 
 def install_step(number):
     """The commands of a numbered section of install.md, as (machine, command)."""
-    section = re.search(rf"(?ms)^## {number}\. .*?(?=^## )", manual("start/install.md"))[0]
-    commands = re.findall(r"(?m)^    (\w+)\$ ((?:.*\\\n)*.*)", section)
-    expect(commands and not any(re.search(r"[|;&]", text) for _, text in commands), section)
-    return commands
+    found = commands(f"start/install.md#{number}.")
+    expect(not any(re.search(r"[|;&]", text) for _, text in found), found)
+    return [(machine, text.replace("example.com", DOMAIN)) for machine, text in found]
 
 
 def script_of(page):

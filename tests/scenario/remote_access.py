@@ -7,7 +7,6 @@ import base64
 import contextlib
 import functools
 import http.client
-import io
 import json
 import pathlib
 import re
@@ -68,11 +67,13 @@ def site():
            "--axl-password-stdin", "--ca-certificate", n1.pki / "ca.pem", stdin=login_of("axl")[1])
     tokens.wait_for_keys(n1)
     n2.ctl("edge", "show", "--consistent")
+    hosts = {"im1": n1, "im2": n2, "t1": t1}
     values = {"203.0.113.10": public, "192.0.2.5": source, "192.0.2.11": n1.address,
               "192.0.2.12": n2.address, "192.0.2.21": t1.address,
               "/etc/haproxy/edge.pem": make_bundle(n1.pki, "edge", f"IP:{public}"),
               "/etc/haproxy/inside-ca.pem": n1.pki / "ca.pem",
-              **{f"{name}.dc.example.com": DOMAIN for name in ("im1", "im2", "t1")}}
+              **{f"verifyhost {name}.dc.example.com": f"verifyhost {DOMAIN}" for name in hosts},
+              **{f"{name}.dc.example.com": node.address for name, node in hosts.items()}}
     config = write_example("haproxy.cfg", values, n1.folder)
     started.callback(Haproxy(config, public, 8443).close)
     return types.SimpleNamespace(
@@ -139,25 +140,10 @@ def address_seen(server, kind=tokens.Wire):
     return row["address"].rpartition(":")[0]
 
 
-class RemoteLogin(client_login.Login):
-    """A client as it behaves outside: it connects to nothing but the proxy."""
-
-    def request(self, url, body=None, headers=None):
-        parts = urlsplit(url)
-        if parts.hostname != site().public:
-            rest = url.split(parts.netloc, 1)[1]
-            url = f"https://{site().public}:8443{prefix(parts.hostname, parts.port)}{rest}"
-        return super().request(url, body, headers)
-
-    def xmpp_login(self, _, domain):
-        config = self.get_xml(edge_url("/get_edge_config/"))
-        return super().xmpp_login(config.findtext(".//xmppEdgeServer/server/address"), domain)
-
-
 def remote_login():
     s = site()
-    with contextlib.redirect_stdout(io.StringIO()):
-        RemoteLogin(*login_of("alice"), s.n1.pki / "ca.pem").run([s.t1.address])
+    login = client_login.RemoteLogin(s.public, DOMAIN, *login_of("alice"), s.n1.pki / "ca.pem")
+    login.run([s.t1.address])
 
 
 @case

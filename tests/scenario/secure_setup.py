@@ -5,7 +5,6 @@ bounds on callers that have no login or only a sender token."""
 
 import contextlib
 import functools
-import os
 import pathlib
 import re
 import subprocess
@@ -13,58 +12,19 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from cases import Skip, case, expect, wait_for
+import manual
+from cases import case, expect, wait_for
+from company_site import Site, a_record
+from machine import NodeMachine
 from provisioning import ctl_json, web_session
-from server import ADMIN_PORT, DOMAIN, ROOT, Server
+from server import ADMIN_PORT, DOMAIN, Server, make_certificate
 from wire import signed_in
 
 NOTES = {"passwords.length", "passwords.admin_length", "passwords.name", "security.directory",
          "security.destinations", "security.synced_fields", "security.vcard", "security.sip",
          "security.refresh", "security.senders"}
+BEHIND_NAT = "im1.cloud.example.com"
 to_close = contextlib.ExitStack()
-
-# Runs in namespaces of its own, where the machine's files stay as they are. The node ends with
-# the shell. A script takes the place of systemctl; clean_install.py has the real one.
-SETUP = r"""
-ip link set lo up
-mkdir upper work bin
-mount -t overlay overlay -o lowerdir=/etc,upperdir=upper,workdir=work /etc
-mount -t tmpfs tmpfs /run
-mount -t tmpfs tmpfs /var/lib
-mount -t tmpfs tmpfs "$(mkdir -p /etc/presenced; echo /etc/presenced)"
-mkdir -p /run/presenced/n1 /var/lib/presenced/n1
-sed -i '/^presenced:/d; $a presenced:x:0:0::/:/bin/false' /etc/passwd
-cat >bin/systemctl <<'END'
-#!/bin/sh
-[ -S /run/presenced/n1/admin.sock ] || presenced --config /etc/presenced/n1.yaml >node.log 2>&1 &
-timeout 60 sh -c 'until [ -S /run/presenced/n1/admin.sock ]; do sleep 0.1; done'
-END
-chmod +x bin/systemctl
-PATH=$PWD/bin:$BUILD:$PATH
-setup() {
-    echo "$1" | presencectl setup "$ADDRESS" --name n1 --site east --secure --cert "$PKI/n1.pem" \
-        --key "$PKI/n1.key" --domain "$DOMAIN" --admin alice --password-stdin 2>&1
-}
-ctl() { presencectl --socket /run/presenced/n1/admin.sock "$@" 2>&1; }
-empty() {
-    presencectl setup "$ADDRESS" --name n1 --site east --secure --cert "$PKI/n1.pem" \
-        --key "$PKI/n1.key" --for-restore 2>&1
-}
-empty
-ctl cluster status || true # degraded while the node is empty; the test reads why
-setup fourteen-chars || echo "first: $?"
-setup fifteen-letters
-empty || echo "not empty: $?"
-ctl check passwords security --strict
-echo short | ctl user add bob --password-stdin || true # must be refused; the test reads why
-ctl setting set password.length_min 6
-setup x
-ctl check passwords --strict || echo "strict: $?"
-curl -s -o /dev/null -w 'UDS: %{http_code}\n' --noproxy '*' --cacert "$PKI/ca.pem" --retry 30 \
-    --retry-all-errors "https://$ADDRESS:8443/cucm-uds/users"
-ss -Hlntu
-until ctl cluster status | grep east; do sleep 0.2; done
-"""
 
 
 @functools.cache
@@ -79,52 +39,54 @@ def request(method, port, path, token=None, **options):
             headers={"Authorization": f"Bearer {token}"} if token else {}, **options)
 
 
-def run_setup(script):
-    unshare = ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
-    if subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode:
-        raise Skip("needs root, for mount and network namespaces")
-    with contextlib.closing(Server()) as files:
-        done = subprocess.run(
-            [*unshare, "sh", "-ec", script], cwd=files.folder, capture_output=True, text=True,
-            timeout=300, check=False,
-            env={**os.environ, "BUILD": str(files.build), "PKI": str(files.pki),
-                 "ADDRESS": files.address, "DOMAIN": DOMAIN})
-    expect(done.returncode == 0, done.stdout, done.stderr)
-    return done
+@contextlib.contextmanager
+def new_machine(host):
+    """Yields it, and the beginning of its setup command."""
+    with contextlib.ExitStack() as stack:
+        site = Site(stack)
+        site.publish([a_record(BEHIND_NAT, "192.0.2.1")])
+        make_certificate(site.pki, "im1", "/CN=im1", f"subjectAltName=DNS:{host}")
+        yield (site.machine("im1", NodeMachine),
+               f"presencectl setup {host} --cert {site.pki}/im1.pem --key {site.pki}/im1.key")
+
+
+def prints(machine, command, status, *texts, password="fifteen-letters"):
+    output = machine.run(command, password, [status])
+    expect(all(text in output for text in texts), texts, "is not all in", output)
 
 
 @case
 def setup_behind_nat_needs_a_listen_address():
-    said = run_setup(SETUP.partition("setup() {")[0] + r"""
-echo "192.0.2.1 n1.$DOMAIN" >hosts
-mount --bind hosts /etc/hosts
-setup() {
-    echo fifteen-letters | presencectl setup "n1.$DOMAIN" --cert "$PKI/n1.pem" \
-        --key "$PKI/n1.key" --domain "$DOMAIN" --admin alice --password-stdin "$@" 2>&1
-}
-setup || echo "first: $?"
-setup --listen nowhere || echo "second: $?"
-setup --listen 0.0.0.0
-grep admin /etc/presenced/n1.yaml
-ss -Hlnt
-""").stdout
-    for text in ("192.0.2.1 is not an address of this machine", "setup --listen", "first: 1",
-                 "--listen is not an IP address", "second: 2", "log in as alice", "0.0.0.0:5222",
-                 "0.0.0.0:9443", "{public: true}", "127.0.0.1:5275"):
-        expect(text in said, text, "is missing in", said)
+    with new_machine(BEHIND_NAT) as (im1, setup):
+        setup += f" --domain {DOMAIN} --admin alice"
+        prints(im1, setup, 1, "192.0.2.1 is not an address of this machine", "setup --listen")
+        prints(im1, f"{setup} --listen nowhere", 2, "--listen is not an IP address")
+        prints(im1, f"{setup} --listen 0.0.0.0", 0, "log in as alice")
+        prints(im1, "grep admin /etc/presenced/im1.yaml", 0, "{public: true}")
+        prints(im1, "ss -Hlnt", 0, "0.0.0.0:5222", "0.0.0.0:9443", "127.0.0.1:5275")
 
 
 @case
 def setup_secure_gives_a_new_cluster_safe_values():
-    done = run_setup(SETUP)
-    rest = done.stdout
-    for text in ("n1 is running and empty", "not initialised", "at least 15 characters", "first: 1",
-                 "log in as alice", "already has a cluster", "not empty: 1", "checks passed",
-                 "at least 8 characters", "keeps its password", "fewer than 8", "strict: 4",
-                 "UDS: 401", ":5061", "east"):
-        expect(text in rest, text, "is missing in", done.stdout)
-        rest = rest.partition(text)[2]
-    expect(":5060" not in done.stdout, done.stdout)
+    with new_machine("im1.dc.example.com") as (im1, setup):
+        empty = f"{setup} --site east --secure --for-restore"
+        setup += f" --site east --secure --domain {DOMAIN} --admin alice"
+        prints(im1, empty, 0, "im1 is running and empty")
+        prints(im1, "presencectl cluster status", 4, "not initialised")
+        prints(im1, setup, 1, "at least 15 characters", password="fourteen-chars")
+        prints(im1, setup, 0, "log in as alice")
+        prints(im1, empty, 1, "already has a cluster")
+        prints(im1, "presencectl check passwords security --strict", 0, "checks passed")
+        prints(im1, "presencectl setting get presence.temporary", 0, "false")
+        prints(im1, "presencectl user add bob", 1, "at least 8 characters", password="short")
+        im1.ctl("setting", "set", "password.length_min", 6)
+        prints(im1, setup, 0, "keeps its password", password="x")
+        prints(im1, "presencectl check passwords --strict", 4, "fewer than 8")
+        prints(im1, "curl -s -o /dev/null -w '%{http_code}' --cacert ca.pem --retry 30 "
+               "--retry-all-errors https://im1.dc.example.com:8443/cucm-uds/users", 0, "401")
+        ports = im1.run("ss -Hlntu")
+        expect(":5061 " in ports and ":5060 " not in ports, ports)
+        wait_for("site", lambda: "east" in im1.ctl("cluster", "status", may_fail=True).stdout, 60)
 
 
 @case
@@ -176,8 +138,8 @@ def check_notes_each_weak_value_with_its_fix():
 
 @case
 def the_manuals_recommended_values_are_noted_and_applied():
-    page = (ROOT / "docs/start/install.md").read_text().partition("### Recommended values")[2]
-    table = dict(re.findall(r"^\| `(\S+)` \| `(\S+)` \|", page.partition("\n#")[0], re.MULTILINE))
+    page = manual.section("start/install.md#Recommended values")
+    table = dict(re.findall(r"^\| `(\S+)` \| `(\S+)` \|", page, re.MULTILINE))
     with contextlib.closing(Server()) as old:
         def noted():
             found = ctl_json(old, "check", "recommended", "--strict")["findings"]

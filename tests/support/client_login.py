@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A client's login from UDS to XMPP, whose requests a subclass can send through an edge proxy."""
+"""A client's login from UDS to XMPP, directly or through an edge proxy."""
 import base64
 import hashlib
 import http.client
@@ -27,7 +27,7 @@ class Refused(Exception):
 
 
 def show(step: str, text: str) -> None:
-    print(f"{step:17} {text}", flush=True)
+    print(f"# {step:17} {text}", flush=True)
 
 
 def url_of(host: str, path: str) -> str:
@@ -86,6 +86,7 @@ class Login:
         self.user, self.password = user, password
         self.tls = ssl.create_default_context(cafile=ca_file)
         self.token = ""
+        self.client = {"client_id": CLIENT_ID, "redirect_uri": REDIRECT_URI}
 
     def request(self, url: str, body: str | None = None,
                 headers: dict[str, str] | None = None) -> tuple[bytes, str]:
@@ -129,7 +130,7 @@ class Login:
         digest = hashlib.sha256(verifier.encode()).digest()
         challenge = base64.urlsafe_b64encode(digest).rstrip(b"=")
         basic = base64.b64encode(f"{self.user}:{self.password}".encode()).decode()
-        client = {"client_id": CLIENT_ID, "redirect_uri": REDIRECT_URI}
+        client = self.client
         query = urlencode({**client, "response_type": "code", "state": state,
                            "code_challenge": challenge, "code_challenge_method": "S256"})
         _, location = self.request(f"{server['authorization_endpoint']}?{query}",
@@ -207,4 +208,28 @@ class Login:
             "6 XMPP", order, lambda host: self.xmpp_login(host, config["Presence.Domain"]))
         show("6 XMPP", f"OAUTHBEARER at {host} as {jid}; contacts: {', '.join(contacts) or 'none'}")
         self.soap(soap_host, f"<logout xmlns='{EPAS_NS}'/>", key)
-        print(f"Login succeeded: {jid.partition('/')[0]} at {host}")
+        print(f"# Login succeeded: {jid.partition('/')[0]} at {host}")
+
+
+class RemoteLogin(Login):
+    """A client outside, which connects to nothing but the edge proxy."""
+
+    def __init__(self, edge: str, domain: str, user: str, password: str, ca_file: str) -> None:
+        super().__init__(user, password, ca_file)
+        self.edge, self.domain = edge, domain
+
+    def edge_url(self, target: str, path: str) -> str:
+        prefix = base64.b64encode(target.encode()).decode().rstrip("=")
+        return url_of(self.edge, f"/{prefix}{path}")
+
+    def request(self, url: str, body: str | None = None,
+                headers: dict[str, str] | None = None) -> tuple[bytes, str]:
+        parts = urlsplit(url)
+        if parts.hostname != self.edge:
+            url = self.edge_url(f"{self.domain}/https/{parts.hostname}/{parts.port}",
+                                url.split(parts.netloc, 1)[1])
+        return super().request(url, body, headers)
+
+    def xmpp_login(self, host: str, domain: str) -> tuple[str, list[str]]:
+        config = self.get_xml(self.edge_url(self.domain, "/get_edge_config/"))
+        return super().xmpp_login(text_at(config, ".//xmppEdgeServer/server/address"), domain)

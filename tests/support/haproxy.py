@@ -13,7 +13,7 @@ from server import ROOT, make_certificate
 
 def make_bundle(pki, name, names):
     """A certificate and its key in one file, as HAProxy wants them."""
-    make_certificate(pki, name, f"/CN={name}", f"subjectAltName={names}")
+    make_certificate(pki, name, f"/CN={name}", f"subjectAltName={names}", days=90)
     bundle = pki / f"{name}-bundle.pem"
     bundle.write_text((pki / f"{name}.pem").read_text() + (pki / f"{name}.key").read_text())
     return bundle

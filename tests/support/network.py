@@ -94,10 +94,10 @@ class Network:
     def at(place, *command, stdin=None):
         return run("ip", "netns", "exec", place, *command, stdin=stdin)
 
-    def join(self, name):
+    def join(self, name, address=None):
         """A new namespace on the bridge; returns its address."""
         number = len(self.places) + 1
-        place, address = self.make(name), f"{NET}{number}"
+        place, address = self.make(name), address or f"{NET}{number}"
         run("ip", "-netns", self.bridge, "link", "add", f"to{number}", "type", "veth", "peer",
             "name", "eth0", "netns", place)
         run("ip", "-netns", self.bridge, "link", "set", f"to{number}", "master", "hub", "up")

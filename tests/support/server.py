@@ -48,10 +48,10 @@ def openssl(*arguments):
     subprocess.run(["openssl", *map(str, arguments)], check=True, capture_output=True)
 
 
-def make_authority(folder):
+def make_authority(folder, days=2):
     folder.mkdir(parents=True, exist_ok=True)
     openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-            "-days", 2, "-subj", "/CN=test authority", "-keyout", folder / "ca.key",
+            "-days", days, "-subj", "/CN=test authority", "-keyout", folder / "ca.key",
             "-out", folder / "ca.pem", "-addext", "basicConstraints=critical,CA:TRUE",
             "-addext", "keyUsage=critical,keyCertSign,cRLSign")  # Python 3.13 requires it
 

@@ -19,7 +19,6 @@ from server import PASSWORD, free_address, make_authority, make_certificate
 SUFFIX = "dc=example,dc=test"
 PEOPLE = f"ou=people,{SUFFIX}"
 GROUPS = f"ou=groups,{SUFFIX}"
-ROOT_DN = f"cn=root,{SUFFIX}"
 MANAGER_DN = f"cn=manager,{SUFFIX}"
 MANAGER_PASSWORD = "manager-secret"
 PORT, TLS_PORT = 3389, 3636
@@ -66,30 +65,34 @@ def group(name, *members):
 
 class Slapd:
     """entries: LDIF records that are loaded before the first start. pki: the folder of a test CA
-    (Server.pki); without one the server has a CA of its own. The CA certificate is self.ca."""
+    (Server.pki); without one the server has a CA of its own. The CA certificate is self.ca.
+    hosts: names of this machine, at which it then serves the standard ports."""
 
-    def __init__(self, entries=(), pki=None, size_limit=PAGED_ONLY, has_ppolicy=False):
+    def __init__(self, entries=(), pki=None, size_limit=PAGED_ONLY, has_ppolicy=False,
+                 suffix=SUFFIX, hosts=()):
         if not Path("/usr/sbin/slapd").exists():
             raise Skip("apt install slapd ldap-utils")
         self.folder = Path(tempfile.mkdtemp(prefix="slapd-"))
-        self.address = free_address()
-        self.uri = f"ldap://{self.address}:{PORT}"
-        self.tls_uri = f"ldaps://{self.address}:{TLS_PORT}"
+        self.suffix, self.root_dn = suffix, f"cn=root,{suffix}"
+        self.address = hosts[0] if hosts else free_address()
+        port, self.tls_port = (389, 636) if hosts else (PORT, TLS_PORT)
+        self.uri = f"ldap://{self.address}:{port}"
+        self.tls_uri = f"ldaps://{self.address}:{self.tls_port}"
         self.process = None
         self.has_ppolicy = has_ppolicy  # then entries have pwdChangedTime
         self.pki = pki or self.folder / "pki"
         if not pki:
             make_authority(self.pki)
         self.ca = self.pki / "ca.pem"
-        make_certificate(self.pki, self.folder.name, "/CN=slapd",
-                         f"subjectAltName=IP:{self.address}")
+        names = ",".join(f"DNS:{host}" for host in hosts) or f"IP:{self.address}"
+        make_certificate(self.pki, self.folder.name, "/CN=slapd", f"subjectAltName={names}")
         (self.folder / "data").mkdir()
         self.config = self.folder / "slapd.conf"
         self.write_config(size_limit)
-        base = [entry(SUFFIX, objectClass=["dcObject", "organization"], dc="example", o="Example"),
-                entry(PEOPLE, objectClass="organizationalUnit", ou="people"),
-                entry(GROUPS, objectClass="organizationalUnit", ou="groups"),
-                entry(MANAGER_DN, objectClass="person", cn="manager", sn="manager",
+        base = [entry(suffix, objectClass=["dcObject", "organization"], dc="example", o="Example"),
+                entry(f"ou=people,{suffix}", objectClass="organizationalUnit", ou="people"),
+                entry(f"ou=groups,{suffix}", objectClass="organizationalUnit", ou="groups"),
+                entry(f"cn=manager,{suffix}", objectClass="person", cn="manager", sn="manager",
                       userPassword=MANAGER_PASSWORD)]
         self.run("/usr/sbin/slapadd", "-q", "-f", self.config, stdin="".join([*base, *entries]))
 
@@ -108,8 +111,8 @@ TLSCertificateFile {self.pki}/{self.folder.name}.pem
 TLSCertificateKeyFile {self.pki}/{self.folder.name}.key
 sizelimit {size_limit}
 database mdb
-suffix "{SUFFIX}"
-rootdn "{ROOT_DN}"
+suffix "{self.suffix}"
+rootdn "{self.root_dn}"
 rootpw {MANAGER_PASSWORD}
 directory {self.folder}/data
 maxsize 1073741824
@@ -136,13 +139,13 @@ access to * by users read by anonymous auth
         def listens():
             expect(self.process.poll() is None, "slapd ended:", (self.folder / "log").read_text())
             with socket.socket() as probe:
-                return probe.connect_ex((self.address, TLS_PORT)) == 0
+                return probe.connect_ex((self.address, self.tls_port)) == 0
         wait_for("slapd", listens, 60)
         return self
 
     def tool(self, name, *arguments, stdin=""):
         """One of the ldap-utils, as the root DN."""
-        return self.run(name, "-x", "-H", self.uri, "-D", ROOT_DN, "-w", MANAGER_PASSWORD,
+        return self.run(name, "-x", "-H", self.uri, "-D", self.root_dn, "-w", MANAGER_PASSWORD,
                         *arguments, stdin=stdin)
 
     def add(self, *entries):
