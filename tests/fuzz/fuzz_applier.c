@@ -235,6 +235,16 @@ static bool fuzz_count_listed(struct span contact, const Store__RosterRow *row, 
     return true;
 }
 
+/* A peer may send any text as a reason. */
+static void fuzz_check_refusal(struct span bytes)
+{
+    const char *text = arena_text(&store.arena, bytes);
+    const enum refusal refusal = refusal_parse(text);
+
+    if (refusal != REFUSAL_UNKNOWN && strcmp(refusal_text(refusal), text) != 0)
+        abort();
+}
+
 static void fuzz_check_team(struct span name, const Store__TeamRow *row)
 {
     uint32_t count = 0;

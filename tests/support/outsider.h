@@ -3,8 +3,7 @@
  * that it is given as one line:
  *
  *     M alice@d.example/a hello                    a message or request; a bounce adds a reason
- *     P alice@d.example/a x@connection.test available    presence: sender, recipient and type
- */
+ *     P alice@d.example/a x@gate.test available    presence: sender, recipient and type */
 #pragma once
 
 #include "node/im/core/im_worker.h"

@@ -225,7 +225,7 @@ static inline void roomcase_add_rights(struct strbuf *out, const Store__RoomOccu
                   roomcase_roles[row->role]);
 }
 
-static void roomcase_add_occupant(struct strbuf *out, const Store__RoomOccupantRow *row)
+static inline void roomcase_add_occupant(struct strbuf *out, const Store__RoomOccupantRow *row)
 {
     strbuf_printf(out, "%s%c=%s", out->size ? " " : "", row->session_id.data[0], row->nick);
     roomcase_add_rights(out, row);

@@ -360,12 +360,12 @@ static inline Store__Result store_block(struct store *s, const char *user, const
 /* Records that a component has received its domain's queue up to log index `last`. */
 static inline Store__Result store_taken(struct store *s, const char *domain, uint64_t last)
 {
-    Store__GateProgress remote = STORE__GATE_PROGRESS__INIT;
-    Store__GateProgress *remote_domains[] = {&remote};
+    Store__GateProgress gate = STORE__GATE_PROGRESS__INIT;
+    Store__GateProgress *gates[] = {&gate};
     Store__Progress c = STORE__PROGRESS__INIT;
-    remote.domain = store_text(s, domain);
-    remote.last = last;
-    c.remote_domains = remote_domains;
+    gate.domain = store_text(s, domain);
+    gate.last = last;
+    c.gates = gates;
     c.n_gates = 1;
     return store_apply(s, STORE_COMMAND(PROGRESS, progress, &c));
 }
@@ -524,8 +524,7 @@ static inline const char *store_inbox(struct store *s, const char *user)
     struct strbuf out = {0};
     int rc = 0;
     READ_EACH (read_inbox, it, store_view(s), span_text(user), 0, &rc)
-        strbuf_printf(&out, "%s%llu", ((struct strbuf *)&out)->size ? " " : "",
-                      (unsigned long long)it.index);
+        strbuf_printf(&out, "%s%llu", out.size ? " " : "", (unsigned long long)it.index);
     if (rc < 0)
         abort();
     const char *text = arena_copy(&s->arena, strbuf_span(&out)).ptr;

@@ -247,10 +247,10 @@ static void a_node_that_lacks_earlier_entries_delivers_nothing(void **state)
     note.body_case = LIVE__NOTE__BODY_RECEIPT;
     note.receipt = &m;
     note.after_index = w->feed.position + 1;
-    w->receipts->receive(w, 2, &note);
+    receipt_relay_receive(w, 2, &note);
     assert_int_equal(imclient_times(&t->a, FROM_BOB "r"), 0);
     note.after_index--;
-    w->receipts->receive(w, 2, &note);
+    receipt_relay_receive(w, 2, &note);
     assert_int_equal(imclient_times(&t->a, FROM_BOB "r"), 1);
 }
 

@@ -127,7 +127,7 @@ static void a_hold_outlasts_retention_and_the_last_occupant(void **state)
     set_policy(&s, STORE__ARCHIVE_POLICY__KIND__STANDARD);
     int rc = 0;
     READ_EACH (read_account_policies, it, store_view(&s), SPAN_NONE, &rc)
-        *(bool *)found |= span_is(it.address, ROOMCASE_TEA);
+        is_visited |= span_is(it.address, ROOMCASE_TEA);
     assert_int_equal(rc, 0);
     assert_true(is_visited);
     assert_int_equal(trim(&s, ROOMCASE_TEA), 0);
