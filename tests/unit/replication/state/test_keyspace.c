@@ -136,7 +136,7 @@ struct tag {
 };
 
 #define TAG(name, byte) {#name, (byte)},
-#define TAGS(lists)     ((const struct tag[]){lists{0}})
+#define TAGS(...)       ((const struct tag[]){__VA_ARGS__{0}})
 
 static void no_two_kinds_of_row_share_a_prefix(void **state)
 {
