@@ -42,10 +42,14 @@ def online(*arguments):
     return clients.enter_context(contextlib.closing(current[0].client(*arguments)))
 
 
-def web_chat(machine, url, person):
+def web_chat(machine, url, person, login_host):
     browser = clients.enter_context(contextlib.closing(Browser(machine.inside)))
     page = browser.open_url(url)
-    chat.log_in(page, person.user_id, person.password)
+    page.enter("#address", person.user_id)
+    page.see("#password", "")
+    expect(page.evaluate("location.hostname") == login_host, page.evaluate("location.href"))
+    page.enter("#password", person.password)
+    page.see(chat.READY, "")
     return page
 
 
@@ -129,7 +133,7 @@ def a_spokes_user_logs_in_sees_a_call_and_chats_with_the_other_cluster():
                            "you", heidi.password)
     expect(re.search(rf"OAuth.*{host('t2')}", steps), steps)
     url = re.search(r"`(https:.*?)`", manual.section(GUIDE + "Connect them", 11))[1]
-    page = web_chat(company["you"], url, heidi)
+    page = web_chat(company["you"], url, heidi, host("t2"))
     online("nbxmpp", "erin")
     chat.open_chat(page, erin.address)  # who is not a contact
     page.see("#conversation header", "Erin Example")
@@ -224,7 +228,7 @@ def two_clusters_share_a_domain():
 def a_browser_outside_needs_only_the_load_balancer():
     company = company_with("im3", "balancer")
     erin = company.people["erin"]
-    page = web_chat(company["outside"], f"https://chat.{DOMAIN}/chat/", erin)
+    page = web_chat(company["outside"], f"https://chat.{DOMAIN}/chat/", erin, f"login.{DOMAIN}")
     ivan = online("strophe", "ivan")
     with killed(company, sessions(company, erin)[0]["node"], [ivan]):
         chat_on_page(page, erin, ivan)

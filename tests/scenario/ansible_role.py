@@ -117,6 +117,7 @@ def installs_and_forms_a_cluster_from_the_repository():
         expect([one.status()["role"] for one in site.hosts] == ["full", "full", "witness"])
         expect(can_sign_in(second, "alice", ADMIN_PASSWORD))
         first.run("presencectl check passwords security --strict")
+        expect("has the recommended" in first.run("presencectl setting recommend --dry-run"))
         expect("enough" not in first.run("journalctl"), "the journal has the password")
         expect(first.run("stat -c '%U %G %a' /etc/presenced/im1.{secret,tls.pem}")
                == "root presenced 640\n" * 2)

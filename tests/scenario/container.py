@@ -220,6 +220,7 @@ class Member(Container):
                               NODE_FORMATION_SECRET_FILE="/secrets/formation"), IMAGE)
 
     def add_users(self, *names):
+        expect("has the recommended" in str(self.ctl("setting", "recommend", "--dry-run")))
         self.ctl("setting", "set", "password.reject_name", "false")
         for name in names:
             self.ctl("user", "add", name, "--password-stdin", stdin=PASSWORD.format(name))

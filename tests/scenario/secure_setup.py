@@ -14,8 +14,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import manual
 from cases import case, expect, wait_for
+from company_machine import NodeMachine
 from company_site import Site, a_record
-from machine import NodeMachine
 from provisioning import ctl_json, web_session
 from server import ADMIN_PORT, DOMAIN, Server, make_certificate
 from wire import signed_in

@@ -15,10 +15,10 @@ import shutil
 
 import company_staff
 from cases import expect, wait_for
+from company_machine import LIMIT_S, NodeMachine
 from company_site import ADDRESSES, PUBLIC_ADDRESS, Site, a_record
 from federated import Prosody
 from haproxy import make_bundle
-from machine import LIMIT_S, NodeMachine
 from manual import adapted, blocks, commands, yaml_block
 from server import ROOT
 from stock_client import StockClient

@@ -9,9 +9,9 @@ import tempfile
 from pathlib import Path
 
 import company_staff
+from company_machine import Machine
 from dnsmasq import Dnsmasq
 from haproxy import Haproxy
-from machine import Machine
 from network import Network
 from server import make_authority, openssl
 from slapd import Slapd
