@@ -8,7 +8,8 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 add_compile_definitions(_GNU_SOURCE)
 set(our_warnings
     -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes
-    -Wvla -Wundef -Wpointer-arith -Wwrite-strings -Wimplicit-fallthrough -Wformat=2)
+    -Wvla -Wundef -Wpointer-arith -Wwrite-strings -Wimplicit-fallthrough -Wformat=2
+    -Werror=incompatible-pointer-types) # the typed methods and rows rely on it
 
 # The release preset sets this option, and the hardening flags that every platform has.
 option(PRESENCED_HARDENING "Stack clash and control flow protection, where supported" OFF)

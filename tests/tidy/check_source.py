@@ -21,7 +21,7 @@ BANNED = r"strcpy|strcat|v?sprintf|ato[il]|strtok|s?rand|u?sleep|gets|alloca"
 SHARED = (r"_Atomic|stdatomic\.h|atomic_(?!cell)\w+|__atomic_\w+|__sync_\w+|pthread_\w+"
           r"|uv_(mutex|rwlock|cond|sem|barrier|once|thread|async|key)_\w+|thread_local|_Thread_local")
 OPERAND = r"(?:\w|\.|->|\[\w+\])+"
-# Forms that have a replacement: pattern, what to use, and the files that may keep the form.
+# Forms that have a replacement: pattern, what to use, and the paths that may keep the form.
 OLD_FORMS = [
     (r"sizeof\(([^;\n]+)\)[\s\\]*/[\s\\]*sizeof\((?:\(?\1\)?\[0\]|\*\1)\)", "use COUNT_OF()",
      ("base/util/macros.h",)),
@@ -50,6 +50,38 @@ OLD_FORMS = [
     (r"(?i)(?<![a-z])(?<![>.]is_)(?<![>.]is_configure_)"
      r"(?:(?:un)?said|(?:un)?told|askers?|questions?|parcels?|patience|is_there|dice|greet[a-z]*)"
      r"(?![a-z])", "use the technical term, such as sent, request, batch, timeout or exists", ()),
+    (r"\bstruct gate\b|attendances|is_flying|cidr_customer|(?:\b|_)tray\b"
+     r"|\b(?:whereabouts|jobcli|pie|portable|gathering|intake)_", "use the file's own term", ()),
+    (r"\((?:const )?(?:void|Admin__\w+) \*\)(?:[\w>-]*call->)?request\b(?!->|\.)",
+     "use a typed handler or RPC_CALL_REQUEST()", ("tests/",)),
+    (r"\.in = &admin__", "use ADMIN_METHOD()", ("tests/",)),
+    (r"Admin__\w+ \*\w+ =\s+cli_command_call\(", "use CLI_CALL()", ()),
+    (r"\bobject_(?:store_(?:read|find|all|decode)|edit_read|rpc_(?:read|try)|rules_new)"
+     r"\((?:[^;,]*,)?\s*&kinds_", "use OBJECT_READ() or its relatives",
+     ("cluster/services/telephony/phone/phone_rules.c", "tests/")),
+    # These three pass their caller's callback on.
+    (r"\bobject_store_list\([^;,]*,\s+&kinds_", "use OBJECT_EACH()",
+     ("cluster/services/telephony/phone/phone_rules.c", "cluster/services/push/push_room.c",
+      "cluster/services/grant/grant_revocation.c")),
+    (r"\b(?:apply_get|apply_unpack|read_row|read_cursor_next_row)\([^;]*&\w+__descriptor",
+     "use APPLY_GET(), APPLY_UNPACK(), READ_ROW() or READ_NEXT()", ()),
+    (r"\(Store__\w+ \*\*\w+\)\s*\{\s*(?:if \(\*\w+\)\s*)?store__\w+__free_unpacked",
+     "use READ_OWNED", ()),
+    (r"(?:strcmp\(|span_is\(span_text\()[\w>-]*result->reason", "use refusal_of()", ()),
+    (r"\bkeyspace_cluster\([^;,]*,[^;,]*,\s*'", "name the tag in keyspace_tag.h", ()),
+    (r"_(?:has|require)_level\([^;,]*,\s*\d", "name the level in level.h", ()),
+    # These must not allocate, or keep their command or its result.
+    (r"\breplica_propose\(", "use commit_send()",
+     ("replication/", "tests/", "cluster/services/core/services_propose.c",
+      "cluster/services/jobs/job_run.c", *(f"node/im/{module}.c" for module in (
+          "hub/hub_send", "remote/remote_input", "session/claim", "session/session_teardown",
+          "spool/spool_drain", "stream/progress", "stream/send_marks", "stream/session_input")))),
+    (r"\bloop_start\(", "use service_thread.h",
+     ("base/", "replication/", "tests/", "cluster/cluster.c", "admin/admin_server.c",
+      "node/thread/", "node/im/spool/", "node/node_health.c", "node/stop_watchdog.c",
+      "node/worker.c")),
+    (r"\bpool_new\(1, 1,", "use services_task_start()",
+     ("replication/", "tests/", "cluster/services/core/", "cluster/services/ldap/ldap_pool.c")),
 ]
 ROOT = Path(".")
 
@@ -125,7 +157,7 @@ def check_forms():
     """No C code has a form or a name that OLD_FORMS replaces."""
     for path in files(".c", ".h"):
         for pattern, advice, exempt in OLD_FORMS:
-            if name(path) not in exempt:
+            if not name(path).startswith(exempt):
                 for line, found in hits(path, pattern):
                     yield f"{name(path)}:{line}: {' '.join(found.group(0).split())}: {advice}"
 
