@@ -298,28 +298,18 @@ static void cluster_link_changed(uint64_t peer, bool is_up, int rc, const char *
         cluster_hurry(c);
 }
 
-static bool cluster_is_removed(uint64_t node_id, void *arg)
+static enum link_server_verdict cluster_judge(uint64_t node_id, void *arg)
 {
     const struct cluster *c = arg;
-    return node_view_has_left(&c->view, replica_view(c->replica), node_id);
-}
-
-static bool cluster_is_lost(uint64_t node_id, void *arg)
-{
-    const struct cluster *c = arg;
-    return node_view_is_lost(replica_view(c->replica), node_id);
-}
-
-static bool cluster_is_replaced(uint64_t node_id, void *arg)
-{
-    const struct cluster *c = arg;
-    return node_view_replaced_by(replica_view(c->replica), node_id) != 0;
-}
-
-static bool cluster_is_starting(void *arg)
-{
-    const struct cluster *c = arg;
-    return c->view.row_count == 0;
+    const struct statedb_view *view = replica_view(c->replica);
+    if (!node_view_has_left(&c->view, view, node_id))
+        return LINK_SERVER_WELCOME;
+    if (node_view_replaced_by(view, node_id) != 0)
+        return LINK_SERVER_REPLACED;
+    if (node_view_is_lost(view, node_id))
+        return LINK_SERVER_LOST;
+    /* The Raft group is unknown until the first periodic check. */
+    return c->view.row_count == 0 ? LINK_SERVER_UNDECIDED : LINK_SERVER_REMOVED;
 }
 
 static void cluster_links_closed(void *arg)
@@ -332,10 +322,7 @@ static void cluster_links_closed(void *arg)
 
 static const struct links_events cluster_links_events = {.received = cluster_received,
                                                          .changed = cluster_link_changed,
-                                                         .is_removed = cluster_is_removed,
-                                                         .is_lost = cluster_is_lost,
-                                                         .is_replaced = cluster_is_replaced,
-                                                         .is_starting = cluster_is_starting,
+                                                         .judge = cluster_judge,
                                                          .closed = cluster_links_closed};
 
 /* ---- Live messages ---------------------------------------------------------------------- */

@@ -9,6 +9,7 @@
 #include "replication/apply/applier.h"
 #include "replication/log/log_writer.h"
 #include "replication/log/raftdb.h"
+#include "replication/log/raftdb_error.h"
 #include "replication/replicator_core.h"
 #include "replication/snapshot/checkpoint.h"
 #include "replication/state/statedb.h"
@@ -512,11 +513,13 @@ int replicator_found(struct replicator *r)
 
 void replicator_exclude(struct replicator *r, bool is_lost)
 {
+    CLEANUP(strbuf_done) struct strbuf why = {0};
     const uint64_t mark = is_lost ? RAFTDB_LOST : RAFTDB_REMOVED;
     if (r->is_failed)
         return;
     (void)raftdb_mark_diverged(r->raftdb, mark);
-    replicator_fail(r, ERR_REMOVED, raftdb_removal_text(mark));
+    const int rc = raftdb_error_of_mark(mark, &why);
+    replicator_fail(r, rc, why.data);
 }
 
 void replicator_bootstrap_restored(struct replicator *r, Store__Checkpoint *about,

@@ -41,7 +41,7 @@ static uint64_t time_now_us(const struct replicator *r)
 
 static void time_read_row(struct replicator *r)
 {
-    CLEANUP(read_time_done) Store__TimeRow *row = NULL;
+    READ_OWNED Store__TimeRow *row = NULL;
     if (!r->run.has_new_time || read_time(statedb_view(r->statedb), &row) < 0)
         return;
     r->run.has_new_time = false;

@@ -41,7 +41,7 @@ struct time_finding {
 
 static struct time_state time_state_read(const struct services_context *services)
 {
-    CLEANUP(read_time_done) Store__TimeRow *row = NULL;
+    READ_OWNED Store__TimeRow *row = NULL;
     struct time_state s = {0};
     replica_time_get(services->replica, &s.time);
     const uint64_t now_us = wallclock_us();

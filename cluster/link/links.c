@@ -63,14 +63,7 @@ static enum link_server_verdict links_judge(uint64_t node_id, void *arg)
 {
     const struct links *l = arg;
     const struct links_events *events = l->config.events;
-    if (!events->is_removed || !events->is_removed(node_id, l->config.arg))
-        return LINK_SERVER_WELCOME;
-    if (events->is_replaced && events->is_replaced(node_id, l->config.arg))
-        return LINK_SERVER_REPLACED;
-    if (events->is_lost && events->is_lost(node_id, l->config.arg))
-        return LINK_SERVER_LOST;
-    return events->is_starting && events->is_starting(l->config.arg) ? LINK_SERVER_UNDECIDED
-                                                                     : LINK_SERVER_REMOVED;
+    return events->judge ? events->judge(node_id, l->config.arg) : LINK_SERVER_WELCOME;
 }
 
 static void links_dial(struct links *l, struct member *m, const char *const *addresses,

@@ -12,7 +12,7 @@
  *
  * Without credentials the port refuses all but the formation secret. After
  * links_set_credentials() it accepts every node signed by the cluster CA, except those for
- * which links_events.is_removed is true. links_set_peers() sets the nodes to connect to.
+ * which links_events.judge gives a refusal. links_set_peers() sets the nodes to connect to.
  *
  * Threads: the loop's own thread only (or before it runs). */
 #pragma once
@@ -31,7 +31,7 @@ struct links; /* opaque */
 
 enum { LINKS_PEERS_MAX = 64 };
 
-/* Only the is_* functions may be called from inside links_*(). */
+/* Only judge() may be called from inside links_*(). */
 struct links_events {
     /* One message of another node; borrowed for the call. */
     void (*received)(uint64_t from, enum link_batch_channel channel, struct span message,
@@ -42,14 +42,8 @@ struct links_events {
      * cluster was recovered without us, ERR_EXISTS only if we are a duplicate, and ERR_CORRUPT
      * only if our id was replaced. why is a human-readable phrase. */
     void (*changed)(uint64_t peer, bool is_up, int rc, const char *why, void *arg);
-    /* Whether the node was removed, so that its id is refused. May be NULL. */
-    bool (*is_removed)(uint64_t node_id, void *arg);
-    /* Whether such a node was declared lost by a recovery and must stop. May be NULL. */
-    bool (*is_lost)(uint64_t node_id, void *arg);
-    /* Whether such a node has joined again under another id. May be NULL. */
-    bool (*is_replaced)(uint64_t node_id, void *arg);
-    /* Whether the Raft group is still unknown, so that no removal is final. May be NULL. */
-    bool (*is_starting)(void *arg);
+    /* Whether the node is still a member. NULL: all are. */
+    enum link_server_verdict (*judge)(uint64_t node_id, void *arg);
     void (*closed)(void *arg); /* after links_close(); may be NULL */
 };
 

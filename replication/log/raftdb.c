@@ -290,14 +290,6 @@ int raftdb_read_run(const struct raftdb *db, uint64_t from, uint64_t to, struct 
 
 /* ---- Boot ----------------------------------------------------------------------------- */
 
-const char *raftdb_removal_text(uint64_t mark)
-{
-    return mark == RAFTDB_LOST ? "this node was removed by a lost-majority recovery: empty its "
-                                 "data_dir and join it again"
-                               : "this node was removed from the cluster: to use it again, "
-                                 "empty its data_dir and join it";
-}
-
 static int raftdb_check_diverged(const struct raftdb *db, struct strbuf *why)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
@@ -307,16 +299,7 @@ static int raftdb_check_diverged(const struct raftdb *db, struct strbuf *why)
         return rc;
     /* The index stays 0 if the record is damaged. */
     (void)log_record_parse_place(strbuf_span(&value), strbuf_span(&key), &index);
-    if (index == RAFTDB_LOST || index == RAFTDB_REMOVED) {
-        strbuf_add_text(why, raftdb_removal_text(index));
-        return ERR_REMOVED;
-    }
-    strbuf_printf(why,
-                  "at entry %" PRIu64
-                  " the state of this node diverged from the others: remove it from the "
-                  "cluster, empty its data_dir and join it again",
-                  index);
-    return ERR_CORRUPT;
+    return raftdb_error_of_mark(index, why);
 }
 
 static int raftdb_load_meta(struct raftdb *db, struct raftdb_boot *boot, struct strbuf *why)

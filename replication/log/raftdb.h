@@ -82,8 +82,6 @@ int raftdb_get_snapshot_index(struct raftdb *db, uint64_t *ret_index, struct str
 int raftdb_mark_diverged(struct raftdb *db, uint64_t index);
 #define RAFTDB_LOST    UINT64_MAX /* as index: the cluster was recovered without this node */
 #define RAFTDB_REMOVED (UINT64_MAX - 1) /* as index: an administrator removed this node */
-/* The message for one of these two marks, with which raftdb_load() returns ERR_REMOVED. */
-const char *raftdb_removal_text(uint64_t mark);
 
 /* Whether the log has lost what it had synced: a read found damage, or raftdb_note_lost() was
  * called. Any thread. */

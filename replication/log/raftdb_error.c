@@ -2,11 +2,13 @@
 #include "replication/log/raftdb_error.h"
 
 #include <fcntl.h>
+#include <inttypes.h>
 #include <unistd.h>
 
 #include "base/event/atomic_cell.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "replication/log/raftdb.h"
 
 bool raftdb_error_is_first(const char *directory, const char *text)
 {
@@ -34,4 +36,20 @@ int raftdb_error(const struct rocks *r, char *error, struct strbuf *why)
         return rocks_error(r, error, why);
     (void)rocks_error(NULL, error, why);
     return ERR_STORAGE;
+}
+
+int raftdb_error_of_mark(uint64_t index, struct strbuf *why)
+{
+    if (index == RAFTDB_LOST || index == RAFTDB_REMOVED) {
+        strbuf_printf(why, "this node was removed %s: empty its data_dir and join it again",
+                      index == RAFTDB_LOST ? "by a lost-majority recovery"
+                                           : "from the cluster");
+        return ERR_REMOVED;
+    }
+    strbuf_printf(why,
+                  "at entry %" PRIu64
+                  " the state of this node diverged from the others: remove it from the "
+                  "cluster, empty its data_dir and join it again",
+                  index);
+    return ERR_CORRUPT;
 }

@@ -14,3 +14,7 @@ bool raftdb_error_is_first(const char *directory, const char *text);
 
 /* rocks_error(), but ERR_STORAGE for such an error. */
 int raftdb_error(const struct rocks *r, char *error, struct strbuf *why);
+
+/* Explains the index of raftdb_mark_diverged() in why. Returns ERR_REMOVED for a node that is
+ * no longer a member, and otherwise ERR_CORRUPT. */
+int raftdb_error_of_mark(uint64_t index, struct strbuf *why);

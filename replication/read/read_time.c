@@ -12,8 +12,3 @@ int read_time(const struct statedb_view *view, Store__TimeRow **ret_row)
     keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_TIME);
     return READ_ROW(view, KEYSPACE_CLUSTER, &key, store__time_row, ret_row);
 }
-
-void read_time_done(Store__TimeRow **row)
-{
-    store__time_row__free_unpacked(*row, NULL);
-}

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/read_cursor.h"
 
 struct statedb_view;
 
 int read_time(const struct statedb_view *view, Store__TimeRow **ret_row);
-void read_time_done(Store__TimeRow **row); /* for CLEANUP() */

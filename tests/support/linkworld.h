@@ -118,14 +118,12 @@ static inline void linkworld_changed(uint64_t peer, bool is_up, int rc, const ch
     }
 }
 
-static inline bool linkworld_is_removed(uint64_t node_id, void *arg)
+static inline enum link_server_verdict linkworld_judge(uint64_t node_id, void *arg)
 {
-    return node_id == ((const struct linkworld_node *)arg)->removed;
-}
-
-static inline bool linkworld_is_lost(uint64_t node_id, void *arg)
-{
-    return linkworld_is_removed(node_id, arg) && ((const struct linkworld_node *)arg)->is_lost;
+    const struct linkworld_node *n = arg;
+    if (node_id != n->removed)
+        return LINK_SERVER_WELCOME;
+    return n->is_lost ? LINK_SERVER_LOST : LINK_SERVER_REMOVED;
 }
 
 static inline void linkworld_closed(void *arg)
@@ -135,8 +133,7 @@ static inline void linkworld_closed(void *arg)
 
 static const struct links_events linkworld_events = {.received = linkworld_received,
                                                      .changed = linkworld_changed,
-                                                     .is_removed = linkworld_is_removed,
-                                                     .is_lost = linkworld_is_lost,
+                                                     .judge = linkworld_judge,
                                                      .closed = linkworld_closed};
 
 /* Starts node i, or starts it again. */

@@ -161,7 +161,7 @@ static int revocation_find(const struct statedb_view *view, const char *scope,
     if (rc != 1)
         return rc;
     const uint64_t future_ms = monoclock_wall_us() / 1000 + REVOCATION_FUTURE_MS;
-    CLEANUP(read_time_done) Store__TimeRow *time = NULL;
+    READ_OWNED Store__TimeRow *time = NULL;
     if (MAX(row->revoked_ms, since_ms) <= future_ms || read_time(view, &time) != 1 ||
         time->set_back_us == 0)
         return row->revoked_ms >= since_ms;
