@@ -70,8 +70,9 @@ void link_forward_set_server(struct link_forward *f, link_forward_serve_fn serve
 void link_forward_handle(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const struct link_forward *f = link_context_of(call)->forward;
+    (void)request;
     if (f->has_server)
-        f->serve(call, (const void *)request, f->arg);
+        f->serve(call, RPC_CALL_REQUEST(call, Link__ForwardedCall), f->arg);
     else
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "the node is starting");
 }

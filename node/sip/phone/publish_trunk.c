@@ -70,10 +70,8 @@ struct trunk_census {
     struct arena arena;
 };
 
-static bool trunk_census_add(const void *object, void *arg)
+static void trunk_census_add(struct trunk_census *census, const Admin__Line *line)
 {
-    const Admin__Line *line = object;
-    struct trunk_census *census = arg;
 
     for (size_t i = 0; i < line->n_users; i++) {
         uint32_t *flags = hashmap_find(&census->users, span_text(line->users[i]));
@@ -84,7 +82,6 @@ static bool trunk_census_add(const void *object, void *arg)
         }
         *flags = phone_state_merge(*flags, line_watch_flags(census->watch, line));
     }
-    return true;
 }
 
 static void trunk_publish_all(struct publish_trunk *trunk)
@@ -92,9 +89,11 @@ static void trunk_publish_all(struct publish_trunk *trunk)
     struct trunk_census census = {.watch = trunk->watch};
     struct span address;
     void *flags = NULL;
+    int rc = 0;
 
-    if (object_store_list(trunk_view(trunk), &kinds_phone_line, SPAN(""), SPAN(""),
-                          trunk_census_add, &census) == 0) {
+    OBJECT_EACH (kinds_phone_line, line, trunk_view(trunk), &rc)
+        trunk_census_add(&census, line);
+    if (rc == 0) {
         phone_publisher_begin_sweep(trunk->publisher);
         for (size_t at = 0; hashmap_next(&census.users, &at, &address, &flags);)
             trunk_publish_user(trunk, address, *(uint32_t *)flags);
