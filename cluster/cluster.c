@@ -308,8 +308,8 @@ static enum link_server_verdict cluster_judge(uint64_t node_id, void *arg)
         return LINK_SERVER_REPLACED;
     if (node_view_is_lost(view, node_id))
         return LINK_SERVER_LOST;
-    /* The Raft group is unknown until the first periodic check. */
-    return c->view.row_count == 0 ? LINK_SERVER_UNDECIDED : LINK_SERVER_REMOVED;
+    /* Until the configuration without it is committed, an election may need its vote. */
+    return c->group.is_committed ? LINK_SERVER_REMOVED : LINK_SERVER_UNDECIDED;
 }
 
 static void cluster_links_closed(void *arg)

@@ -181,7 +181,8 @@ struct replica_group {
     void (*returned)(struct replica_group *group, void *owner); /* originating loop */
     uint64_t term, leader;
     bool is_leader;
-    bool is_changing; /* the leader accepts no membership change now */
+    bool is_changing;  /* the leader accepts no membership change now */
+    bool is_committed; /* the configuration with these members */
     size_t member_count;
     struct replica_member members[MEMBERSHIP_MAX];
 };

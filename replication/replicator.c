@@ -453,6 +453,7 @@ void replicator_look(const struct replicator *r, struct replica_group *group)
     group->leader = consensus_leader(r->consensus);
     group->is_leader = consensus_role(r->consensus) == CONSENSUS_LEADER;
     group->is_changing = consensus_is_changing(r->consensus);
+    group->is_committed = consensus_are_members_committed(r->consensus);
     group->member_count = members->count;
     for (size_t i = 0; i < members->count; i++) {
         const struct membership_member *m = &members->members[i];

@@ -18,6 +18,8 @@
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_message.h"
 
+enum { LINK_SERVER_REMOVED_MAX = 8 }; /* removed callers that are remembered */
+
 struct refused_caller {
     char text[NODE_SUBJECT_NAME_SIZE + 64]; /* "NAME at ADDRESS" */
     uint64_t at_ms;                         /* when it was last refused */
@@ -36,7 +38,7 @@ struct link_server {
     size_t call_count;
     bool is_closing;
     struct message end;
-    struct refused_caller duplicate, removed;
+    struct refused_caller duplicate, removed[LINK_SERVER_REMOVED_MAX];
 };
 
 struct link_server_conn {
@@ -79,7 +81,7 @@ static const struct {
     const char *why;
 } refusals[] = {
     [LINK_SERVER_REMOVED] = {RPC_STATUS_PERMISSION_DENIED, LINK_HELLO_REMOVED},
-    [LINK_SERVER_UNDECIDED] = {RPC_STATUS_UNAVAILABLE, "must wait until this node has started"},
+    [LINK_SERVER_UNDECIDED] = {RPC_STATUS_UNAVAILABLE, "is being removed"},
     [LINK_SERVER_LOST] = {RPC_STATUS_ABORTED, "was removed by a lost-majority recovery"},
     [LINK_SERVER_REPLACED] = {RPC_STATUS_DATA_LOSS, "has joined again under another id"},
 };
@@ -89,15 +91,20 @@ static const char *refused_text(const struct link_server *s, const struct refuse
     return loop_now_ms(s->config.loop) - r->at_ms < LINK_SERVER_REFUSED_MS ? r->text : "";
 }
 
-/* Returns false if the refusal repeats a recent one. */
-static bool refused_note(const struct link_server *s, struct refused_caller *r,
-                         const char *name, const char *address)
+/* Records a refusal in the caller's slot, or else in the oldest. Returns false if it repeats a
+ * recent one. */
+static bool refused_note(const struct link_server *s, struct refused_caller *slots,
+                         size_t count, const char *name, const char *address)
 {
-    const bool is_new = !refused_text(s, r)[0];
-    (void)snprintf(r->text, sizeof(r->text), "%s at %.45s", name, address);
-    r->at_ms = loop_now_ms(s->config.loop);
-    r->is_repeated = !is_new;
-    return is_new;
+    struct refused_caller now = {.at_ms = loop_now_ms(s->config.loop)}, *slot = slots;
+    (void)snprintf(now.text, sizeof(now.text), "%s at %.45s", name, address);
+    for (size_t i = 0; i < count && !now.is_repeated; i++) {
+        now.is_repeated = strcmp(refused_text(s, &slots[i]), now.text) == 0;
+        if (now.is_repeated || slots[i].at_ms < slot->at_ms)
+            slot = &slots[i];
+    }
+    *slot = now;
+    return !now.is_repeated;
 }
 
 static void caller_refuse_former_member(struct rpc_call *call, enum link_server_verdict verdict,
@@ -105,7 +112,8 @@ static void caller_refuse_former_member(struct rpc_call *call, enum link_server_
 {
     const struct link_server_conn *c = call->caller.line;
     struct link_server *s = caller_server(c);
-    if (verdict == LINK_SERVER_REMOVED && refused_note(s, &s->removed, c->name.name, address))
+    if (verdict == LINK_SERVER_REMOVED &&
+        refused_note(s, s->removed, COUNT_OF(s->removed), c->name.name, address))
         log_warn("cluster: refused a removed node", LOG_STR("peer", c->name.name),
                  LOG_STR("address", address));
     rpc_call_fail(call, refusals[verdict].status, NULL, "%s %s", c->name.name,
@@ -117,7 +125,7 @@ static void caller_refuse_duplicate(struct rpc_call *call, const char *name,
 {
     const struct link_server_conn *c = call->caller.line;
     struct link_server *s = caller_server(c);
-    if (refused_note(s, &s->duplicate, name, address))
+    if (refused_note(s, &s->duplicate, 1, name, address))
         log_error("cluster: refused a duplicate of a running node", LOG_STR("peer", name),
                   LOG_STR("address", address));
     rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL,
@@ -157,7 +165,10 @@ const char *link_server_duplicate(const struct link_server *s)
 
 const char *link_server_removed(const struct link_server *s)
 {
-    return s->removed.is_repeated ? refused_text(s, &s->removed) : "";
+    for (size_t i = 0; i < COUNT_OF(s->removed); i++)
+        if (s->removed[i].is_repeated && refused_text(s, &s->removed[i])[0])
+            return s->removed[i].text;
+    return "";
 }
 
 /* Two processes cannot listen at one place, so a caller from the same place has restarted. */

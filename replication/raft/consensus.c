@@ -544,6 +544,11 @@ const struct membership *consensus_membership(const struct consensus *c)
     return m;
 }
 
+bool consensus_are_members_committed(const struct consensus *c)
+{
+    return c->raft.configuration_uncommitted_index == 0;
+}
+
 bool consensus_is_changing(const struct consensus *c)
 {
     return consensus_role(c) == CONSENSUS_LEADER &&

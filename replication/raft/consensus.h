@@ -221,6 +221,8 @@ const struct membership *consensus_membership(const struct consensus *c);
 /* On a leader: whether CONSENSUS_CATCH_UP has finished and the member has not fallen behind the
  * compacted log since, so it may become a voter. */
 bool consensus_is_caught_up(const struct consensus *c, uint64_t member);
+/* Whether this node knows that its latest configuration is committed. */
+bool consensus_are_members_committed(const struct consensus *c);
 /* On a leader: whether a new membership change would be refused now. */
 bool consensus_is_changing(const struct consensus *c);
 /* The round trip to the farthest member; 0 within a site. It lengthens the election timeout. */

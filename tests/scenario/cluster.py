@@ -217,6 +217,7 @@ def full():
         wait_for(f"group without {node.name}",
                  lambda: first.ctl("cluster", "status", may_fail=True).returncode == 0, 30)
         node.process.expect_end(REMOVED)
+        expect("still runs" not in first.ctl("check", "node", may_fail=True).stdout)
         made.nodes.remove(node)
         others.append(node)
     wait_for("three voters", lambda: [n["vote"] for n in made.status()["nodes"]]
