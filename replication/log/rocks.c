@@ -185,6 +185,9 @@ static int rocks_make_options(const struct rocks_config *config, struct rocks *r
     rocksdb_options_set_db_write_buffer_size(o, config->db_write_buffer_size);
     rocksdb_options_set_max_open_files(
         o, (int)MIN(fd_budget_store() * 2 / 5, (unsigned)OPEN_FILES_MAX));
+    /* With that limit, files are opened on demand. The default would still start 15 threads for
+     * each column family. */
+    rocksdb_options_set_max_file_opening_threads(o, 1);
     rocksdb_options_set_max_background_flushes(o, 1);
     rocksdb_options_set_max_background_compactions(o, COMPACTION_THREADS - 1);
     rocksdb_options_set_max_total_wal_size(o, WAL_SIZE_MAX);

@@ -87,6 +87,11 @@ void rocksdb_options_set_db_write_buffer_size(rocksdb_options_t *options, size_t
     (void)options, (void)value;
 }
 
+void rocksdb_options_set_max_file_opening_threads(rocksdb_options_t *options, int value)
+{
+    (void)options, (void)value;
+}
+
 void rocksdb_options_set_max_open_files(rocksdb_options_t *options, int value)
 {
     (void)options, (void)value;
