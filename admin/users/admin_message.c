@@ -50,8 +50,8 @@ static const char *message_reason(const char *code)
 {
     static const char *const texts[] = {
         [REFUSAL_OVER_QUOTA] =
-            "too many messages are waiting for the user (inbox.max; half of it for "
-            "a sender token)",
+            ("too many messages are waiting for the user (inbox.max; half of it for "
+             "a sender token)"),
         [REFUSAL_OFFLINE] = "the user is offline, and messages.offline is false",
         [REFUSAL_BLOCKED] = "the user blocks the cluster's domain",
         [REFUSAL_HOMED_AT_PEER] = "it belongs to a peer cluster; send the message there",

@@ -27,11 +27,11 @@ const char *peer_move_refusal(const char *reason)
         [REFUSAL_WRONG_DOMAIN] = "the peer does not serve the user's domain",
         [REFUSAL_CANCELLED] = "an administrator cancelled the move",
         [REFUSAL_RECOVERED] =
-            "the peer had lost the user, whose account is here again, without "
-            "password, archive and PEP items",
+            ("the peer had lost the user, whose account is here again, without "
+             "password, archive and PEP items"),
         [REFUSAL_INTERRUPTED] =
-            "the peer's copy is not complete or not current, as after a restore or "
-            "an erasure; move the user again",
+            ("the peer's copy is not complete or not current, as after a restore or "
+             "an erasure; move the user again"),
         [REFUSAL_NOT_MOVING] = "no move is pending, and the user is not lost",
         [REFUSAL_HANDED_OVER] = "the account is already on its way",
         [REFUSAL_NOT_RECOVERABLE] =

@@ -120,8 +120,8 @@ const char *peer_setup_refusal(const char *reason)
         [REFUSAL_TOO_MANY_PEERS] = "the cluster already has 64 peers",
         [REFUSAL_TOO_MANY_TOKENS] = "100 tokens are still valid",
         [REFUSAL_OTHER_AUTHORITY] =
-            "that cluster knows the caller under another CA; make the token "
-            "with presencectl peer token NAME --renew",
+            ("that cluster knows the caller under another CA; make the token "
+             "with presencectl peer token NAME --renew"),
         [REFUSAL_REMOVING] = "the removal of that peer is not finished; repeat peer remove",
     };
     const enum refusal refusal = refusal_parse(reason);
