@@ -17,13 +17,17 @@ DEFINITIONS = (
     r"^static [^=(;{]*?(\w+)\s*[(\[=;,]",
     r"^(?:static )?(?:const )?(?:struct|union|enum) (\w+) \{",
     r"^#define (\w+)",
-    r"^(?:typedef .*|\}) \*?(\w+)(?:\[\w*\])*(?: =|;)",
+    r"^(?:typedef .*|\}) \*?(\w+)(?:\[\w*\])*(?: =|[;,])",
+    r"^static [^=(;{]*\(\*(\w+)",
 )
 
 
 def defined_names(path: pathlib.Path) -> set[str]:
     text = path.read_text()
     names = {name for pattern in DEFINITIONS for name in re.findall(pattern, text, re.M)}
+    # The compiler would silently merge two variables of one name and type that lack an initializer.
+    for statement in re.findall(r"^(?:static|\}) [^(){};]*;", text, re.M):
+        names.update(re.findall(r", \**(\w+)", statement))
     for body in re.findall(r"^enum[^{(;]*\{(.*?)\}", text, re.M | re.S):
         names.update(re.findall(r"\b[A-Z]\w*(?=\s*(?:[=,]|/\*|$))", body))
     return names
