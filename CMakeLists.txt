@@ -60,7 +60,7 @@ add_layer(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CARES Threads::Thread
 add_layer(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig::IDN
           PkgConfig::JANSSON PkgConfig::YAML PkgConfig::CJOSE PkgConfig::SOFIA PkgConfig::ICAL
           PkgConfig::ICU PkgConfig::ZLIB)
-# The only C++ file. The programs are still linked by the C compiler, with its flags.
+# The product's only C++ file. The programs are still linked by the C compiler, with its flags.
 set(CMAKE_CXX_LINKER_PREFERENCE_PROPAGATES OFF)
 add_library(table_checksum STATIC replication/log/table_checksum.cc)
 set_target_properties(table_checksum PROPERTIES CXX_STANDARD 17 CXX_EXTENSIONS OFF

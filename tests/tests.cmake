@@ -63,7 +63,12 @@ target_compile_options(quickdisk PRIVATE ${our_warnings})
 target_compile_definitions(quickdisk PRIVATE BLANKSTATE="${blankstate}")
 target_link_libraries(quickdisk PUBLIC replication)
 target_link_options(quickdisk INTERFACE LINKER:--wrap=rocks_open)
-add_dependencies(quickdisk blankstate)
+add_library(quick_options OBJECT tests/support/quick_options.cc)
+set_target_properties(quick_options PROPERTIES CXX_STANDARD 17 POSITION_INDEPENDENT_CODE ON
+                      EXPORT_COMPILE_COMMANDS OFF) # the lint's rules are for C
+target_link_libraries(quick_options PRIVATE PkgConfig::ROCKSDB)
+target_link_libraries(quickdisk INTERFACE $<TARGET_OBJECTS:quick_options>)
+add_dependencies(quickdisk blankstate quick_options)
 
 # The program test_NAME, as the test unit.NAME. In the release build only the libraries under
 # test are optimized, and the programs have no debug information, which would be most of each link.

@@ -203,8 +203,8 @@ def node_removed_while_down_never_serves_and_keeps_its_spool():
             node.spawn()
             node.process.expect_end(DAMAGED)
             log = node.log.read_text()
-            expect("this node was removed from the cluster" in log and "messages=1" in log, log)
-            expect("node: ready" not in log, log)
+            expect("this node was removed from the cluster" in log and '"messages":1,' in log, log)
+            expect('"msg":"ready"' not in log, log)
 
         start_members()
         members[0].insist("node", "remove", node.name, "--yes")

@@ -51,7 +51,7 @@ def wait_for(what, condition, limit_s=10):
             return seen
         expect(time.monotonic() < deadline, f"no {what} within {limit_s} s")
         # A condition that starts a program must leave processor time to the nodes.
-        time.sleep(min(max(0.02, time.monotonic() - begun), 0.1))
+        time.sleep(min(max(0.02, 4 * (time.monotonic() - begun)), 0.1))
 
 
 def choose(names):

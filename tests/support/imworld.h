@@ -11,6 +11,7 @@
  *     W text                             what the front end wrote itself */
 #pragma once
 
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -88,11 +89,15 @@ static inline void imworld_turn(struct imworld *w)
     } while (at && at != w);
 }
 
+enum { IMWORLD_QUICK_TURNS = 100 }; /* a longer wait leaves the processor to other tests */
+
 /* Runs the loops until the condition holds. */
 #define IMWORLD_UNTIL(w, condition)                                                            \
     do {                                                                                       \
         const uint64_t deadline_ms = monoclock_ms() + IMWORLD_DEADLINE_MS;                     \
-        while (!(condition)) {                                                                 \
+        for (unsigned turn_count = 0; !(condition); turn_count++) {                            \
+            if (turn_count >= IMWORLD_QUICK_TURNS && turn_count % 4 == 0)                      \
+                (void)poll(NULL, 0, 1);                                                        \
             imworld_turn(w);                                                                   \
             if (monoclock_ms() > deadline_ms)                                                  \
                 fail_msg("timed out waiting for: %s", #condition);                             \
