@@ -89,16 +89,20 @@ static inline void imworld_turn(struct imworld *w)
     } while (at && at != w);
 }
 
-enum { IMWORLD_QUICK_TURNS = 100 }; /* a longer wait leaves the processor to other tests */
+/* A long wait leaves the processor to other tests. */
+static inline void imworld_wait_turn(struct imworld *w, unsigned turn_count)
+{
+    if (turn_count >= 100 && turn_count % 4 == 0)
+        (void)poll(NULL, 0, 1);
+    imworld_turn(w);
+}
 
 /* Runs the loops until the condition holds. */
 #define IMWORLD_UNTIL(w, condition)                                                            \
     do {                                                                                       \
         const uint64_t deadline_ms = monoclock_ms() + IMWORLD_DEADLINE_MS;                     \
         for (unsigned turn_count = 0; !(condition); turn_count++) {                            \
-            if (turn_count >= IMWORLD_QUICK_TURNS && turn_count % 4 == 0)                      \
-                (void)poll(NULL, 0, 1);                                                        \
-            imworld_turn(w);                                                                   \
+            imworld_wait_turn(w, turn_count);                                                  \
             if (monoclock_ms() > deadline_ms)                                                  \
                 fail_msg("timed out waiting for: %s", #condition);                             \
         }                                                                                      \
