@@ -349,6 +349,7 @@ def settings_groups_contacts_and_tokens():
             step(blank, "cluster", "Join a cluster", {"Addresses": node().address, "Token": token})
             act(page, f"section[aria-label=Nodes] {row('n4')}", "Remove", confirm="n4")
             page.gone(f"section[aria-label=Nodes] {row('n4')}", "n4")
+            new.process.expect_end(3)
     cluster().wait_well()
 
 

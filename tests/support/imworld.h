@@ -101,8 +101,8 @@ static inline void imworld_wait_turn(struct imworld *w, unsigned turn_count)
 #define IMWORLD_UNTIL(w, condition)                                                            \
     do {                                                                                       \
         const uint64_t deadline_ms = monoclock_ms() + IMWORLD_DEADLINE_MS;                     \
-        for (unsigned turn_count = 0; !(condition); turn_count++) {                            \
-            imworld_wait_turn(w, turn_count);                                                  \
+        for (unsigned until_turn = 0; !(condition); until_turn++) {                            \
+            imworld_wait_turn(w, until_turn);                                                  \
             if (monoclock_ms() > deadline_ms)                                                  \
                 fail_msg("timed out waiting for: %s", #condition);                             \
         }                                                                                      \
