@@ -70,16 +70,17 @@ def logs_in(node, saml):
 def an_unknown_key_causes_one_refresh():
     web = site()[1]
     old, new = SamlProvider(), SamlProvider()
+    web.requests.clear()
     with provider(old.metadata()) as node:
         expect(logs_in(node, old))
         web.saml_metadata = new.metadata()
         wait_for("a login with the new key", lambda: logs_in(node, new), LIMIT_S)
-        fetches, end = len(web.requests), time.monotonic() + 3
+        end = time.monotonic() + 3
         while time.monotonic() < end:
             expect(not logs_in(node, old), "the withdrawn key is still trusted")
-        expect(
-            len(web.requests) <= fetches + 1, "refreshes are not limited", web.requests
-        )
+        # The leader fetches once for each of the provider's three versions, and the follower once
+        # for the unknown keys. Either of them can be the first to see the new key.
+        expect(len(web.requests) <= 3 + 1, "refreshes are not limited", web.requests)
 
 
 @case
