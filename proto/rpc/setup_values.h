@@ -98,6 +98,14 @@ static inline const struct setup_value *setup_values_recommended(size_t n)
          "recommended.names",
          "colleagues see the name in a user's vCard, not that of the directory",
          .is_for_im = true},
+        {.setting = "failover.refuse_connections",
+         "true",
+         "recommended.refusal",
+         "many clients return to a drained or impaired node, or stay offline"},
+        {.setting = "failover.hand_over_vote",
+         "true",
+         "recommended.handover",
+         "a pair without a witness has no quorum while one node is stopped"},
     };
     return n < COUNT_OF(all) ? &all[n] : NULL;
 }

@@ -145,6 +145,8 @@ struct cluster_settings {
     uint32_t rooms_history_max;   /* history messages sent on join */
     struct cluster_settings_room room_defaults;
     bool has_closed_team_rooms;                 /* rooms.team_members_only */
+    bool refuses_connections;                   /* failover.refuse_connections */
+    bool hands_over_vote;                       /* failover.hand_over_vote */
     uint64_t upload_max;                        /* bytes per file; 0 disables uploads */
     uint64_t upload_day_max;                    /* bytes per user and day */
     uint32_t upload_keep_days;                  /* 0: forever */
