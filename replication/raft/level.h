@@ -66,4 +66,6 @@ enum {
     LEVEL_PEER_WORDS_UNUSED = 3, /* peers' search words are no longer written */
     LEVEL_S3_BACKUPS = 3,
     LEVEL_PGFEED_HOST_LISTS = 3,
+
+    LEVEL_PAIR = 4, /* the handover of a vote, and the takeover */
 };

@@ -338,19 +338,18 @@ def upgrade_deployment(release):
             site.check_every_kind_has_a_sample()
         check_rename(n1)
         new_backup = change_and_restore(cluster, old_backup)
-        if release == RELEASE_0_3_0:
-            check_no_downgrade(cluster, n3, old, new, new_backup, "newer version")
-        else:  # it has this tree's command level and backup format
-            restart(cluster, n3, old)
-            n3.ctl("cluster", "verify", *new_backup)
-            check_removed_node_is_reported(cluster, n3)
+        check_no_downgrade(cluster, n3, old, new, new_backup, "newer version")
 
 
-def check_removed_node_is_reported(cluster, node):
-    """A removed node of release 0.4.0 keeps running."""
-    n1 = cluster.nodes[0]
-    n1.insist("node", "remove", node.name, "--yes")
-    wait_for("finding", lambda: node.name in findings(n1, "node").get("node.removed", ""), 60)
+@case
+def a_removed_node_of_the_previous_release_is_reported():
+    """It keeps running."""
+    with cluster_of(PREVIOUS) as (cluster, _, new):
+        n1, n2, n3 = cluster.nodes
+        for node in (n1, n2):
+            restart(cluster, node, new)
+        n1.insist("node", "remove", n3.name, "--yes")
+        wait_for("finding", lambda: n3.name in findings(n1, "node").get("node.removed", ""), 60)
 
 
 @case
