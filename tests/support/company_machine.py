@@ -6,6 +6,7 @@ user and directories, and it starts a node when `presencectl setup` calls system
 """
 
 import contextlib
+import copy
 import json
 import os
 import pty
@@ -13,6 +14,7 @@ import re
 import select
 import shlex
 import shutil
+import socket
 import subprocess
 import termios
 import time
@@ -26,12 +28,12 @@ from server import ROOT
 LIMIT_S = 120
 CLONE_FS = 0x200
 BUILD = Path(os.environ.get("PRESENCED_BUILD", ROOT / "build/release")).resolve()
-START_REQUEST = "systemctl: starting the node"
+START_REQUEST = "systemctl: starting"
 PROGRAMS = {
     "sudo": 'exec "$@"',
-    "systemctl": f"""[ "$*" = "--quiet enable --now presenced@$(uname -n)" ] || exit 1
-echo {START_REQUEST}
-until [ -S "/run/presenced/$(uname -n)/admin.sock" ]; do sleep 0.02; done""",
+    "systemctl": f"""[ "$1 $2 $3" = "--quiet enable --now" ] || exit 1
+echo {START_REQUEST} "$4"
+until [ -e "/run/$4.ready" ]; do sleep 0.02; done""",
 }
 
 
@@ -131,6 +133,7 @@ class NodeMachine(Machine):
     def __init__(self, *arguments):
         super().__init__(*arguments)
         self.process, self.log = None, self.folder / "log"
+        self.nodes, self.ctl_options = {self.name: self}, []
         for name, script in PROGRAMS.items():
             (self.folder / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
             (self.folder / "bin" / name).chmod(0o755)
@@ -142,30 +145,45 @@ class NodeMachine(Machine):
                 mount -n --bind root$place $place
             done
             systemd-sysusers - <presenced.sysusers
-            systemd-tmpfiles --create - <presenced.tmpfiles
-            install -d -m 750 -o presenced -g presenced /run/presenced/{self.name} \\
-                /var/lib/presenced/{self.name}""")
+            systemd-tmpfiles --create - <presenced.tmpfiles""")
+
+    def witness(self, name):
+        """The node that `setup --beside` will start here. It has the methods of a machine."""
+        node = self.nodes[name] = copy.copy(self)
+        node.name, node.process, node.log = name, None, self.folder / f"log.{name}"
+        node.ctl_options = ["--socket", f"/run/presenced/{name}/witness/admin.sock"]
+        return node
 
     def on_output(self, output):
-        if START_REQUEST in output and not self.process:
-            self.start()
+        for name in re.findall(rf"{START_REQUEST} presenced@(\S+)\n", output):
+            if not self.nodes[name].process:
+                self.nodes[name].start()
 
     def start(self):
-        """With the user and the capability of the unit. Returns when the admin socket is open."""
-        socket = self.path(f"/run/presenced/{self.name}/admin.sock")
-        socket.unlink(missing_ok=True)
-        with open(self.log, "ab") as log:
+        """As the unit does: with its user, directories and capability, and until the node
+        reports that it is ready (sd_notify(3))."""
+        ready, notify = self.path(f"/run/presenced@{self.name}.ready"), f"/run/{self.name}.notify"
+        self.run(f"""rm -f {notify}
+            install -d -m 750 -o presenced -g presenced /run/presenced/{self.name} \\
+                /var/lib/presenced/{self.name}""")
+        with open(self.log, "ab") as log, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as news:
+            news.bind(str(self.path(notify)))
+            self.path(notify).chmod(0o666)
             self.process = NodeProcess(
                 self.name, self.log_tail,
                 [*self.inside, "setpriv", "--reuid=presenced", "--regid=presenced", "--init-groups",
                  "--inh-caps=+net_bind_service", "--ambient-caps=+net_bind_service",
                  "presenced", "--config", f"/etc/presenced/{self.name}.yaml"],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.environment, umask=0o077)
-        wait_for("admin socket", lambda: socket.exists() or self.process.poll(), LIMIT_S)
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log, umask=0o077,
+                env={**self.environment, "NOTIFY_SOCKET": notify})
+            wait_for(f"READY=1 from {self.name}", lambda: self.process.poll() or (
+                select.select([news], [], [], 0)[0] and b"READY=1" in news.recv(4096)), LIMIT_S)
         expect(self.process.poll() is None, self.name, "did not start", self.log_tail())
+        ready.touch()
 
     def stop(self):
         if self.process:
+            self.path(f"/run/presenced@{self.name}.ready").unlink(missing_ok=True)
             self.process.terminate()
             self.process.stop(LIMIT_S)
             self.process.check()
@@ -180,8 +198,8 @@ class NodeMachine(Machine):
 
     def ctl(self, *arguments, stdin="", may_fail=False):
         """Like Server.ctl(), so that the functions of provisioning.py accept this node."""
-        done = subprocess.run([*self.inside, "presencectl", *map(str, arguments)], input=stdin,
-                              env=self.environment, capture_output=True, text=True,
+        done = subprocess.run([*self.inside, "presencectl", *self.ctl_options, *map(str, arguments)],
+                              input=stdin, env=self.environment, capture_output=True, text=True,
                               timeout=LIMIT_S, check=False)
         expect(may_fail or done.returncode == 0, self.name, *arguments, done.stdout, done.stderr)
         return done
@@ -192,5 +210,6 @@ class NodeMachine(Machine):
         return {f["id"]: f["seen"] for f in report["findings"] if f["state"] != "PASS"}
 
     def close(self):
-        self.stop()
+        for node in self.nodes.values():
+            node.stop()
         super().close()

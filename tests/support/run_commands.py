@@ -121,6 +121,12 @@ def ctest(preset, label, names, targets=(), without=()):
                                  f"--output-on-failure -R '^{case.get('name')}$'")
 
 
+def last_error(text):
+    """The last exception in a script's output, with all lines of its message, as one line."""
+    starts = list(re.finditer(r"(?m)^# [\w.]*(?:Error|Exception|Expired|Ended)\b", text))
+    return re.sub(r"(?:\A|\n)# ", " ", text[starts[-1].start():]).strip()[:800] if starts else ""
+
+
 def tap(part, script, cases, limit_s, arguments, again, omitted=None, env=None):
     """Runs one script that speaks TAP; yields one Result a line. omitted: {case: reason}."""
     log = LOGS / ".".join([part, script.stem, *cases[:1], "log"])
@@ -136,8 +142,7 @@ def tap(part, script, cases, limit_s, arguments, again, omitted=None, env=None):
         state = "failed" if found.group(1) else "passed" if found.group(3) is None else "skipped"
         failed += state == "failed"
         before = text[:found.start()]
-        errors = re.findall(r"(?m)^# ([\w.]*(?:Error|Exception|Expired|Ended)\b.*)", before)
-        why = errors[-1][:300] if state == "failed" and errors else found.group(3) or ""
+        why = last_error(before) if state == "failed" else found.group(3) or ""
         if found.group(3) != IN_FIRST_LEVEL:
             yield Result(f"{part}.{name}", state, why, log, f"{again} {name}")
     plan = re.search(r"(?m)^1\.\.(\d+)$", text)
