@@ -138,8 +138,17 @@ class Afar:
 
 def cpu_ms():
     """What all threads of the node have worked: finer than ticks, blind to what else runs here."""
-    tasks = pathlib.Path(f"/proc/{server().process.pid}/task").glob("*/schedstat")
-    return sum(int(t.read_text().split()[0]) for t in tasks) / 1e6
+    return time.clock_gettime(~server().process.pid << 3 | 2) * 1000  # clock_getcpuclockid(3)
+
+
+def settled_cpu_ms():
+    """After the work that follows an answer, which would otherwise count for the next request."""
+    def is_idle():
+        before = cpu_ms()
+        time.sleep(0.002)
+        return cpu_ms() == before
+    cases.wait_for("idle node", is_idle, 60)
+    return cpu_ms()
 
 
 def by_plain(wire, user):
@@ -163,27 +172,43 @@ def by_token(wire, user):
 
 
 @case
+def failed_logins_reveal_no_account():
+    for number, way in enumerate((by_plain, by_scram, by_sasl2, by_token), 200):
+        answers = []
+        for name in ("alice", "nobody"):
+            wire = Wire(Afar(number), is_direct=True)
+            wire.open()
+            wire.features()
+            answer = way(wire, name)
+            answers.append(answer if way is by_scram else show(answer))
+            wire.cut()
+        expect(answers[0] == answers[1], way.__name__, answers)
+
+
+@case
 def s14_known_and_unknown():
     """Who there is cannot be learned at the door: answers and work are the same for all names."""
     afar = 0
     for way in (by_plain, by_scram, by_sasl2, by_token):
         work, answers = {"alice": [], "nobody": []}, {"alice": set(), "nobody": set()}
-        for _ in range(TRIES // FREE):
+        tries = TRIES * (4 if way in (by_scram, by_token) else 1)  # these take a millisecond
+        for _ in range(tries // FREE):
             afar += 1
             wires = {name: Wire(Afar(afar), is_direct=True) for name in work}
             for name, wire in wires.items():
                 wire.open()
                 wire.features()
             for _ in range(FREE):
-                for name, wire in wires.items():
-                    before = cpu_ms()
+                # The first request after a handshake costs more, so the names take turns.
+                for name, wire in sorted(wires.items(), reverse=afar % 2):
+                    before = settled_cpu_ms()
                     answer = way(wire, name)
                     answers[name].add(str(answer) if way is by_scram else show(answer))
-                    work[name].append(cpu_ms() - before)
+                    work[name].append(settled_cpu_ms() - before)
             for wire in wires.values():
                 wire.cut()
         expect(answers["alice"] == answers["nobody"] and len(answers["alice"]) == 1, answers)
-        known, unknown = (sorted(work[n])[TRIES // 2] for n in ("alice", "nobody"))
+        known, unknown = (sorted(work[n])[tries // 2] for n in ("alice", "nobody"))
         print(f"# {way.__name__}: {known:.2f} ms of work for who exists, {unknown:.2f} ms for who "
               "does not", flush=True)
         expect(abs(known - unknown) < 0.3 * max(known, unknown) + 0.1, way.__name__, "tells them apart")
