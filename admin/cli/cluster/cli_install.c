@@ -22,7 +22,29 @@
 #define INSTALL_FOLDER "/etc/presenced"
 #define INSTALL_USER   "presenced"
 
-enum { INSTALL_FILE_MAX = 1 << 20, INSTALL_PATH_SIZE = 128 };
+#define INSTALL_RUN_FOLDER "/run/presenced"
+/* presencectl does not search this deep, so it still finds the machine's other node by itself.
+ */
+#define INSTALL_BESIDE_FOLDER "/witness"
+
+enum {
+    INSTALL_FILE_MAX = 1 << 20,
+    INSTALL_BESIDE_LINK_PORT = 7501,
+    INSTALL_BESIDE_ADMIN_PORT = 9444
+};
+
+static const char *install_path(char buffer[CLI_INSTALL_PATH_SIZE], const char *name,
+                                const char *suffix)
+{
+    (void)snprintf(buffer, CLI_INSTALL_PATH_SIZE, INSTALL_FOLDER "/%s%s", name, suffix);
+    return buffer;
+}
+
+void cli_install_socket(const struct cli_install *node, char *ret_path, size_t size)
+{
+    (void)snprintf(ret_path, size, INSTALL_RUN_FOLDER "/%s%s/admin.sock", node->name,
+                   node->beside ? INSTALL_BESIDE_FOLDER : "");
+}
 
 /* ---- Checks ----------------------------------------------------------------------------- */
 
@@ -73,8 +95,33 @@ bool cli_install_covers(const struct cli_install *node, const char *host)
     return is_covered;
 }
 
+/* Without a certificate of its own, the witness reads its neighbour's files, and so follows
+ * their renewal. */
+static bool install_find_neighbour(struct cli_install *node)
+{
+    char file[CLI_INSTALL_PATH_SIZE];
+
+    if (access(install_path(file, node->beside, ".yaml"), F_OK) != 0) {
+        cli_output_error("--beside names a node of this machine", "%s: %s", file,
+                         strerror(errno));
+        return false;
+    }
+    node->shares_cert = !node->cert_file;
+    if (!node->shares_cert)
+        return true;
+    node->cert_file = install_path(node->shared_cert, node->beside, ".pem");
+    node->key_file = install_path(node->shared_key, node->beside, ".key");
+    if (access(node->key_file, R_OK) == 0)
+        return true;
+    cli_output_error(errno == EACCES ? "use sudo" : "give --cert and --key", "%s: %s",
+                     node->key_file, strerror(errno));
+    return false;
+}
+
 int cli_install_check(struct cli_install *node)
 {
+    if (node->beside && !install_find_neighbour(node))
+        return CLI_EXIT_REFUSED;
     CLEANUP(strbuf_done) struct strbuf why = {0};
     X509 *leaf = install_load(node, &why);
     const bool is_loaded = leaf != NULL;
@@ -100,6 +147,8 @@ int cli_install_check(struct cli_install *node)
 static void install_node_file(const struct cli_install *node, bool has_address,
                               struct strbuf *out)
 {
+    const char *owner = node->shares_cert ? node->beside : node->name;
+
     strbuf_printf(out, "# All keys: presenced.yaml(5).\nname: \"%s\"\n%s%s", node->name,
                   node->is_witness ? "role: witness\n" : "",
                   node->is_telephony ? "kind: telephony\n" : "");
@@ -108,9 +157,18 @@ static void install_node_file(const struct cli_install *node, bool has_address,
     strbuf_printf(out,
                   "addresses: [\"%s\"]\ntls:\n  cert: " INSTALL_FOLDER "/%s.pem\n"
                   "  key: " INSTALL_FOLDER "/%s.key\n",
-                  node->host, node->name, node->name);
+                  node->host, owner, owner);
+    if (node->beside)
+        strbuf_printf(out, "run_dir: " INSTALL_RUN_FOLDER "/%s" INSTALL_BESIDE_FOLDER "\n",
+                      node->name);
     if (node->listen)
         strbuf_printf(out, "listen: \"%s\"\n", node->listen);
+    if (node->beside) {
+        strbuf_printf(out, "listeners:\n  link: {port: %d}\n  admin: {port: %d%s}\n",
+                      INSTALL_BESIDE_LINK_PORT, INSTALL_BESIDE_ADMIN_PORT,
+                      node->is_console_local ? "" : ", public: true");
+        return;
+    }
     if (!node->is_console_local || node->is_secure)
         strbuf_add_text(out, "listeners:\n");
     if (!node->is_console_local && has_address)
@@ -119,13 +177,6 @@ static void install_node_file(const struct cli_install *node, bool has_address,
         strbuf_add_text(out, "  admin: {public: true}\n");
     if (node->is_secure)
         strbuf_add_text(out, "  sip: {enabled: false}\n");
-}
-
-static const char *install_path(char buffer[INSTALL_PATH_SIZE], const struct cli_install *node,
-                                const char *suffix)
-{
-    (void)snprintf(buffer, INSTALL_PATH_SIZE, INSTALL_FOLDER "/%s%s", node->name, suffix);
-    return buffer;
 }
 
 /* Returns false with errno set. */
@@ -218,7 +269,7 @@ static int install_start(const struct cli_install *node)
 int cli_install_run(const struct cli_install *node)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0}, former = {0};
-    char file[INSTALL_PATH_SIZE], cert[INSTALL_PATH_SIZE], key[INSTALL_PATH_SIZE];
+    char file[CLI_INSTALL_PATH_SIZE], cert[CLI_INSTALL_PATH_SIZE], key[CLI_INSTALL_PATH_SIZE];
     const struct passwd *user = getpwnam(INSTALL_USER);
 
     if (!user) {
@@ -227,7 +278,7 @@ int cli_install_run(const struct cli_install *node)
         return CLI_EXIT_REFUSED;
     }
     const bool is_new =
-        !install_read(install_path(file, node, ".yaml"), &former) && errno == ENOENT;
+        !install_read(install_path(file, node->name, ".yaml"), &former) && errno == ENOENT;
     install_node_file(node, !is_new && strstr(strbuf_span(&former).ptr, "admin: {address"),
                       &text);
     if (!is_new && !span_equal(strbuf_span(&text), strbuf_span(&former))) {
@@ -235,10 +286,10 @@ int cli_install_run(const struct cli_install *node)
                          "%s exists and has other settings", file);
         return CLI_EXIT_REFUSED;
     }
-    const bool had_cert = access(install_path(cert, node, ".pem"), F_OK) == 0,
-               had_key = access(install_path(key, node, ".key"), F_OK) == 0;
-    if (install_copy(node->key_file, key, user->pw_gid) &&
-        install_copy(node->cert_file, cert, user->pw_gid) &&
+    const bool had_cert = access(install_path(cert, node->name, ".pem"), F_OK) == 0,
+               had_key = access(install_path(key, node->name, ".key"), F_OK) == 0;
+    if ((node->shares_cert || (install_copy(node->key_file, key, user->pw_gid) &&
+                               install_copy(node->cert_file, cert, user->pw_gid))) &&
         install_write(file, strbuf_span(&text), user->pw_gid, 0644) &&
         install_check_file(file, user))
         return install_start(node);

@@ -55,6 +55,8 @@ static const char *setup_read_names(struct setup *s)
         name[0] == '-')
         return "a node's name has up to 63 of a-z, 0-9 and '-'";
     memcpy(s->name, name, length);
+    if (s->node.beside && strcmp(s->node.beside, s->name) == 0)
+        return "the witness needs a name of its own: give --name";
     return NULL;
 }
 
@@ -68,6 +70,8 @@ static const char *setup_find_conflict(const struct setup *s)
         return "a node that is restored gets its domain and its users from the backup";
     if (s->join && (command->domain || s->admin))
         return "a node that joins gets its domain and its users from the cluster";
+    if (s->node.beside && !s->node.is_witness)
+        return "--beside needs --witness";
     if (!s->join && (command->token || s->node.is_witness))
         return "--token and --witness need --join";
     if (!s->join && !s->is_empty && (!command->domain || !s->admin))
@@ -88,6 +92,7 @@ static const char *setup_read_options(struct setup *s)
         .host = s->host,
         .name = s->name,
         .site = cli_command_flag(command, "site"),
+        .beside = cli_command_flag(command, "beside"),
         .listen = cli_command_flag(command, "listen"),
         .cert_file = cli_command_flag(command, "cert"),
         .key_file = cli_command_flag(command, "key"),
@@ -103,7 +108,10 @@ static const char *setup_read_options(struct setup *s)
     if (s->node.listen && inet_pton(strchr(s->node.listen, ':') ? AF_INET6 : AF_INET,
                                     s->node.listen, &literal) != 1)
         return "--listen is not an IP address";
-    if (!s->node.cert_file || !s->node.key_file)
+    if (s->node.beside && (strlen(s->node.beside) >= SETUP_NAME_SIZE ||
+                           s->node.beside[strspn(s->node.beside, SETUP_LABEL)]))
+        return "--beside is not a node's name";
+    if (!s->node.cert_file != !s->node.key_file || (!s->node.cert_file && !s->node.beside))
         return "--cert and --key are required";
     const char *conflict = setup_find_conflict(s);
     if (conflict)
@@ -363,6 +371,23 @@ static int setup_await_restore(const struct setup *s)
     return CLI_EXIT_OK;
 }
 
+static void setup_describe_witness(const struct setup *s)
+{
+    const Admin__ListNodesRequest request = ADMIN__LIST_NODES_REQUEST__INIT;
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    const Admin__ListNodesResponse *all =
+        CLI_TRY(s->command->client, NodeService_List, &request, &reply);
+
+    (void)printf("presencectl still addresses %s; for %s, add --socket %s\n", s->node.beside,
+                 s->name, s->command->socket);
+    for (size_t i = 0; reply.status == RPC_STATUS_OK && i < all->n_nodes; i++)
+        if (strcmp(all->nodes[i]->name, s->node.beside) == 0)
+            (void)printf(
+                "warning: this cluster has a node %s; if that is the one on this machine, its "
+                "failure costs two votes\n",
+                s->node.beside);
+}
+
 static void setup_print_next_steps(const struct setup *s)
 {
     CLEANUP(strbuf_done) struct strbuf console = {0}, chat = {0};
@@ -399,8 +424,7 @@ static int setup_start_node(struct setup *s)
         exit_code = setup_read_secret(s);
     if (exit_code == CLI_EXIT_OK)
         exit_code = cli_install_run(&s->node);
-    (void)snprintf(command->socket, sizeof(command->socket), "/run/presenced/%s/admin.sock",
-                   s->name);
+    cli_install_socket(&s->node, command->socket, sizeof(command->socket));
     command->where.socket = command->socket;
     return exit_code;
 }
@@ -422,6 +446,8 @@ static int setup_run_steps(struct setup *s)
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
     exit_code = s->is_empty ? setup_await_restore(s) : setup_enter_cluster(s);
+    if (exit_code == CLI_EXIT_OK && s->node.beside)
+        setup_describe_witness(s);
     cli_client_free(STEAL(command->client));
     if (exit_code == CLI_EXIT_OK && !s->is_empty)
         setup_print_next_steps(s);
@@ -455,6 +481,8 @@ static const struct cli_flag setup_flags[] = {
     {"name", "NAME", "The node's name; default: the first label of HOST.", NULL},
     {"site", "SITE", "The node's data centre or availability zone.", NULL},
     {"witness", NULL, "The node votes but serves no clients.", NULL},
+    {"beside", "NODE",
+     "The witness shares this node's machine and, without --cert, its certificate.", NULL},
     {"telephony", NULL, "The node belongs to a telephony cluster.", NULL},
     {"listen", "ADDRESS", "Bind this IP address, and only advertise HOST; :: is every address.",
      NULL},
