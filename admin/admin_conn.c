@@ -124,7 +124,7 @@ static void conn_identify(struct admin_conn *conn, const struct http_exchange *x
 {
     struct admin_conn_home *home = conn->home;
     if (!conn->is_local)
-        access_caller_identify(replica_view(home->services->replica), &home->trust,
+        access_caller_identify(home->services, &home->trust,
                                bytestream_tls(conn->endpoint.stream), &x->request,
                                &conn->caller);
 }

@@ -5,6 +5,7 @@
 #include "admin/access/access_login.h"
 #include "admin/access/audit_syslog.h"
 #include "admin/access/audit_trail.h"
+#include "admin/access/credential_copy.h"
 #include "admin/bulk/bulk_module.h"
 #include "admin/compliance/compliance_search.h"
 #include "admin/compliance/compliance_work.h"
@@ -102,6 +103,7 @@ static const struct services_module *const modules[] = {
     &audit_trail_module,
     &check_values_module,
     &access_credential_module,
+    &credential_copy_module,
     &access_login_module,
     &directory_module,
     &search_module,

@@ -2,6 +2,7 @@
 #include "admin/admin_server.h"
 
 #include "admin/access/audit_trail.h"
+#include "admin/access/witness_call.h"
 #include "admin/admin_conn.h"
 #include "admin/admin_forwarded.h"
 #include "admin/admin_methods.h"
@@ -41,6 +42,7 @@ struct admin_server {
     struct arena methods; /* holds the table's methods */
     struct rpc_table table;
     struct rpc_host host;
+    struct rpc_host witness_host; /* its calls are neither counted in metrics nor audited */
     struct loop *loop;
     struct tls_context *tls;
     struct admin_metrics *metrics;
@@ -135,18 +137,26 @@ static struct metric *server_total(struct admin_server *s, const struct rpc_meth
     return s->totals[at];
 }
 
+static void server_call_release(struct rpc_call *call, enum rpc_status status, void *arg)
+{
+    struct admin_server *s = arg;
+    struct server_call *state = call->host_data;
+    (void)status;
+    wheel_cancel(loop_wheel(s->loop), &state->deadline);
+    s->services.call_count--;
+    if (s->is_closing)
+        server_finish(s);
+}
+
 static void server_call_ended(struct rpc_call *call, enum rpc_status status, void *arg)
 {
     struct admin_server *s = arg;
     struct server_call *state = call->host_data;
-    wheel_cancel(loop_wheel(s->loop), &state->deadline);
     metric_observe(s->seconds, (double)(monoclock_us() - state->began_us) / 1e6);
     metric_add(server_total(s, call->method, status), 1);
     if (!admin_fanout_is_forwarded(call)) /* the forwarding node records it */
         audit_trail_add_call(&s->services, call, status);
-    s->services.call_count--;
-    if (s->is_closing)
-        server_finish(s);
+    server_call_release(call, status, s);
 }
 
 static void server_call_refused(const struct rpc_method *method,
@@ -275,6 +285,11 @@ int admin_server_open(const struct admin_server_config *config,
         .holds = server_call_holds,
         .arg = s,
     };
+    s->witness_host = (struct rpc_host){.table = &witness_call_table,
+                                        .context = &s->services,
+                                        .began = server_call_began,
+                                        .ended = server_call_release,
+                                        .arg = s};
     s->home = (struct admin_conn_home){.loop = s->loop,
                                        .services = &s->services,
                                        .host = &s->host,
@@ -323,6 +338,8 @@ void admin_server_take(struct admin_server *s, const struct rpc_caller *caller,
     /* Nothing would end a forwarded stream, or a call that begins while the loop stops. */
     if (caller->node_id && (s->home.is_closing || (method && method->kind != RPC_KIND_UNARY)))
         x->ops->reset(x);
+    else if (caller->node_id && rpc_table_find(&witness_call_table, x->request.path))
+        rpc_call_begin(&s->witness_host, caller, x);
     else
         rpc_call_begin(&s->host, caller, x);
 }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <uv.h>
 
+#include "admin/access/credential_copy.h"
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/base64.h"
@@ -16,6 +17,8 @@
 #include "base/util/hex.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/grant/grant.h"
 #include "cluster/services/login/login_event.h"
@@ -25,6 +28,7 @@
 #include "proto/rpc/object/kinds_access.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
+#include "replication/replica.h"
 
 #define ACCESS_SESSION_PREFIX "pas_"
 
@@ -77,6 +81,15 @@ static const Admin__AdminCredential *access_caller_read(const struct statedb_vie
     return object_store_read(view, kind, name, arena, &credential) == 1 ? credential : NULL;
 }
 
+static const Admin__AdminCredential *
+access_caller_credential(const struct services_context *services,
+                         const struct object_kind *kind, struct span id, struct arena *arena)
+{
+    return services->node->role == NODE_CONFIG_WITNESS
+               ? credential_copy_find(services, id)
+               : access_caller_read(replica_view(services->replica), kind, id, arena);
+}
+
 /* ---- Certificates ----------------------------------------------------------------------- */
 
 char *access_caller_key_id(const X509 *certificate, struct arena *arena)
@@ -116,7 +129,7 @@ static enum rpc_role access_caller_subject_role(const X509 *certificate)
 /* Identifies the caller by its client certificate. The handshake has proved possession of the
  * key. If the store knows that key, it supplies role, expiry and revocation; otherwise the
  * certificate is verified against tls.admin_ca. */
-static void access_caller_certificate(const struct statedb_view *view,
+static void access_caller_certificate(const struct services_context *services,
                                       struct access_trust *trust, const SSL *ssl,
                                       struct arena *arena, struct rpc_caller *caller)
 {
@@ -125,8 +138,8 @@ static void access_caller_certificate(const struct statedb_view *view,
     if (!certificate)
         return;
     const Admin__AdminCredential *known =
-        access_caller_read(view, &kinds_access_certificate,
-                           span_text(access_caller_key_id(certificate, arena)), arena);
+        access_caller_credential(services, &kinds_access_certificate,
+                                 span_text(access_caller_key_id(certificate, arena)), arena);
     const enum rpc_role role = known ? rpc_table_role_parse(span_text(known->role))
                                      : access_caller_subject_role(certificate);
     const char *why =
@@ -148,12 +161,12 @@ static void access_caller_certificate(const struct statedb_view *view,
 
 /* ---- API tokens ------------------------------------------------------------------------- */
 
-static void access_caller_token(const struct statedb_view *view, struct span token,
+static void access_caller_token(const struct services_context *services, struct span token,
                                 struct arena *arena, struct rpc_caller *caller)
 {
     const struct span secret = span_from(token, ACCESS_CALLER_ID_SIZE);
-    const Admin__AdminCredential *known = access_caller_read(
-        view, &kinds_access_token, span_first(token, ACCESS_CALLER_ID_SIZE), arena);
+    const Admin__AdminCredential *known = access_caller_credential(
+        services, &kinds_access_token, span_first(token, ACCESS_CALLER_ID_SIZE), arena);
     uint8_t hash[ACCESS_CALLER_HASH_SIZE];
     (void)SHA256((const uint8_t *)secret.ptr, secret.size, hash);
     if (!known || known->secret_hash.len != sizeof(hash) ||
@@ -268,7 +281,7 @@ static struct span access_caller_cookie(const struct http_msg *m)
     return SPAN_NONE;
 }
 
-void access_caller_identify(const struct statedb_view *view, struct access_trust *trust,
+void access_caller_identify(const struct services_context *services, struct access_trust *trust,
                             const SSL *ssl, const struct http_msg *request,
                             struct rpc_caller *caller)
 {
@@ -280,14 +293,15 @@ void access_caller_identify(const struct statedb_view *view, struct access_trust
     access_caller_accept(caller, RPC_ROLE_ANYONE, "anonymous", "");
     caller->refusal[0] = caller->session[0] = '\0';
     if (span_has_prefix(token, SPAN(ACCESS_SESSION_PREFIX)))
-        access_caller_session(view, span_from(token, sizeof(ACCESS_SESSION_PREFIX) - 1), &arena,
+        access_caller_session(replica_view(services->replica),
+                              span_from(token, sizeof(ACCESS_SESSION_PREFIX) - 1), &arena,
                               caller);
     else if (is_bearer && span_has_prefix(token, SPAN(ACCESS_CALLER_TOKEN_PREFIX)))
-        access_caller_token(view, span_from(token, sizeof(ACCESS_CALLER_TOKEN_PREFIX) - 1),
+        access_caller_token(services, span_from(token, sizeof(ACCESS_CALLER_TOKEN_PREFIX) - 1),
                             &arena, caller);
     /* A stale cookie, or a proxy's own token, does not hide a certificate. */
     if (caller->role == RPC_ROLE_ANYONE && ssl)
-        access_caller_certificate(view, trust, ssl, &arena, caller);
+        access_caller_certificate(services, trust, ssl, &arena, caller);
     if (caller->role == RPC_ROLE_ANYONE && is_bearer && !caller->refusal[0])
         access_caller_refuse(caller, "the bearer token is not an API token of presenced", "");
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Identifies the caller of a request on the admin port, by a bearer token, a session cookie or
  * a client certificate, in that order. Every request is checked against the local replica, so a
- * revocation reaches open connections, and no quorum is needed.
+ * revocation reaches open connections, and no quorum is needed. A witness uses its
+ * credential_copy.
  *
  * An API token is "pat_", its ID and its secret in hexadecimal; the store has the secret's
  * hash. A session token is signed with a key derived from the cluster CA's, and is not stored.
@@ -16,6 +17,7 @@
 #include "admin/access/access_trust.h"
 #include "proto/rpc/rpc_call.h"
 
+struct services_context;
 struct statedb_view;
 
 #define ACCESS_CALLER_COOKIE       "presenced_session"
@@ -28,7 +30,7 @@ enum {
 };
 
 /* Sets the caller's role, name and refusal. Does not change its address. */
-void access_caller_identify(const struct statedb_view *view, struct access_trust *trust,
+void access_caller_identify(const struct services_context *services, struct access_trust *trust,
                             const SSL *ssl, const struct http_msg *request,
                             struct rpc_caller *caller);
 

@@ -4,6 +4,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
+#include "admin/access/audit_queue.h"
 #include "admin/access/audit_request.h"
 #include "admin/access/audit_summary.h"
 #include "base/event/loop.h"
@@ -16,7 +17,6 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
-#include "cluster/services/core/services_propose.h"
 #include "cluster/services/jobs/job_store.h"
 #include "cluster/services/object/audit_row.h"
 #include "cluster/services/object/object_store.h"
@@ -27,7 +27,6 @@
 #include "replication/replica.h"
 
 enum {
-    AUDIT_RETRY_MS = 500,
     AUDIT_ANONYMOUS_STEP_MS = 60000,
     AUDIT_ANONYMOUS_KINDS = 3,
     AUDIT_SUPPRESSED_MS = 600000,
@@ -43,17 +42,9 @@ typedef Admin__AuditRecord audit_record;
 
 enum { AUDIT_EARLY_MAX_US = 5000000 };
 
-struct audit_entry {
-    struct audit_entry *next;
-    struct arena arena;
-    audit_record record;
-};
-
 struct audit_trail {
     struct services_context *services;
-    struct audit_entry *first, *last;
-    size_t count, flight_count; /* the first flight_count are proposed */
-    struct wheel_timer timer;
+    struct audit_queue *queue;
     struct metric *dropped;
     uint64_t last_us;
     uint64_t anonymous_due_ms[AUDIT_ANONYMOUS_KINDS]; /* when the records so far have drained */
@@ -70,56 +61,6 @@ struct audit_trail {
 };
 
 /* ---- Writing ---------------------------------------------------------------------------- */
-
-static void audit_drop_first(struct audit_trail *t, size_t count)
-{
-    for (; count > 0 && t->first; count--, t->count--) {
-        struct audit_entry *e = t->first;
-        t->first = e->next;
-        arena_done(&e->arena);
-        free(e);
-    }
-}
-
-static void audit_wake(struct audit_trail *t, uint64_t delay_ms)
-{
-    if (t->first && !t->is_closed && !wheel_is_set(&t->timer))
-        loop_timer_after(t->services->loop, &t->timer, delay_ms);
-}
-
-static void audit_written(int rc, const Store__Result *result, void *arg)
-{
-    struct audit_trail *t = arg;
-    const bool is_done = rc == 0 && result->outcome != STORE__RESULT__OUTCOME__MALFORMED;
-    audit_drop_first(t, is_done ? t->flight_count : 0);
-    t->flight_count = 0;
-    audit_wake(t, is_done ? 0 : AUDIT_RETRY_MS);
-}
-
-/* Proposes the queued records. A retried record keeps its name, so it is stored only once. */
-static void audit_flush(struct wheel_timer *timer, void *arg)
-{
-    (void)timer;
-    struct audit_trail *t = arg;
-    CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const struct statedb_view *view = replica_view(t->services->replica);
-    struct replica_status status;
-    replica_status(t->services->replica, &status);
-    if (t->flight_count || !t->first)
-        return;
-    if (!status.leader_id || !services_context_is_initialised(t->services) ||
-        !object_store_is_writable(view)) {
-        audit_wake(t, AUDIT_RETRY_MS);
-        return;
-    }
-    const struct audit_row_options options = audit_row_options(view);
-    for (const struct audit_entry *e = t->first; e && !object_batch_is_full(&batch);
-         e = e->next) {
-        audit_row_stage(&batch, &e->record, options);
-        t->flight_count++;
-    }
-    services_propose_for(t->services, object_batch_command(&batch), audit_written, t);
-}
 
 static bool audit_is_within_rate(struct audit_trail *t, const char *operation)
 {
@@ -165,37 +106,27 @@ static void audit_store(struct services_context *services,
         metric_add(t->dropped, 1);
         return;
     }
-    struct audit_entry *e = mem_zeroed(1, sizeof(*e));
-    audit_record *r = &e->record;
+    CLEANUP(arena_done) struct arena arena = {0};
+    audit_record record = ADMIN__AUDIT_RECORD__INIT, *r = &record;
     const uint64_t now_us = wallclock_us();
-    admin__audit_record__init(r);
     /* Names must differ, but the time may have been set back. */
     const bool is_taken = now_us <= t->last_us && t->last_us - now_us < AUDIT_EARLY_MAX_US;
     r->time_us = t->last_us = is_taken ? t->last_us + 1 : now_us;
-    r->node = arena_text(&e->arena, span_text(services->node->name));
-    r->name = audit_row_name(r->time_us, r->node, &e->arena);
-    r->caller = arena_text(&e->arena, span_text(event->caller.name));
-    r->address = arena_text(&e->arena, span_text(event->caller.address));
-    r->method = arena_text(&e->arena, span_text(event->operation));
-    r->request = audit_request_without_userinfo(request, &e->arena);
-    r->users = arena_text(&e->arena, span_text(event->users ? event->users : ""));
-    r->code = arena_text(&e->arena, span_text(rpc_status_name((int)event->status)));
-    r->message =
-        audit_request_without_userinfo(event->message ? event->message : "", &e->arena);
+    r->node = UNCONST(services->node->name);
+    r->name = audit_row_name(r->time_us, r->node, &arena);
+    r->caller = UNCONST(event->caller.name);
+    r->address = UNCONST(event->caller.address);
+    r->method = UNCONST(event->operation);
+    r->request = audit_request_without_userinfo(request, &arena);
+    r->users = UNCONST(event->users ? event->users : "");
+    r->code = UNCONST(rpc_status_name((int)event->status));
+    r->message = audit_request_without_userinfo(event->message ? event->message : "", &arena);
     log_info("admin: call ended", LOG_STR("method", path),
-             LOG_STR("subject", audit_request_without_userinfo(subject, &e->arena)),
+             LOG_STR("subject", audit_request_without_userinfo(subject, &arena)),
              LOG_STR("caller", r->caller), LOG_STR("code", r->code),
              LOG_STR("request", r->request), LOG_STR("users", r->users));
-    if (t->count == AUDIT_TRAIL_QUEUE_MAX || services->node->role == NODE_CONFIG_WITNESS) {
+    if (!audit_queue_add(t->queue, r))
         metric_add(t->dropped, 1);
-        arena_done(&e->arena);
-        free(e);
-        return;
-    }
-    *(t->first ? &t->last->next : &t->first) = e;
-    t->last = e;
-    t->count++;
-    audit_wake(t, 0);
 }
 
 static void audit_store_suppressed(struct wheel_timer *timer, void *arg)
@@ -436,7 +367,7 @@ static void *audit_open(struct services_context *services)
 {
     struct audit_trail *t = mem_zeroed(1, sizeof(*t));
     t->services = services;
-    t->timer = (struct wheel_timer){.expired = audit_flush, .arg = t};
+    t->queue = audit_queue_open(services);
     t->suppressed_timer = (struct wheel_timer){.expired = audit_store_suppressed, .arg = t};
     t->import.timer = (struct wheel_timer){.expired = audit_store_import, .arg = t};
     t->dropped =
@@ -448,18 +379,18 @@ static void audit_close(void *state)
 {
     struct audit_trail *t = state;
     t->is_closed = true;
-    wheel_cancel(loop_wheel(t->services->loop), &t->timer);
     wheel_cancel(loop_wheel(t->services->loop), &t->suppressed_timer);
     audit_store_suppressed(NULL, t);
     if (wheel_is_set(&t->import.timer))
         audit_store_import(NULL, t);
-    audit_flush(NULL, t);
+    audit_queue_close(t->queue);
 }
 
 static void audit_free(void *state)
 {
-    audit_drop_first(state, SIZE_MAX);
-    free(state);
+    struct audit_trail *t = state;
+    audit_queue_free(t->queue);
+    free(t);
 }
 
 static const struct rpc_method audit_methods[] = {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The audit trail: replicated records of the admin API's changes, reads of users' data, logins
  * and refusals, kept for audit.retention. A node proposes a record right after its call has
- * ended. Records are queued in memory while the store accepts no writes, for example without a
+ * ended. Records wait in audit_queue while the store accepts no writes, for example without a
  * quorum. Records beyond the queue's limit are dropped and counted.
  *
  * Refusals of unauthenticated callers are limited to AUDIT_TRAIL_ANONYMOUS_BURST and then one a
@@ -16,7 +16,7 @@
 #include "cluster/services/core/services_module.h"
 #include "proto/rpc/rpc_call.h"
 
-enum { AUDIT_TRAIL_QUEUE_MAX = 10000, AUDIT_TRAIL_ANONYMOUS_BURST = 20 };
+enum { AUDIT_TRAIL_ANONYMOUS_BURST = 20 };
 
 extern const struct services_module audit_trail_module;
 

@@ -28,15 +28,16 @@ struct fanout_leg {
     struct admin_fanout_answer *answer;
 };
 
-static void *fanout_unpack(struct rpc_call *call, struct span bytes)
+void *admin_fanout_unpack(const ProtobufCMessageDescriptor *type, struct span bytes,
+                          struct arena *arena)
 {
     ProtobufCMessage *outer = NULL, *response = NULL;
     if (rpc_message_unpack_large(&link__forwarded_answer__descriptor, bytes,
-                                 NODE_CALL_ANSWER_MAX, &call->arena, &outer) < 0)
+                                 NODE_CALL_ANSWER_MAX, arena, &outer) < 0)
         return NULL;
     const ProtobufCBinaryData inner = ((Link__ForwardedAnswer *)(void *)outer)->response;
-    const int rc = rpc_message_unpack_large(call->method->out, span_of(inner.data, inner.len),
-                                            NODE_CALL_ANSWER_MAX, &call->arena, &response);
+    const int rc = rpc_message_unpack_large(type, span_of(inner.data, inner.len),
+                                            NODE_CALL_ANSWER_MAX, arena, &response);
     return rc < 0 ? NULL : response;
 }
 
@@ -47,7 +48,7 @@ static void fanout_read(struct rpc_call *call, const struct link_forward_call *f
     char *text = NULL;
     switch (forward->status) {
     case RPC_STATUS_OK:
-        answer->response = fanout_unpack(call, bytes);
+        answer->response = admin_fanout_unpack(call->method->out, bytes, &call->arena);
         answer->outcome = answer->response ? ADMIN_FANOUT_ANSWERED : ADMIN_FANOUT_FAILED;
         answer->why = answer->response ? "" : "its answer cannot be read";
         return;

@@ -61,3 +61,7 @@ bool admin_fanout_select(struct rpc_call *call, const char *name, bool *ret_is_h
  */
 size_t admin_fanout_silent(struct rpc_call *call, struct admin_fanout_answers answers,
                            Admin__SilentNode ***ret_nodes);
+
+/* The response inside a packed ForwardedAnswer, or NULL if it cannot be read. */
+void *admin_fanout_unpack(const ProtobufCMessageDescriptor *type, struct span bytes,
+                          struct arena *arena);

@@ -9,8 +9,9 @@
 #include <unistd.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/macros.h"
 
-enum { NODE_FILE_FILE_MAX = 64 << 10 }; /* bytes */
+enum { NODE_FILE_FILE_MAX = 64 << 20 }; /* bytes */
 
 static int node_file_failed(const char *what, const char *path, struct strbuf *why)
 {
@@ -33,8 +34,11 @@ int node_file_read(const char *data_dir, const char *name, struct strbuf *out,
     CLEANUP(cleanup_close) const int fd = open(path.data, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return errno == ENOENT ? 0 : node_file_failed("read", path.data, why);
-    char *buffer = strbuf_reserve(out, NODE_FILE_FILE_MAX);
-    const ssize_t size = read(fd, buffer, NODE_FILE_FILE_MAX);
+    struct stat status;
+    if (fstat(fd, &status) < 0)
+        return node_file_failed("read", path.data, why);
+    const size_t wanted = MIN((size_t)status.st_size + 1, (size_t)NODE_FILE_FILE_MAX);
+    const ssize_t size = read(fd, strbuf_reserve(out, wanted), wanted);
     if (size < 0)
         return node_file_failed("read", path.data, why);
     out->size += (size_t)size;

@@ -6,7 +6,7 @@
 
 #include "base/util/strbuf.h"
 
-/* Appends the first 64 KiB to out. Returns 1; 0 if there is no file; or a read error, with a
+/* Appends the first 64 MiB to out. Returns 1; 0 if there is no file; or a read error, with a
  * message in why. */
 int node_file_read(const char *data_dir, const char *name, struct strbuf *out,
                    struct strbuf *why);

@@ -305,8 +305,43 @@ def without_a_quorum_logins_work_and_records_wait():
     first.kill()
     call(login("alice")[0], "/v1/cluster")
     login("nobody-during-outage", "x", 401)
-    first.start()
+    second = cluster().nodes[1]
+    waiting = second.folder / "data/cluster/audit"
+    wait_for("the file", lambda: waiting.exists() and b"nobody-during" in waiting.read_bytes(), 60)
+    second.kill()
+    first.start_blank()
+    second.start()
+    wait_for("an empty file", lambda: not waiting.read_bytes(), 60)
     wait_for("the record", lambda: records("nobody-during-outage"), 60)
+
+
+@case
+def a_witness_knows_the_credentials_and_its_calls_are_audited():
+    cluster().wait_well()
+    file = cluster().nodes[0].folder / "prometheus.pem"
+    ctl("admincert", "add", "prometheus", file, "--role", "viewer")
+    witness = cluster().add("w1", role="witness")
+    token = json.loads(ctl("apitoken", "add", "scraper", "--role", "viewer", "-o", "json"))
+    make_certificate(witness.pki, "erin", "/CN=erin/OU=admin", CLIENT_USE)
+    by_token, by_admin_ca = client(token["token"]), client(certificate=pair_of(witness.pki, "erin"))
+    by_certificate = client(certificate=str(file))
+
+    def gets(session, status):
+        url = f"https://{witness.address}:9443/v1/cluster"
+        wait_for(f"status {status}", lambda: session.get(url, timeout=60).status_code == status, 60)
+
+    for session in (by_token, by_admin_ca, by_certificate):
+        gets(session, 200)
+    ctl("apitoken", "remove", token["name"])
+    ctl("admincert", "revoke", witness.pki / "erin.pem")
+    for session in (by_token, by_admin_ca):
+        gets(session, 401)
+    witness.ctl("setting", "set", "upload.keep_days", 4321)
+    found = wait_for("the record", lambda: records("upload.keep_days"), 60)
+    expect([record["node"] for record in found] == ["w1"], found)
+    for node in cluster().nodes[:2]:
+        node.kill()
+    gets(by_certificate, 200)
 
 
 if __name__ == "__main__":
