@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs clang-tidy without its path analyzer on every C file of a build.
+"""Runs clang-tidy without its path analyzer on the C files that differ from the last release.
 
     lint_units.py BUILD
+
+A changed header is checked through a file that includes it. `tests/run --all` and
+`tests/run tidy lint` check every file, with the analyzer.
 
 The files are checked in the translation units of source_groups.py. If a unit has a finding, its
 files are checked one by one, and only that result counts.
@@ -18,6 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy/cmake"))
+from released import PREVIOUS
 from source_groups import groups_of
 
 FOLDERS = ("base", "proto", "replication", "cluster", "admin", "node", "tests")
@@ -26,12 +30,35 @@ ENTRIES = ("main", "LLVMFuzzerTestOneInput")  # renamed in a unit
 UNIT_FLAGS = ("-Wno-missing-prototypes", "-Wno-shadow")  # both would come from the joining
 
 
+def git_paths(*arguments):
+    listed = subprocess.run(["git", *arguments], cwd=ROOT, stdout=subprocess.PIPE, text=True,
+                            check=arguments[0] != "grep")  # which fails without a match
+    return set(listed.stdout.splitlines())
+
+
+def changed_files():
+    changed = git_paths("diff", "--name-only", PREVIOUS) | git_paths("ls-files", "-o",
+                                                                     "--exclude-standard")
+    if any(name.endswith(".clang-tidy") for name in changed):
+        changed |= git_paths("ls-files", "*.c")
+    headers = sorted(name for name in changed if name.endswith(".h"))
+    for header in headers:
+        if header[:-1] + "c" in changed:
+            continue
+        users = git_paths("grep", "--untracked", "-lF", f'#include "{header}"')
+        if users and not users & changed:
+            user = min(users, key=lambda name: (name.endswith(".h"), name))
+            changed.add(user)
+            headers += [user] * user.endswith(".h")
+    return {ROOT / name for name in changed}
+
+
 def units_of(build):
     """Lists of (file, flags), for files with the same folder and flags."""
-    paths = collections.defaultdict(list)
+    paths, changed = collections.defaultdict(list), changed_files()
     for entry in json.loads((build / "compile_commands.json").read_text()):
         path = pathlib.Path(entry["file"])
-        if not any(path.is_relative_to(ROOT / folder) for folder in FOLDERS):
+        if path not in changed or not any(path.is_relative_to(ROOT / folder) for folder in FOLDERS):
             continue
         flags = shlex.split(entry["command"])[1:]
         paths[tuple(flags[: flags.index("-o")])].append(path)
@@ -49,7 +76,8 @@ def check(build, number, files, flags):
     if len(files) > 1:
         lines = []
         for n, path in enumerate(files):
-            lines += [f"#undef {name}\n#define {name} {name.lower()}_{n}" for name in ENTRIES]
+            lines += [f"#undef {name}\n#define {name}(...) {name.lower()}_{n}(__VA_ARGS__)"
+                      for name in ENTRIES]
             lines.append(f'#include "{path}"')
         unit = build / "lint" / f"{number}.c"
         unit.write_text("/* NOLINTBEGIN */\n" + "\n".join(lines) + "\n/* NOLINTEND */\n")
@@ -66,7 +94,7 @@ def main():
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         findings = "".join(pool.map(lambda n: check(build, n, *units[n]), range(len(units))))
     print(findings or f"no findings in {sum(len(files) for files, _ in units)} files")
-    return 1 if findings or not units else 0
+    return 1 if findings else 0
 
 
 if __name__ == "__main__":

@@ -17,6 +17,8 @@ CORES = os.cpu_count() or 2
 CTEST_LIMIT_S = 2400
 BUILD_LIMIT_S = 1800
 IN_FIRST_LEVEL = "ran in the first level"  # a reason to omit a case without counting it again
+PYTHON = (sys.executable, "-X", f"pycache_prefix={ROOT}/build/pycache")
+HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}  # fewer page faults in compilers
 cmake_options = collections.defaultdict(list)  # by preset
 build_locks = collections.defaultdict(threading.Lock)  # by preset; some builds are concurrent
 built = {}  # the failed Result or None, by (preset, targets)
@@ -62,9 +64,20 @@ def build(preset, targets=(), prefix=()):
             configure = ["cmake", "--preset", preset, "-DBUILD_TESTING=ON"]
             steps.insert(0, configure + cmake_options[preset])
         failed = next((step for step in steps
-                       if run([*prefix, *step], log, BUILD_LIMIT_S * (2 if prefix else 1))), None)
+                       if run([*prefix, *step], log, BUILD_LIMIT_S * (2 if prefix else 1),
+                              HUGE_PAGES)), None)
         built[key] = failed and Result(f"build.{preset}", "failed", log=log, again=" ".join(failed))
         return built[key]
+
+
+def starts_threads(test):
+    """Whether a unit test's program can start a thread: its linker took in what does. Commands and
+    reads of the store are plain functions, beside threads of RocksDB's alone."""
+    if test.startswith(("apply_", "read_")):
+        return False
+    symbols = subprocess.run(["nm", "-D", ROOT / "build/tsan" / f"test_{test}"],
+                             capture_output=True, text=True, check=True).stdout
+    return re.search(r" U (uv_thread_create|uv_queue_work|pthread_create)", symbols) is not None
 
 
 def ctest_outcome(case, log, again):
@@ -104,7 +117,9 @@ def ctest(preset, label, names, targets=(), without=()):
     run(["ctest", "--preset", preset, "-L", f"^{label}$", "-j", str(jobs), *select,
          "--output-junit", str(junit), "--test-output-size-passed", "1000000",
          "--test-output-size-failed", "1000000"], log, CTEST_LIMIT_S,
-        {"TSAN_OPTIONS": "ignore_noninstrumented_modules=1 halt_on_error=1"})
+        {"TSAN_OPTIONS": "ignore_noninstrumented_modules=1 halt_on_error=1",
+         # Saves a quarter of the time. The command that repeats a failure shows whole stacks.
+         "ASAN_OPTIONS": "malloc_context_size=4:quarantine_size_mb=32"})
     if not junit.exists():
         yield Result(f"{label}.{preset}", "failed", "ctest gave no report", log,
                      f"ctest --preset {preset} -L {label}")
@@ -131,7 +146,7 @@ def tap(part, script, cases, limit_s, arguments, again, omitted=None, env=None):
     """Runs one script that speaks TAP; yields one Result a line. omitted: {case: reason}."""
     log = LOGS / ".".join([part, script.stem, *cases[:1], "log"])
     log.unlink(missing_ok=True)
-    code = run([sys.executable, "-B", str(script), *arguments, *cases], log, limit_s,
+    code = run([*PYTHON, str(script), *arguments, *cases], log, limit_s,
                {"PRESENCED_OMIT": json.dumps(omitted or {}), **(env or {})})
     text = log.read_text(errors="replace")
     seen, failed, count = set(), 0, 0

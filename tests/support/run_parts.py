@@ -17,8 +17,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import run_lists
 from cases import NEEDS_ALL
-from run_commands import (BUILD_LIMIT_S, CORES, IN_FIRST_LEVEL, LOGS, ROOT, build, cmake_options,
-                          ctest, run, tap)
+from run_commands import (BUILD_LIMIT_S, CORES, HUGE_PAGES, IN_FIRST_LEVEL, LOGS, ROOT, build,
+                          cmake_options, ctest, run, starts_threads, tap)
 from run_report import (NEEDS_CI, NOT_SANITIZED, Result, by_name, explain, needs_all, needs_ci,
                         print_slowest, read_junit, script_ended, summary, write_junit)
 
@@ -36,6 +36,9 @@ OTHERS = ("presenced_tomorrow", "presenced_later", "presenced_libc", "failing_sy
 TIDY_WITH_TOOLS = ("shell", "format", "spelling", "faults", "systemd", "python", "console")
 TIDY_OF_OBJECTS = ("names", "cycles")  # need an object for each module, so no unity build
 TIDY_IN_CI = TIDY_WITH_TOOLS + TIDY_OF_OBJECTS
+# These fill large stores. --ci runs them only in the release build.
+SLOW_UNITS = ("apply_move", "conversation_list", "group_push", "apply_compare", "statedb_compact",
+              "consensus_backlog", "apply_room_row")
 PROGRESS_S = 20
 SEEDS = (("seeds", ["--seeds", "tests/sim/seeds.txt"], "sim_lives"),
          ("services.seeds", ["--seeds", "tests/sim/service/seeds.txt"], "sim_services"))
@@ -63,16 +66,6 @@ def seed_ranges(name, counts, is_named):
             for i in range(jobs)]
 
 
-def starts_threads(test):
-    """Whether a unit test's program can start a thread: its linker took in what does. Commands and
-    reads of the store are plain functions, beside threads of RocksDB's alone."""
-    if test.startswith(("apply_", "read_")):
-        return False
-    symbols = subprocess.run(["nm", "-D", ROOT / "build/tsan" / f"test_{test}"],
-                             capture_output=True, text=True, check=True).stdout
-    return re.search(r" U (uv_thread_create|uv_queue_work|pthread_create)", symbols) is not None
-
-
 def unit_programs(names):
     return [f"test_{name}" for name in names] or ["unit_tests"]
 
@@ -84,7 +77,9 @@ def part_unit(names, is_fast):
         yield from ctest("dev", "unit", names, unit_programs(names))
     if is_fast:
         return
-    yield from ctest("asan", "unit", names, unit_programs(names))
+    slow = SLOW_UNITS if is_every_part and not is_all else ()
+    yield from ctest("asan", "unit", names, unit_programs(names), without=slow)
+    yield from (needs_all(f"unit.{name}.asan", "slow under a sanitizer") for name in slow)
     if not names and not is_all:
         yield needs_all("unit.tsan", "the unit tests with threads, under ThreadSanitizer")
         return
@@ -182,13 +177,14 @@ def simulated(names):
 
 
 def lint(is_whole, prefix=()):
-    """clang-tidy on every C file of the dev build; its path analyzer takes most of the time."""
+    """clang-tidy on the C files that differ from the last release, or with its analyzer on all."""
     log = LOGS / "lint.log"
     log.unlink(missing_ok=True)
     whole = ["run-clang-tidy", "-quiet", "-p", "build/dev", "-j", str(CORES),
              re.escape(str(ROOT)) + "/(base|proto|replication|cluster|admin|node|tests)/"]
     quick = [sys.executable, "-B", "tests/support/lint_units.py", "build/dev"]
-    code = run([*prefix, *(whole if is_whole else quick)], log, SCRIPT_LONG_LIMIT_S * (3 if prefix else 1))
+    code = run([*prefix, *(whole if is_whole else quick)], log,
+               SCRIPT_LONG_LIMIT_S * (3 if prefix else 1), HUGE_PAGES)
     return Result("tidy.lint", "failed" if code else "passed", "", log, "./tests/run tidy lint")
 
 
@@ -273,6 +269,8 @@ def part_scripts(part, names, presets):
     chosen = run_lists.chosen_cases(
         names or [s.stem for s in scripts(part) if s.stem not in BY_NAME])
     done = run_lists.cases_by_script("quick.txt") if is_every_part else {}
+    if is_every_part and not is_all:  # their run under the sanitizers is enough
+        done |= {name: {} for name in run_lists.rows("sanitized.txt") if "." not in name}
     chosen = {stem: cases for stem, cases in chosen.items() if done.get(stem, True)}
 
     def results_of(script):
@@ -570,6 +568,8 @@ def main():
     if "--continue" in arguments and (is_all or not is_every_part or not first_report.exists()):
         print("tests/run: --continue goes with --ci, right after ./tests/run", file=sys.stderr)
         return 2
+    if is_every_part and not is_all:  # the short runs do not repay optimizing
+        cmake_options["fuzz"].append("-DCMAKE_C_FLAGS_DEBUG=-g1 -O0")
     results = []
     if chosen or is_fast:
         for part, names in chosen:
