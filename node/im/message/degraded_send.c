@@ -202,7 +202,6 @@ static void degraded_send_refuse(struct pending_op *op)
         degraded_send_bounce(op,
                              op->is_proposed ? "remote-server-timeout" : "resource-constraint");
     } else {
-        inbound_seq_note_refusal(&op->session->inbound, op->n);
         session_input_refuse(op, op->is_proposed ? ERR_UNKNOWN : ERR_NOT_LEADER);
     }
     degraded_send_complete(op);

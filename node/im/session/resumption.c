@@ -17,6 +17,7 @@
 #include "node/im/session/claim.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/session/takeover.h"
+#include "node/im/session/takeover_check.h"
 #include "node/im/spool/spool_backlog.h"
 #include "node/im/stream/session_input.h"
 #include "node/im/stream/session_output.h"
@@ -184,16 +185,9 @@ static void resumption_claimed(struct session_request *r)
 
 /* ---- Takeover ------------------------------------------------------------------------- */
 
-/* Expands h, which is modulo 2^32, using the count in the session row. The store deletes the
- * send marks up to the result. */
-static uint64_t resumption_full_h(uint64_t known, uint32_t h)
-{
-    const uint32_t ahead = h - (uint32_t)known;
-    return ahead < UINT32_MAX / 2 ? known + ahead : known;
-}
-
 static void resumption_look(struct session_request *r);
 static void resumption_taken_over(struct session_request *r);
+static void resumption_end_row(struct session_request *r, const Store__SessionRow *row);
 
 static void resumption_barrier_passed(void *arg)
 {
@@ -224,6 +218,12 @@ static void resumption_taken_over(struct session_request *r)
     if (row->claim_index > w->feed.position)
         feed_follow(w, row->claim_index);
     live_receive_flush_session(&w->live_receive, id);
+    const struct live_session *mirror = hashmap_find(&w->copies, id);
+    if (mirror && takeover_check_lacks_presence(row, mirror)) {
+        resumption_end_row(r, row);
+        store__session_row__free_unpacked(row, NULL);
+        return;
+    }
     struct live_session *copy = session_mirror_take(w, id);
     if (!copy) {
         r->epoch = row->epoch;
@@ -264,7 +264,7 @@ static void resumption_take_over(struct session_request *r, const Store__Session
     if (!r->user)
         claim_attach_user(r, u);
     r->epoch = row->epoch;
-    r->h = resumption_full_h(row->client_h, r->client_h);
+    r->h = takeover_check_full_h(row->client_h, r->client_h);
     if (r->sent.position == 0) /* otherwise read before this request's earlier claim */
         takeover_read_sent(r->worker, row, r->h, &r->sent);
     free(r->resource);
@@ -301,7 +301,7 @@ static void resumption_end_row(struct session_request *r, const Store__SessionRo
     end.session_id.len = SESSION_ID_SIZE;
     end.epoch = row->epoch;
     end.has_client_h = true;
-    end.client_h = resumption_full_h(row->client_h, r->client_h);
+    end.client_h = takeover_check_full_h(row->client_h, r->client_h);
     end.is_resume_failed = true;
     r->failed_h = resumption_final_h(r, row);
     if (row->ended_us == 0 && row->is_resumable && !r->worker->is_alone)
@@ -332,16 +332,6 @@ static bool resumption_may_wait(struct session_request *r)
     return true;
 }
 
-/* Each node of a pair acknowledges stanzas without a quorum. Until they are committed, the log
- * and the mirror have a lower count than the client, and a takeover would renumber its
- * stanzas. */
-static bool resumption_is_in_pair(const struct im_worker *w)
-{
-    struct replica_status status;
-    replica_status(im_replica(w->im), &status);
-    return w->has_spool && status.is_in_pair;
-}
-
 static void resumption_pair_answered(void *arg)
 {
     struct session_request *r = arg;
@@ -369,15 +359,6 @@ static void resumption_check_pair(struct session_request *r)
     r->live_barrier.arg = r;
     if (r->live_barrier.is_done)
         resumption_pair_answered(r);
-}
-
-/* Whether the owner's process has ended, and may have acknowledged more than is known. */
-static bool resumption_is_count_lost(const struct im_worker *w, const Store__SessionRow *row,
-                                     const struct live_session *copy)
-{
-    return !im_worker_has_peer(w, row->node_id, row->node_epoch) &&
-           (copy->epoch < row->epoch || copy->has_client ||
-            copy->local_n > MAX(row->safe, copy->safe));
 }
 
 /* Whether the client has probably given up this request, and resumed elsewhere. A takeover
@@ -410,15 +391,16 @@ static void resumption_elsewhere(struct session_request *r)
     r->outcome = is_overtaken ? SESSION_RESUME_BUSY : SESSION_RESUME_UNKNOWN;
     if (is_living)
         r->epoch = row->epoch;
-    const bool is_newest = may_resume && copy->epoch >= row->epoch;
-    const bool is_in_pair = resumption_is_in_pair(w);
+    const bool is_newest =
+        may_resume && copy->epoch >= row->epoch && !takeover_check_has_pending(row, copy);
+    const bool is_in_pair = takeover_check_is_in_pair(w);
     if (is_overtaken || !is_mine)
         claim_answer_later(r);
     else if (is_in_pair && !r->is_pair_checked)
         resumption_check_pair(r);
     else if (is_living && !is_newest && resumption_may_wait(r))
         (void)0;
-    else if (may_resume && !(is_in_pair && resumption_is_count_lost(w, row, copy)))
+    else if (may_resume && !takeover_check_is_count_lost(w, row, copy))
         resumption_take_over(r, row);
     else
         resumption_end_row(r, row);
@@ -461,7 +443,7 @@ static bool resumption_expand_h(struct session_request *r, struct session *s)
 {
     if (s->awaits_ack)
         outbound_queue_skip(&s->outbound,
-                            resumption_full_h(s->outbound.acked_seq, r->client_h));
+                            takeover_check_full_h(s->outbound.acked_seq, r->client_h));
     r->h = outbound_queue_full_count(&s->outbound, r->client_h);
     return r->h != UINT64_MAX;
 }

@@ -104,6 +104,8 @@ void session_presence(struct session *s, uint64_t n, struct presence *p)
     /* Other nodes order presence only behind messages that go to the log (M2). */
     if (receipt_relay_fall_back(s))
         session_input_pump(s);
+    if (span_is_none(p->to) && s->live.presence_n == 0)
+        s->inbound.initial_n = n;
     if (span_is_none(p->to))
         availability_set(s, n, p);
     else

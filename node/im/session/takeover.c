@@ -17,6 +17,7 @@
 #include "node/im/room/room_catchup.h"
 #include "node/im/room/room_status.h"
 #include "node/im/session/session_teardown.h"
+#include "node/im/session/takeover_check.h"
 #include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
 #include "replication/read/read_feed.h"
@@ -45,7 +46,7 @@ struct session *takeover_session(struct user *u, struct live_session *copy,
     s->live.node_epoch = row->node_epoch;
     if (row->claim_index > s->live.last_put)
         s->live.last_put = row->claim_index;
-    inbound_seq_restore(&s->inbound, MAX(s->live.safe, row->safe), row->durable_n);
+    inbound_seq_restore(&s->inbound, takeover_check_safe(row, &s->live), row->durable_n);
     outbound_queue_restore(&s->outbound, row->client_h);
     s->safe_stored = s->safe_applied = row->safe;
     s->acked_stored = row->client_h;

@@ -137,6 +137,26 @@ static void hold_queue_passed(struct order_barrier_wait *wait)
     session_input_continue(CONTAINER_OF(wait, struct pending_op, barrier)->session);
 }
 
+static void hold_queue_earlier_overdue(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    struct session *s = arg;
+    s->inbound.overdue_n = s->inbound.last_n;
+    session_input_continue(s);
+}
+
+void hold_queue_await_earlier(struct pending_op *op)
+{
+    const struct im_worker *w = op->worker;
+    if (wheel_is_set(&op->overdue))
+        return;
+    op->overdue =
+        (struct wheel_timer){.expired = hold_queue_earlier_overdue, .arg = op->session};
+    loop_timer_after(w->loop, &op->overdue,
+                     HOLD_QUEUE_EARLIER_MS +
+                         replica_time_round_trip_ms(im_replica(w->im)) * 3 / 2);
+}
+
 static void hold_queue_reserve_overdue(struct wheel_timer *t, void *arg)
 {
     (void)t;

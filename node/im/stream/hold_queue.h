@@ -27,6 +27,10 @@ void hold_queue_put(struct session *s, uint64_t n, struct actor_msg *msg);
 /* Whether a message must wait for earlier transient stanzas to the same JID. If so, the
  * session's messages are proposed when the wait ends. */
 bool hold_queue_holds(struct pending_op *op);
+/* A durable stanza waits for earlier stanzas (inbound_seq.h). After this time beyond the round
+ * trip, the transient ones count as handled, and can then be lost with this node. */
+enum { HOLD_QUEUE_EARLIER_MS = 250 };
+void hold_queue_await_earlier(struct pending_op *op);
 /* Sends an actor message that is no longer held. Takes ownership. */
 void hold_queue_post(struct session *s, struct actor_msg *msg);
 /* Message n has committed or finally failed. Releases the stanzas that waited for it, unless an

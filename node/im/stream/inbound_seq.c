@@ -85,7 +85,6 @@ static void inbound_seq_effective(struct inbound_seq *in, struct inbound_seq_ent
 
 static void inbound_seq_refuse(struct inbound_seq *in, struct inbound_seq_entry *e)
 {
-    inbound_seq_note_refusal(in, e->n);
     e->op = NULL;
     e->state = INBOUND_SEQ_REFUSED;
     if (e->needs_confirmation)
@@ -182,18 +181,20 @@ static struct inbound_seq_entry *inbound_seq_waiting(struct inbound_seq *in)
     return NULL;
 }
 
-/* The count up to which every stanza is effective or precedes n in the log. */
-static uint64_t inbound_seq_safe_with(struct inbound_seq *in, uint64_t n)
+/* Finds the count up to which every stanza is effective, overdue or earlier in the log. */
+static void inbound_seq_find_safe(struct inbound_seq *in, struct inbound_seq_origin *origin)
 {
-    uint64_t safe = in->safe;
-    for (size_t i = 0; i < in->count; i++) {
+    origin->safe = origin->n;
+    for (size_t i = 0; inbound_seq_at(in, i)->n < origin->n && !origin->must_wait; i++) {
         const struct inbound_seq_entry *e = inbound_seq_at(in, i);
-        if (e->n > n ||
-            (e->n < n && e->state != INBOUND_SEQ_EFFECTIVE && e->state != INBOUND_SEQ_FLIGHT))
-            break;
-        safe = e->n;
+        const bool is_transient = e->state == INBOUND_SEQ_OPEN && !e->is_withdrawn;
+        const bool is_initial = is_transient && e->n == in->initial_n;
+        if (e->state == INBOUND_SEQ_EFFECTIVE || e->state == INBOUND_SEQ_FLIGHT ||
+            (is_transient && !is_initial && e->n < in->overdue_n))
+            continue;
+        origin->safe = MIN(origin->safe, e->n - 1);
+        origin->must_wait = !is_initial;
     }
-    return safe;
 }
 
 void *inbound_seq_next(struct inbound_seq *in, struct inbound_seq_origin *ret_origin)
@@ -205,10 +206,9 @@ void *inbound_seq_next(struct inbound_seq *in, struct inbound_seq_origin *ret_or
         return NULL;
     /* A resent stanza that was in the log before a takeover has n <= proposed_n. n - 1
      * approximates its original prev. */
-    *ret_origin =
-        (struct inbound_seq_origin){.n = e->n,
-                                    .prev = in->proposed_n < e->n ? in->proposed_n : e->n - 1,
-                                    .safe = inbound_seq_safe_with(in, e->n)};
+    *ret_origin = (struct inbound_seq_origin){
+        .n = e->n, .prev = in->proposed_n < e->n ? in->proposed_n : e->n - 1};
+    inbound_seq_find_safe(in, ret_origin);
     return e->op;
 }
 
@@ -249,12 +249,8 @@ void inbound_seq_withdraw(struct inbound_seq *in, uint64_t n)
         in->is_repairing = true;
     }
     e->state = INBOUND_SEQ_OPEN;
+    e->is_withdrawn = true;
     e->op = NULL;
-}
-
-void inbound_seq_note_refusal(struct inbound_seq *in, uint64_t n)
-{
-    in->refused_n = MAX(n, in->refused_n);
 }
 
 bool inbound_seq_follows_refusal(struct inbound_seq *in, uint64_t n)

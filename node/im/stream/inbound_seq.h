@@ -11,6 +11,10 @@
  * that may be reported to a client as h. A durable stanza carries the safe count that holds
  * once it is applied: everything up to that count is finished or precedes it in the log.
  *
+ * A durable stanza waits until that count is its own n. A client that resumes then never reuses
+ * a number that the log has, whether it resends or not. Only the initial presence is not
+ * awaited, because every login would wait; takeover_check.h makes up for that.
+ *
  * n = generation << 32 | count. Enabling acknowledgements starts a new generation at count 0,
  * as XEP-0198 requires, while n keeps increasing. h is the low half. */
 #pragma once
@@ -46,6 +50,7 @@ struct inbound_seq_entry {
     enum inbound_seq_state state;
     unsigned tries;
     bool needs_confirmation; /* a refusal leads to REFUSED, not to EFFECTIVE */
+    bool is_withdrawn;       /* OPEN, but durable */
     void *op;                /* durable stanzas only; owned by the caller */
 };
 
@@ -55,7 +60,8 @@ struct inbound_seq {
     uint64_t last_n;
     uint64_t safe;
     uint64_t proposed_n;  /* n of the last proposal: the next prev */
-    uint64_t refused_n;   /* the last stanza that was refused without the log's knowledge */
+    uint64_t initial_n;   /* of the initial presence, or 0 */
+    uint64_t overdue_n;   /* transient stanzas before this one are no longer awaited */
     size_t open_count;    /* entries that are not effective */
     size_t refused_count; /* the REFUSED ones among them */
     size_t flight_count;
@@ -65,6 +71,7 @@ struct inbound_seq {
 /* The fields that a proposal carries besides session and epoch. */
 struct inbound_seq_origin {
     uint64_t n, prev, safe;
+    bool must_wait; /* for an earlier stanza */
 };
 
 /* Frees the state; a zeroed struct is valid. The caller owns the operations of waiting
@@ -110,15 +117,6 @@ void inbound_seq_confirm_refusals(struct inbound_seq *in, uint64_t n);
 static inline bool inbound_seq_awaits_confirmation(const struct inbound_seq *in)
 {
     return in->refused_count > 0;
-}
-/* Records a refusal that is not in the log. The applier treats every resent stanza before the
- * session's last logged one as applied, so no later one may be proposed with a safe count below
- * the refusal. */
-void inbound_seq_note_refusal(struct inbound_seq *in, uint64_t n);
-static inline bool inbound_seq_hides_refusal(const struct inbound_seq *in,
-                                             const struct inbound_seq_origin *origin)
-{
-    return origin->safe < origin->n && origin->safe < in->refused_n;
 }
 /* Whether a stanza before n is REFUSED. */
 bool inbound_seq_follows_refusal(struct inbound_seq *in, uint64_t n);

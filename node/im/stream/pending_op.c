@@ -30,6 +30,7 @@ void pending_op_free(struct session *s, struct pending_op *op)
     order_barrier_forget(&op->barrier);
     wheel_cancel(loop_wheel(op->worker->loop), &op->reserving);
     wheel_cancel(loop_wheel(op->worker->loop), &op->confirming);
+    wheel_cancel(loop_wheel(op->worker->loop), &op->overdue);
     op->worker->uncommitted_count -= op->packet != NULL;
     const Store__Result *result = op->is_proposed ? NULL : op->proposal.result;
     if (op->command && s->frontend && s->frontend->change_finished)
@@ -111,13 +112,11 @@ void pending_op_will_refuse(const struct pending_op *op)
         inbound_seq_need_confirmation(&s->inbound, op->n);
 }
 
-bool pending_op_cannot_await_confirmation(const struct pending_op *op,
-                                          const struct inbound_seq_origin *origin)
+bool pending_op_cannot_await_confirmation(const struct pending_op *op)
 {
     const struct session *s = op->session;
     struct replica_status status;
-    if (!inbound_seq_awaits_confirmation(&s->inbound) ||
-        !inbound_seq_hides_refusal(&s->inbound, origin) ||
+    if (!inbound_seq_follows_refusal(&op->session->inbound, op->n) ||
         (!op->packet && pending_op_waits(op)))
         return false;
     replica_status(im_replica(s->worker->im), &status);

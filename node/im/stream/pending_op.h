@@ -27,7 +27,6 @@
 
 struct actor_msg;
 struct im_worker;
-struct inbound_seq_origin;
 struct presence;
 
 enum { PENDING_OP_TAKERS_MAX = 4 }; /* further recipient sessions may see a message twice */
@@ -48,6 +47,7 @@ struct pending_op {
     struct span target;                /* bare recipient JID; points into the stanza */
     uint64_t behind;                   /* if transient: n of the message that it waits for */
     struct order_barrier_wait barrier; /* for a message */
+    struct wheel_timer overdue;        /* set while it waits for earlier transient stanzas */
     bool is_proposed;
     bool is_withdrawn; /* from the log's path (degraded_send.h); its answer is ignored */
     bool is_spooling;  /* the spool is writing it */
@@ -99,8 +99,7 @@ void pending_op_will_refuse(const struct pending_op *op);
 /* Whether a stanza behind an unconfirmed refusal is refused too, instead of waiting: the disk
  * is still full, or so many wait that the session would stop reading and miss the confirmation.
  */
-bool pending_op_cannot_await_confirmation(const struct pending_op *op,
-                                          const struct inbound_seq_origin *origin);
+bool pending_op_cannot_await_confirmation(const struct pending_op *op);
 
 /* The field for the origin in a command that a session proposes. */
 Store__Origin **pending_op_origin(Store__Command *c);

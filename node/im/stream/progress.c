@@ -110,7 +110,7 @@ static void progress_take_rows(struct session *s, struct progress_part *part, si
 static bool progress_may_mirror(const struct session *s)
 {
     return s->worker->has_level_2 && s->live.epoch && s->spool_sequence == 0 &&
-           s->inbound.proposed_n <= s->safe_applied && s->inbound.refused_n <= s->safe_applied;
+           s->inbound.proposed_n <= s->safe_applied;
 }
 
 void progress_transient(struct session *s, uint64_t n)

@@ -414,8 +414,11 @@ static bool session_input_waits(struct pending_op *op, const struct inbound_seq_
     const struct session *s = op->session;
     if ((!is_excess && hold_queue_holds(op)) || s->worker->outage.is_on)
         return true;
-    const bool is_behind = !is_excess && inbound_seq_hides_refusal(&s->inbound, origin);
-    if (!degraded_send_holds(op) && !is_behind)
+    if (origin->must_wait && !is_excess) {
+        hold_queue_await_earlier(op);
+        return true;
+    }
+    if (!degraded_send_holds(op))
         return false;
     degraded_mode_stalled(&s->worker->outage);
     return true;
@@ -423,6 +426,8 @@ static bool session_input_waits(struct pending_op *op, const struct inbound_seq_
 
 void session_input_pump(struct session *s)
 {
+    if (!s->is_resumable || s->worker->is_alone) /* no other node will need its count */
+        s->inbound.overdue_n = s->inbound.last_n;
     receipt_relay_yield(s);
     degraded_send_divert(s);
     while (!s->is_resuming && !s->is_fenced && !s->is_dropped) {
@@ -434,7 +439,7 @@ void session_input_pump(struct session *s)
         if (inbound_seq_wants_repair(&s->inbound))
             session_input_repair(s);
         struct pending_op *op = inbound_seq_next(&s->inbound, &origin);
-        const bool is_excess = op && pending_op_cannot_await_confirmation(op, &origin);
+        const bool is_excess = op && pending_op_cannot_await_confirmation(op);
         if (!op || session_input_waits(op, &origin, is_excess))
             return;
         if (inbound_seq_is_stuck(&s->inbound)) {

@@ -96,6 +96,13 @@ static void a_proposal_carries_the_safe_count_after_apply(void **state)
     inbound_seq_next(&in, &o);
     assert_int_equal(o.prev, 3);
     assert_int_equal(o.safe, 3); /* 4 is unfinished */
+    assert_true(o.must_wait);
+    in.overdue_n = 5;
+    inbound_seq_next(&in, &o);
+    assert_true(o.safe == 5 && !o.must_wait);
+    in.initial_n = 4;
+    inbound_seq_next(&in, &o);
+    assert_true(o.safe == 3 && !o.must_wait);
     inbound_seq_finish(&in, 4);
     inbound_seq_next(&in, &o);
     assert_int_equal(o.safe, 5);
@@ -388,11 +395,11 @@ static void a_stanza_between_two_refusals_waits_for_the_first(void **state)
     }
     assert_non_null(inbound_seq_next(&in, &origin));
     assert_int_equal(origin.n, 2);
-    assert_true(inbound_seq_hides_refusal(&in, &origin));
+    assert_true(origin.must_wait);
     assert_true(inbound_seq_follows_refusal(&in, 2));
     inbound_seq_confirm_refusals(&in, 1);
     assert_non_null(inbound_seq_next(&in, &origin));
-    assert_false(inbound_seq_hides_refusal(&in, &origin));
+    assert_false(origin.must_wait);
     assert_false(inbound_seq_follows_refusal(&in, 2));
     inbound_seq_done(&in);
 }

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/session/takeover_check.h"
+
+#include "base/util/macros.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/live_session.h"
+#include "replication/replica.h"
+
+uint64_t takeover_check_full_h(uint64_t known, uint32_t h)
+{
+    const uint32_t ahead = h - (uint32_t)known;
+    return ahead < UINT32_MAX / 2 ? known + ahead : known;
+}
+
+bool takeover_check_is_in_pair(const struct im_worker *w)
+{
+    struct replica_status status;
+    replica_status(im_replica(w->im), &status);
+    return w->has_spool && status.is_in_pair;
+}
+
+bool takeover_check_has_pending(const Store__SessionRow *row, const struct live_session *copy)
+{
+    return copy->epoch == 0 || copy->local_n > MAX(row->safe, copy->safe);
+}
+
+bool takeover_check_is_count_lost(const struct im_worker *w, const Store__SessionRow *row,
+                                  const struct live_session *copy)
+{
+    if (takeover_check_has_pending(row, copy))
+        return true;
+    return takeover_check_is_in_pair(w) &&
+           !im_worker_has_peer(w, row->node_id, row->node_epoch) &&
+           (copy->epoch < row->epoch || copy->has_client);
+}
+
+uint64_t takeover_check_safe(const Store__SessionRow *row, const struct live_session *copy)
+{
+    const uint64_t safe = MAX(row->safe, copy->safe);
+    return copy->presence_n > row->safe ? MAX(safe, row->durable_n) : safe;
+}
+
+bool takeover_check_lacks_presence(const Store__SessionRow *row,
+                                   const struct live_session *copy)
+{
+    return copy->presence_n == 0 && row->durable_n > MAX(row->safe, copy->safe);
+}

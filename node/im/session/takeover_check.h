@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decides whether a session's row and mirror have all that its client was promised. If they do
+ * not, the session cannot resume on this node, and the client logs in again.
+ *
+ * Threads: the user's worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "presenced/store/v1/row.pb-c.h"
+
+struct im_worker;
+struct live_session;
+
+/* Expands h, which is modulo 2^32, using a count that the client has reached. */
+uint64_t takeover_check_full_h(uint64_t known, uint32_t h);
+
+/* Each node of a pair acknowledges stanzas without a quorum. Until they are committed, the log
+ * and the mirror have a lower count than the client, and a takeover would renumber its
+ * stanzas. */
+bool takeover_check_is_in_pair(const struct im_worker *w);
+/* Whether stanzas that were acknowledged without a quorum have yet to take effect. */
+bool takeover_check_has_pending(const Store__SessionRow *row, const struct live_session *copy);
+/* Whether the owner may have acknowledged more than is known. */
+bool takeover_check_is_count_lost(const struct im_worker *w, const Store__SessionRow *row,
+                                  const struct live_session *copy);
+
+/* Durable stanzas do not wait for the initial presence (inbound_seq.h), so the row's safe count
+ * can be below a stored stanza. If the mirror has that presence, all stored stanzas are safe.
+ * If it lacks the presence, no count is right. */
+uint64_t takeover_check_safe(const Store__SessionRow *row, const struct live_session *copy);
+bool takeover_check_lacks_presence(const Store__SessionRow *row,
+                                   const struct live_session *copy);
