@@ -55,8 +55,10 @@ struct session {
     struct pep_notify eventing;
     struct occupancy *occupancies; /* in rooms */
     struct hashmap rooms_left;     /* set of the rooms that it has left (occupancy.h) */
-    uint64_t flushed_to;           /* inbox rows up to here were flushed; 0: not flushed */
-    uint64_t queried_to;           /* it may have seen archive rows up to here; 0: no query */
+    uint64_t *deferred;            /* stored messages that wait (abandoned_session.h) */
+    size_t deferred_count;
+    uint64_t flushed_to; /* inbox rows up to here were flushed; 0: not flushed */
+    uint64_t queried_to; /* it may have seen archive rows up to here; 0: no query */
 
     /* Progress not yet written to the store. */
     struct session *progress_next;
@@ -79,7 +81,8 @@ struct session {
     bool has_unsent_marks; /* its mirrored send marks wait for the end of the loop iteration */
     bool knows_muc;        /* its client joins rooms with the MUC element */
     bool is_pumping, is_diverting;
-    bool may_resend;     /* its user failed to resume a session just before it was bound */
+    bool may_resend;     /* its bind followed a refused resumption */
+    bool may_have_moved; /* another node began to resume one of its user's sessions */
     bool is_in_progress; /* in the worker's list */
     bool is_safe_due;    /* its next update stores the safe count, also a mirrored one */
     bool is_safe_sent;   /* other nodes have yet to acknowledge live_send_safe() */

@@ -23,6 +23,7 @@
 #include "presenced/store/v1/store.pb-c.h"
 #include "replication/read/read_privacy.h"
 
+struct abandoned_session;
 struct im;
 struct im_worker;
 struct live_session;
@@ -54,6 +55,7 @@ struct user {
     struct hashmap seen_remote; /* remote full JIDs that local clients see: remote_presence.h */
     SLIST_HEAD(, session_request) requests; /* binds and resumes in progress */
     size_t pending;                         /* outstanding answers that need this struct */
+    struct abandoned_session *abandoned;    /* a list; each counts as pending */
     struct message reap;
     struct user *evict_next; /* in the worker's cache eviction list */
     bool is_reaping, is_loaded, is_evicting;

@@ -36,21 +36,6 @@ static void degraded_mode_continue(struct session *s)
     session_input_moved(s);
 }
 
-static void degraded_mode_forget_resumes(struct degraded_mode *o)
-{
-    hashmap_done(&o->failed_resumes);
-    o->failed_resumes = (struct hashmap){0};
-}
-
-static void degraded_mode_trim(struct degraded_mode *o, uint64_t now_ms)
-{
-    struct im_worker *w = o->worker;
-    if (w->im->config.spool)
-        spool_backlog_trim(&w->backlog, spool_committed(w->im->config.spool));
-    if (now_ms - o->failed_resume_ms > DEGRADED_MODE_REBIND_MS)
-        degraded_mode_forget_resumes(o);
-}
-
 static void degraded_mode_look(struct wheel_timer *t, void *arg)
 {
     struct degraded_mode *o = arg;
@@ -59,7 +44,8 @@ static void degraded_mode_look(struct wheel_timer *t, void *arg)
     struct replica_status status;
     replica_status(im_replica(w->im), &status);
     wheel_set(loop_wheel(w->loop), t, now_ms + DEGRADED_MODE_LOOK_MS);
-    degraded_mode_trim(o, now_ms);
+    if (w->im->config.spool)
+        spool_backlog_trim(&w->backlog, spool_committed(w->im->config.spool));
     /* No log entry can report node changes now. */
     if ((o->is_on || o->is_releasing || status.health.is_releasing) &&
         w->im->config.nodes_changed)
@@ -107,19 +93,6 @@ void degraded_mode_stalled(struct degraded_mode *o)
     o->has_stalled = true;
 }
 
-void degraded_mode_resume_failed(struct degraded_mode *o, struct span user)
-{
-    if (o->worker->is_closing)
-        return;
-    hashmap_set(&o->failed_resumes, user, o);
-    o->failed_resume_ms = im_worker_now_ms(o->worker);
-}
-
-bool degraded_mode_may_resend(const struct degraded_mode *o, struct span user)
-{
-    return hashmap_find(&o->failed_resumes, user) != NULL;
-}
-
 void degraded_mode_open(struct degraded_mode *o, struct im_worker *w)
 {
     struct replica_status status;
@@ -133,7 +106,6 @@ void degraded_mode_open(struct degraded_mode *o, struct im_worker *w)
 
 void degraded_mode_close(struct degraded_mode *o)
 {
-    degraded_mode_forget_resumes(o);
     if (o->worker)
         wheel_cancel(loop_wheel(o->worker->loop), &o->timer);
 }

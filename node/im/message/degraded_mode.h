@@ -16,8 +16,6 @@
 #include <stdint.h>
 
 #include "base/event/wheel.h"
-#include "base/util/hashmap.h"
-#include "base/util/span.h"
 
 struct im_worker;
 
@@ -25,15 +23,12 @@ enum {
     DEGRADED_MODE_LOOK_MS = 250,
     DEGRADED_MODE_TIMEOUT_MS = 2000,  /* so that an election does not count as an outage */
     DEGRADED_MODE_LASTING_MS = 15000, /* by then a client would have found a quorum elsewhere */
-    DEGRADED_MODE_REBIND_MS = 60000,  /* from a failed resumption to the client's new login */
 };
 
 struct degraded_mode {
     struct im_worker *worker;
     struct wheel_timer timer;
-    uint64_t since_ms;             /* when the quorum was lost; 0: there is one */
-    struct hashmap failed_resumes; /* set of bare JIDs */
-    uint64_t failed_resume_ms;     /* the last addition to it */
+    uint64_t since_ms; /* when the quorum was lost; 0: there is one */
     bool is_on;
     bool is_total;     /* is_on, and the other nodes cannot have a quorum either */
     bool is_lasting;   /* is_total, or a long outage: stop waiting for the log */
@@ -48,8 +43,3 @@ void degraded_mode_close(struct degraded_mode *o);
 void degraded_mode_begin(struct degraded_mode *o);
 /* A session cannot continue now. All sessions try again at the next check. */
 void degraded_mode_stalled(struct degraded_mode *o);
-
-/* A resumption failed without reporting h to the client, so its next session may start by
- * resending messages. */
-void degraded_mode_resume_failed(struct degraded_mode *o, struct span user);
-bool degraded_mode_may_resend(const struct degraded_mode *o, struct span user);

@@ -7,6 +7,7 @@
 #include "node/im/core/live_session.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/session/abandoned_session.h"
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_receive.h"
@@ -164,6 +165,8 @@ static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
         struct live_session *l = plan.live_sessions[i];
         struct session *s = l->session;
         if (plan.shares[i] == DELIVERY_SKIP || (job->only && s != job->only))
+            continue;
+        if (job->is_row && s && abandoned_session_defers(s, p->index))
             continue;
         const enum packet_wrap wrap = delivery_wraps[plan.shares[i]];
         if (s || !job->is_row)

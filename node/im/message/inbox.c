@@ -7,9 +7,11 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/message/delivery.h"
+#include "node/im/session/abandoned_session.h"
 #include "node/im/stream/progress.h"
 #include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
+#include "replication/read/read_room.h"
 
 /* M6: a message that the client fetched from the archive before its initial presence counts as
  * delivered. */
@@ -56,7 +58,7 @@ void inbox_flush(struct session *s)
             progress_confirm(s, it.index, false);
             continue;
         }
-        if (inbox_is_held(s, it.index))
+        if (inbox_is_held(s, it.index) || abandoned_session_holds(s, it.index))
             continue;
         if (inbox_is_read(s, it.index)) {
             user_row_hold(s->user, it.index);
@@ -70,7 +72,33 @@ void inbox_flush(struct session *s)
         log_error("im: inbox cannot be read", LOG_SPAN("user", user_name(s->user)), LOG_RC(rc));
 }
 
-void inbox_spread(struct user *u)
+/* Whether this session has the message in its queue, or will take it from the inbox. */
+static bool inbox_is_addressee(const struct user *u, const struct live_session *l,
+                               uint64_t index, const Store__MessageRow *message)
+{
+    READ_OWNED Store__RoomOccupantRow *occupant = NULL;
+    const struct span to = span_text(message->to);
+    if (message->room)
+        return read_room_occupant(im_view(u->worker->im), im_bare(to),
+                                  span_of(l->id, SESSION_ID_SIZE), &occupant) == 1;
+    return span_equal(im_resource(to), l->resource) &&
+           (l->bound_index < index || l->shown || l->is_receiver);
+}
+
+static bool inbox_is_free(const struct user *u, uint64_t index, bool needs_full_jid)
+{
+    READ_OWNED Store__MessageRow *message = NULL;
+    if (user_row(u, index) || read_message(im_view(u->worker->im), index, &message) < 1)
+        return false;
+    if (span_is_none(im_resource(span_text(message->to))))
+        return !needs_full_jid;
+    for (const struct live_session *l = u->live_sessions; l; l = l->next)
+        if (!l->session && inbox_is_addressee(u, l, index, message))
+            return false;
+    return true;
+}
+
+static void inbox_offer(struct user *u, bool needs_full_jid)
 {
     const uint64_t position = u->worker->feed.position;
     bool has_recipient = false;
@@ -83,14 +111,25 @@ void inbox_spread(struct user *u)
     READ_EACH (read_inbox, it, im_view(u->worker->im), user_name(u), 0, &rc) {
         if (it.index > position)
             break;
-        if (it.row->kind != STORE__INBOX_ROW__KIND__MESSAGE || user_row(u, it.index))
+        if (it.row->kind != STORE__INBOX_ROW__KIND__MESSAGE ||
+            !inbox_is_free(u, it.index, needs_full_jid))
             continue;
         for (struct session *s = u->sessions; s; s = s->next)
-            if (live_session_takes_messages(&s->live))
+            if (live_session_takes_messages(&s->live) && !abandoned_session_holds(s, it.index))
                 session_output_inbox(s, it.index);
     }
     if (rc < 0)
         log_error("im: inbox cannot be read", LOG_SPAN("user", user_name(u)), LOG_RC(rc));
+}
+
+void inbox_spread(struct user *u)
+{
+    inbox_offer(u, false);
+}
+
+void inbox_spread_addressed(struct user *u)
+{
+    inbox_offer(u, true);
 }
 
 void inbox_pass_on(const struct session *refuser, uint64_t index, bool to_receivers)

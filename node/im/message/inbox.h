@@ -17,8 +17,12 @@ struct user;
  */
 void inbox_flush(struct session *s);
 
-/* Sends rows that no session holds to all sessions that accept messages. */
+/* Sends rows that no session holds to all sessions that accept messages. A row that is
+ * addressed to a session on another node is left to that session. */
 void inbox_spread(struct user *u);
+/* The same after a session of another node has ended. It skips the rows to the bare JID, which
+ * the sessions here were already offered. */
+void inbox_spread_addressed(struct user *u);
 
 /* Sends a row that a session has refused, and no other holds, to the other sessions that accept
  * messages. Those without presence get it only with to_receivers. */

@@ -15,6 +15,7 @@
 #include "node/im/core/user.h"
 #include "node/im/message/inbox.h"
 #include "node/im/presence/availability.h"
+#include "node/im/session/abandoned_session.h"
 #include "node/im/session/claim.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/session_input.h"
@@ -58,7 +59,7 @@ static struct session *binding_session(struct session_request *r, const Store__S
     s->frontend = r->frontend;
     s->attached_ms = im_worker_now_ms(s->worker);
     s->arg = r->arg;
-    s->may_resend = degraded_mode_may_resend(&w->outage, s->live.bare);
+    s->may_resend = r->may_resend;
     return s;
 }
 
@@ -250,6 +251,9 @@ void binding_bind(struct im_worker *w, const struct session_options *options,
         claim_answer_later(r);
         return;
     }
+    r->may_resend = options->abandoned_id.size == SESSION_ID_SIZE;
+    if (r->may_resend)
+        abandoned_session_end(u, options->abandoned_id, options->abandoned_h);
     /* Flush the sessions' progress before the claim, because the store rejects the commands of
      * a replaced session. */
     for (struct session *s = u->sessions; s; s = s->next)

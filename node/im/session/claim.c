@@ -78,11 +78,9 @@ void claim_answer_resume(struct session_request *r, enum session_resumed outcome
                          struct session *s, uint64_t h)
 {
     const session_resumed_fn resumed = r->resumed;
-    if (outcome == SESSION_RESUME_BUSY) {
+    if (outcome == SESSION_RESUME_BUSY)
         log_info("im: resumption refused, its claim was not committed",
                  LOG_STR("user", r->user_name), LOG_U64("degraded", r->worker->outage.is_on));
-        degraded_mode_resume_failed(&r->worker->outage, span_text(r->user_name));
-    }
     void *arg = r->arg;
     const bool is_cancelled = r->is_cancelled;
     claim_free(r);
@@ -182,6 +180,9 @@ void claim_propose(struct session_request *r, const Store__Command *command)
     r->proposal.home = r->worker->loop;
     r->proposal.answered = claim_answered;
     int rc = r->proposal.rc;
+    /* A bind is retried until the log has ended the sessions that its user has abandoned. */
+    if (rc == 0 && r->bound && r->user->abandoned)
+        rc = ERR_NOT_LEADER;
     if (rc == 0)
         rc = replica_propose(im_replica(r->worker->im), &r->proposal);
     if (rc == 0)

@@ -55,6 +55,7 @@ struct session_request {
     bool is_cancelled;
     bool is_pair_checked;           /* resume: neither node of a pair has pending stanzas */
     bool is_resumable;              /* bind: from session_set_interests */
+    bool may_resend;                /* bind: it follows a refused resumption */
     bool is_claim;                  /* the last proposal was the claim */
     struct read_index_read barrier; /* resume: covers all commits before the request */
 };

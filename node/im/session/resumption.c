@@ -155,6 +155,7 @@ static void resumption_claimed(struct session_request *r)
         s->live.epoch = row->epoch;
         live_session_confirm_marks(&s->live, r->h);
         live_session_drop_marks(&s->live);
+        s->may_have_moved = false;
     }
     if (s->is_ending) {
         claim_answer_resume(r, SESSION_RESUME_UNKNOWN, NULL, 0);
@@ -540,7 +541,6 @@ static void resumption_timed_out(struct wheel_timer *t, void *arg)
         return;
     }
     r->is_cancelled = true;
-    degraded_mode_resume_failed(&r->worker->outage, span_text(r->user_name));
     r->resumed(r->arg, SESSION_RESUME_BUSY, NULL, 0);
 }
 

@@ -56,6 +56,7 @@ void session_teardown_free(struct session *s)
     }
     hashmap_done(&s->rooms_left);
     free(s->confirmed);
+    free(s->deferred);
     free(s);
     w->pending--;
     u->pending--;

@@ -20,6 +20,7 @@
 #include "node/im/presence/availability.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/room/room_status.h"
+#include "node/im/session/abandoned_session.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/session_output.h"
@@ -89,11 +90,14 @@ struct live_session *session_mirror_take(struct im_worker *w, struct span sessio
     return l;
 }
 
-/* Ends a mirror that has no successor: its watchers get unavailable presence. */
+/* Ends a mirror that has no successor: its watchers get unavailable presence, and the user's
+ * sessions here get its messages. */
 static void session_mirror_end(struct im_worker *w, struct live_session *l)
 {
-    availability_gone(user_find(w, l->bare), l);
+    struct user *u = user_find(w, l->bare);
+    availability_gone(u, l);
     session_mirror_drop(w, l);
+    inbox_spread_addressed(u);
 }
 
 /* ---- Changes from the log --------------------------------------------------------------- */
@@ -170,6 +174,9 @@ static bool session_mirror_is_good(const struct im_worker *w, const Live__Note *
     READ_OWNED Store__SessionRow *row = NULL;
     if (m->session_id.len != SESSION_ID_SIZE || im_resource(address).size == 0 ||
         !span_is(im_bare(address), note->user))
+        return false;
+    if (abandoned_session_is(hashmap_find(&w->users, im_bare(address)),
+                             span_of(m->session_id.data, SESSION_ID_SIZE)))
         return false;
     if (m->epoch == 0)
         return true; /* provisional */
@@ -424,6 +431,8 @@ static void session_mirror_barrier(struct im_worker *w, uint64_t from, const Liv
                               note->barrier->has_pending);
         return;
     }
+    for (struct session *s = u ? u->sessions : NULL; s; s = s->next)
+        s->may_have_moved = true;
     if (u)
         live_send_user_mirrors(w, from, u);
     live_send_barrier(w, from, user, note->barrier->ticket, true);
@@ -507,8 +516,10 @@ static bool session_mirror_is_over(const struct im_worker *w, const struct live_
 static void session_mirror_sweep_successor(struct im_worker *w, struct live_session *l)
 {
     if (session_mirror_is_successor(l) &&
-        im_worker_now_ms(w) - l->changed_ms >= LIVE_SESSION_SUCCESSOR_MS)
+        im_worker_now_ms(w) - l->changed_ms >= LIVE_SESSION_SUCCESSOR_MS) {
         availability_gone(user_find(w, l->bare), l);
+        inbox_spread_addressed(user_find(w, l->bare));
+    }
     session_mirror_watch(w, l);
 }
 

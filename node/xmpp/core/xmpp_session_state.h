@@ -12,6 +12,7 @@
 #include "base/sys/token_bucket.h"
 #include "base/util/hashmap.h"
 #include "base/util/span.h"
+#include "node/im/session/session.h"
 #include "proto/xmpp/stream/stream_error.h"
 
 struct xmpp_cpu_limit_item;
@@ -77,11 +78,13 @@ struct xmpp_session {
     const struct xmpp_metrics *metrics;
     struct pool *pool;
     struct admin_server *admin;
-    const struct upload_config *uploads;      /* NULL: uploads are disabled */
-    struct session *session;                  /* NULL before bind and after the end */
-    struct session_request *request;          /* bind or resume in progress */
-    unsigned options;                         /* the Bind 2 options of that bind */
-    uint32_t resume_h;                        /* the client's count, for that resume */
+    const struct upload_config *uploads; /* NULL: uploads are disabled */
+    struct session *session;             /* NULL before bind and after the end */
+    struct session_request *request;     /* bind or resume in progress */
+    unsigned options;                    /* the Bind 2 options of that bind */
+    uint32_t resume_h;                   /* the client's count, for that resume */
+    char resume_id[SESSION_ID_SIZE];
+    bool is_resume_refused;                   /* and the store has not taken its count */
     struct iq_account_change *account_change; /* password change in progress, or NULL */
     struct iq_command_run *command;           /* admin command in progress, or NULL */
     char *caps;                /* the client's last capabilities, or NULL (xmpp_caps.h) */

@@ -299,6 +299,8 @@ static void xmpp_session_bind(void *arg, struct span resource, unsigned options)
     struct address_part storage;
     struct span prepared = SPAN("");
 
+    const struct span abandoned =
+        f->is_resume_refused ? span_of(f->resume_id, SESSION_ID_SIZE) : SPAN_NONE;
     f->options = options;
     if (f->session || f->request)
         xmpp_session_refuse_bind(f, STANZA_ERROR_NOT_ALLOWED);
@@ -308,6 +310,8 @@ static void xmpp_session_bind(void *arg, struct span resource, unsigned options)
         session_bind(f->worker,
                      &(struct session_options){.user = span_text(f->user),
                                                .resource = prepared,
+                                               .abandoned_id = abandoned,
+                                               .abandoned_h = f->resume_h,
                                                .login_index = f->login_index,
                                                .is_resumable =
                                                    options & STREAM_CHANNEL_OPTION_RESUMABLE},
@@ -332,6 +336,7 @@ static void xmpp_session_resumed(void *arg, enum session_resumed outcome, struct
     struct xmpp_session *f = arg;
 
     f->request = NULL;
+    f->is_resume_refused = outcome == SESSION_RESUME_BUSY;
     switch (outcome) {
     case SESSION_RESUMED: {
         xmpp_session_has_session(f, s);
@@ -386,6 +391,7 @@ static void xmpp_session_resume(void *arg, struct span previd, uint32_t h)
         xmpp_session_fail(f, STREAM_ERROR_NOT_AUTHORIZED, XMPP_SESSION_OUTDATED);
     } else {
         f->resume_h = h;
+        memcpy(f->resume_id, id, sizeof(id));
         session_resume(f->worker, span_text(f->user), span_of(id, sizeof(id)), h,
                        &xmpp_session_table, f, xmpp_session_resumed, &f->request);
     }
