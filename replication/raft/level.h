@@ -67,5 +67,6 @@ enum {
     LEVEL_S3_BACKUPS = 3,
     LEVEL_PGFEED_HOST_LISTS = 3,
 
-    LEVEL_PAIR = 4, /* the handover of a vote, and the takeover */
+    LEVEL_KEPT_ROOMS = 4, /* a temporary room outlasts a failed resumption */
+    LEVEL_PAIR = 4,       /* the handover of a vote, and the takeover */
 };

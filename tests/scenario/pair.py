@@ -20,6 +20,7 @@ import epas
 from cases import Skip, case, expect, wait_for
 from chatters import Chatters
 from clusterwork import DEGRADED, OK, UNREACHABLE, close, clusters, online, replace, says, sees
+from outage import losing_quorum
 from people import condition
 from server import ADMIN_PORT, DOMAIN, PASSWORD, Cluster
 from sip import Agent, set_password
@@ -28,6 +29,7 @@ from wire import CLIENT, SM, SM_NS, Wire, show, signed_in
 
 LIMIT_S = 60
 ROOM = f"team@conference.{DOMAIN}"
+MUC = "http://jabber.org/protocol/muc"
 RECOVER = "presenced --recover-lost-majority"
 
 
@@ -258,6 +260,67 @@ def survivor_delivers_its_inboxes():
         expect((body := next_body(wire)) == "last", "delivered twice:", body)
         wire.leave()
     alice.leave()
+
+
+def join(wire, occupant):
+    wire.send(f"<presence to='{occupant}'><x xmlns='{MUC}'/></presence>")
+
+
+def bind_after_refusal(node, user, former):
+    """Does what stock libraries do when they cannot resume. It has sent one stanza."""
+    wire = Wire(node, is_direct=True)
+    wire.login(user)
+    expect(wire.resume(former.sm_id, former.received).tag == SM + "failed")
+    wire.bind("new")
+    wire.enable()
+    wire.send("<presence/>")
+    return wire
+
+
+@case
+def a_crash_costs_no_room():
+    """Both occupants of a temporary room are on the node that fails."""
+    made = pair()
+    lost, survivor = made.nodes
+    names = users(made, "alice", "bob")
+    room = f"{names[0]}@conference.{DOMAIN}"
+    former = [managed(lost, name, "old") for name in names]
+    for wire, name in zip(former, names):
+        wire.send(f"<presence to='{room}/{name}-old'/>")  # creates the room unlocked
+        sees(wire, f"{room}/{name}-old")
+    former[1].answer = lambda element: None  # only his request to resume reports the count
+    former[0].message(former[1].jid, "counted")
+    expect(next_body(former[1]) == "counted")
+    former[0].message(former[1].jid, "not read")
+    wait_acknowledged(former[0], 4)
+    wait_for("replication", lambda: len(archived(survivor, names[1])) == 2, LIMIT_S)
+    with losing_quorum(survivor):
+        lost.kill()
+
+    alice, bob = (bind_after_refusal(survivor, *one) for one in zip(names, former))
+    sees(alice, former[1].jid, kind="unavailable")
+    expect((body := next_body(bob)) == "not read", body)
+    join(alice, f"{room}/alice")
+    for _ in range(300):  # more than may wait
+        join(bob, f"{room}/bob")
+    bob.send(f"<presence to='{room}/bob'><status>latest</status></presence>")
+    bob.message(alice.jid, "behind the join")
+    expect(next_body(alice) == "behind the join")
+    wait_acknowledged(bob, 303)
+
+    heal(made, survivor)
+    seen = alice.until(lambda e: e.get("from") == f"{room}/bob", LIMIT_S)
+    expect(seen.findtext(CLIENT + "status") == "latest", show(seen))
+    for name in names:
+        ghost = alice.ask("<ping xmlns='urn:xmpp:ping'/>", to=f"{room}/{name}-old")
+        expect(condition(ghost) == "item-not-found", show(ghost))
+    bob.cut()
+    bob, answer = resume_at(lost, names[1], bob)
+    expect(answer.tag == SM + "resumed" and answer.get("h") == "303", show(answer))
+    alice.send(f"<message to='{room}' type='groupchat'><body>back</body></message>")
+    expect((body := next_body(bob)) == "back", body)
+    for wire in (alice, bob):
+        wire.leave()
 
 
 def send_without_a_quorum(made, names, count):

@@ -212,7 +212,7 @@ def gone_for_good():
 
 @case
 def without_a_majority():
-    """Without a quorum, joins and room messages are refused."""
+    """Without a quorum, room messages are refused, and joins wait."""
     made = cluster()
     nodes, room, (alice, bob, carol) = trio()
     for node, wire in zip(nodes[1:], (bob, carol)):
@@ -223,9 +223,8 @@ def without_a_majority():
     number = say(alice, room, "during")
     refusal = alice.until(lambda e: e.get("id") == number, 60)
     expect(condition(refusal) == "resource-constraint", show(refusal))
-    alice.send(f"<presence to='{new_room()}/alice'><x xmlns='{MUC}'/></presence>")
-    refusal = alice.until(lambda e: e.tag == CLIENT + "presence" and e.get("type") == "error", 60)
-    expect(condition(refusal) == "resource-constraint", show(refusal))
+    occupant = f"{new_room()}/alice"
+    alice.send(f"<presence to='{occupant}'><x xmlns='{MUC}'/></presence>")
     for node in nodes[1:]:
         node.start()
     made.wait_well()
@@ -234,6 +233,7 @@ def without_a_majority():
     alice.until(lambda e: seen.append(e) or e.findtext(CLIENT + "body") == "after", 30)
     texts = [e.findtext(CLIENT + "body") for e in seen if is_talk(e)]
     expect(texts == ["after"], texts)
+    expect([e.get("type") for e in seen if e.get("from") == occupant] == [None], "not joined once")
     alice.leave()
 
 

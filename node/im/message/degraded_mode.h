@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Degraded mode: a worker's behaviour without a quorum. One-to-one messages go to the spool
- * (spool.h) and are sent as early copies (early_delivery.h). Other durable requests are
- * refused. Presence is unaffected.
+ * (spool.h) and are sent as early copies (early_delivery.h). Joins and leaves of rooms wait
+ * (set_aside.h). Other durable requests are refused. Presence is unaffected.
  *
  * It does not begin while other nodes can take the clients: early copies would be doubled when
  * they move.

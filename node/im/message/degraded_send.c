@@ -9,6 +9,7 @@
 #include "node/im/core/user.h"
 #include "node/im/message/delivery.h"
 #include "node/im/message/inbox.h"
+#include "node/im/message/set_aside.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/spool/spool.h"
 #include "node/im/spool/spool_send.h"
@@ -220,13 +221,13 @@ static bool degraded_send_must_divert(const struct pending_op *op, bool is_spool
 {
     const struct im_worker *w = op->session->worker;
 
-    if (op->is_withdrawn || (!op->packet && !op->command))
+    if (op->is_withdrawn || (!op->packet && !op->command) || pending_op_room(op))
         return false;
     if (degraded_send_is_spoolable(op))
         return is_spool_required && (w->outage.is_on || !degraded_send_is_in_flight(op));
     if (op->is_proposed)
         return w->has_spool && w->outage.is_lasting;
-    return w->outage.is_on && (op->packet || !pending_op_waits(op));
+    return w->outage.is_on;
 }
 
 void degraded_send_divert(struct session *s)
@@ -241,6 +242,8 @@ void degraded_send_divert(struct session *s)
         s->is_dropped)
         return;
     s->is_diverting = true;
+    if (w->outage.is_on)
+        set_aside_session(s);
     /* Completing an operation may free others, so the search restarts each time. */
     for (struct pending_op *op = TAILQ_FIRST(&s->ops); op;) {
         /* Once a later message is spooled, a refused one that is resent counts as a duplicate.

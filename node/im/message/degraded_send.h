@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A session's durable stanzas in degraded mode (degraded_mode.h), and while the spool empties
- * afterwards: messages go to the spool, and the others are refused.
+ * afterwards: messages go to the spool, presence to rooms is set aside (set_aside.h), and the
+ * others are refused.
  *
  * Threads: the user's worker. */
 #pragma once

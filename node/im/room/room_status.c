@@ -298,13 +298,14 @@ void room_status_receive(struct im_worker *w, const Live__Note *note)
 
 /* ---- Input ------------------------------------------------------------------------------ */
 
-/* Whether the session's place in its rooms may be about to change. */
-static bool room_status_is_unsettled(const struct session *s)
+/* Whether the session's place in the room may be about to change. */
+static bool room_status_is_unsettled(const struct session *s, struct span room)
 {
-    TAILQ_EACH (op, &s->ops, entry)
-        if (op->command && (op->command->body_case == STORE__COMMAND__BODY_ROOM_ENTER ||
-                            op->command->body_case == STORE__COMMAND__BODY_ROOM_LEAVE))
+    TAILQ_EACH (op, &s->ops, entry) {
+        const char *changed = pending_op_room(op);
+        if (changed && (!op->is_set_aside || !changed[0] || span_is(room, changed)))
             return true;
+    }
     return false;
 }
 
@@ -332,8 +333,9 @@ bool room_status_set(struct session *s, uint64_t n, struct span room, struct spa
     READ_OWNED Store__RoomOccupantRow *own = NULL;
     struct im_worker *w = s->worker;
 
-    if (!w->has_level_3 || body.size > ROOM_STATUS_SIZE_MAX || room_status_is_unsettled(s) ||
-        read_room(im_view(w->im), room, &row) < 1 || row->host_peer)
+    if (!w->has_level_3 || body.size > ROOM_STATUS_SIZE_MAX ||
+        room_status_is_unsettled(s, room) || read_room(im_view(w->im), room, &row) < 1 ||
+        row->host_peer)
         return false;
     if (row->n_mirrors > 0) { /* only an unchanged one stays out of the log */
         if (read_room_occupant(im_view(w->im), room, session_info_id(s), &own) < 1)
@@ -361,7 +363,7 @@ bool room_status_send(struct session *s, uint64_t n, struct packet *p, bool is_s
     if (!w->has_level_3 || !at || at->role < STORE__ROOM_ROLE__ROLE_PARTICIPANT ||
         !w->settings.has_messages ||
         user_session_blocks(s->user, &s->live, READ_PRIVACY_OTHER, p->to) ||
-        room_status_is_unsettled(s) || read_room(im_view(w->im), p->room, &row) < 1)
+        room_status_is_unsettled(s, p->room) || read_room(im_view(w->im), p->room, &row) < 1)
         return false;
     const bool is_relayed = read_room_relays_states(row, at->role);
     if (is_relayed && (!is_state || p->body.size > ROOM_STATUS_SIZE_MAX || row->host_peer ||

@@ -14,6 +14,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/message/degraded_send.h"
+#include "node/im/message/set_aside.h"
 #include "node/im/session/claim.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/session/takeover.h"
@@ -106,6 +107,8 @@ static void resumption_rewind(struct session *s)
 
 void resumption_continue(struct session *s)
 {
+    if (!s->is_dropped && set_aside_has_acknowledged(s))
+        return; /* the client will not resend those, so a rewind must not drop them */
     if (s->is_dropped || inbound_seq_awaits_confirmation(&s->inbound))
         resumption_rewind(s);
     if (s->resume && inbound_seq_is_quiet(&s->inbound) &&

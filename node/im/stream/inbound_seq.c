@@ -21,12 +21,25 @@ static struct inbound_seq_entry *inbound_seq_at(struct inbound_seq *in, size_t i
     return &in->entries[in->first + i];
 }
 
+/* Keeps only the last of consecutive effective entries. They would pile up behind a stanza that
+ * is set aside for a long time. */
+static void inbound_seq_compact(struct inbound_seq *in)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < in->count; i++)
+        if (i + 1 == in->count || inbound_seq_at(in, i)->state != INBOUND_SEQ_EFFECTIVE ||
+            inbound_seq_at(in, i + 1)->state != INBOUND_SEQ_EFFECTIVE)
+            *inbound_seq_at(in, kept++) = *inbound_seq_at(in, i);
+    in->count = kept;
+}
+
 /* Appends an entry. Effective entries are dropped from the front, so the rest is moved to the
  * start of the array when that avoids growing it. */
 static struct inbound_seq_entry *inbound_seq_append(struct inbound_seq *in, uint64_t n)
 {
     if (in->first + in->count == in->capacity) {
-        if (in->first > in->count) {
+        inbound_seq_compact(in);
+        if (in->capacity > 2 * in->count) {
             memmove(in->entries, inbound_seq_at(in, 0), in->count * sizeof(*in->entries));
         } else {
             in->capacity = in->capacity ? in->capacity * 2 : INBOUND_SEQ_SMALLEST;
@@ -79,6 +92,7 @@ static void inbound_seq_effective(struct inbound_seq *in, struct inbound_seq_ent
     assert(e->state != INBOUND_SEQ_EFFECTIVE && e->state != INBOUND_SEQ_FLIGHT);
     e->state = INBOUND_SEQ_EFFECTIVE;
     e->op = NULL;
+    in->aside_count -= e->is_set_aside;
     in->open_count--;
     inbound_seq_advance(in);
 }
@@ -261,14 +275,20 @@ bool inbound_seq_follows_refusal(struct inbound_seq *in, uint64_t n)
     return false;
 }
 
-uint64_t inbound_seq_safe_past(struct inbound_seq *in, uint64_t after,
-                               bool (*may_wait)(const void *op))
+void inbound_seq_set_aside(struct inbound_seq *in, uint64_t n)
+{
+    struct inbound_seq_entry *e = inbound_seq_find(in, n);
+    assert(e && e->op && !e->is_set_aside);
+    e->is_set_aside = true;
+    in->aside_count++;
+}
+
+uint64_t inbound_seq_safe_past(struct inbound_seq *in, uint64_t after)
 {
     uint64_t safe = MAX(after, in->safe);
     for (size_t i = inbound_seq_search(in, safe + 1); i < in->count; i++) {
         const struct inbound_seq_entry *e = inbound_seq_at(in, i);
-        if (e->state != INBOUND_SEQ_EFFECTIVE &&
-            !(e->state == INBOUND_SEQ_WAITING && may_wait(e->op)))
+        if (e->state != INBOUND_SEQ_EFFECTIVE && !e->is_set_aside)
             break;
         safe = e->n;
     }

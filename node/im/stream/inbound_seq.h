@@ -51,7 +51,8 @@ struct inbound_seq_entry {
     unsigned tries;
     bool needs_confirmation; /* a refusal leads to REFUSED, not to EFFECTIVE */
     bool is_withdrawn;       /* OPEN, but durable */
-    void *op;                /* durable stanzas only; owned by the caller */
+    bool is_set_aside;
+    void *op; /* durable stanzas only; owned by the caller */
 };
 
 struct inbound_seq {
@@ -64,6 +65,7 @@ struct inbound_seq {
     uint64_t overdue_n;   /* transient stanzas before this one are no longer awaited */
     size_t open_count;    /* entries that are not effective */
     size_t refused_count; /* the REFUSED ones among them */
+    size_t aside_count;   /* those that are set aside */
     size_t flight_count;
     bool is_repairing;
 };
@@ -120,10 +122,11 @@ static inline bool inbound_seq_awaits_confirmation(const struct inbound_seq *in)
 }
 /* Whether a stanza before n is REFUSED. */
 bool inbound_seq_follows_refusal(struct inbound_seq *in, uint64_t n);
-/* The highest count, from `after` on, up to which every stanza is effective or is WAITING with
- * an operation for which may_wait() is true. */
-uint64_t inbound_seq_safe_past(struct inbound_seq *in, uint64_t after,
-                               bool (*may_wait)(const void *op));
+/* A durable stanza waits for a quorum (set_aside.h). It no longer counts against
+ * INBOUND_SEQ_UNCOMMITTED_MAX. */
+void inbound_seq_set_aside(struct inbound_seq *in, uint64_t n);
+/* The highest count, from `after` on, up to which every stanza is effective or set aside. */
+uint64_t inbound_seq_safe_past(struct inbound_seq *in, uint64_t after);
 /* Records the answer for an entry in FLIGHT. */
 void inbound_seq_answered(struct inbound_seq *in, uint64_t n, enum inbound_seq_verdict verdict);
 
@@ -141,11 +144,12 @@ static inline bool inbound_seq_is_quiet(const struct inbound_seq *in)
  * outbound queue's limits bound them. */
 static inline bool inbound_seq_is_full(const struct inbound_seq *in)
 {
-    return in->open_count - in->refused_count >= INBOUND_SEQ_UNCOMMITTED_MAX;
+    return in->open_count - in->refused_count - in->aside_count >= INBOUND_SEQ_UNCOMMITTED_MAX;
 }
 static inline bool inbound_seq_is_half_full(const struct inbound_seq *in)
 {
-    return in->open_count - in->refused_count > INBOUND_SEQ_UNCOMMITTED_MAX / 2;
+    return in->open_count - in->refused_count - in->aside_count >
+           INBOUND_SEQ_UNCOMMITTED_MAX / 2;
 }
 /* The h for a safe count. The client counts within the current generation. */
 static inline uint64_t inbound_seq_safe_h(const struct inbound_seq *in, uint64_t safe)

@@ -15,7 +15,8 @@ uint64_t input_order_pending(const struct session *s, uint64_t after)
 {
     for (const struct pending_op *op = TAILQ_TAIL(&s->ops, entry); op && op->n > after;
          op = TAILQ_BEFORE(&s->ops, op, entry))
-        if (op->command && op->command->body_case != STORE__COMMAND__BODY_ROOM_LEAVE)
+        if (op->command && !op->is_set_aside &&
+            op->command->body_case != STORE__COMMAND__BODY_ROOM_LEAVE)
             return op->n;
     return 0;
 }

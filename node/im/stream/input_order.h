@@ -14,7 +14,7 @@
 struct session;
 
 /* The stanza number of the newest pending change after stanza `after`, or 0. Messages do not
- * count. Nor does leaving a room, which waits for a quorum instead of being refused. */
+ * count. Nor does leaving a room, or a join that is set aside until there is a quorum. */
 uint64_t input_order_pending(const struct session *s, uint64_t after);
 
 /* Whether every pending change is a join or a leave of a room. */

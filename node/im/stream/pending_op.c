@@ -74,10 +74,17 @@ bool pending_op_exists(const struct session *s, uint64_t n)
     return false;
 }
 
+const char *pending_op_room(const struct pending_op *op)
+{
+    const Store__Command *c = op->command;
+    if (c && c->body_case == STORE__COMMAND__BODY_ROOM_ENTER)
+        return c->room_enter->room;
+    return c && c->body_case == STORE__COMMAND__BODY_ROOM_LEAVE ? c->room_leave->room : NULL;
+}
+
 bool pending_op_waits(const struct pending_op *op)
 {
-    return op->packet ||
-           (op->command && op->command->body_case == STORE__COMMAND__BODY_ROOM_LEAVE);
+    return op->packet || pending_op_room(op);
 }
 
 uint64_t pending_op_barrier(const struct session *s, struct span bare, uint64_t before)
@@ -116,8 +123,8 @@ bool pending_op_cannot_await_confirmation(const struct pending_op *op)
 {
     const struct session *s = op->session;
     struct replica_status status;
-    if (!inbound_seq_follows_refusal(&op->session->inbound, op->n) ||
-        (!op->packet && pending_op_waits(op)))
+    if (!inbound_seq_follows_refusal(&op->session->inbound, op->n) || op->is_set_aside ||
+        (op->command && op->command->body_case == STORE__COMMAND__BODY_ROOM_LEAVE))
         return false;
     replica_status(im_replica(s->worker->im), &status);
     return inbound_seq_is_half_full(&s->inbound) ||

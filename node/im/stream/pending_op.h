@@ -50,6 +50,7 @@ struct pending_op {
     struct wheel_timer overdue;        /* set while it waits for earlier transient stanzas */
     bool is_proposed;
     bool is_withdrawn; /* from the log's path (degraded_send.h); its answer is ignored */
+    bool is_set_aside; /* set_aside.h */
     bool is_spooling;  /* the spool is writing it */
     bool is_telling;   /* being sent to another node */
     bool is_early_taken;
@@ -82,8 +83,10 @@ static inline bool pending_op_is_transient(const struct pending_op *op)
 void pending_op_add_taker(struct pending_op *op, const struct send_marks_mark *by);
 
 bool pending_op_exists(const struct session *s, uint64_t n);
-/* Whether it waits for a leader, like a message, instead of being refused. Leaving a room, for
- * example, cannot be refused. */
+/* The room that it joins, leaves or sends presence to; "" if it leaves all rooms; else NULL. */
+const char *pending_op_room(const struct pending_op *op);
+/* Whether it waits for a leader instead of being refused, as messages and presence to rooms do.
+ */
 bool pending_op_waits(const struct pending_op *op);
 /* Marks the stanza effective unless it has operations left. n = 0: no stanza. */
 void pending_op_finish(struct session *s, uint64_t n);

@@ -576,18 +576,10 @@ static void session_input_notify_window(struct session *s)
     }
 }
 
-/* Leaving a room waits for the quorum, but must not keep later stanzas unacknowledged. */
-static bool session_input_is_leave(const void *arg)
-{
-    const struct pending_op *op = arg;
-    return !op->packet && pending_op_waits(op);
-}
-
 void session_input_moved(struct session *s)
 {
     if (degraded_send_is_acknowledged(s))
-        s->safe_local =
-            inbound_seq_safe_past(&s->inbound, s->safe_local, session_input_is_leave);
+        s->safe_local = inbound_seq_safe_past(&s->inbound, s->safe_local);
     s->live.local_n = MAX(s->live.local_n, s->safe_local);
     progress_safe_moved(s);
     const uint64_t safe = session_info_safe(s);

@@ -121,7 +121,8 @@ void apply_occupant_settle(struct apply *a, struct apply_room_row *room)
     occupant_resize(a, room, occupant_people(room->row));
     const Store__RoomRow *row = room->row;
     const bool is_kept =
-        (row->config->is_persistent && !row->is_locked) || read_room_is_held(row);
+        (row->config->is_persistent && !row->is_locked) || read_room_is_held(row) ||
+        (row->kept_for.len && a->stamp_us < row->kept_us + APPLY_OCCUPANT_REJOIN_US);
 
     if (row->occupant_count == 0 && !is_kept)
         apply_room_row_delete(a, room);
@@ -207,6 +208,40 @@ void apply_occupant_leave(struct apply *a, const Store__RoomLeave *c)
     }
     occupant_out(a, &room, row, STORE__ROOM_EVENT__CAUSE__LEFT, c->body);
     apply_occupant_settle(a, &room);
+}
+
+void apply_occupant_keep_rooms(struct apply *a, Store__SessionRow *session)
+{
+    const Store__RoomSessionRow *entered = apply_room_row_entered(a, session->session_id);
+    if (entered->n_rooms == 0 || !apply_has_level(a, LEVEL_KEPT_ROOMS))
+        return;
+    session->kept_rooms = (char **)arena_zeroed(a->arena, entered->n_rooms * sizeof(char *));
+    session->n_kept_rooms = 0;
+    for (size_t i = 0; i < entered->n_rooms; i++) {
+        struct apply_room_row room;
+        if (!apply_room_row_find(a, span_text(entered->rooms[i]), &room) ||
+            room.row->host_peer || room.row->is_locked || room.row->config->is_persistent)
+            continue;
+        room.row->kept_for = session->session_id;
+        room.row->kept_us = a->stamp_us;
+        apply_room_row_put(a, &room);
+        session->kept_rooms[session->n_kept_rooms++] = apply_text(a, room.name);
+    }
+}
+
+void apply_occupant_release_rooms(struct apply *a, const Store__SessionRow *session)
+{
+    const struct span id = span_of(session->session_id.data, session->session_id.len);
+    for (size_t i = 0; i < session->n_kept_rooms; i++) {
+        struct apply_room_row room;
+        if (!apply_room_row_find(a, span_text(session->kept_rooms[i]), &room) ||
+            !span_equal(id, span_of(room.row->kept_for.data, room.row->kept_for.len)))
+            continue;
+        room.row->kept_for = (ProtobufCBinaryData){0};
+        room.row->kept_us = 0;
+        apply_occupant_settle(a, &room);
+        apply_counters_write(a); /* a trim runs after the entry's counters were written */
+    }
 }
 
 void apply_occupant_end(struct apply *a, const Store__SessionRow *session)

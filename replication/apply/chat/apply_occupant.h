@@ -41,3 +41,11 @@ void apply_occupant_review(struct apply *a, struct apply_room_row *room);
 /* Finishes a room change: writes its row, or deletes an empty room that is temporary or was
  * never configured, unless it is on hold. */
 void apply_occupant_settle(struct apply *a, struct apply_room_row *room);
+
+/* After a failover, all occupants of a temporary room may lose their sessions before the first
+ * joins again. Call the first function before a session ends by a failed resumption: its rooms
+ * are not deleted if they become empty within this time. Call the second when the session's row
+ * is erased: it deletes those that are still empty. */
+enum { APPLY_OCCUPANT_REJOIN_US = 60 * 1000 * 1000 };
+void apply_occupant_keep_rooms(struct apply *a, Store__SessionRow *session);
+void apply_occupant_release_rooms(struct apply *a, const Store__SessionRow *session);

@@ -144,6 +144,7 @@ static void session_row_delete_ended(struct apply *a, const Store__SessionRow *r
 
 void apply_session_erase(struct apply *a, const Store__SessionRow *row)
 {
+    apply_occupant_release_rooms(a, row);
     session_row_delete_ended(a, row);
     apply_mark_forget(a, session_row_id(row));
     keyspace_session(&a->key, a->group, session_row_id(row));
@@ -193,6 +194,7 @@ static void session_row_fail(struct apply *a, Store__SessionRow *row)
     if (!row->is_resume_failed) /* only once, or it would undo later reassignments */
         apply_dedupe_resume_failed(a, row);
     row->is_resume_failed = true;
+    apply_occupant_keep_rooms(a, row);
 }
 
 void apply_session_end(struct apply *a, const Store__SessionEnd *c)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Occupants: who may join, with which nick, affiliation and role, and the resulting events. */
+#include "replication/apply/apply_trim.h"
 #include "tests/support/roomcase.h"
 
 static const struct roomcase nicks[] = {
@@ -152,11 +153,33 @@ static void rooms_created_per_user_are_limited(void **state)
     store_close(&s);
 }
 
+static void a_temporary_room_outlasts_a_failed_resumption(void **state)
+{
+    static const struct roomcase before[] = {ROOMCASE_MADE};
+    static const struct roomcase after[] = {
+        {"the room is still open", 'b', ROOMCASE_ENTER, "Bo", "", "", "entered:Bo:np",
+         "b=Bo:np"},
+        {"it waits for the other client", 'b', ROOMCASE_LEAVE, "", "", "", "left:Bo:n-", ""},
+    };
+    struct store s;
+    (void)state;
+    roomcase_begin(&s, before, COUNT_OF(before));
+    store_upgrade(&s);
+    store_end(&s, 'a', 1, 0, true);
+    roomcase_run(&s, after, COUNT_OF(after));
+    s.stamp_us += UINT64_C(3600) * 1000 * 1000;
+    for (int i = 0; i < APPLY_TRIM_EVERY; i++)
+        store_user(&s, "dave@demo.example");
+    assert_null(roomcase_inside(&s));
+    store_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_nick_belongs_to_one_user),
         cmocka_unit_test(room_configuration_restricts_entry),
+        cmocka_unit_test(a_temporary_room_outlasts_a_failed_resumption),
         cmocka_unit_test(rooms_are_limited),
         cmocka_unit_test(rooms_created_per_user_are_limited),
     };
