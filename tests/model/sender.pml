@@ -24,6 +24,7 @@ byte flying[OWNERS + 1]; /* effects on their way, a bit for each stanza */
 byte count;             /* stanzas it has sent */
 byte acked;             /* and was told to be safe */
 byte said[STANZAS + 1]; /* its wording of each, as above */
+bool is_refused;        /* it must log in again, and then repeats its presence */
 
 #define BIT(n) (1 << (n))
 #define IS_FLYING(n) (flying[me] & BIT(n))
@@ -57,11 +58,24 @@ byte said[STANZAS + 1]; /* its wording of each, as above */
 #define IS_SHOWN_AGAIN false /* its number tells that it was shown */
 #endif
 
-/* What a message says to be safe once it is in the log. */
-#ifdef LAST_PUT
+/* A message waits for an earlier presence, and so its entry makes all stanzas up to it safe.
+ * It does not wait for the initial presence, nor in an earlier release. */
+#if defined(INITIAL) || defined(LOW_SAFE)
+#define MAY_PROPOSE(n) true
+#define SAFE_WITH(n) (safe == (n) - 1 || mirrored == (n) - 1 -> (n) : safe)
+#elif defined(LAST_PUT)
+#define MAY_PROPOSE(n) true
 #define SAFE_WITH(n) (n)
 #else
-#define SAFE_WITH(n) (safe == (n) - 1 || mirrored == (n) - 1 -> (n) : safe)
+#define MAY_PROPOSE(n) (PRESENCE == 0 || (n) < PRESENCE || is_known)
+#define SAFE_WITH(n) (n)
+#endif
+
+/* The next owner of a session whose messages did not wait for the initial presence. */
+#ifdef UNCHECKED_PRESENCE
+#define HAS_INITIAL_PRESENCE true
+#else
+#define HAS_INITIAL_PRESENCE is_known
 #endif
 
 #if defined(ACK_ON_RECEIPT)
@@ -93,7 +107,7 @@ byte said[STANZAS + 1]; /* its wording of each, as above */
         fi \
     } \
     :: d_step { \
-        IS_FLYING(n) && (n) != PRESENCE && !IS_GAP(n) -> \
+        IS_FLYING(n) && (n) != PRESENCE && MAY_PROPOSE(n) && !IS_GAP(n) -> \
         flying[me] = flying[me] - BIT(n); \
         if \
         :: IS_OWNERS_WORD && IS_NEW(n) -> \
@@ -135,6 +149,13 @@ end:
             next_epoch();
             connect();
             safe = (CLAIMED_SAFE > safe -> CLAIMED_SAFE : safe);
+#if defined(INITIAL) && !defined(UNRAISED_COUNT)
+            is_refused = is_refused || (durable > safe && !HAS_INITIAL_PRESENCE);
+            safe = (durable > safe -> durable : safe);
+#endif
+#ifdef NEW_WORDS
+            assert(safe >= durable); /* else a new stanza takes the number of a stored one */
+#endif
             assert(safe >= acked); /* else the server takes back what it said */
             acked = safe;
             count = safe
@@ -176,7 +197,8 @@ end:
 /* When nothing can happen any more, everything has taken place and the client knows. */
 active proctype judge()
 {
-    timeout -> assert(acked == STANZAS && HAS_HAPPENED(1) && HAS_HAPPENED(2) && HAS_HAPPENED(3));
+    timeout ->
+    assert(acked == STANZAS && (is_refused || HAS_HAPPENED(1)) && HAS_HAPPENED(2) && HAS_HAPPENED(3));
 #ifdef NO_END
     assert(false)
 #endif
