@@ -190,7 +190,7 @@ bool early_delivery_begin(struct session *s, const struct packet *p,
 
 /* The message was stored before its sender knew which session had the early copy. Record that
  * with a send mark, or a node that resumes the session would send it again. */
-static void early_delivery_mark(struct session *s, const struct early_delivery_copy *copy)
+void early_delivery_mark(struct session *s, const struct early_delivery_copy *copy)
 {
     if (copy->row && copy->seq && !copy->is_confirmed && s->outbound.has_marks)
         send_marks_add_early(&s->worker->marks, s, copy->seq, copy->row);

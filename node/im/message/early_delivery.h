@@ -16,6 +16,7 @@
 #include "base/util/hashmap.h"
 #include "node/im/core/packet.h"
 
+struct early_delivery_copy;
 struct early_delivery_source;
 struct im_worker;
 struct outbound_queue_item;
@@ -47,6 +48,8 @@ bool early_delivery_begin(struct session *s, const struct packet *p,
                           struct outbound_queue_item *item);
 /* The copy was written with its sequence number. Notifies the sender. */
 void early_delivery_written(struct session *s, const struct outbound_queue_item *item);
+/* Requests the send mark of a copy that is written and stored, but not confirmed. */
+void early_delivery_mark(struct session *s, const struct early_delivery_copy *copy);
 /* The client confirmed the copy. */
 void early_delivery_confirmed(struct session *s, const struct outbound_queue_item *item);
 

@@ -165,6 +165,7 @@ static void binding_settle(struct session *s, const Store__SessionRow *row)
     availability_reveal(s->user);
     if (row->claim_index > w->feed.position)
         feed_follow(w, row->claim_index);
+    send_marks_add_written(s);
     outbound_queue_ask_again(&s->outbound);
     if (live_session_takes_messages(&s->live))
         inbox_flush(s);

@@ -226,6 +226,16 @@ static void send_marks_commit(struct session *s, struct outbound_queue_item *ite
                       (struct send_marks_mark){.seq = item->seq, .message = item->message});
 }
 
+void send_marks_add_written(struct session *s)
+{
+    for (struct outbound_queue_item *item = s->outbound.sent.head;
+         item != s->outbound.unwritten; item = item->next)
+        if (item->is_mark_waived)
+            send_marks_commit(s, item);
+        else if (item->early)
+            early_delivery_mark(s, item->early);
+}
+
 void send_marks_add_early(struct send_marks *m, const struct session *s, uint64_t seq,
                           uint64_t message)
 {

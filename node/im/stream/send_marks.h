@@ -74,6 +74,8 @@ void send_marks_add(struct session *s, struct outbound_queue_item *item);
 void send_marks_mirrored(struct send_marks *m, struct session *s, uint64_t seq, bool is_taken);
 void send_marks_add_early(struct send_marks *m, const struct session *s, uint64_t seq,
                           uint64_t message);
+/* The claim of a provisional session was applied: marks what it has sent without marks. */
+void send_marks_add_written(struct session *s);
 void send_marks_done(struct send_marks *m); /* nothing may be in flight */
 
 /* Reserves the session's next number for the message. Returns the mark for its MessagePut, with
