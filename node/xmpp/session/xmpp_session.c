@@ -258,7 +258,9 @@ static void xmpp_session_enable_acks(struct xmpp_session *f, bool is_resumable,
 /* XEP-0386, 3.2: enables the inline features before the first stanza is sent. */
 static void xmpp_session_enable(struct xmpp_session *f, struct strbuf *out)
 {
-    session_archive_queried(f->session);
+    /* Otherwise the inbox has what was sent to the former session, not offline messages. */
+    if (!f->is_resume_refused && !f->is_resume_failed)
+        session_archive_queried(f->session);
     iq_mam_describe(f, out);
     if (f->options & STREAM_CHANNEL_OPTION_ACKS)
         xmpp_session_enable_acks(f, f->options & STREAM_CHANNEL_OPTION_RESUMABLE, out);
@@ -337,6 +339,7 @@ static void xmpp_session_resumed(void *arg, enum session_resumed outcome, struct
 
     f->request = NULL;
     f->is_resume_refused = outcome == SESSION_RESUME_BUSY;
+    f->is_resume_failed = outcome == SESSION_RESUME_FAILED;
     switch (outcome) {
     case SESSION_RESUMED: {
         xmpp_session_has_session(f, s);
