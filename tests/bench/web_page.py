@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The web client's main-thread CPU time until it is usable, and its bytes, beside a release's.
 
-Both have 500 contacts. The current page also has 50 rooms and 2,000 conversations, which the
-release's page would not show. A tenth of the contacts are online, and in the rooms.
+Both have 500 contacts, 50 rooms and 2,000 conversations. A tenth of the contacts are online, and
+in the rooms.
 """
 
 import argparse
@@ -23,10 +23,11 @@ from browser import Browser
 from cases import wait_for
 from directory_search import insert
 from people import bare, chat, line, sync
+from released import PREVIOUS
 from server import DOMAIN, PASSWORD, ROOT, Server
 from wire import Wire, signed_in
 
-CPU_RATIO_MAX = 0.25
+RATIO_MAX = 1.25
 OCCUPANTS, WINDOW = 10, 50
 QUIET_S, QUIET_CPU_S = (1.0, 0.02)  # the page has settled when a second costs less than that
 BYTES = """["navigation", "resource"].flatMap((type) => performance.getEntriesByType(type))
@@ -97,16 +98,16 @@ def main() -> int:
     parser.add_argument("--chats", type=int, default=2000)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--build", type=Path, default=ROOT / "build/release")
-    parser.add_argument("--baseline", type=Path, help="an optimized build of release 0.3.0")
+    parser.add_argument("--baseline", type=Path, help="an optimized build of the previous release")
     parser.add_argument("--list", action="store_true")
-    parser.set_defaults(release="ec5906a7")
+    parser.set_defaults(release=PREVIOUS)
     options = parser.parse_args()
     if options.list:
         print("web_page")
         return 0
     release = options.release
     sides = {
-        release: (regression.build_of(release, options), ".open-chat", options.contacts),
+        release: (regression.build_of(release, options), "#conversations .is-unread", 1),
         "current": (options.build, "#conversations .is-unread", 1),
     }
     figures: dict[str, list[tuple[float, float, int]]] = {side: [] for side in sides}
@@ -116,7 +117,7 @@ def main() -> int:
             os.environ["PRESENCED_BUILD"] = str(build)
             nodes[side] = stack.enter_context(contextlib.closing(Server())).start()
             online[side] = add_contacts(nodes[side], options.contacts, options.chats)
-        add_conversations(nodes["current"], online["current"], options.rooms, options.chats)
+            add_conversations(nodes[side], online[side], options.rooms, options.chats)
         browser = stack.enter_context(contextlib.closing(Browser()))
         for side in list(sides) * options.rounds:
             figures[side].append(load(browser, nodes[side], *sides[side][1:]))
@@ -128,7 +129,7 @@ def main() -> int:
         print(f"# {side}: {cpu:.2f} s of CPU, list after {seconds:.2f} s, {size / 1000:.0f} kB")
     checks = [
         (what, medians["current"][index] / medians[release][index], limit)
-        for what, index, limit in (("CPU", 0, CPU_RATIO_MAX), ("bytes", 2, 1))
+        for what, index, limit in (("CPU", 0, RATIO_MAX), ("bytes", 2, RATIO_MAX))
     ]
     for number, (what, ratio, limit) in enumerate(checks, 1):
         verdict = "not ok" if ratio > limit else "ok"
