@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/pws_server.h"
 
+#include "admin/admin_server.h"
+#include "admin/system/admin_health.h"
 #include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
 #include "base/net/tls_context.h"
@@ -14,7 +16,6 @@
 #include "node/thread/loop_call.h"
 #include "node/thread/service_thread.h"
 #include "node/web_listener.h"
-#include "replication/replica.h"
 
 enum { PWS_SERVER_MAILBOX_MAX = 65536, PWS_SERVER_PORTS = 2 };
 
@@ -43,10 +44,8 @@ static void pws_server_open_service(void *arg)
 static const char *pws_server_unavailable(void *arg)
 {
     struct pws_server *server = arg;
-    struct replica_status status;
-    replica_status(server->service.web.replica, &status);
-    if (status.health.is_releasing)
-        return "This node cannot serve: use another one";
+    if (admin_health_admission(admin_server_services(server->service.web.admin)).is_unavailable)
+        return ADMISSION_UNAVAILABLE_TEXT;
     pws_server_open_service(server); /* a client may be faster than the main thread's message */
     return server->is_opened ? NULL : "This node is starting, or not part of a cluster yet";
 }

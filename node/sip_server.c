@@ -3,6 +3,8 @@
 
 #include <assert.h>
 
+#include "admin/admin_server.h"
+#include "admin/system/admin_health.h"
 #include "base/event/atomic_cell.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
@@ -23,7 +25,6 @@
 #include "node/thread/loop_call.h"
 #include "node/thread/service_thread.h"
 #include "proto/xml/xml_document.h"
-#include "replication/replica.h"
 
 enum { SERVER_MAILBOX_MAX = 65536, SERVER_MODULES_MAX = 16, SERVER_TICK_MS = 1000 };
 
@@ -40,6 +41,7 @@ struct sip_server {
     struct strbuf warning;
     struct atomic_cell may_serve; /* set by the main thread */
     bool is_opened;               /* on the SIP thread: the modules are or were open */
+    bool was_unavailable;         /* at the last tick */
     struct service_thread thread;
 };
 
@@ -63,16 +65,23 @@ static void sip_server_refused(struct span datagram, bool is_closed, void *arg)
     sip_client_refused(server->context.client, datagram, is_closed);
 }
 
+/* Clients that get 503 or lose their connection try the next node (RFC 3263, 4.3). A drained
+ * node closes its connections only once, because it may still have notifications to send. */
+static void sip_server_follow_admission(struct sip_server *server)
+{
+    const struct admission admission =
+        admin_health_admission(admin_server_services(server->context.admin));
+    sip_dispatch_set_serving(server->context.dispatch, !admission.is_unavailable);
+    if (admission.is_unfit || (admission.is_unavailable && !server->was_unavailable))
+        sip_connection_close_all(server->context.transport);
+    server->was_unavailable = admission.is_unavailable;
+}
+
 static void sip_server_ticked(struct wheel_timer *timer, void *arg)
 {
     struct sip_server *server = arg;
     struct loop *loop = server->context.loop;
-    struct replica_status status;
-    replica_status(server->context.replica, &status);
-    /* Clients that get 503 or lose their connection try the next node (RFC 3263, 4.3). */
-    sip_dispatch_set_serving(server->context.dispatch, !status.health.is_releasing);
-    if (status.health.is_releasing)
-        sip_connection_close_all(server->context.transport);
+    sip_server_follow_admission(server);
     sip_context_refresh(&server->context);
     for (size_t i = 0; i < server->open_count; i++)
         if (server->open[i].module->tick)
@@ -100,7 +109,9 @@ static void sip_server_open_modules(void *arg)
         server->open[server->open_count++].state = state;
         sip_dispatch_add(context->dispatch, module->routes, state);
     }
-    sip_dispatch_set_serving(context->dispatch, true);
+    sip_dispatch_set_serving(
+        context->dispatch,
+        !admin_health_admission(admin_server_services(context->admin)).is_unavailable);
     server->tick = (struct wheel_timer){.expired = sip_server_ticked, .arg = server};
     loop_timer_after(context->loop, &server->tick, SERVER_TICK_MS);
 }

@@ -2,6 +2,7 @@
 #include "node/web_server.h"
 
 #include "admin/admin_server.h"
+#include "admin/system/admin_health.h"
 #include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
 #include "base/net/tls_context.h"
@@ -100,11 +101,11 @@ static const char *web_unavailable(void *arg)
     struct web_thread *thread = arg;
     struct replica_status status;
     READ_OWNED Store__ClusterRow *cluster = NULL;
-    replica_status(thread->context.replica, &status);
-    if (status.health.is_releasing)
-        return "This node cannot serve: use another one";
+    if (admin_health_admission(admin_server_services(thread->context.admin)).is_unavailable)
+        return ADMISSION_UNAVAILABLE_TEXT;
     if (atomic_cell_get(&thread->server->is_available))
         return NULL;
+    replica_status(thread->context.replica, &status);
     const bool has_cluster = read_cluster(replica_view(thread->context.replica), &cluster) == 1;
     const bool is_alone =
         status.leader_id == 0 && monoclock_ms() - thread->opened_ms > WEB_LEADER_WAIT_MS;

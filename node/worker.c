@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "admin/admin_server.h"
+#include "admin/system/admin_health.h"
 #include "base/event/loop.h"
 #include "base/net/cidr.h"
 #include "base/net/listener.h"
@@ -28,6 +29,7 @@
 #include "node/federation/federation_service.h"
 #include "node/im/core/im.h"
 #include "node/im/im_lifecycle.h"
+#include "node/im/session/drain.h"
 #include "node/peering/peering_service.h"
 #include "node/push/push_service.h"
 #include "node/thread/loop_call.h"
@@ -56,8 +58,9 @@ struct worker {
     struct federation_service *federation;
     struct push_service *push;
     struct redirect redirect;
-    struct wheel_timer recheck; /* set while `redirect` has a state that is not in the log */
-    bool has_released;          /* its connections, since redirect.is_releasing was set */
+    struct admission admission; /* as last read */
+    struct admission followed;  /* by the ports, the connections and the drain */
+    struct wheel_timer recheck; /* set while those can change without a log entry */
     struct proxy_reader proxy_headers;
     struct worker_port ports[C2S_LISTENER_COUNT + 1]; /* the last is for components */
     struct worker_port public_port; /* a second port of the web listener's kind */
@@ -147,8 +150,7 @@ static void worker_connected(int fd, const struct sockaddr_storage *peer, void *
         listener_release(port->listener);
         return;
     }
-    const bool is_refused =
-        port->listener_kind == C2S_LISTENER_COUNT && w->redirect.is_releasing;
+    const bool is_refused = port->listener_kind == C2S_LISTENER_COUNT && w->admission.is_unfit;
     void *admission = is_refused ? NULL : worker_admit(w, peer, port);
     if (!admission) {
         (void)close(fd);
@@ -226,7 +228,7 @@ static void worker_trust(struct worker *w, const char *networks)
                  LOG_RC(rc));
 }
 
-/* Reloads the redirect targets. On an error they stay unchanged. */
+/* Reloads the admission and the redirect targets. On an error the targets stay unchanged. */
 static void worker_look_around(void *arg)
 {
     struct worker *w = arg;
@@ -237,12 +239,35 @@ static void worker_look_around(void *arg)
         log_warn("worker: the node table cannot be read", LOG_RC(rc));
     CLEANUP(cluster_nodes_release)
     struct cluster_nodes *nodes = cluster_nodes(w->config.cluster);
-    w->redirect.is_releasing = status.health.is_releasing;
-    if (status.leader_id != 0 && !status.health.is_releasing)
+    w->admission = admin_health_admission(admin_server_services(w->config.admin));
+    if (status.leader_id != 0 && !w->admission.is_provisional)
         return;
     observed_state_place(nodes, &w->redirect.placement);
     if (!w->parts) /* no log entry need announce the end of this state */
         loop_timer_after(w->config.loop, &w->recheck, WORKER_RECHECK_MS);
+}
+
+static void worker_follow_admission(struct worker *w)
+{
+    const struct admission now = w->admission, before = w->followed;
+    if (now.reason == before.reason && now.is_refusing == before.is_refusing)
+        return;
+    w->followed = now;
+    if (w->config.index == 0 && now.reason == ADMISSION_OPEN)
+        log_info("node: takes clients again");
+    else if (w->config.index == 0)
+        log_info("node: takes no clients", LOG_STR("why", admission_text(&now)));
+    for (int i = 0; i < C2S_LISTENER_COUNT; i++)
+        listener_set_refusing(w->ports[i].listener, now.is_refusing);
+    listener_set_refusing(w->public_port.listener, now.is_refusing);
+    /* A drain leaves components connected. */
+    listener_set_refusing(w->ports[C2S_LISTENER_COUNT].listener,
+                          now.is_refusing && now.is_unfit);
+    drain_set(w->config.im, w->config.index, &now);
+    if (now.is_unfit && !before.is_unfit) { /* drain.h ends the sessions */
+        c2s_service_end_logins(w->c2s);
+        component_service_end_all(w->components);
+    }
 }
 
 static void worker_refreshed(void *arg)
@@ -260,11 +285,7 @@ static void worker_refreshed(void *arg)
         federation_service_refresh(w->federation, &settings);
     worker_follow_level(w);
     worker_look_around(w);
-    if (w->redirect.is_releasing && !w->has_released) { /* drain.h ends the sessions */
-        c2s_service_end_logins(w->c2s);
-        component_service_end_all(w->components);
-    }
-    w->has_released = w->redirect.is_releasing;
+    worker_follow_admission(w);
 }
 
 static void worker_recheck_due(struct wheel_timer *timer, void *arg)
@@ -336,6 +357,7 @@ static void worker_opened(void *arg)
                     .metrics = w->config.metrics},
         .pool = w->config.pool,
         .admin = w->config.admin,
+        .admission = &w->admission,
         .redirect = &w->redirect,
         .reload_redirect = worker_look_around,
         .redirect_arg = w,
@@ -364,6 +386,8 @@ static void worker_opened(void *arg)
     if (rc == 0 && node->kind == NODE_CONFIG_CENTRAL)
         rc = worker_listen(w, &w->public_port, &node->listeners.public_web, C2S_LISTENER_WEB,
                            &why);
+    if (rc == 0)
+        worker_follow_admission(w);
     w->config.opened(w, rc, strbuf_span(&why).ptr, w->config.arg);
 }
 

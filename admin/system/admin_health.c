@@ -9,11 +9,12 @@
 #include "base/event/wheel.h"
 #include "base/util/cleanup.h"
 #include "cluster/cluster.h"
-#include "cluster/ha/observed_state.h"
-#include "cluster/ha/redirect.h"
+#include "cluster/ha/placement.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "replication/log/free_space.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 enum { WATCH_MS = 500 }; /* polling interval of a watched status */
@@ -66,18 +67,49 @@ static void readiness_add_raft(struct readiness *r, const struct replica_status 
         strbuf_add_text(r->out, "[!]raft degraded: no leader\n");
 }
 
-static void readiness_add_clients(struct readiness *r, const struct services_context *services,
-                                  uint64_t node_id, const struct cluster_nodes *known)
+/* A drained node that has restarted is not Idle yet, but its order is still in force. */
+static bool health_is_drained(const Store__NodeRow *row)
 {
-    struct redirect redirect = {.self = node_id};
-    if (services->node->role == NODE_CONFIG_WITNESS) {
-        readiness_add(r, "clients", false, "a witness serves no clients");
-        return;
-    }
-    (void)redirect_read(replica_view(services->replica), node_id, &redirect);
-    observed_state_place(known, &redirect.placement);
-    readiness_add(r, "clients", !redirect_is_away(&redirect),
-                  "the node is drained or failed over, and redirects clients");
+    const enum failover_state state = (enum failover_state)row->condition;
+    const bool is_ordered = row->order == STORE__ORDER_KIND__ORDER_DRAIN ||
+                            row->order == STORE__ORDER_KIND__ORDER_FAILOVER;
+    return failover_is_taken_out(state) || (is_ordered && !failover_is_serving(state));
+}
+
+struct admission admin_health_admission(const struct services_context *services)
+{
+    const struct statedb_view *view = replica_view(services->replica);
+    READ_OWNED Store__NodeRow *row = NULL;
+    struct replica_status status;
+    replica_status(services->replica, &status);
+    const bool has_row = read_node(view, status.node_id, &row) == 1;
+    struct admission_input in = {.is_witness = services->node->role == NODE_CONFIG_WITNESS,
+                                 .is_removed = has_row && row->is_removed,
+                                 .is_releasing = status.health.is_releasing,
+                                 .is_drained = has_row && health_is_drained(row)};
+    if (!in.is_drained && !in.is_releasing)
+        return admission_decide(&in);
+
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *nodes = cluster_nodes(services->cluster);
+    struct placement placement = {.count = 0};
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, view);
+    if (!in.is_releasing)
+        (void)placement_read(view, &placement);
+    in.may_refuse = settings.refuses_connections;
+    in.placement = &placement;
+    in.nodes = nodes;
+    return admission_decide(&in);
+}
+
+bool admin_health_is_in_minority(const struct services_context *services)
+{
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *nodes = cluster_nodes(services->cluster);
+    struct replica_status status;
+    replica_status(services->replica, &status);
+    return !status.is_ready && admission_is_in_minority(nodes);
 }
 
 bool admin_health_ready(struct services_context *services, struct span only, struct strbuf *out)
@@ -85,9 +117,10 @@ bool admin_health_ready(struct services_context *services, struct span only, str
     struct readiness r = {.only = only, .out = out, .is_ready = true};
     struct replica_status status;
     replica_status(services->replica, &status);
+    const struct admission admission = admin_health_admission(services);
     /* If all disks are in their reserve, a load balancer must still pass logins on. */
     const bool is_needed =
-        status.health.reason == IMPAIRMENT_DISK_RESERVE && !status.health.is_releasing;
+        status.health.reason == IMPAIRMENT_DISK_RESERVE && !admission.is_unfit;
     readiness_add(&r, "store", !status.is_failed, "a disk write failed");
     readiness_add(&r, "progress", !status.health.reason || is_needed,
                   impairment_text(status.health.reason)->trouble);
@@ -103,7 +136,8 @@ bool admin_health_ready(struct services_context *services, struct span only, str
     CLEANUP(cluster_nodes_release)
     struct cluster_nodes *known = cluster_nodes(services->cluster);
     readiness_add_membership(&r, known);
-    readiness_add_clients(&r, services, status.node_id, known);
+    readiness_add(&r, "clients", admission.reason == ADMISSION_OPEN,
+                  admission_text(&admission));
 
     struct admin_hooks_check rows[ADMIN_HOOKS_CHECKS_MAX] = {0};
     const size_t count =

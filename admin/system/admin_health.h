@@ -6,6 +6,7 @@
 #include <stdbool.h>
 
 #include "base/util/strbuf.h"
+#include "cluster/ha/admission.h"
 #include "cluster/services/core/services_module.h"
 
 struct services_context;
@@ -17,3 +18,9 @@ bool admin_health_ready(struct services_context *services, struct span only,
                         struct strbuf *out);
 
 extern const struct services_module admin_health_module;
+
+/* Whether this node takes clients now. Any thread. */
+struct admission admin_health_admission(const struct services_context *services);
+
+/* Whether this node has no leader, and admission_is_in_minority(). Any thread. */
+bool admin_health_is_in_minority(const struct services_context *services);

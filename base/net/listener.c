@@ -33,7 +33,7 @@ struct listener {
     uint32_t connection_count;
     uint16_t port;
     char *path;
-    bool is_closing, is_closed;
+    bool is_refusing, is_closing, is_closed;
 };
 
 static void listener_free_closed(struct listener *l)
@@ -82,7 +82,8 @@ static void listener_rest(struct listener *l)
 {
     for (size_t i = 0; i < l->socket_count; i++)
         (void)uv_poll_stop(&l->polls[i]);
-    loop_timer_after(l->loop, &l->rest, LISTENER_REST_MS);
+    if (!l->is_refusing)
+        loop_timer_after(l->loop, &l->rest, LISTENER_REST_MS);
 }
 
 static void listener_hand_over(struct listener *l, int fd, const struct sockaddr_storage *peer)
@@ -143,7 +144,8 @@ static void listener_rested(struct wheel_timer *t, void *arg)
     struct listener *l = arg;
     (void)t;
     for (size_t i = 0; i < l->socket_count && !wheel_is_set(&l->rest); i++)
-        if (uv_poll_start(&l->polls[i], UV_READABLE, listener_polled) < 0)
+        if (listen(l->fds[i], LISTENER_BACKLOG) != 0 || /* ends a refusal */
+            uv_poll_start(&l->polls[i], UV_READABLE, listener_polled) < 0)
             listener_rest(l);
 }
 
@@ -356,6 +358,21 @@ void listener_pause(struct listener *l)
 {
     if (!l->is_closing)
         listener_rest(l);
+}
+
+void listener_set_refusing(struct listener *l, bool is_refusing)
+{
+    if (!l || l->is_closing || l->is_refusing == is_refusing)
+        return;
+    l->is_refusing = is_refusing;
+    wheel_cancel(loop_wheel(l->loop), &l->rest);
+    if (!is_refusing) {
+        listener_rested(&l->rest, l);
+        return;
+    }
+    listener_rest(l);
+    for (size_t i = 0; i < l->socket_count; i++)
+        (void)shutdown(l->fds[i], SHUT_RD); /* on Linux, the reverse of listen() */
 }
 
 void listener_close(struct listener *l)

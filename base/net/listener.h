@@ -58,6 +58,11 @@ uint16_t listener_port(const struct listener *l); /* 0 for unix sockets */
 /* Stops accepting for LISTENER_REST_MS; new connections wait in the kernel's backlog. */
 void listener_pause(struct listener *l);
 
+/* While refusing, the port stays bound, and connect() fails with ECONNREFUSED once all
+ * listeners of that port refuse. Connections in the backlog are reset; accepted ones stay open.
+ * Only for a TCP listener whose port was not chosen by the kernel. NULL is fine. */
+void listener_set_refusing(struct listener *l, bool is_refusing);
+
 /* Reports that an accepted connection has ended. If connections_max is set, call it exactly
  * once for each accepted(), even after listener_close(). Otherwise it does nothing. */
 void listener_release(struct listener *l);

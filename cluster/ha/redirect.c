@@ -85,17 +85,6 @@ static const struct redirect_node *redirect_any(const struct redirect *s, struct
     return NULL;
 }
 
-bool redirect_is_away(const struct redirect *s)
-{
-    const struct placement_node *self = redirect_find_node(s, s->self);
-    if (!self || !failover_is_taken_out(self->state))
-        return false;
-    for (size_t i = 0; i < s->placement.count; i++)
-        if (failover_is_serving(s->placement.nodes[i].state))
-            return true;
-    return false;
-}
-
 const struct redirect_node *redirect_choose(const struct redirect *s, struct span key,
                                             bool is_direct_tls)
 {

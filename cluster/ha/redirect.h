@@ -36,18 +36,12 @@ struct redirect {
     struct placement placement;
     struct redirect_node nodes[PLACEMENT_NODES_MAX]; /* nodes that clients can reach */
     size_t count;
-    bool is_releasing; /* this node cannot serve (self_check.h); set by the owner */
 };
 
 /* self: this node's id. Returns 0, or an error without changing anything. Repeat it after a
  * NODE feed row. */
 int redirect_read(const struct statedb_view *view, uint64_t self,
                   struct redirect *ret_redirect);
-
-/* Whether new clients should be redirected: an administrator has drained this node or failed it
- * over, and another node serves. A node that is healthy again after a failure does not
- * redirect, even while it waits for the fallback. */
-bool redirect_is_away(const struct redirect *s);
 
 /* Another node that serves the user and has this kind of port, or NULL. key: the bare JID or,
  * while that is unknown, any value that differs between clients. */

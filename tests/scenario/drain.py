@@ -3,7 +3,12 @@
 """Work on a node in the middle of the day: it hands its clients over and stays without any until
 it is called back. Where clients are told to turn to, before and after.
 """
+import concurrent.futures
+import contextlib
+import http.client
 import pathlib
+import socket
+import ssl
 import sys
 import time
 
@@ -11,9 +16,11 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from clusterwork import OK, REFUSED, close, cluster, online, resume, says, sees
-from server import DOMAIN
+from server import ADMIN_PORT, DOMAIN
+from sip import Agent, uri
 from wire import CLIENT, SM, STREAM, Wire, show, signed_in, stream_error
 
+XMPP_PORTS = [5222, 5223, 5443]
 HOSTNAME = "{urn:xmpp:domain-based-name:0}hostname"
 
 
@@ -79,7 +86,8 @@ def rolling_drain():
                 continue
             sent += 1
             other.message(wire.jid, f"d{sent}")  # it may still come, or only with the resume
-        says(node.ctl("node", "drain", node.name), OK, "is drained")
+        says(node.ctl("node", "drain", node.name, "--timeout", 3), OK, "is drained",
+             *(f"{wire.jid} has not resumed" for wire in (alice, bob) if wire.server is node))
         expect(time.monotonic() - began < 15, "took", time.monotonic() - began)
         for name in ("alice", "bob"):
             wire = alice if name == "alice" else bob
@@ -138,6 +146,85 @@ def who_cannot_resume_is_told():
     again.wait_message("still served")
     again.leave()
     fall_back(made, node)
+
+
+def open_ports(node):
+    def accepts(port):
+        with socket.socket() as probe:
+            return probe.connect_ex((node.address, port)) == 0
+    return [port for port in XMPP_PORTS if accepts(port)]
+
+
+def https(node, port):
+    context = ssl.create_default_context(cafile=node.pki / "ca.pem")
+    return http.client.HTTPSConnection(node.address, port, context=context, timeout=30)
+
+
+def request(connection, path, body=None):
+    connection.request("POST" if body else "GET", path, body)
+    response = connection.getresponse()
+    return response.status, response.read().decode()
+
+
+@contextlib.contextmanager
+def refusing_cluster():
+    made = cluster()
+    made.nodes[0].ctl("setting", "set", "failover.refuse_connections", "true")
+    try:
+        yield made
+    finally:
+        cluster().nodes[0].ctl("setting", "set", "failover.refuse_connections", "--default")
+
+
+@case
+def a_drain_refuses_clients_and_waits_for_its_sessions():
+    with refusing_cluster() as made, concurrent.futures.ThreadPoolExecutor() as pool:
+        node, other = made.nodes[:2]
+        alice = online(node, "alice", "a")
+        bosh, websocket = https(node, 5443), https(node, 5443)
+        for connection in (bosh, websocket):
+            expect(request(connection, "/readyz/raft")[0] == 200)
+        drain = pool.submit(node.ctl, "node", "drain", node.name)
+        wait_for("closed ports", lambda: not open_ports(node), 30)
+        new_session = f"<body xmlns='http://jabber.org/protocol/httpbind' rid='1' to='{DOMAIN}'/>"
+        expect(request(bosh, "/http-bind", new_session)[0] == 503)
+        expect(request(websocket, "/xmpp-websocket")[0] == 503)
+        for port, path in ((8443, "/cucm-uds/version"), (8443, "/readyz"), (8443, "/readyz/raft"),
+                           (6972, "/SPDefault.cnf.xml"), (8083, "/presence-service/soap")):
+            expect(request(https(node, port), path)[0] == 503, port, path)
+        expect("refuses clients" in request(https(node, ADMIN_PORT), "/readyz")[1])
+        with Agent(node, "bob") as phone:
+            wait_for("503 for SIP", lambda: phone.request("OPTIONS", uri("alice")).status == 503)
+        wait_for("disconnection", lambda: not int(made.status(node)["nodes"][0].get("clients", 0)))
+        expect(not concurrent.futures.wait([drain], 1).done, "the drain did not wait")
+        alice, answer = resume(other, alice, "alice")
+        expect(answer.tag == SM + "resumed", show(answer))
+        says(drain.result(), OK, "1 sessions have yet to resume", "is drained")
+        expect("has not resumed" not in drain.result().stderr, drain.result().stderr)
+        alice.leave()
+        fall_back(made, node)
+        signed_in(node, "carol").leave()
+        expect(request(https(node, 8443), "/cucm-uds/version")[0] == 200)
+
+
+@case
+def a_drained_node_refuses_after_a_restart_but_not_as_the_last_one():
+    with refusing_cluster() as made:
+        node, *others = made.nodes
+        node.ctl("node", "drain", node.name)
+        node.stop()
+        node.start()
+        wait_for("closed ports", lambda: not open_ports(node), 30)
+        for other in others:
+            other.kill()
+        wait_for("open ports", lambda: open_ports(node) == XMPP_PORTS, 30)
+        signed_in(node, "carol").leave()
+        for path in ("/readyz/raft", "/readyz?majority"):
+            wait_for(path, lambda path=path: request(https(node, 8443), path)[0] == 503, 30)
+        expect(request(https(node, 8443), "/readyz")[0] == 200)
+        cluster()
+        wait_for("closed ports", lambda: not open_ports(node), 30)
+        fall_back(made, node)
 
 
 @case

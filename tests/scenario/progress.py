@@ -4,6 +4,7 @@
 import contextlib
 import pathlib
 import signal
+import socket
 import ssl
 import sys
 import threading
@@ -165,6 +166,24 @@ def expect_refusals(node):
     expect(http_status(node, 8443, "/cucm-uds/version") == 503)
     with Agent(node, "chatter0") as phone:
         wait_for("503 for SIP", lambda: phone.request("OPTIONS", uri("chatter1")).status == 503)
+
+
+@case
+def an_impaired_node_refuses_connections():
+    def accepts(port):
+        with socket.socket() as probe:
+            return probe.connect_ex((sick.address, port)) == 0
+
+    ports = 5222, 5223, 5443
+    with nodes(3) as made:
+        sick = made.nodes[1]
+        sick.ctl("setting", "set", "failover.refuse_connections", "true")
+        with chat_on(made, sick) as chat:
+            hang(sick)
+            wait_for("closed ports", lambda: not any(map(accepts, ports)), LIMIT_S)
+            wait_moved(chat, sick)
+            end_hang(sick)
+            wait_for("open ports", lambda: all(map(accepts, ports)), LIMIT_S)
 
 
 @case

@@ -15,6 +15,7 @@
 #include "base/util/base64.h"
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
+#include "cluster/ha/admission.h"
 #include "cluster/ha/redirect.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/credentials.h"
@@ -56,6 +57,7 @@ static struct credentials_context *worker_credentials;
 static struct fast_token *tokens;
 static struct auth_penalty *penalty;
 static struct redirect redirect; /* empty until a test adds nodes */
+static struct admission admission;
 static struct redirect_guard redirect_guard;
 static struct register_limit register_limit;
 static struct testcert certificate;
@@ -146,11 +148,13 @@ static inline int c2s_setup(void **state)
                                                .tokens = tokens,
                                                .penalty = penalty,
                                                .metrics = &metrics},
+                                   .admission = &admission,
                                    .redirect = &redirect,
                                    .redirect_guard = &redirect_guard,
                                    .register_limit = &register_limit,
                                    .limits = limits};
     redirect = (struct redirect){.count = 0};
+    admission = (struct admission){.reason = ADMISSION_OPEN};
     service = c2s_service_open(&c2s);
     listener_kind = C2S_LISTENER_STARTTLS;
     is_closed = false;

@@ -141,5 +141,10 @@ bool edge_policy_is_public_service(const struct sockaddr_storage *peer, struct s
     for (size_t i = 0; edge_policy_has(peer, EDGE_PUBLIC) && i < COUNT_OF(allowed); i++)
         if (span_has_prefix(path, span_text(allowed[i])))
             return true;
-    return span_is(path, EDGE_POLICY_HEALTH_PATH);
+    return edge_policy_is_health_check(path);
+}
+
+bool edge_policy_is_health_check(struct span path)
+{
+    return span_is(path, EDGE_POLICY_HEALTH_PATH) || span_is(path, EDGE_POLICY_RAFT_PATH);
 }

@@ -2,7 +2,7 @@
 #include "node/im/session/drain.h"
 
 #include "base/event/loop.h"
-#include "base/sys/log.h"
+#include "cluster/ha/admission.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/session/session_teardown.h"
@@ -13,7 +13,8 @@ static bool drain_is_due(const struct drain *d, const struct session *s)
     if (!s->frontend || s->is_ending || s->is_close_scheduled || s->is_resuming ||
         s->claim_count)
         return false;
-    return s->attached_ms < d->since_ms + DRAIN_GRACE_MS ||
+    return (d->is_refusing && s->is_resumable) ||
+           s->attached_ms < d->since_ms + DRAIN_GRACE_MS ||
            now_ms - s->attached_ms > DRAIN_STAY_MS;
 }
 
@@ -49,10 +50,17 @@ void drain_close(struct drain *d)
 
 void drain_follow(struct drain *d, bool is_drained)
 {
+    (void)d;
+    (void)is_drained;
+}
+
+void drain_set(struct im *im, unsigned index, const struct admission *admission)
+{
+    struct drain *d = &im->workers[index]->drain;
+    const bool is_drained = admission->reason == ADMISSION_DRAINED;
+    d->is_refusing = admission->is_refusing;
     if (is_drained == (d->since_ms != 0))
         return;
-    if (d->worker->index == 0)
-        log_info("im: redirecting users to other nodes", LOG_BOOL("away", is_drained));
     d->since_ms = is_drained ? im_worker_now_ms(d->worker) : 0;
     if (is_drained)
         loop_timer_after(d->worker->loop, &d->timer, DRAIN_TICK_MS);

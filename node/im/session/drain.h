@@ -4,8 +4,8 @@
  * waits here until then, and contacts see no change. Other clients receive a shutdown error and
  * log in again.
  *
- * A client that reconnects here is assumed to have no alternative. It is served, and
- * disconnected again after DRAIN_STAY_MS.
+ * Unless the node refuses connections, a client that reconnects here is assumed to have no
+ * alternative. It is served, and disconnected again after DRAIN_STAY_MS.
  *
  * A node that cannot serve (cluster/ha/self_check.h) releases its clients the same way, but
  * within seconds and without exceptions.
@@ -18,6 +18,8 @@
 
 #include "base/event/wheel.h"
 
+struct admission;
+struct im;
 struct im_worker;
 
 enum {
@@ -32,12 +34,16 @@ struct drain {
     struct im_worker *worker;
     struct wheel_timer timer;
     uint64_t since_ms; /* loop time; 0: not draining */
+    bool is_refusing;  /* no client can have reconnected */
 };
 
 void drain_open(struct drain *d, struct im_worker *w);
 void drain_close(struct drain *d);
 
-/* Applies the current drain state from the log. */
+/* Starts or ends the drain of the worker with this index. */
+void drain_set(struct im *im, unsigned index, const struct admission *admission);
+
+/* Has no effect; drain_set() replaces it. */
 void drain_follow(struct drain *d, bool is_drained);
 
 /* Disconnects the next clients of a node that cannot serve. */

@@ -47,22 +47,14 @@ static enum httpd_proxy edge_on_accept(struct sockaddr_storage *peer, void *arg)
 static const char *edge_on_request(struct httpd_request *request, void *arg)
 {
     static const char *const allowed[] = {
-        "/cucm-uds/",
-        "/EPASSoap/",
-        "/SP",
-        "/get_edge_",
-        "/.well-known/",
-        "/ssosp/oauth/",
-        "/ssosp/saml/",
-        "/ssosp/oidc/",
-        "/ssosp/ws/public/",
-        "/jabber-config",
-        EDGE_POLICY_HEALTH_PATH,
+        "/cucm-uds/",    "/EPASSoap/",   "/SP",          "/get_edge_",        "/.well-known/",
+        "/ssosp/oauth/", "/ssosp/saml/", "/ssosp/oidc/", "/ssosp/ws/public/", "/jabber-config",
     };
     const struct web_context *web = arg;
     edge_policy_apply(replica_view(web->replica), &request->message, request->prefix.size > 0,
                       &request->peer);
-    if (!edge_policy_has(&request->peer, EDGE_OUTSIDE))
+    if (!edge_policy_has(&request->peer, EDGE_OUTSIDE) ||
+        edge_policy_is_health_check(request->message.path))
         return NULL;
     if (edge_policy_has(&request->peer, EDGE_DISABLED))
         return EDGE_DISABLED_TEXT;
@@ -95,17 +87,23 @@ const struct httpd_proxy_hooks edge_service_public_hooks = {.accepted = edge_on_
                                                             .failed = edge_policy_log_failure,
                                                             .screen = edge_on_public_request};
 
-/* Anybody may ask, so it gives no reasons. */
+/* Anybody may ask, so it gives no reasons. A load balancer has one check for each server, so
+ * every form includes readiness. */
 static void edge_serve_health(struct httpd_request *request)
 {
     const struct web_context *web = request->context;
-    const bool is_ready =
-        admin_health_ready(admin_server_services(web->admin), SPAN_NONE, NULL);
+    struct services_context *services = admin_server_services(web->admin);
+    bool is_ready = admin_health_ready(services, SPAN_NONE, NULL);
+    if (is_ready && span_is(request->message.path, EDGE_POLICY_RAFT_PATH))
+        is_ready = admin_health_ready(services, SPAN("raft"), NULL);
+    if (is_ready && http_msg_has_query(&request->message, "majority"))
+        is_ready = !admin_health_is_in_minority(services);
     httpd_reply_text(request, is_ready ? 200 : 503, is_ready ? "ok" : "not ready");
 }
 
 static const struct httpd_route edge_health_routes[] = {
     {"GET", EDGE_POLICY_HEALTH_PATH, .handle = edge_serve_health},
+    {"GET", EDGE_POLICY_RAFT_PATH, .handle = edge_serve_health},
     {0},
 };
 

@@ -9,6 +9,7 @@
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
+#include "cluster/ha/admission.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "node/auth/fast_token.h"
@@ -492,9 +493,14 @@ static void c2s_bosh_ended(void *arg)
 
 void c2s_service_end_logins(struct c2s_service *s)
 {
-    LIST_EACH (c, &s->connections, entry)
-        if (!c->is_bound && c->stream)
+    LIST_EACH (c, &s->connections, entry) {
+        if (c->is_bound || !c->stream)
+            continue;
+        if (s->config.admission->is_refusing)
+            c2s_end(c, false);
+        else
             c2s_fail(c, STREAM_ERROR_SYSTEM_SHUTDOWN, NULL);
+    }
 }
 
 void c2s_service_close(struct c2s_service *s, void (*closed)(void *arg), void *arg)

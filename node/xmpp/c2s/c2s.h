@@ -17,6 +17,7 @@
 #include "node/xmpp/c2s/c2s_sasl.h"
 
 struct admin_server;
+struct admission;
 struct bosh_shared;
 struct c2s_service;
 struct httpd_relay;
@@ -72,11 +73,12 @@ struct c2s_config { /* everything borrowed for the lifetime of the service */
     void (*left)(void *admission);
     void *admit_arg; /* for admit() */
     struct c2s_sasl_service sign_in;
-    struct pool *pool;          /* derives new passwords */
-    struct admin_server *admin; /* runs ad-hoc admin commands; may be NULL */
+    struct pool *pool;                 /* derives new passwords */
+    struct admin_server *admin;        /* runs ad-hoc admin commands; may be NULL */
+    const struct admission *admission; /* may change between loop iterations */
     /* may change between loop iterations; NULL on a single node */
     const struct redirect *redirect;
-    /* Reloads it before a client is redirected, because a fallback may have been applied a
+    /* Reloads both before a client is redirected, because a fallback may have been applied a
      * moment ago. May be NULL. */
     void (*reload_redirect)(void *redirect_arg);
     void *redirect_arg;
@@ -95,7 +97,8 @@ void c2s_service_set_limits(struct c2s_service *s, const struct c2s_limits *limi
  * closed() is called when the last is gone and the service is freed. */
 void c2s_service_close(struct c2s_service *s, void (*closed)(void *arg), void *arg);
 
-/* Ends the connections that have no session yet, with system-shutdown. */
+/* Ends the connections that have no session yet, with system-shutdown. A node that refuses
+ * connections just closes them, because some clients do not retry after a stream error. */
 void c2s_service_end_logins(struct c2s_service *s);
 
 /* Whether the login queue is so long that accepting should pause. */

@@ -4,6 +4,7 @@
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
 #include "base/util/cleanup.h"
+#include "cluster/ha/admission.h"
 #include "cluster/ha/redirect.h"
 #include "cluster/services/config/host_port.h"
 #include "cluster/services/edge/edge_policy.h"
@@ -64,11 +65,11 @@ bool c2s_redirect_to_peer(const struct c2s *c, struct span user, struct strbuf *
     return port != 0;
 }
 
-static bool c2s_redirect_is_away(const struct c2s_config *config)
+static bool c2s_redirect_is_drained(const struct c2s_config *config)
 {
-    if (config->reload_redirect && redirect_is_away(config->redirect))
+    if (config->reload_redirect && config->admission->reason == ADMISSION_DRAINED)
         config->reload_redirect(config->redirect_arg);
-    return redirect_is_away(config->redirect);
+    return config->admission->reason == ADMISSION_DRAINED;
 }
 
 bool c2s_redirect_choose(struct c2s *c, struct strbuf *ret_host)
@@ -78,10 +79,12 @@ bool c2s_redirect_choose(struct c2s *c, struct strbuf *ret_host)
     if (bytestream_tls_version(c->stream) &&
         c2s_redirect_to_peer(c, hints_claimed(c, &storage), ret_host))
         return true;
-    const bool is_releasing = config->redirect && config->redirect->is_releasing;
-    if (c->listener_kind == C2S_LISTENER_BOSH || !c2s_redirect_table(c))
-        return is_releasing;
-    if (!is_releasing && (c->is_admitted || !c2s_redirect_is_away(config)))
+    const bool is_unfit = config->admission->is_unfit;
+    /* A login that began before a drain closed the port may finish, and is then drained. */
+    if (config->admission->is_refusing || c->listener_kind == C2S_LISTENER_BOSH ||
+        !c2s_redirect_table(c))
+        return is_unfit;
+    if (!is_unfit && (c->is_admitted || !c2s_redirect_is_drained(config)))
         return false;
     c->is_admitted = true;
     const struct span user = hints_claimed(c, &storage);
@@ -89,8 +92,8 @@ bool c2s_redirect_choose(struct c2s *c, struct strbuf *ret_host)
         redirect_choose(config->redirect, user.size ? user : span_of(&c->peer, sizeof(c->peer)),
                         c->is_direct_tls);
     if (!node)
-        return is_releasing;
-    if (!is_releasing &&
+        return is_unfit;
+    if (!is_unfit &&
         !redirect_guard_take(config->redirect_guard, &c->peer, loop_now_ms(config->loop)))
         return false;
     if (c->web)

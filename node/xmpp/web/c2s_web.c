@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/ha/admission.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "cluster/services/http/httpd_relay.h"
 #include "node/im/core/im.h"
@@ -42,6 +43,7 @@ struct c2s_web {
     struct span page_rest;      /* what remains to be sent of it */
     bool is_known;              /* it has served an authenticated client */
     bool is_big_body;           /* counted in big_body_count */
+    bool is_refused; /* closes after its 503, so that the client chooses a node again */
     struct websocket socket;
     enum websocket_code code; /* WebSocket close code */
 };
@@ -130,6 +132,18 @@ static void web_bosh_answered(struct bosh_call *call, void *arg)
     web_answer_bosh(x, 200, strbuf_span(&call->answer));
 }
 
+/* Answers a request on a connection from before the node closed its port. */
+static void web_refuse(struct c2s *c, struct http_exchange *x)
+{
+    const struct http_msg_field fields[] = {{SPAN("access-control-allow-origin"), SPAN("*")},
+                                            {SPAN("connection"), SPAN("close")},
+                                            {SPAN("content-type"), SPAN("text/plain")}};
+    http_msg_head(x, 503, fields, COUNT_OF(fields));
+    http_msg_body(x, SPAN(ADMISSION_UNAVAILABLE_TEXT "\n"));
+    http_msg_end(x, NULL, 0);
+    c->web->is_refused = true;
+}
+
 static void web_bosh(struct c2s *c, const struct sockaddr_storage *peer,
                      struct http_exchange *x)
 {
@@ -152,6 +166,11 @@ static void web_bosh(struct c2s *c, const struct sockaddr_storage *peer,
         CLEANUP(strbuf_done) struct strbuf out = {0};
         bosh_body_end(&out, "bad-request", SPAN(""));
         web_answer_bosh(x, 200, strbuf_span(&out));
+        return;
+    }
+    if (config->admission->is_refusing && span_is_none(body.sid)) {
+        bosh_body_done(&body);
+        web_refuse(c, x);
         return;
     }
     if (bosh_ask(config->bosh_shared, config->index, &body, peer, web_bosh_answered, c,
@@ -278,7 +297,7 @@ static bool web_is_misdirected(const struct c2s *c, const struct sockaddr_storag
                                const struct http_msg *m)
 {
     return edge_policy_has(&c->peer, EDGE_PUBLIC) && !edge_policy_has(peer, EDGE_PUBLIC) &&
-           !span_is(m->path, EDGE_POLICY_HEALTH_PATH) &&
+           !edge_policy_is_health_check(m->path) &&
            !span_has_prefix(m->path, SPAN(UPLOAD_SLOT_PATH)) &&
            !(span_is(m->authority, c->service->config.domain) &&
              span_has_prefix(m->path, SPAN("/.well-known/host-meta")));
@@ -301,16 +320,18 @@ static void web_requested(struct http_exchange *x, void *arg)
         http_msg_answer(x, 403, "text/plain", SPAN("Remote access is disabled.\n"));
     else if (web_is_misdirected(c, &peer, &x->request))
         http_msg_answer(x, 403, "text/plain", SPAN(EDGE_POLICY_OTHER_HOST_TEXT "\n"));
-    else if (span_is(path, C2S_WEB_PATH))
-        web_upgrade(c, &peer, x);
     else if (span_is(path, C2S_WEB_PATH_BOSH) || span_is(path, "/httpbinding"))
         web_bosh(c, &peer, x);
+    else if (span_has_prefix(path, SPAN(UPLOAD_SLOT_PATH)))
+        web_file(c, x);
+    else if (c->service->config.admission->is_refusing)
+        web_refuse(c, x);
+    else if (span_is(path, C2S_WEB_PATH))
+        web_upgrade(c, &peer, x);
     else if (span_is(path, "/.well-known/host-meta"))
         web_discovery_answer(c, &peer, x, false);
     else if (span_is(path, "/.well-known/host-meta.json"))
         web_discovery_answer(c, &peer, x, true);
-    else if (span_has_prefix(path, SPAN(UPLOAD_SLOT_PATH)))
-        web_file(c, x);
     else if (chat_page_has(path))
         web_page(c, &peer, x);
     else if (relay && edge_policy_is_public_service(&peer, path))
@@ -352,7 +373,7 @@ void c2s_web_flush(struct c2s *c)
         websocket_feed(&w->socket, rest);
         http1_free(STEAL(w->http));
         xmpp_framing_begin(c->reader);
-    } else if (http1_is_done(w->http)) {
+    } else if (http1_is_done(w->http) || w->is_refused) {
         bytestream_close(c->stream);
     }
 }

@@ -122,6 +122,37 @@ static void address_accepts(void **state)
     doorman_done(&d, false);
 }
 
+static void a_refusing_listener_fails_connect_and_listens_again(void **state)
+{
+    struct doorman d;
+    struct listener *first = NULL;
+    (void)state;
+    doorman_new(&d, 1, 0);
+    assert_int_equal(listener_open(d.loop, "127.0.0.1", 0, NULL, doorman_accepted, &d, &first),
+                     0);
+    const uint16_t port = listener_port(first);
+    assert_int_equal(
+        listener_open(d.loop, "127.0.0.1", port, NULL, doorman_accepted, &d, &d.listener), 0);
+    listener_close(first);
+    (void)uv_run(loop_uv(d.loop), UV_RUN_NOWAIT);
+
+    listener_set_refusing(d.listener, true);
+    const int refused = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const struct sockaddr_in addr = {.sin_family = AF_INET,
+                                     .sin_port = htons(port),
+                                     .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    assert_int_equal(connect(refused, (const struct sockaddr *)&addr, sizeof(addr)), -1);
+    assert_int_equal(errno, ECONNREFUSED);
+    (void)close(refused);
+
+    listener_set_refusing(d.listener, false);
+    const int accepted = knock(port);
+    loop_run(d.loop);
+    assert_int_equal(d.fd_count, 1);
+    (void)close(accepted);
+    doorman_done(&d, false);
+}
+
 static void workers_share_a_port_and_the_probe_sees_it(void **state)
 {
     (void)state;
@@ -304,6 +335,7 @@ int main(void)
                                       .initial_state = (void *)&addresses[i]};
     const struct CMUnitTest others[] = {
         cmocka_unit_test(workers_share_a_port_and_the_probe_sees_it),
+        cmocka_unit_test(a_refusing_listener_fails_connect_and_listens_again),
         cmocka_unit_test(above_the_limit_is_reset),
         cmocka_unit_test(freed_capacity_is_used),
         cmocka_unit_test(accepts_are_paced),

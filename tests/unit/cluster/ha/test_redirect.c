@@ -109,24 +109,8 @@ static void serving_nodes_are_listed(void **state)
 
 static void a_drained_node_redirects_clients(void **state)
 {
-    static const struct {
-        enum failover_state one, two, three;
-        bool want;
-    } rows[] = {
-        {N, N, N, false},
-        {FAILOVER_FAILING_OVER, FAILOVER_TAKING_OVER, N, true},
-        {FAILOVER_IDLE, FAILOVER_DOWN, N, true},
-        {FAILOVER_FAILED_OVER, FAILOVER_BACKUP, FAILOVER_DOWN, false}, /* restarted */
-        {FAILOVER_IDLE, FAILOVER_DOWN, FAILOVER_DOWN, false},          /* nobody else serves */
-        {FAILOVER_TAKING_BACK, FAILOVER_FALLING_BACK, N, false},
-    };
     char buffer[32];
     (void)state;
-    for (size_t i = 0; i < COUNT_OF(rows); i++) {
-        const struct redirect s = three(rows[i].one, rows[i].two, rows[i].three);
-        if (redirect_is_away(&s) != rows[i].want)
-            fail_msg("row %zu", i);
-    }
     const struct redirect s = three(FAILOVER_IDLE, N, N);
     assert_int_equal(id_of(redirect_choose(&s, user_of(&s, 3, 1, buffer), false)), 3);
     assert_int_equal(id_of(redirect_choose(&s, user_of(&s, 1, 2, buffer), false)), 2);

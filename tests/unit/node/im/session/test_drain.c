@@ -2,24 +2,17 @@
 /* A drained node hands its clients over to other nodes. */
 #include "node/im/session/drain.h"
 
+#include "cluster/ha/admission.h"
 #include "node/im/core/im_worker.h"
 #include "tests/support/imcluster.h"
 
 enum { MOMENT_MS = 2 * DRAIN_TICK_MS };
 
-/* Commits a state for the second node, as the leader would. */
-static void second_becomes(struct test *t, Store__NodeCondition condition)
+static void second_becomes(struct test *t, enum admission_reason reason, bool is_refusing)
 {
-    Store__NodeState state = STORE__NODE_STATE__INIT;
-    Store__NodeState *list[] = {&state};
-    Store__NodeStates states = STORE__NODE_STATES__INIT;
-    state.node_id = 2;
-    state.condition = condition;
-    state.reason = STORE__NODE_REASON__REASON_ADMIN_REQUEST;
-    state.epoch = 1;
-    states.states = list;
-    states.n_states = 1;
-    imworld_commit(&t->c.nodes[N1], STORE_COMMAND(NODE_STATES, node_states, &states));
+    struct im *im = t->c.nodes[N2].im;
+    for (unsigned i = 0; i < im->config.worker_count; i++)
+        drain_set(im, i, &(struct admission){.reason = reason, .is_refusing = is_refusing});
 }
 
 static struct drain *drain_of(struct test *t, const char *user)
@@ -35,7 +28,7 @@ static void clients_resume_on_another_node(void **state)
     imclient_bind(&t->carol, &t->c.nodes[N2], "carol", "z"); /* has no stream management */
     imclient_await(&t->a, "P " BOB "/y available 0");
 
-    second_becomes(t, STORE__NODE_CONDITION__CONDITION_FAILING_OVER);
+    second_becomes(t, ADMISSION_DRAINED, false);
     IMWORLD_UNTIL(&t->c.nodes[N1], t->b.is_ended && t->carol.is_ended);
     assert_int_equal(t->b.end, SESSION_END_ELSEWHERE);
     assert_int_equal(t->carol.end, SESSION_END_SHUTDOWN);
@@ -54,7 +47,7 @@ static void a_client_that_returns_after_the_grace_period_is_served(void **state)
 {
     struct test *t = *state;
     imclient_bind(&t->b, &t->c.nodes[N2], "bob", "y");
-    second_becomes(t, STORE__NODE_CONDITION__CONDITION_IDLE);
+    second_becomes(t, ADMISSION_DRAINED, false);
     IMWORLD_UNTIL(&t->c.nodes[N1], t->b.is_ended);
 
     drain_of(t, BOB)->since_ms -= DRAIN_GRACE_MS;
@@ -63,7 +56,10 @@ static void a_client_that_returns_after_the_grace_period_is_served(void **state)
     IMWORLD_UNTIL(&t->c.nodes[N1], monoclock_ms() > until_ms);
     assert_false(t->b2.is_ended);
 
-    second_becomes(t, STORE__NODE_CONDITION__CONDITION_NORMAL);
+    second_becomes(t, ADMISSION_DRAINED, true); /* a node that refuses makes no exception */
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b2.is_ended);
+
+    second_becomes(t, ADMISSION_OPEN, false);
     IMWORLD_UNTIL(&t->c.nodes[N1], drain_of(t, BOB)->since_ms == 0);
 }
 
@@ -72,7 +68,7 @@ static void clients_stay_if_no_other_node_is_reachable(void **state)
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
     imcluster_link_all(&t->c, N2, false);
-    second_becomes(t, STORE__NODE_CONDITION__CONDITION_FAILING_OVER);
+    second_becomes(t, ADMISSION_DRAINED, false);
     IMWORLD_UNTIL(&t->c.nodes[N1], drain_of(t, BOB)->since_ms != 0);
     const uint64_t until_ms = monoclock_ms() + MOMENT_MS;
     IMWORLD_UNTIL(&t->c.nodes[N1], monoclock_ms() > until_ms);

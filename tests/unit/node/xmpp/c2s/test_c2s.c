@@ -296,6 +296,11 @@ static void a_drained_node_redirects_clients(void **state)
     struct caller c;
     (void)state;
     two_nodes(FAILOVER_IDLE, FAILOVER_NORMAL);
+    admission = (struct admission){.reason = ADMISSION_DRAINED, .is_refusing = true};
+    caller_sign_in(&c); /* it was accepted before the port closed */
+    caller_leave(&c);
+
+    admission.is_refusing = false;
     caller_connect(&c);
     caller_send(&c, HEADER);
     caller_wants(&c, "id=");
