@@ -92,7 +92,7 @@ struct failover_node {
     uint64_t epoch_now;
     uint64_t up_us; /* since when it has been up */
     enum failover_order order;
-    bool has_users; /* clients are still connected */
+    bool has_users; /* sessions have not moved yet, with or without a connection */
     /* The order is fulfilled or no longer applies. */
     bool is_order_done;
 };

@@ -65,7 +65,7 @@ static bool failover_driver_find(const struct node_view *view, const struct live
                                        .epoch_now = row->epoch,
                                        .up_us = row->up_us,
                                        .order = (enum failover_order)row->order,
-                                       .has_users = seen && seen->report.client_count > 0};
+                                       .has_users = seen && seen->report.session_count > 0};
     return failover_driver_health(view, liveness, row, now_ms, &ret_node->health);
 }
 

@@ -9,17 +9,21 @@
 #include "admin/cli/cluster/cli_cluster.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "presenced/admin/v1/admin.rpc.h"
 
 enum {
     LOOK_MS = 250,
     /* Give up if no client leaves for this long: the rest know no other node. */
     STUCK_MS = 20000,
+    /* After the last client has left. Client libraries reconnect within 15 s. */
+    RESUME_MS = 20000,
+    NAMED_SESSIONS_MAX = 20,
 };
 
 /* ---- node drain ------------------------------------------------------------------------- */
 
 struct drain_progress {
-    uint64_t clients, fewest, moved_ms;
+    uint64_t clients, sessions, fewest, moved_ms;
     bool is_terminal, is_shown;
 };
 
@@ -37,21 +41,76 @@ static void drain_show(struct drain_progress *p, const Admin__NodeStatus *node)
         p->fewest = node->clients;
         p->moved_ms = monoclock_ms();
     }
-    if (!p->is_shown || node->clients != p->clients)
-        (void)fprintf(stderr,
-                      p->is_terminal ? "\r\033[K%s: %llu clients remaining"
-                                     : "%s: %llu clients remaining\n",
-                      node->name, (unsigned long long)node->clients);
+    const bool is_resuming = node->clients == 0 && node->sessions > 0;
+    if (!p->is_shown || node->clients != p->clients ||
+        (is_resuming && node->sessions != p->sessions))
+        (void)fprintf(stderr, p->is_terminal ? "\r\033[K%s: %llu %s" : "%s: %llu %s\n",
+                      node->name,
+                      (unsigned long long)(is_resuming ? node->sessions : node->clients),
+                      is_resuming ? "sessions have yet to resume" : "clients remaining");
     p->clients = node->clients;
+    p->sessions = node->sessions;
     p->is_shown = true;
 }
 
-/* Polls until the node has no clients, or their number has stopped falling. */
+/* Names the sessions that are still on the node. A failure to list them does not fail the
+ * drain. */
+static void drain_name_sessions(struct cli_command *command, const char *name)
+{
+    CLEANUP(strbuf_done) struct strbuf token = {0};
+    size_t count = 0;
+    do {
+        int exit_code = CLI_EXIT_OK;
+        Admin__ListSessionsRequest request = ADMIN__LIST_SESSIONS_REQUEST__INIT;
+        request.page_token = UNCONST(strbuf_span(&token).ptr);
+        CLEANUP(cli_command_release)
+        Admin__ListSessionsResponse *page =
+            CLI_CALL(command, SessionService_List, &request, &exit_code);
+        if (!page)
+            return;
+        for (size_t i = 0; i < page->n_sessions; i++) {
+            const Admin__Session *s = page->sessions[i];
+            if (strcmp(s->node, name) == 0 && count++ < NAMED_SESSIONS_MAX)
+                (void)fprintf(stderr, "%s: %s/%s %s\n", name, s->user, s->resource,
+                              s->is_online ? "is still connected"
+                                           : "has not resumed elsewhere");
+        }
+        strbuf_clear(&token);
+        strbuf_add_text(&token, page->next_page_token);
+    } while (token.size > 0);
+    if (count > NAMED_SESSIONS_MAX)
+        (void)fprintf(stderr, "%s: and %zu more; see presencectl session list\n", name,
+                      count - NAMED_SESSIONS_MAX);
+}
+
+/* A session without a connection is no failure: its client may be switched off, and can still
+ * resume on another node. node: NULL if it has left the cluster. */
+static int drain_finish(struct cli_command *command, const Admin__ClusterStatus *status,
+                        const Admin__NodeStatus *node)
+{
+    const char *name = command->args[0];
+    if (node && node->is_away && node->sessions > 0)
+        drain_name_sessions(command, name);
+    if (node && (!node->is_away || node->clients > 0)) {
+        cli_output_error("presencectl session list",
+                         node->is_away ? "%s: the remaining clients keep reconnecting to it"
+                                       : "%s: the drain has not taken effect",
+                         name);
+        return CLI_EXIT_DEGRADED;
+    }
+    if (!cli_command_print(command, status))
+        (void)printf("%s is drained; to return it to service: presencectl node fallback %s\n",
+                     name, name);
+    return CLI_EXIT_OK;
+}
+
+/* Polls until the node has no sessions, or the number of its clients has stopped falling. */
 static int drain_wait(struct cli_command *command)
 {
     struct drain_progress progress = {.is_terminal = isatty(STDERR_FILENO) == 1,
                                       .moved_ms = monoclock_ms()};
     const char *name = command->args[0];
+    const uint64_t resume_ms = command->has_timeout ? command->where.timeout_ms : RESUME_MS;
     for (;;) {
         int exit_code = CLI_EXIT_OK;
         CLEANUP(cli_command_release)
@@ -62,23 +121,12 @@ static int drain_wait(struct cli_command *command)
         const bool is_away = node && node->is_away;
         if (is_away)
             drain_show(&progress, node);
-        const bool is_stuck = monoclock_ms() - progress.moved_ms > STUCK_MS;
-        const bool is_over = !node || (is_away && node->clients == 0) || is_stuck;
-        if (is_over && progress.is_terminal && progress.is_shown)
-            (void)fputs("\r\033[K", stderr);
-        if (is_over && !is_stuck) {
-            if (!cli_command_print(command, status))
-                (void)printf(
-                    "%s is drained; to return it to service: presencectl node fallback %s\n",
-                    name, name);
-            return CLI_EXIT_OK;
-        }
-        if (is_over) {
-            cli_output_error("presencectl session list",
-                             is_away ? "%s: the remaining clients keep reconnecting to it"
-                                     : "%s: the drain has not taken effect",
-                             name);
-            return CLI_EXIT_DEGRADED;
+        const uint64_t limit_ms = is_away && node->clients == 0 ? resume_ms : STUCK_MS;
+        if (!node || (is_away && node->sessions == 0) ||
+            monoclock_ms() - progress.moved_ms > limit_ms) {
+            if (progress.is_terminal && progress.is_shown)
+                (void)fputs("\r\033[K", stderr);
+            return drain_finish(command, status, node);
         }
         const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
         (void)nanosleep(&pause, NULL);

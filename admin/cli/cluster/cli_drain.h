@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl node drain, which waits until the node's last client has left. */
+/* presencectl node drain, which waits until the node's sessions have moved. */
 #pragma once
 
 #include "admin/cli/core/cli_command.h"
