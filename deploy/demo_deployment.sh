@@ -93,8 +93,14 @@ public_url() { # PORT
     echo "https://$(address_of lb):$1"
 }
 
-write_lb() {
+lb_servers() {
     local node
+    for node in $(known_nodes); do
+        echo "    server $node $(address_of "$node"):5443 verifyhost $node.$domain"
+    done
+}
+
+write_lb() {
     mkdir -p "$state/lb"
     cat "$pki/lb.pem" "$pki/lb.key" >"$pki/lb-bundle.pem"
     cat >"$state/lb/config" <<CONF
@@ -107,22 +113,28 @@ defaults
     source $(address_of lb)
     option forwardfor
     timeout connect 3s
+    timeout check 2s
     timeout client 2m
     timeout server 2m
     timeout tunnel 1h
     option redispatch 1
     option httpchk GET /readyz
-    default-server ssl verify required ca-file "$pki/ca.pem" check port 8443 check-ssl inter 1s fastinter 250ms fall 2 rise 1
+    default-server ssl verify required ca-file "$pki/ca.pem" check port 8443 check-ssl inter 1s fastinter 250ms fall 3 rise 1
+    default-server on-marked-down shutdown-sessions
 listen login
     bind $(address_of lb):$login_port ssl crt "$pki/lb-bundle.pem"
     server t1 $(address_of t1):$login_port verifyhost t1.$domain
 listen chat
     bind $(address_of lb):$chat_port ssl crt "$pki/lb-bundle.pem"
     balance first
+    option httpchk
+    http-check send meth GET uri-lf %[nbsrv(quorum),iif(/readyz?majority,/readyz)]
+$(lb_servers)
+backend quorum
+    option httpchk GET /readyz/raft
+    default-server fall 1 rise 3 fastinter 1s
+$(lb_servers)
 CONF
-    for node in $(known_nodes); do
-        echo "    server $node $(address_of "$node"):5443 verifyhost $node.$domain"
-    done >>"$state/lb/config"
 }
 
 start_lb() {
