@@ -88,7 +88,7 @@ struct admission admin_health_admission(const struct services_context *services)
                                  .is_releasing = status.health.is_releasing,
                                  .is_drained = has_row && health_is_drained(row)};
     if (!in.is_drained && !in.is_releasing)
-        return admission_decide(&in);
+        return admission_evaluate(&in);
 
     CLEANUP(cluster_nodes_release)
     struct cluster_nodes *nodes = cluster_nodes(services->cluster);
@@ -100,7 +100,7 @@ struct admission admin_health_admission(const struct services_context *services)
     in.may_refuse = settings.refuses_connections;
     in.placement = &placement;
     in.nodes = nodes;
-    return admission_decide(&in);
+    return admission_evaluate(&in);
 }
 
 bool admin_health_is_in_minority(const struct services_context *services)

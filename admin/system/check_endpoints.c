@@ -72,6 +72,15 @@ static uint32_t endpoints_port(const struct node_config_listener *listener)
     return listener->is_enabled ? listener->port : 0;
 }
 
+/* Whether the node runs, and has closed its XMPP ports for a drain. */
+static bool endpoints_is_drained(const struct topology *topology, uint64_t id)
+{
+    for (size_t i = 0; i < topology->count; i++)
+        if (topology->nodes[i].id == id)
+            return topology->nodes[i].is_closed && !topology->nodes[i].is_down;
+    return false;
+}
+
 /* Clients are given this node's web ports with the addresses of all nodes. */
 static void endpoints_of_nodes(struct endpoints *e)
 {
@@ -87,6 +96,8 @@ static void endpoints_of_nodes(struct endpoints *e)
                          "the nodes were not tried: their list cannot be read");
     for (size_t i = 0; e->is_central && i < redirect.count; i++) {
         const struct redirect_node *n = &redirect.nodes[i];
+        if (endpoints_is_drained(&topology, n->id))
+            continue;
         CLEANUP(strbuf_done) struct strbuf host = {0};
         redirect_host(n->name, n->address, e->domains.names[0], &host);
         endpoints_add(e, "XMPP redirects", n->address, n->port);

@@ -36,7 +36,7 @@ static enum admission_reason admission_find_reason(const struct admission_input 
     return in->is_drained && admission_has_other(in) ? ADMISSION_DRAINED : ADMISSION_OPEN;
 }
 
-struct admission admission_decide(const struct admission_input *in)
+struct admission admission_evaluate(const struct admission_input *in)
 {
     struct admission a = {.reason = admission_find_reason(in),
                           .is_provisional = in->is_drained || in->is_releasing};

@@ -51,7 +51,7 @@ struct admission_input {
 /* Longer than an election, and than a load balancer needs to notice a hung node. */
 enum { ADMISSION_MINORITY_MS = 8000 };
 
-struct admission admission_decide(const struct admission_input *in);
+struct admission admission_evaluate(const struct admission_input *in);
 
 /* The reason as a sentence; "" for ADMISSION_OPEN. */
 const char *admission_text(const struct admission *admission);

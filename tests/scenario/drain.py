@@ -7,6 +7,7 @@ import concurrent.futures
 import contextlib
 import http.client
 import pathlib
+import re
 import socket
 import ssl
 import sys
@@ -193,6 +194,8 @@ def a_drain_refuses_clients_and_waits_for_its_sessions():
                            (6972, "/SPDefault.cnf.xml"), (8083, "/presence-service/soap")):
             expect(request(https(node, port), path)[0] == 503, port, path)
         expect("refuses clients" in request(https(node, ADMIN_PORT), "/readyz")[1])
+        wait_for("UDS to list the node last", lambda: re.findall(
+            "<server>(.*?)<", request(https(other, 8443), "/cucm-uds/servers")[1])[-1] == node.address)
         with Agent(node, "bob") as phone:
             wait_for("503 for SIP", lambda: phone.request("OPTIONS", uri("alice")).status == 503)
         wait_for("disconnection", lambda: not int(made.status(node)["nodes"][0].get("clients", 0)))
@@ -213,7 +216,8 @@ def a_drained_node_refuses_after_a_restart_but_not_as_the_last_one():
         node, *others = made.nodes
         node.ctl("node", "drain", node.name)
         node.stop()
-        node.start()
+        node.spawn()
+        wait_for("the restart", node.serves, 60)
         wait_for("closed ports", lambda: not open_ports(node), 30)
         for other in others:
             other.kill()

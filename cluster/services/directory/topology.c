@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "cluster/services/config/cluster_settings.h"
 #include "replication/read/read_group.h"
 #include "replication/read/read_node.h"
 
@@ -23,6 +24,15 @@ static int topology_compare(const void *left, const void *right)
     return strcmp(a->name, b->name);
 }
 
+bool topology_is_closed(const struct statedb_view *view, const Store__NodeRow *row)
+{
+    if (row->is_down || !failover_is_taken_out((enum failover_state)row->condition))
+        return row->is_down;
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, view);
+    return settings.refuses_connections;
+}
+
 int topology_read(const struct statedb_view *view, struct arena *arena,
                   struct topology *ret_topology)
 {
@@ -39,7 +49,8 @@ int topology_read(const struct statedb_view *view, struct arena *arena,
                                        .name = arena_text(arena, span_text(it.row->name)),
                                        .address = arena_text(arena, span_text(address)),
                                        .group = "",
-                                       .is_down = it.row->is_down};
+                                       .is_down = it.row->is_down,
+                                       .is_closed = topology_is_closed(view, it.row)};
         if (ret_topology->count >= PLACEMENT_NODES_MAX)
             break;
     }

@@ -5,6 +5,7 @@
 
 #include "base/util/arena.h"
 #include "cluster/ha/placement.h"
+#include "replication/read/read_node.h"
 
 struct topology_node {
     uint64_t id, joined_us;
@@ -12,6 +13,7 @@ struct topology_node {
     const char *address; /* where clients reach it */
     const char *group;   /* its redundancy group, or "" */
     bool is_down;
+    bool is_closed; /* topology_is_closed() */
 };
 
 struct topology {
@@ -25,3 +27,7 @@ int topology_read(const struct statedb_view *view, struct arena *arena,
 
 /* NULL if there is none. */
 const struct topology_node *topology_find(const struct topology *topology, uint64_t id);
+
+/* Whether no client should be sent to a node: it is down, or it is drained and refuses clients
+ * (cluster/ha/admission.h). */
+bool topology_is_closed(const struct statedb_view *view, const Store__NodeRow *row);

@@ -92,10 +92,10 @@ static void ils_publisher_list_nodes(const struct statedb_view *view,
     if (topology_read(view, arena, &topology) < 0)
         return;
     for (size_t i = 0; i < 2 * topology.count; i++) {
-        const bool is_down = i >= topology.count; /* down nodes come last */
+        const bool is_down = i >= topology.count; /* down and drained nodes come last */
         const struct topology_node *node = &topology.nodes[is_down ? i - topology.count : i];
         const Peering__IlsNode *row = NULL;
-        if (node->is_down == is_down &&
+        if (node->is_closed == is_down &&
             OBJECT_READ(view, kinds_ils_node, span_text(node->name), arena, &row) == 1 &&
             !row->error[0])
             endpoints[count++] = row->endpoint;

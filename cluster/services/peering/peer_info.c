@@ -9,6 +9,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/host_port.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/directory/topology.h"
 #include "proto/auth/address.h"
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
@@ -24,11 +25,12 @@
 enum { INFO_DOMAINS_MAX = 256, INFO_ENDPOINTS_MAX = 64, INFO_CA_MAX = 8192 };
 
 struct info_builder {
+    const struct statedb_view *view;
     Peering__ClusterInfo *info;
     const Store__PeeringRow *identity;
     struct arena *arena;
     uint64_t first_joined_us;
-    bool is_named, wants_down;
+    bool is_named, wants_closed;
 };
 
 static bool info_add_domain(const struct info_builder *b, struct span domain)
@@ -39,7 +41,7 @@ static bool info_add_domain(const struct info_builder *b, struct span domain)
 
 static void info_add_node(struct info_builder *b, const Store__NodeRow *node)
 {
-    if (node->is_removed || node->is_down != b->wants_down)
+    if (node->is_removed || topology_is_closed(b->view, node) != b->wants_closed)
         return;
     if (!b->is_named && node->joined_us < b->first_joined_us) {
         b->first_joined_us = node->joined_us;
@@ -56,7 +58,8 @@ static void info_add_node(struct info_builder *b, const Store__NodeRow *node)
 Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf service = {0};
-    struct info_builder b = {.identity = read_peer_identity(view, arena),
+    struct info_builder b = {.view = view,
+                             .identity = read_peer_identity(view, arena),
                              .arena = arena,
                              .first_joined_us = UINT64_MAX};
     struct cluster_settings settings;
@@ -80,7 +83,7 @@ Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct aren
     b.info->name = arena_text(arena, span_text(settings.cluster_id));
     READ_EACH (read_node_table, it, view, NULL)
         info_add_node(&b, it.row);
-    b.wants_down = true; /* down nodes are listed last, without a client address */
+    b.wants_closed = true; /* these are listed last, without a client address */
     const size_t up_count = b.info->n_endpoints;
     READ_EACH (read_node_table, it, view, NULL)
         info_add_node(&b, it.row);

@@ -179,7 +179,7 @@ static void edge_write_service(struct xml_builder *b, struct span name,
         xml_builder_leaf(b, "error", "NameError");
     for (size_t i = 0; is_known && i < topology->count; i++) {
         xml_builder_open(b, "server");
-        xml_builder_leaf_number(b, "priority", topology->nodes[i].is_down ? 20 : 10);
+        xml_builder_leaf_number(b, "priority", topology->nodes[i].is_closed ? 20 : 10);
         xml_builder_leaf_number(b, "weight", 10);
         xml_builder_leaf_number(b, "port", port);
         xml_builder_leaf(b, "address", topology->nodes[i].address);

@@ -35,12 +35,12 @@ void uds_discovery_servers(struct uds_call *call)
     for (size_t i = 0; i < topology.count; i++) {
         const struct cluster_node *observed = observed_state_find(nodes, topology.nodes[i].id);
         if (observed)
-            topology.nodes[i].is_down = observed->is_down;
+            topology.nodes[i].is_closed = observed->is_down;
     }
     uds_call_begin(call, "servers");
-    for (int down = 0; down <= 1; down++)
+    for (int closed = 0; closed <= 1; closed++)
         for (size_t i = 0; i < topology.count; i++)
-            if (topology.nodes[i].is_down == down)
+            if (topology.nodes[i].is_closed == closed)
                 xml_builder_leaf(&call->out, "server", topology.nodes[i].address);
     uds_call_finish(call);
 }
@@ -106,8 +106,8 @@ static bool uds_answer_with_ils(struct uds_call *call, unsigned keys, struct spa
 
 static const char *uds_first_node(const struct uds_call *call, const struct topology *topology)
 {
-    size_t at = 0; /* the publisher, or the next node while it is down */
-    while (at < topology->count && topology->nodes[at].is_down)
+    size_t at = 0; /* the publisher, or the next node while it takes no clients */
+    while (at < topology->count && topology->nodes[at].is_closed)
         at++;
     return at < topology->count ? topology->nodes[at].address : call->request->local_address;
 }

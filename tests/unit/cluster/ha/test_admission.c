@@ -19,7 +19,7 @@ static struct admission decide(struct admission_input in, const struct cluster_n
         .nodes = {{.id = 1, .state = FAILOVER_IDLE}, {.id = 2, .state = state}}, .count = 2};
     in.nodes = &nodes;
     in.placement = &placement;
-    return admission_decide(&in);
+    return admission_evaluate(&in);
 }
 
 static void each_reason_has_its_answer(void **state)
