@@ -35,11 +35,8 @@
 #include "replication/replica.h"
 
 enum {
-    CLUSTER_LOOK_MS = 500,      /* interval of the periodic check and health report */
-    CLUSTER_SOON_MS = 50,       /* the same, until this node has a certificate */
-    CLUSTER_HANDOVER_MS = 1000, /* wait for a leadership transfer at shutdown */
-    CLUSTER_HANDOVER_LOOK_MS = 20,
-    CLUSTER_ANSWER_MS = 1000, /* wait for other nodes' open calls at shutdown */
+    CLUSTER_LOOK_MS = 500,    /* interval of the periodic check and health report */
+    CLUSTER_SOON_MS = 50,     /* the same, until this node has a certificate */
     CLUSTER_MAIL_MAX = 65536, /* replica messages queued for the links */
 };
 
@@ -164,8 +161,6 @@ static void cluster_set_live_nodes(struct cluster *c)
     live_mesh_set_nodes(live_link_mesh(&c->live), life, nodes, count, loop_now_ms(c->loop));
 }
 
-static void cluster_leave(struct cluster *c);
-
 void cluster_publish(struct cluster *c)
 {
     struct cluster_nodes *nodes = node_view_picture(&c->view, &c->group, loop_now_ms(c->loop));
@@ -193,7 +188,11 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
     c->group = *group;
     wheel_cancel(loop_wheel(c->loop), &c->look_overdue);
     if (c->is_closing) {
-        cluster_leave(c);
+        if (c->links && !c->own.is_leaving) {
+            c->own.is_leaving = true;
+            cluster_notify_others(c);
+        }
+        cluster_leave_step(c);
         return;
     }
     cluster_look_at_self(c, report); /* first, so the view covers its applied index */
@@ -207,6 +206,7 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
     leases_report(&c->leases, &c->view, c->links, &c->group, report, loop_now_ms(c->loop));
     node_view_report(&c->view, c->config.node_id, report, 0, loop_now_ms(c->loop));
     links_set_epoch(c->links, report->epoch);
+    cluster_judge_state_history(c);
     if (c->is_duplicate)
         links_set_duplicate(c->links);
     c->self.addresses = links_own_addresses(c->links, &c->self.address_count);
@@ -276,11 +276,7 @@ static void cluster_link_changed(uint64_t peer, bool is_up, int rc, const char *
     const Store__NodeRow *row = node_view_find(&c->view, peer);
     const char *name = row ? row->name : "unknown";
     const bool is_news = node_view_link(&c->view, peer, is_up, why);
-    if (rc == ERR_FOREIGN || rc == ERR_REMOVED)
-        replica_exclude(c->replica, rc == ERR_FOREIGN);
-    if (rc == ERR_CORRUPT && c->config.replaced)
-        c->config.replaced("data_dir is from before this node last joined again",
-                           c->config.arg);
+    cluster_judge_refused(c, peer, rc);
     if (rc == ERR_EXISTS) {
         c->is_duplicate = true;
         replica_status_impair(c->replica, IMPAIRMENT_DUPLICATE, true);
@@ -298,20 +294,6 @@ static void cluster_link_changed(uint64_t peer, bool is_up, int rc, const char *
         cluster_hurry(c);
 }
 
-static enum link_server_verdict cluster_judge(uint64_t node_id, void *arg)
-{
-    const struct cluster *c = arg;
-    const struct statedb_view *view = replica_view(c->replica);
-    if (!node_view_has_left(&c->view, view, node_id))
-        return LINK_SERVER_WELCOME;
-    if (node_view_replaced_by(view, node_id) != 0)
-        return LINK_SERVER_REPLACED;
-    if (node_view_is_lost(view, node_id))
-        return LINK_SERVER_LOST;
-    /* Until the configuration without it is committed, an election may need its vote. */
-    return c->group.is_committed ? LINK_SERVER_REMOVED : LINK_SERVER_UNDECIDED;
-}
-
 static void cluster_links_closed(void *arg)
 {
     struct cluster *c = arg;
@@ -323,6 +305,7 @@ static void cluster_links_closed(void *arg)
 static const struct links_events cluster_links_events = {.received = cluster_received,
                                                          .changed = cluster_link_changed,
                                                          .judge = cluster_judge,
+                                                         .compare = cluster_judge_compare,
                                                          .closed = cluster_links_closed};
 
 /* ---- Live messages ---------------------------------------------------------------------- */
@@ -470,51 +453,6 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     return rc < 0 ? rc : started;
 }
 
-static void cluster_go(struct cluster *c)
-{
-    wheel_cancel(loop_wheel(c->loop), &c->look);
-    wheel_cancel(loop_wheel(c->loop), &c->look_overdue);
-    if (!c->links)
-        return;
-    if (c->joining)
-        join_client_cancel(c->joining);
-    links_close(STEAL(c->links));
-    loop_timer_after(c->loop, &c->leave_end, CLUSTER_ANSWER_MS);
-}
-
-/* A leader transfers leadership before it stops, so that the others need not wait for an
- * election timeout. */
-static void cluster_leave(struct cluster *c)
-{
-    const uint64_t now_ms = loop_now_ms(c->loop);
-    const bool is_first = c->leaving_ms == 0;
-    if (is_first) {
-        c->leaving_ms = now_ms;
-        c->own.is_leaving = true;
-        cluster_notify_others(c);
-        if (c->group.is_leader)
-            replica_change(c->replica, CONSENSUS_TRANSFER, 0, MEMBERSHIP_VOTER);
-    }
-    if (c->group.member_count > 1 &&
-        (is_first || (c->group.is_leader && now_ms - c->leaving_ms < CLUSTER_HANDOVER_MS)))
-        wheel_set(loop_wheel(c->loop), &c->look, now_ms + CLUSTER_HANDOVER_LOOK_MS);
-    else
-        cluster_go(c);
-}
-
-/* Shutdown timed out. If the links are open, the replica was closed first and no longer reports
- * the Raft group. Otherwise a joining node's call is waiting for a commit, and without a quorum
- * only closing the replica ends it. */
-static void cluster_leave_overdue(struct wheel_timer *timer, void *arg)
-{
-    struct cluster *c = arg;
-    (void)timer;
-    if (c->links)
-        cluster_go(c);
-    else
-        replica_close(c->replica);
-}
-
 static void cluster_close_arrived(struct message *self, void *owner)
 {
     struct cluster *c = owner;
@@ -523,8 +461,7 @@ static void cluster_close_arrived(struct message *self, void *owner)
     formation_close(&c->formation);
     checkpoint_pull_close(&c->pull);
     live_link_close(&c->live);
-    c->leave_end = (struct wheel_timer){.expired = cluster_leave_overdue, .arg = c};
-    loop_timer_after(c->loop, &c->leave_end, CLUSTER_HANDOVER_MS + CLUSTER_LOOK_MS);
+    cluster_leave_begin(c);
     if (wheel_is_set(&c->look)) /* otherwise cluster_group_returned() continues the shutdown */
         cluster_look_due(&c->look, c);
 }

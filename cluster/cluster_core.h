@@ -62,3 +62,15 @@ void cluster_publish(struct cluster *c);
 
 /* Starts unattended formation, if it is configured. */
 void cluster_join_open_formation(struct cluster *c);
+
+/* Starts a clean stop. Call cluster_leave_step() after each later answer of replica_look(). */
+void cluster_leave_begin(struct cluster *c);
+void cluster_leave_step(struct cluster *c);
+
+/* For links_events; arg is the cluster. */
+enum link_server_verdict cluster_judge(uint64_t node_id, void *arg);
+enum link_server_verdict cluster_judge_compare(const Link__Hello *hello, void *arg);
+/* Puts this node's history into its next Hello. */
+void cluster_judge_state_history(struct cluster *c);
+/* Acts on another node's verdict on this one. rc: from links_events.changed. */
+void cluster_judge_refused(struct cluster *c, uint64_t peer, int rc);

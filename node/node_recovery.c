@@ -58,6 +58,13 @@ static void recovery_print(const struct node_config *config,
         "Empty their data_dir and join them as new nodes.\n\n",
         report->lost_count ? "" : " none", config->name, report->last_index, report->last_term,
         time);
+    if (report->has_handed_over)
+        (void)fprintf(
+            stderr,
+            "WHAT IS LOST: %s has handed its vote to its partner. All that the partner\n"
+            "has acknowledged since %s UTC exists only there. If its disk is\n"
+            "intact, start the partner instead.\n\n",
+            config->name, time);
     if (report->dropped_count > 0)
         (void)fprintf(stderr,
                       "WHAT IS DROPPED: entry %" PRIu64

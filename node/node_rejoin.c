@@ -84,7 +84,7 @@ void node_rejoin_begin(const struct node_config *config, const char *why)
                   LOG_STR("hint", "repair or replace the disk, and replace the node"));
         return;
     }
-    log_error("node: the Raft log is lost, restarting to join again under a new id",
+    log_error("node: the Raft log is lost or outdated, restarting to join again under a new id",
               LOG_STR("why", why));
     node_rejoin_step_done();
     restart_process(config->file);
@@ -190,7 +190,7 @@ int node_rejoin_run(const struct node_config *config, const char *version)
     if (rc == 0)
         return 0;
     (void)signal(SIGTERM, node_rejoin_stopped);
-    (void)sd_notify(0, "READY=1\nSTATUS=joining again: its Raft log is lost");
+    (void)sd_notify(0, "READY=1\nSTATUS=joining again: its Raft log is lost or outdated");
     strbuf_printf(&id_path, "%s/node-id", dir.data);
     if (rc > 0 && access(id_path.data, F_OK) != 0)
         rc = node_rejoin_ask(config, version, dir.data, &why, &hint);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A node whose log is damaged or was set back has forgotten votes and entries, so it must never
- * run under its id again. It records that, restarts, and joins under a new id before it opens
- * its store. DATA_DIR/former-ID/ holds the progress, so a crash at any step repeats only that
- * step:
+ * run under its id again. Nor may one whose partner has taken over. It records that, restarts,
+ * and joins under a new id before it opens its store. DATA_DIR/former-ID/ holds the progress,
+ * so a crash at any step repeats only that step:
  *
  *   1. cluster/reason   the log of this id is lost
  *   2. cluster/node.pem a quorum has replaced the id (cluster/join/rejoin.h)

@@ -13,6 +13,7 @@
 #include "replication/log/raftdb.h"
 #include "replication/raft/command.h"
 #include "replication/raft/consensus_boot.h"
+#include "replication/raft/level.h"
 #include "replication/raft/membership.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
@@ -187,9 +188,11 @@ static int recovery_read_log(struct recovery *r, struct strbuf *why)
     const uint64_t kept = r->end - boot->start_index;
     r->report.last_index = r->end - 1;
     r->report.last_term = kept > 0 ? boot->entries[kept - 1].term : boot->snapshot.term;
-    const struct membership_member *self = membership_find(&members, r->node_id);
-    if (r->report.dropped_count > 0 || members.count > 1 || !self ||
-        self->role != MEMBERSHIP_VOTER)
+    const bool is_voter = membership_is_voter(&members, r->node_id);
+    uint64_t offered = 0;
+    r->report.has_handed_over = raftdb_read_index(r->raftdb, RAFTDB_OFFERED, &offered) < 0 ||
+                                offered > 0 || (members.count == 2 && !is_voter);
+    if (r->report.dropped_count > 0 || members.count > 1 || !is_voter)
         return 0;
     strbuf_add_text(why, "this node is already the only voter: start it");
     return ERR_INVALID;
@@ -260,25 +263,28 @@ void recovery_describe(const struct recovery *r, struct recovery_report *ret_rep
 
 /* ---- Writing the recovery entries -------------------------------------------------------- */
 
-static void recovery_format_command(const struct recovery *r, struct strbuf *entry)
+void recovery_format(uint64_t node_id, uint64_t stamp_us, Store__PairTakeover *takeover,
+                     struct strbuf *command, struct strbuf *members)
 {
     Store__ClusterRecover recover = STORE__CLUSTER_RECOVER__INIT;
-    const struct command_header header = {.stamp_us = r->report.stamp_us};
-    recover.node_id = r->node_id;
-    (void)command_format(entry, &header,
-                         STORE_COMMAND(CLUSTER_RECOVER, cluster_recover,
-                                       &recover)); /* cannot exceed the size limit */
+    struct membership self = {.count = 0};
+    const struct command_header header = {.level = takeover ? LEVEL_PAIR : 0,
+                                          .stamp_us = stamp_us};
+    recover.node_id = node_id;
+    recover.takeover = takeover;
+    /* It cannot exceed the size limit. */
+    (void)command_format(command, &header,
+                         STORE_COMMAND(CLUSTER_RECOVER, cluster_recover, &recover));
+    (void)membership_set(&self, node_id, MEMBERSHIP_VOTER);
+    membership_format(&self, members);
 }
 
 int recovery_commit(struct recovery *r, struct strbuf *why)
 {
     CLEANUP(strbuf_done) struct strbuf entry = {0};
     CLEANUP(strbuf_done) struct strbuf members = {0};
-    struct membership self = {.count = 0};
     const uint64_t term = r->image.boot.term + 1; /* higher than any entry's term */
-    recovery_format_command(r, &entry);
-    (void)membership_set(&self, r->node_id, MEMBERSHIP_VOTER);
-    membership_format(&self, &members);
+    recovery_format(r->node_id, r->report.stamp_us, NULL, &entry, &members);
 
     int rc = raftdb_write_vote(r->raftdb, &(struct log_record_vote){.term = term});
     if (r->report.dropped_count > 0)

@@ -15,9 +15,11 @@
  * Blocks on the disk. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/strbuf.h"
+#include "presenced/store/v1/row.pb-c.h"
 
 struct recovery; /* opaque */
 struct replica_config;
@@ -30,6 +32,7 @@ struct recovery_report {
     uint64_t stamp_us;              /* highest timestamp in the log */
     uint64_t dropped_count;         /* entries after last_index */
     const char *dropped;            /* one line for each kind of them: "3 message_put" */
+    bool has_handed_over; /* its vote, so its partner may have committed alone (pair.h) */
 };
 
 /* Opens the store in config's data_dir, with its node id and name. On failure a sentence is
@@ -44,3 +47,7 @@ void recovery_describe(const struct recovery *r, struct recovery_report *ret_rep
 /* Writes the two entries, synced: all or nothing. They get the log's time, because this node's
  * clock is judged only when it starts. */
 int recovery_commit(struct recovery *r, struct strbuf *why);
+
+/* The payloads of the two entries. takeover: NULL, except in a takeover (pair.h). Pure. */
+void recovery_format(uint64_t node_id, uint64_t stamp_us, Store__PairTakeover *takeover,
+                     struct strbuf *command, struct strbuf *members);

@@ -19,6 +19,7 @@
 
 #include "base/util/strbuf.h"
 #include "replication/impairment.h"
+#include "replication/pair.h"
 #include "replication/raft/consensus.h"
 #include "replication/raft/proposal.h"
 
@@ -172,6 +173,7 @@ struct replica_member {
     /* Set only on the leader. For a standby: CONSENSUS_CATCH_UP has finished. For a voter: it
      * has all committed entries. */
     bool is_caught_up;
+    bool is_stopping; /* it has handed its vote to this node, and has not started again */
 };
 
 /* A query for this node's view of its Raft group, answered on the originating loop. */
@@ -183,6 +185,7 @@ struct replica_group {
     bool is_leader;
     bool is_changing;  /* the leader accepts no membership change now */
     bool is_committed; /* the configuration with these members */
+    struct pair_history history;
     size_t member_count;
     struct replica_member members[MEMBERSHIP_MAX];
 };
@@ -193,6 +196,12 @@ void replica_look(struct replica *r, struct replica_group *group);
 void replica_change(struct replica *r, enum consensus_event_type type, uint64_t member,
                     enum membership_role role);
 
+/* See replicator_pair_hand_over(). */
+void replica_pair_hand_over(struct replica *r);
+/* Asks for a takeover (pair.h). Poll replica_pair_answer() for the result. */
+void replica_pair_take_over(struct replica *r);
+enum pair_takeover replica_pair_answer(const struct replica *r);
+
 /* ---- Status ---------------------------------------------------------------------------- */
 
 /* A leader that cannot commit counts as no leader. */
@@ -201,7 +210,7 @@ struct replica_status {
     bool is_ready; /* this node is up and a leader exists, so proposals can commit */
     bool is_failed;
     bool is_needed; /* no quorum can exist without this node: it is one of at most two voters */
-    bool is_in_pair;      /* the cluster has two voters */
+    bool is_in_pair;      /* the cluster has two voters, or two members */
     bool is_stuck;        /* Raft has a leader, but nothing commits: leader_id is 0 */
     uint32_t impairments; /* IMPAIRMENT_BIT()s from replica_status_impair() */
     struct impairment_verdict health; /* from replica_status_set_health() */

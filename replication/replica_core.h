@@ -32,6 +32,7 @@ struct replica {
     struct checkpoint_install *taker;
     struct atomic_cell mail_size; /* bytes of queued messages from other nodes */
     struct atomic_cell impairments[IMPAIRMENTS], health, is_measured, store_size;
+    struct atomic_cell takeover; /* enum pair_takeover */
     struct replica_time_cells time;
     struct metric *received_bytes, *applied_entries;
 

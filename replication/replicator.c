@@ -70,16 +70,15 @@ static void share(struct replicator *r)
 {
     struct replicator_shared *s = r->shared;
     const struct membership *all = consensus_membership(r->consensus);
-    const struct membership_member *self = membership_find(all, r->config->node_id);
     const uint64_t leader = r->progress.is_stuck ? 0 : consensus_leader(r->consensus);
     atomic_cell_set(&s->is_leader, leader && consensus_role(r->consensus) == CONSENSUS_LEADER);
     const bool is_halted = replicator_repair_is_halted(r);
     atomic_cell_set(&s->is_halted, is_halted);
     atomic_cell_set(&s->is_ready, r->is_up && !r->is_failed && !is_halted && leader != 0);
     atomic_cell_set(&s->is_stuck, leader != consensus_leader(r->consensus));
-    atomic_cell_set(&s->is_needed,
-                    self && self->role == MEMBERSHIP_VOTER && membership_voter_count(all) <= 2);
-    atomic_cell_set(&s->is_in_pair, membership_voter_count(all) == 2);
+    atomic_cell_set(&s->is_needed, membership_is_voter(all, r->config->node_id) &&
+                                       membership_voter_count(all) <= 2 && !r->pair.is_marked);
+    atomic_cell_set(&s->is_in_pair, membership_voter_count(all) == 2 || all->count == 2);
     atomic_cell_set(&s->epoch, r->own.epoch);
     atomic_cell_set(&s->leader_id, leader);
     atomic_cell_set(&s->term, consensus_term(r->consensus));
@@ -129,6 +128,8 @@ int replicator_step(struct replicator *r, const struct consensus_event *event)
         replicator_fail(r, rc, "the consensus core has failed");
         return rc;
     }
+    if (rc == 0)
+        replicator_pair_stepped(r, event);
     replicator_carry_out(r, &update);
     return rc;
 }
@@ -281,6 +282,7 @@ static void settle(struct replicator *r)
         apply_ready(r);
         if (!replicator_repair_is_halted(r))
             replicator_compact_turn(r);
+        replicator_pair_turn(r);
         replicator_log_turn(r);
         const bool is_news = replicator_progress_turn(r);
         if (replicator_repair_is_halted(r))
@@ -445,37 +447,6 @@ void replicator_change(struct replicator *r, enum consensus_event_type type, uin
     replicator_ask_turn(r);
 }
 
-void replicator_look(const struct replicator *r, struct replica_group *group)
-{
-    const struct membership *members = consensus_membership(r->consensus);
-    const uint64_t commit = consensus_commit(r->consensus);
-    group->term = consensus_term(r->consensus);
-    group->leader = consensus_leader(r->consensus);
-    group->is_leader = consensus_role(r->consensus) == CONSENSUS_LEADER;
-    group->is_changing = consensus_is_changing(r->consensus);
-    group->is_committed = consensus_are_members_committed(r->consensus);
-    group->member_count = members->count;
-    for (size_t i = 0; i < members->count; i++) {
-        const struct membership_member *m = &members->members[i];
-        group->members[i] = (struct replica_member){
-            .id = m->id,
-            .role = m->role,
-            .is_caught_up = m->role == MEMBERSHIP_VOTER
-                                ? consensus_match(r->consensus, m->id) >= commit
-                                : consensus_is_caught_up(r->consensus, m->id)};
-    }
-}
-
-const struct membership *replicator_membership(const struct replicator *r)
-{
-    return consensus_membership(r->consensus);
-}
-
-bool replicator_is_caught_up(const struct replicator *r, uint64_t member)
-{
-    return consensus_is_caught_up(r->consensus, member);
-}
-
 const struct commit_news *replicator_news(const struct replicator *r)
 {
     return &r->run.news;
@@ -591,6 +562,7 @@ void replicator_free(struct replicator *r)
     statedb_disk_close(r->install.base);
     checkpoint_free(r->install.about);
     commit_batch_done(&r->run);
+    strbuf_done(&r->pair.held);
     strbuf_done(&r->wire);
     arena_done(&r->arena);
     free(r);

@@ -147,6 +147,11 @@ void replicator_append_unowned(struct replicator *r, struct span entry);
 /* Leader only, one change at a time; the caller retries a refused change. */
 void replicator_change(struct replicator *r, enum consensus_event_type type, uint64_t member,
                        enum membership_role role);
+/* One step of the handover of this node's vote (pair.h). Repeat it until replicator_look()
+ * shows a standby, or the time is up. The process must then stop. */
+void replicator_pair_hand_over(struct replicator *r);
+/* Makes this node the only member (pair.h). It then elects itself. */
+enum pair_takeover replicator_pair_take_over(struct replicator *r);
 /* Refuses new requests. Calls io.closed when all proposals in flight are answered, or have
  * timed out after some seconds (ERR_UNKNOWN). */
 void replicator_close(struct replicator *r);

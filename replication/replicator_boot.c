@@ -81,6 +81,9 @@ int replicator_boot(struct replicator *r, struct strbuf *why)
     CLEANUP(strbuf_done) struct strbuf saved = {0};
     raftdb_read_positions(r->raftdb, &saved);
     positions_load(&r->positions, strbuf_span(&saved));
+    uint64_t offered = 0;
+    r->pair.is_marked =
+        raftdb_read_index(r->raftdb, RAFTDB_OFFERED, &offered) < 0 || offered > 0;
     const int rc = boot_start(r, why);
     return rc == 0 && r->config->is_founder && consensus_last(r->consensus) == 0
                ? replicator_boot_found(r, why)

@@ -80,6 +80,17 @@ struct replicator_time {
     } end;
 };
 
+/* replicator_pair.c */
+struct replicator_pair {
+    bool is_marked;                     /* the log database has RAFTDB_OFFERED */
+    bool is_offering;                   /* this process */
+    uint64_t stopping_boot_id;          /* the process whose offer this node has accepted */
+    uint64_t outdated;                  /* that member, until its next catch-up begins */
+    uint64_t change_index, change_term; /* this leader's unsynced configuration; 0: none */
+    uint64_t held_to;
+    struct strbuf held; /* the messages that wait for it, each after its be32 size */
+};
+
 struct raft_rpc_clock;
 
 struct replicator {
@@ -95,6 +106,7 @@ struct replicator {
     uint64_t pinned_index; /* UINT64_MAX: none */
     struct replicator_install install;
     struct replicator_repair repair;
+    struct replicator_pair pair;
     struct replicator_unwritten unwritten;
 
     struct replicator_progress progress;
@@ -231,6 +243,21 @@ void replicator_peer_turn(struct replicator *r);
 /* Next retry deadline; UINT64_MAX: none. */
 uint64_t replicator_peer_wake_ms(const struct replicator *r);
 void replicator_peer_refuse_reads(struct replicator *r, int rc);
+
+/* ---- replicator_pair.c: handover and takeover (pair.h) ----------------------------------- */
+
+/* Call after the core has accepted an event, before its update is executed. */
+void replicator_pair_stepped(struct replicator *r, const struct consensus_event *event);
+void replicator_pair_turn(struct replicator *r);
+/* Sends a message that has log entries, or holds it back until a configuration is synced. */
+void replicator_pair_send(struct replicator *r, uint64_t to, struct span message);
+/* A member's process offers its vote. */
+void replicator_pair_offered(struct replicator *r, uint64_t from, uint64_t boot_id);
+/* Whether the member has handed its vote to this node, and has not started again. */
+bool replicator_pair_is_stopping(const struct replicator *r, uint64_t member);
+/* Whether a takeover has excluded that node. No message may pass either way: with a later
+ * position of this node, it would count as diverged. */
+bool replicator_pair_is_excluded(const struct replicator *r, uint64_t node);
 
 /* ---- replicator_install.c: snapshot installation --------------------------------------- */
 

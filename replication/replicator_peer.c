@@ -13,7 +13,7 @@ enum {
 };
 
 /* Sends the message in r->wire with the position for this member. */
-static void peer_send_wire(struct replicator *r, uint64_t to)
+static void peer_send_wire(struct replicator *r, uint64_t to, bool has_entries)
 {
     const struct consensus *core = r->consensus;
     const size_t size = r->wire.size;
@@ -24,11 +24,15 @@ static void peer_send_wire(struct replicator *r, uint64_t to)
         .now = {.term = consensus_term(core),
                 .index = MIN(r->run.applied, consensus_durable(core))},
         .yours = member ? member->highest : (struct positions_mark){0},
-        .acknowledged = MIN(consensus_match(core, to), consensus_commit(core))};
+        .acknowledged = MIN(consensus_match(core, to), consensus_commit(core)),
+        .offers_vote = r->pair.is_offering};
     if (member)
         member->sent_ms = r->io.now_ms(r->io.arg);
     raft_rpc_add_position(&position, &r->wire);
-    r->io.send(to, strbuf_span(&r->wire), r->io.arg);
+    if (has_entries)
+        replicator_pair_send(r, to, strbuf_span(&r->wire));
+    else if (!replicator_pair_is_excluded(r, to))
+        r->io.send(to, strbuf_span(&r->wire), r->io.arg);
     r->wire.size = size;
 }
 
@@ -36,7 +40,7 @@ static void peer_send(struct replicator *r, uint64_t to, const struct raft_rpc *
 {
     strbuf_clear(&r->wire);
     raft_rpc_format(m, &r->wire);
-    peer_send_wire(r, to);
+    peer_send_wire(r, to, m->kind == RAFT_RPC_CONSENSUS && m->consensus.entry_count > 0);
 }
 
 static void peer_send_position(struct replicator *r, uint64_t to)
@@ -75,7 +79,7 @@ void replicator_peer_send(struct replicator *r, const struct consensus_update *u
     for (size_t i = 0; i < u->message_count; i++) {
         const struct consensus_message *m = &u->messages[i];
         if (former && peer_is_same(former, m)) {
-            peer_send_wire(r, m->to);
+            peer_send_wire(r, m->to, m->entry_count > 0);
             continue;
         }
         const struct raft_rpc message = {
@@ -253,7 +257,7 @@ void replicator_peer_received(struct replicator *r, uint64_t from, struct span m
     struct raft_rpc m;
     arena_reset(&r->arena);
     if (r->is_failed || raft_rpc_parse(message, &r->arena, &m) < 0 ||
-        m.group != r->config->group)
+        m.group != r->config->group || replicator_pair_is_excluded(r, from))
         return;
     if (m.position.start.boot_id && !peer_compare_positions(r, from, &m.position))
         return;
@@ -288,5 +292,7 @@ void replicator_peer_received(struct replicator *r, uint64_t from, struct span m
         peer_agreed(r, from, m.round, m.term);
         break;
     }
+    if (m.position.offers_vote)
+        replicator_pair_offered(r, from, m.position.start.boot_id);
     replicator_ask_turn(r);
 }

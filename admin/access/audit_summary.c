@@ -137,6 +137,7 @@ static const struct summary_row summary_rows[] = {
     {"NodeService/Order", "order=RECOVER", "recover", "recovered", " the node[ {name}]"},
     {"NodeService/Order", NULL, "change", "changed", " the state of a node"},
     {"NodeService/Remove", NULL, "remove", "removed", " the node[ {name}]"},
+    {"NodeService/TakeOver", NULL, "take over", "took over", " from the node[ {name}]"},
     {"OAuth/revoke", NULL, "revoke", "revoked", " the OAuth tokens[ of {@user_id}]"},
     {"OauthService/RevokeTokens", NULL, "revoke", "revoked",
      " the OAuth tokens[ of {@user}][ for {clientId}]"},

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "admin/system/admin_status.h"
+#include "admin/system/admin_takeover.h"
 #include "admin/system/cluster_health.h"
 #include "base/event/loop.h"
 #include "base/sys/entropy.h"
@@ -408,6 +409,7 @@ static const struct rpc_method admin_node_methods[] = {
     ADMIN_METHOD(NodeService_Join, ADMIN, admin_node_join),
     ADMIN_METHOD(NodeService_List, VIEWER, admin_node_list),
     ADMIN_METHOD(NodeService_Remove, OPERATOR, admin_node_remove),
+    ADMIN_METHOD(NodeService_TakeOver, ADMIN, admin_takeover_handle),
 };
 
 const struct services_module admin_node_module = {SERVICES_METHODS(admin_node_methods)};

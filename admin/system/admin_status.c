@@ -256,6 +256,7 @@ static void status_fill_node(const struct cluster_node *from,
     node->is_away = from->state_us && !failover_is_serving(from->state);
     node->is_drained = failover_is_taken_out(from->state);
     node->can_recover = leader_id != 0 && from->group[0] && failover_can_recover(from->state);
+    node->can_take_over = health->can_take_over;
     node->host = status_text(from->host[0] ? from->host : from->address);
     node->console_url = status_text(report->console_url);
     node->address = status_text(from->address);

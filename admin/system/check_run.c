@@ -256,6 +256,9 @@ static void check_quorum(struct check_report *c)
                          ? run->health.worst.hint
                          : "one more failure loses the quorum: restart the nodes that are down",
                      "%zu of %zu voters are up, the quorum is %zu", up, voters, needed);
+    if (run->health.one_copy.text[0])
+        check_report_add(c, "raft.copies", WARN, run->health.one_copy.hint, "%s",
+                         run->health.one_copy.text);
     if (run->all.count == 2 && up >= needed)
         check_report_add(c, "raft.failover", WARN,
                          "add a third node, or a witness: presencectl node token",

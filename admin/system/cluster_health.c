@@ -70,6 +70,25 @@ static void judge_declared(const struct cluster_node *node, struct cluster_healt
     word_set(ret->why.hint, "%s", report->trouble[0] ? report->hint : "wait a moment");
 }
 
+/* After a takeover by this node or by that one. */
+static void judge_taken_over(const struct cluster_node *node, struct cluster_health_node *ret)
+{
+    ret->state = CLUSTER_HEALTH_DOWN;
+    if (node->has_diverged) {
+        word_set(ret->why.text,
+                 "it and this node have diverged since a takeover, and both keep their data");
+        word_set(ret->why.hint,
+                 "send all clients to one node that has taken over; stop the other, move its "
+                 "data_dir away, and join it under the same name");
+        return;
+    }
+    word_set(ret->why.text, "its partner has taken over");
+    word_set(
+        ret->why.hint,
+        "start %s, which joins again by itself; with a new disk, join it under the same name",
+        node->name);
+}
+
 static bool judge_is_impaired(const struct cluster_node *node)
 {
     return node->report.impairment && node->silent_ms <= CLUSTER_HEALTH_SILENT_MS;
@@ -146,6 +165,33 @@ static void judge_votes(const struct cluster_node *nodes, size_t count,
     }
 }
 
+/* A pair without a quorum has remedies of its own. Returns false if none applies. */
+static bool judge_partner(const struct cluster_node nodes[2], struct cluster_health *h)
+{
+    const size_t at = nodes[0].is_self;
+    const struct cluster_node *partner = &nodes[at], *self = &nodes[1 - at];
+    if (partner->has_diverged) {
+        word_set(h->worst.text, "no quorum: %s: %.300s", partner->name, h->nodes[at].why.text);
+        word_set(h->worst.hint, "%s", h->nodes[at].why.hint);
+        return true;
+    }
+    if (self->is_witness || observed_state_answers(partner) || judge_is_impaired(partner))
+        return false;
+    h->nodes[at].can_take_over = self->is_voter;
+    if (self->is_voter)
+        word_set(h->worst.hint,
+                 "restart %s; if it stays off: presencectl node takeover %s. If that is "
+                 "refused: " SERVICES_PROPOSE_RECOVERY_HINT,
+                 partner->name, partner->name);
+    else
+        word_set(h->worst.hint,
+                 "start %s, which has the only vote and the newest "
+                 "data; " SERVICES_PROPOSE_RECOVERY_HINT,
+                 partner->name);
+    word_set(h->nodes[at].why.hint, "%s", h->worst.hint);
+    return true;
+}
+
 /* Without a leader, the worst problem is which voters are missing. */
 static void judge_no_leader(const struct cluster_node *nodes, size_t count,
                             struct cluster_health *h)
@@ -165,6 +211,8 @@ static void judge_no_leader(const struct cluster_node *nodes, size_t count,
                                      size ? " " : "", nodes[i].name);
     word_set(h->worst.text, "no quorum: %zu of %zu voters %s up, changes are refused",
              h->voters_up, h->voter_count, h->voters_up == 1 ? "is" : "are");
+    if (count == 2 && judge_partner(nodes, h))
+        return;
     word_set(h->worst.hint,
              "restart: %s; " SERVICES_PROPOSE_RECOVERY_HINT
              ". Do the same if they log \"waiting to join again\", then run node join on them",
@@ -258,13 +306,28 @@ static bool judge_groups(const struct cluster_node *nodes, size_t count,
     return true;
 }
 
+/* Returns whether the second node of a pair is away, and has no vote. */
+static bool judge_copies(const struct cluster_node *nodes, size_t count,
+                         struct cluster_health *h)
+{
+    if (count != 2 || h->voter_count != 1 || nodes[0].is_removed || nodes[1].is_removed)
+        return false;
+    const size_t at = nodes[0].is_voter;
+    const bool is_away = !observed_state_answers(&nodes[at]);
+    word_set(h->one_copy.text, "new data has one copy: only %s votes", nodes[1 - at].name);
+    word_set(h->one_copy.hint, "%s gets its vote when it %shas caught up", nodes[at].name,
+             is_away ? "runs and " : "");
+    h->notes[h->note_count++] = h->one_copy;
+    return is_away;
+}
+
 static void judge_build(const struct cluster_node *nodes, size_t count,
                         struct cluster_health *h)
 {
     size_t left = 0;
     for (size_t i = 0; i < count; i++)
         left += !nodes[i].is_removed;
-    if (left == 2) {
+    if (!judge_copies(nodes, count, h) && left == 2) {
         struct cluster_health_word *note = &h->notes[h->note_count++];
         word_set(note->text, CLUSTER_HEALTH_PAIR_TEXT);
         word_set(note->hint, "%sadd a third node, or a witness%s",
@@ -301,7 +364,7 @@ static void judge_spools(const struct cluster_node *nodes, size_t count,
 static void judge_restart(const struct cluster_node *nodes, size_t count,
                           struct cluster_health *h)
 {
-    word_set(h->restart_blocker, "%s", h->worst.text);
+    word_set(h->restart_blocker, "%s", h->worst.text[0] ? h->worst.text : h->one_copy.text);
     for (size_t i = 0; i < count && !h->restart_blocker[0]; i++) {
         if (failover_is_taken_out(nodes[i].state))
             word_set(h->restart_blocker, "%s is drained", nodes[i].name);
@@ -331,7 +394,10 @@ void cluster_health_judge(const struct cluster_node *nodes, size_t count, bool h
         if (nodes[i].silent_ms > CLUSTER_HEALTH_SILENT_MS && nodes[i].silent_ms != UINT64_MAX &&
             commit > applied)
             ret_health->nodes[i].trails_by = commit - applied;
-        judge_node(&nodes[i], up_ms, &ret_health->nodes[i]);
+        if (nodes[i].is_replaceable || nodes[i].has_diverged)
+            judge_taken_over(&nodes[i], &ret_health->nodes[i]);
+        else
+            judge_node(&nodes[i], up_ms, &ret_health->nodes[i]);
     }
     judge_votes(nodes, count, ret_health);
     const bool lacks_leader = !has_leader && count >= 2;

@@ -15,7 +15,7 @@ enum {
     CLUSTER_HEALTH_CLOCK_MS = 2000,    /* more clock skew puts messages out of order */
     CLUSTER_HEALTH_BEHIND_MAX = 20000, /* log entries; a few seconds on a busy cluster */
     CLUSTER_HEALTH_TEXT_SIZE = 480,
-    CLUSTER_HEALTH_NOTES_MAX = 3,
+    CLUSTER_HEALTH_NOTES_MAX = 4,
 };
 
 #define CLUSTER_HEALTH_PAIR_TEXT                                                               \
@@ -39,6 +39,7 @@ struct cluster_health_word {
 struct cluster_health_node {
     enum cluster_health_state state;
     uint64_t trails_by; /* committed entries that it has not applied */
+    bool can_take_over; /* it is the silent one of a pair's two voters */
     struct cluster_health_word why;
 };
 
@@ -49,6 +50,7 @@ struct cluster_health {
     char restart_blocker[CLUSTER_HEALTH_TEXT_SIZE]; /* why no node should be restarted, or "" */
     struct cluster_health_word worst;
     struct cluster_health_word ungrouped; /* a node that is missing from a group; also a note */
+    struct cluster_health_word one_copy;  /* a pair has one voter; also a note */
     struct cluster_health_word notes[CLUSTER_HEALTH_NOTES_MAX];
     size_t note_count;
 };

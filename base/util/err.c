@@ -26,6 +26,7 @@ const char *err_name(int code)
         NAME(ERR_TLS);
         NAME(ERR_FOREIGN);
         NAME(ERR_REMOVED);
+        NAME(ERR_DIVERGED);
 #undef NAME
     default:
         return code == 0 ? "OK" : uv_err_name(code);

@@ -28,6 +28,7 @@ enum err_code {
     ERR_TLS = -5014,        /* certificate, key or handshake */
     ERR_FOREIGN = -5015,    /* data that belongs to another cluster or node */
     ERR_REMOVED = -5016,    /* this node was removed from its cluster */
+    ERR_DIVERGED = -5017,   /* the nodes of a pair have committed different entries */
 };
 
 /* Short stable name, e.g. "ERR_FULL" or "ECONNRESET". Never NULL; static memory. */

@@ -66,6 +66,8 @@ struct cluster_node {
     char site[CLUSTER_SITE_SIZE]; /* "": none */
     bool is_witness, is_self;
     bool is_removed;           /* removed from the table, but still in the Raft group */
+    bool is_replaceable;       /* its partner has taken over, so it must join again */
+    bool has_diverged;         /* it and this node have different data since a takeover */
     bool is_member, is_voter;  /* of the Raft group, as this node knows it */
     bool is_up;                /* is this node, or our link to it is up */
     bool is_awaited;           /* not heard from yet, because this node has just started */

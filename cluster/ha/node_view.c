@@ -97,12 +97,6 @@ bool node_view_has_left(const struct node_view *v, const struct statedb_view *vi
     return row->is_removed;
 }
 
-bool node_view_is_lost(const struct statedb_view *view, uint64_t id)
-{
-    READ_OWNED Store__NodeRow *row = NULL;
-    return read_node(view, id, &row) == 1 && row->is_lost;
-}
-
 uint64_t node_view_replaced_by(const struct statedb_view *view, uint64_t id)
 {
     READ_OWNED Store__NodeRow *row = NULL;
@@ -154,7 +148,16 @@ bool node_view_link(struct node_view *v, uint64_t id, bool is_up, const char *wh
     const bool is_news =
         seen->is_up != is_up || strncmp(seen->why, why, sizeof(seen->why) - 1) != 0;
     seen->is_up = is_up;
+    seen->has_diverged &= !is_up;
     (void)snprintf(seen->why, sizeof(seen->why), "%s", is_up ? "" : why);
+    return is_news;
+}
+
+bool node_view_diverged(struct node_view *v, uint64_t id)
+{
+    struct node_view_sighting *seen = node_view_see(v, id);
+    const bool is_news = !seen->has_diverged;
+    seen->has_diverged = true;
     return is_news;
 }
 
@@ -261,7 +264,8 @@ size_t node_view_voters(const struct node_view *v,
                                  .is_healthy = node_view_is_healthy(v, row),
                                  .is_lagging = seen && seen->report.behind > VOTERS_LAG_MAX,
                                  .is_witness = row->role == STORE__NODE_ROLE__NODE_WITNESS,
-                                 .is_removed = row->is_removed,
+                                 .is_removed = row->is_removed || row->takeover,
+                                 .is_stopping = seen && seen->report.is_leaving,
                                  .is_alive = row->node_id == v->self || (seen && seen->is_up)};
     }
     return v->row_count;
@@ -297,6 +301,7 @@ static void node_view_describe(const struct node_view *v, const Store__NodeRow *
                                  .is_witness = row->role == STORE__NODE_ROLE__NODE_WITNESS,
                                  .is_self = row->node_id == v->self,
                                  .is_removed = row->is_removed,
+                                 .is_replaceable = row->takeover != NULL,
                                  .is_down = row->is_down,
                                  .state = (enum failover_state)row->condition,
                                  .state_reason = (enum failover_reason)row->reason,
@@ -314,6 +319,7 @@ static void node_view_describe(const struct node_view *v, const Store__NodeRow *
     if (!seen)
         return;
     memcpy(ret->why, seen->why, sizeof(ret->why));
+    ret->has_diverged = seen->has_diverged;
     ret->report = seen->report;
     ret->clock_ahead_ms = seen->clock_ahead_ms;
     if (seen->heard_ms)

@@ -18,7 +18,8 @@ struct statedb_view;
 /* Observations of a node, in addition to its row. */
 struct node_view_sighting {
     uint64_t id;
-    bool is_up; /* our link to it */
+    bool is_up;        /* our link to it */
+    bool has_diverged; /* from this node (replication/pair.h) */
     char why[CLUSTER_TEXT_SIZE];
     uint64_t heard_ms; /* last report; 0: none */
     int64_t clock_ahead_ms;
@@ -51,6 +52,9 @@ bool node_view_has_left(const struct node_view *v, const struct statedb_view *vi
 /* Records a link's state; true if it changed. */
 bool node_view_link(struct node_view *v, uint64_t id, bool is_up, const char *why);
 
+/* Records that the node has diverged, until a link to it comes up; true if that is new. */
+bool node_view_diverged(struct node_view *v, uint64_t id);
+
 /* Records a node's report. */
 void node_view_report(struct node_view *v, uint64_t id, const struct cluster_report *report,
                       int64_t clock_ahead_ms, uint64_t now_ms);
@@ -64,9 +68,6 @@ const struct node_view_sighting *node_view_sighting(const struct node_view *v, u
 
 /* The commit index that a node last reported; 0: none. */
 uint64_t node_view_commit_index(const struct node_view *v, uint64_t id);
-
-/* Whether the node was declared lost (ClusterRecover). */
-bool node_view_is_lost(const struct statedb_view *view, uint64_t id);
 
 /* The id under which the node has joined again (NodeJoin.former_id), or 0. */
 uint64_t node_view_replaced_by(const struct statedb_view *view, uint64_t id);

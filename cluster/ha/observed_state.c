@@ -27,15 +27,17 @@ void observed_state_await(struct cluster_nodes *nodes, uint64_t up_ms)
 bool observed_state_lacks_quorum(const struct cluster_node *nodes, size_t count)
 {
     size_t voter_count = 0, up_count = 0;
+    bool is_standby = false;
 
     for (const struct cluster_node *node = nodes; node < nodes + count; node++) {
         const bool answers = observed_state_answers(node);
         if (answers && !node->is_self && node->report.leader_id != 0)
             return false;
+        is_standby |= node->is_self && node->is_member && !node->is_voter;
         voter_count += node->is_voter;
         up_count += node->is_voter && (answers || node->is_awaited);
     }
-    return voter_count > 1 && up_count * 2 <= voter_count;
+    return (voter_count > 1 || is_standby) && up_count * 2 <= voter_count;
 }
 
 static bool observed_state_is_backup(const struct cluster_nodes *nodes,

@@ -23,8 +23,7 @@ static const struct voter_plan_node *voter_plan_find(const struct voter_plan *p,
 
 static bool voter_plan_is_voter(const struct voter_plan *p, uint64_t id)
 {
-    const struct membership_member *m = membership_find(p->members, id);
-    return m && m->role == MEMBERSHIP_VOTER;
+    return membership_is_voter(p->members, id);
 }
 
 static bool voter_plan_is_alive(const struct voter_plan *p, uint64_t id)
@@ -52,8 +51,9 @@ static bool voter_plan_is_sound(const struct voter_plan *p, const struct voter_p
 {
     if (voter_plan_is_voter(p, node->id))
         return !voter_plan_is_gone(p, node);
-    return node->is_alive &&
-           (node->since_ms == 0 || p->now_ms - node->since_ms >= p->settle_ms);
+    return node->is_alive && !node->is_stopping &&
+           (node->since_ms == 0 || p->node_count == 2 ||
+            p->now_ms - node->since_ms >= p->settle_ms);
 }
 
 /* ---- Sites ------------------------------------------------------------------------------- */

@@ -12,6 +12,8 @@
  *   since it may return and removing it gains nothing.
  * - A returning node is a standby. It is promoted only if a voter is needed and it has been up
  *   for settle_ms, so a flapping node changes nothing.
+ * - A node that is stopping is not promoted. The second node of a pair need not settle, because
+ *   new data has one copy until it votes.
  * - With five or more nodes no redundancy group has a majority of the votes, if enough nodes
  *   are alive.
  * - A witness votes when there are too few full nodes. It has the log but not the state, so it
@@ -56,6 +58,7 @@ struct voter_plan_node {
     bool is_witness;
     bool is_removed; /* needed here only while it is a member */
     bool is_alive;
+    bool is_stopping;
     /* Standby: CONSENSUS_CATCH_UP has finished. Voter: it has all entries of the leader. */
     bool is_caught_up;
     bool is_steady; /* healthy and up to date for settle_ms */

@@ -61,6 +61,7 @@ struct voter_plan_step voters_next(struct voters *v, const struct voters_node *n
                                            .since_ms = seen->since_ms,
                                            .is_caught_up = m && m->is_caught_up};
         rows[i].is_caught_up &= !nodes[i].is_lagging || (m && m->role == MEMBERSHIP_VOTER);
+        rows[i].is_stopping = nodes[i].is_stopping || (m && m->is_stopping);
         rows[i].is_steady =
             now_ms - seen->unhealthy_ms >= VOTERS_SETTLE_MS && now_ms >= v->handover_ms;
     }

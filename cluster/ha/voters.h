@@ -42,7 +42,7 @@ struct voters {
 struct voters_node {
     uint64_t id;
     const char *group, *site;
-    bool is_witness, is_removed, is_alive;
+    bool is_witness, is_removed, is_alive, is_stopping;
     bool is_healthy; /* fit to lead */
     bool is_lagging; /* Raft remembers a catch-up for the whole term, also after an absence */
 };

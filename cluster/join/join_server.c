@@ -244,6 +244,15 @@ static bool join_server_is_needed(const struct replica_group *group, uint64_t id
     return member && member->role == MEMBERSHIP_VOTER && voter_count <= 2;
 }
 
+/* A caller without a certificate has the formation secret, and retries by itself. */
+static const char *join_server_recovery_hint(const struct rpc_call *call)
+{
+    return call->caller.node_id ? JOIN_SERVER_TAKEOVER_STEP
+               ", and start this one. If that is refused, " JOIN_SERVER_RECOVER_HINT
+                                : JOIN_SERVER_TAKEOVER_STEP
+               "; if that is refused, use `presenced --recover-lost-majority NODE.yaml` there";
+}
+
 /* Whether the cluster can replace that id. If not, the call has failed. */
 static bool join_server_may_replace(struct rpc_call *call, const Link__JoinRequest *request,
                                     uint64_t id)
@@ -261,9 +270,7 @@ static bool join_server_may_replace(struct rpc_call *call, const Link__JoinReque
     else if (link_server_refuse_duplicate(call, id, request->addresses[0]))
         return false;
     else if (join_server_is_needed(context->group, id))
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                      call->caller.node_id ? JOIN_SERVER_RECOVER_HINT
-                                           : JOIN_SERVER_RECOVER_STEP,
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, join_server_recovery_hint(call),
                       "the other voter has no quorum without this node");
     else if (!read_node_has_level(view, LEVEL_REJOIN))
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, JOIN_SERVER_REMOVE_HINT,

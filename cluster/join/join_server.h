@@ -34,6 +34,7 @@ void join_server_enroll(struct rpc_call *call, const ProtobufCMessage *message);
     "node join` here"
 #define JOIN_SERVER_REMOVE_HINT                                                                \
     "run `presencectl node remove NAME` on another node; then " JOIN_SERVER_JOIN_HINT
+#define JOIN_SERVER_TAKEOVER_STEP "run `presencectl node takeover NAME` on the intact node"
 #define JOIN_SERVER_RECOVER_STEP                                                               \
     "stop the intact node, run `presenced --recover-lost-majority NODE.yaml` there and start " \
     "it"

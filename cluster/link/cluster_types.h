@@ -43,6 +43,7 @@ struct cluster_limits {
     uint64_t copy_rate;                  /* of snapshots, bytes per second; 0: the default */
     uint64_t log_retention_ms;           /* how long the log is kept for an absent node */
     char leader_site[CLUSTER_SITE_SIZE]; /* preferred for the leader; "": none */
+    bool hands_over_vote;                /* in a pair, at a clean stop */
 };
 
 /* Where some member may listen for links. */
@@ -85,8 +86,8 @@ struct cluster_config {
     void (*look)(struct cluster_report *report, void *arg);
     /* Reads the current settings; on the cluster thread. May be NULL: all are 0. */
     void (*read_limits)(struct cluster_limits *ret_limits, void *arg);
-    /* This node's id was replaced, so its data is an old copy; on the cluster thread. May be
-     * NULL. */
+    /* This node's id was or must be replaced, so its data is outdated; on the cluster thread.
+     * May be NULL. */
     void (*replaced)(const char *why, void *arg);
     void (*closed)(void *arg); /* after cluster_close() */
     void *arg;

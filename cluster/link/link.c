@@ -227,6 +227,8 @@ static int link_refusal(const struct node_call_answer *answer)
     case RPC_STATUS_DATA_LOSS:
         return ERR_CORRUPT;
     case RPC_STATUS_PERMISSION_DENIED:
+        if (span_has_suffix(answer->message, SPAN(LINK_HELLO_DIVERGED)))
+            return ERR_DIVERGED;
         return span_has_suffix(answer->message, SPAN(LINK_HELLO_REMOVED)) ? ERR_REMOVED
                                                                           : ERR_DENIED;
     case RPC_STATUS_FAILED_PRECONDITION:

@@ -25,6 +25,7 @@ void link_hello_fill(const struct link_hello_self *self, Link__Hello *ret_hello)
     ret_hello->addresses = UNCONST(self->addresses);
     ret_hello->n_addresses = self->address_count;
     ret_hello->port = self->port;
+    ret_hello->history = self->history;
     ret_hello->is_duplicate = self->is_duplicate;
 }
 

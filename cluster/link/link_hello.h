@@ -27,7 +27,8 @@ struct link_hello_self {
     const char *const *addresses; /* where others reach us */
     size_t address_count;
     uint16_t port;
-    bool is_duplicate; /* a member has refused it as one */
+    bool is_duplicate;      /* a member has refused it as one */
+    Link__History *history; /* NULL: not known yet */
 };
 
 /* Whether nodes of these kinds may be in one cluster. A kind that is NULL or empty fits any. */
@@ -44,3 +45,5 @@ int link_hello_check(const struct link_hello_self *self, const struct node_subje
 /* How the refusal of a removed node ends. Its status, PERMISSION_DENIED, has other causes too,
  * so this text is part of the protocol. */
 #define LINK_HELLO_REMOVED "was removed from the cluster"
+/* The same for a node whose data differs from its partner's. */
+#define LINK_HELLO_DIVERGED "and its partner have diverged since a takeover"

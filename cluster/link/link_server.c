@@ -83,7 +83,10 @@ static const struct {
     [LINK_SERVER_REMOVED] = {RPC_STATUS_PERMISSION_DENIED, LINK_HELLO_REMOVED},
     [LINK_SERVER_UNDECIDED] = {RPC_STATUS_UNAVAILABLE, "is being removed"},
     [LINK_SERVER_LOST] = {RPC_STATUS_ABORTED, "was removed by a lost-majority recovery"},
-    [LINK_SERVER_REPLACED] = {RPC_STATUS_DATA_LOSS, "has joined again under another id"},
+    [LINK_SERVER_REPLACED] = {RPC_STATUS_DATA_LOSS, "must join again under another id"},
+    [LINK_SERVER_REPLACEABLE] = {RPC_STATUS_UNAVAILABLE,
+                                 "has not stated what it has committed"},
+    [LINK_SERVER_DIVERGED] = {RPC_STATUS_PERMISSION_DENIED, LINK_HELLO_DIVERGED},
 };
 
 static const char *refused_text(const struct link_server *s, const struct refused_caller *r)
@@ -112,7 +115,9 @@ static void caller_refuse_former_member(struct rpc_call *call, enum link_server_
 {
     const struct link_server_conn *c = call->caller.line;
     struct link_server *s = caller_server(c);
-    if (verdict == LINK_SERVER_REMOVED &&
+    if (verdict == LINK_SERVER_REPLACEABLE)
+        verdict = s->config.events->compare(RPC_CALL_REQUEST(call, Link__Hello), s->config.arg);
+    if ((verdict == LINK_SERVER_REMOVED || verdict == LINK_SERVER_LOST) &&
         refused_note(s, s->removed, COUNT_OF(s->removed), c->name.name, address))
         log_warn("cluster: refused a removed node", LOG_STR("peer", c->name.name),
                  LOG_STR("address", address));

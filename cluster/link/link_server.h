@@ -31,6 +31,8 @@ enum link_server_verdict {
     LINK_SERVER_LOST,      /* declared lost by a recovery: ABORTED makes it stop */
     LINK_SERVER_REPLACED,  /* it has joined again since: DATA_LOSS makes this old copy do so too
                             */
+    LINK_SERVER_REPLACEABLE, /* its partner has taken over: compare() decides */
+    LINK_SERVER_DIVERGED,    /* LINK_HELLO_DIVERGED makes it report that */
 };
 struct tls_context;
 
@@ -55,9 +57,11 @@ enum {
     LINK_SERVER_ROLE_NODE = RPC_ROLE_OPERATOR,
 };
 
-/* All required. */
+/* All are required, except compare(). */
 struct link_server_events {
     enum link_server_verdict (*judge)(uint64_t node_id, void *arg);
+    /* Turns LINK_SERVER_REPLACEABLE into the verdict on this Hello. */
+    enum link_server_verdict (*compare)(const Link__Hello *hello, void *arg);
     /* A node was accepted; source is the IP address of its connection. */
     void (*accepted)(const Link__Hello *hello, const char *source, void *arg);
     /* One message that a node sent; borrowed for the call. */

@@ -30,6 +30,7 @@ struct links {
     struct links_config config;
     struct link_hello_self self;    /* node_id 0: no credentials yet */
     struct tls_context *server_tls; /* the client context is home.tls */
+    Link__History history;
     struct link_server *server;
     struct link_home home;
     struct prng prng;
@@ -64,6 +65,12 @@ static enum link_server_verdict links_judge(uint64_t node_id, void *arg)
     const struct links *l = arg;
     const struct links_events *events = l->config.events;
     return events->judge ? events->judge(node_id, l->config.arg) : LINK_SERVER_WELCOME;
+}
+
+static enum link_server_verdict links_compare(const Link__Hello *hello, void *arg)
+{
+    const struct links *l = arg;
+    return l->config.events->compare(hello, l->config.arg);
 }
 
 static void links_dial(struct links *l, struct member *m, const char *const *addresses,
@@ -264,6 +271,7 @@ static void links_closed(void *arg)
 }
 
 static const struct link_server_events server_events = {.judge = links_judge,
+                                                        .compare = links_compare,
                                                         .accepted = links_node_accepted,
                                                         .received = links_received,
                                                         .closed = links_closed};
@@ -428,6 +436,12 @@ const char *links_removed(const struct links *l)
 void links_set_epoch(struct links *l, uint64_t epoch)
 {
     l->self.epoch = epoch;
+}
+
+void links_set_history(struct links *l, const Link__History *history)
+{
+    l->history = *history;
+    l->self.history = &l->history;
 }
 
 /* ---- The node list ----------------------------------------------------------------------- */

@@ -40,10 +40,13 @@ struct links_events {
      * Down: sent messages may be lost. rc is UV_ECONNREFUSED only if the host refused the
      * connection, ERR_REMOVED only if an administrator removed us, ERR_FOREIGN only if the
      * cluster was recovered without us, ERR_EXISTS only if we are a duplicate, and ERR_CORRUPT
-     * only if our id was replaced. why is a human-readable phrase. */
+     * only if our id was or must be replaced. ERR_DIVERGED: see replication/pair.h. why is a
+     * human-readable phrase. */
     void (*changed)(uint64_t peer, bool is_up, int rc, const char *why, void *arg);
     /* Whether the node is still a member. NULL: all are. */
     enum link_server_verdict (*judge)(uint64_t node_id, void *arg);
+    /* See link_server_events. May be NULL. */
+    enum link_server_verdict (*compare)(const Link__Hello *hello, void *arg);
     void (*closed)(void *arg); /* after links_close(); may be NULL */
 };
 
@@ -101,6 +104,8 @@ const char *links_removed(const struct links *l);
 
 /* Sets this node's epoch, once known, for new connections. */
 void links_set_epoch(struct links *l, uint64_t epoch);
+/* The same for what it may have committed; copied. */
+void links_set_history(struct links *l, const Link__History *history);
 
 /* Sets the nodes to connect to: at most LINKS_PEERS_MAX; this node is ignored if listed. A node
  * no longer listed is dropped without an event, unless it is connected to us: a stale node

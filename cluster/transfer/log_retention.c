@@ -75,7 +75,7 @@ void log_retention_look(struct log_retention *r, const struct node_view *view,
     r->count = 0;
     for (size_t i = 0; i < view->row_count; i++) {
         const Store__NodeRow *row = view->rows[i];
-        if (row->node_id == view->self || row->is_removed)
+        if (row->node_id == view->self || row->is_removed || row->takeover)
             continue;
         const struct node_view_sighting *seen = node_view_sighting(view, row->node_id);
         struct log_retention_member *m = &r->members[r->count++];

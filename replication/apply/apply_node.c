@@ -184,7 +184,7 @@ static void node_up(struct apply *a, const Store__NodeUp *c)
         row->node_id = c->node_id;
         row->name = c->node_name;
     }
-    if (row->is_removed) {
+    if (row->is_removed || row->takeover) {
         apply_refuse(a, REFUSAL_NODE_REMOVED);
         return;
     }
@@ -354,6 +354,28 @@ static void node_add(struct apply *a, const Store__NodeJoin *c)
     node_add_feed_row(a, &row);
 }
 
+/* The new node gets the name, the group and the users of the former one. */
+static void node_replace(struct apply *a, const Store__NodeJoin *c, Store__NodeRow *former)
+{
+    Store__NodeRow row = STORE__NODE_ROW__INIT;
+    row.node_id = c->node_id;
+    row.first_id = former->first_id ? former->first_id : former->node_id;
+    row.name = former->name;
+    row.role = former->role;
+    row.joined_us = a->stamp_us;
+    row.order = former->order;
+    row.order_us = former->order_us;
+    row.order_by = former->order_by;
+    node_fill(&row, c->node);
+    row.group = former->group;
+    row.site = former->site;
+    former->is_removed = true;
+    former->replaced_by = c->node_id;
+    apply_node_change(a, former);
+    apply_node_change(a, &row);
+    apply_group_replace(a, former->node_id, c->node_id);
+}
+
 static bool node_is_name_removed(const struct node_table *table, const char *name)
 {
     for (size_t i = 0; i < table->count; i++)
@@ -406,7 +428,10 @@ static void node_join(struct apply *a, const Store__NodeJoin *c)
         return;
     }
     const struct node_table table = node_list(a);
+    Store__NodeRow *former = node_named(&table, c->node_name);
     fault = node_table_fault(&table, c);
+    if (fault == REFUSAL_NAME_TAKEN && former && former->takeover && former->role == c->role)
+        fault = REFUSAL_NONE;
     if (fault) {
         apply_refuse(a, fault); /* the token stays valid */
         return;
@@ -414,7 +439,10 @@ static void node_join(struct apply *a, const Store__NodeJoin *c)
     token->node_id = c->node_id;
     keyspace_join_token(&a->key, a->group, span_of(c->token_hash.data, c->token_hash.len));
     apply_put(a, KEYSPACE_CLUSTER, &token->base);
-    node_add(a, c);
+    if (former)
+        node_replace(a, c, former);
+    else
+        node_add(a, c);
     (void)node_trim_tokens(a);
 }
 
@@ -439,23 +467,7 @@ static void node_rejoin(struct apply *a, const Store__NodeJoin *c)
         apply_refuse(a, fault);
         return;
     }
-    Store__NodeRow row = STORE__NODE_ROW__INIT;
-    row.node_id = c->node_id;
-    row.first_id = former->first_id ? former->first_id : former->node_id;
-    row.name = former->name;
-    row.role = former->role;
-    row.joined_us = a->stamp_us;
-    row.order = former->order;
-    row.order_us = former->order_us;
-    row.order_by = former->order_by;
-    node_fill(&row, c->node);
-    row.group = former->group;
-    row.site = former->site;
-    former->is_removed = true;
-    former->replaced_by = c->node_id;
-    apply_node_change(a, former);
-    apply_node_change(a, &row);
-    apply_group_replace(a, c->former_id, c->node_id);
+    node_replace(a, c, former);
 }
 
 /* Whether no other full node remains. */
@@ -510,6 +522,13 @@ static void node_recover(struct apply *a, const Store__ClusterRecover *c)
         Store__NodeRow *row = table.rows[i];
         if (row->is_removed || row->node_id == c->node_id)
             continue;
+        if (c->takeover) {
+            row->takeover = c->takeover;
+            row->down_us = row->is_down ? row->down_us : a->stamp_us;
+            row->is_down = true;
+            apply_node_change(a, row);
+            continue;
+        }
         row->is_removed = row->is_lost = true;
         apply_node_change(a, row);
         apply_group_forget(a, row->node_id);

@@ -10,6 +10,7 @@
  *                                       be32 crc
  *   condemned  be32 group, 'c'          be64 index at which the state diverged
  *                                       (state_check.h), be32 crc
+ *   offered    be32 group, 'o'          be64 last index when this node offered its vote
  *   positions  be32 group, 'p'          the other members' positions (positions.h)
  *   identity   be32 group, 'i'          u8 format 1, be64 node id, be32 crc, node name
  *
@@ -52,7 +53,7 @@ struct log_record_identity {
 void log_record_key(char key[LOG_RECORD_KEY_SIZE], uint32_t group, uint64_t index);
 /* Returns the index, or 0 if the key is not a log key of this group. */
 uint64_t log_record_parse_key(struct span key, uint32_t group);
-/* Clears key and sets it to a metadata key: 'v', 's', 'a', 'c' or 'i'. */
+/* Clears key and sets it to a metadata key: 'v', 's', 'a', 'c', 'o', 'p' or 'i'. */
 void log_record_meta_key(struct strbuf *key, uint32_t group, char what);
 
 /* These clear value and fill it. */

@@ -129,11 +129,11 @@ int raftdb_compact(struct raftdb *db, const struct log_record_snapshot *snapshot
     return rc;
 }
 
-int raftdb_get_aside(const struct raftdb *db, uint64_t *ret_index)
+int raftdb_read_index(const struct raftdb *db, enum raftdb_index what, uint64_t *ret_index)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     *ret_index = 0;
-    const int rc = raftdb_get_meta(db, 'a', &key, &value);
+    const int rc = raftdb_get_meta(db, (char)what, &key, &value);
     return raftdb_result(
         db, rc > 0 ? log_record_parse_place(strbuf_span(&value), strbuf_span(&key), ret_index)
                    : rc);
@@ -153,11 +153,10 @@ void raftdb_batch_positions(struct raftdb *db, struct span bytes)
                               bytes.ptr, bytes.size);
 }
 
-/* Writes a record that holds an index, synced; 0 deletes it. */
-static int raftdb_write_index(struct raftdb *db, char what, uint64_t index)
+int raftdb_write_index(struct raftdb *db, enum raftdb_index what, uint64_t index)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
-    log_record_meta_key(&key, db->group, what);
+    log_record_meta_key(&key, db->group, (char)what);
     log_record_format_place(&value, strbuf_span(&key), index);
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
     if (index > 0)
@@ -172,12 +171,17 @@ static int raftdb_write_index(struct raftdb *db, char what, uint64_t index)
 
 int raftdb_mark_diverged(struct raftdb *db, uint64_t index)
 {
-    return raftdb_write_index(db, 'c', index);
+    return raftdb_write_index(db, RAFTDB_DIVERGED, index);
+}
+
+int raftdb_get_aside(const struct raftdb *db, uint64_t *ret_index)
+{
+    return raftdb_read_index(db, RAFTDB_ASIDE, ret_index);
 }
 
 int raftdb_set_aside(struct raftdb *db, uint64_t index)
 {
-    return raftdb_write_index(db, 'a', index);
+    return raftdb_write_index(db, RAFTDB_ASIDE, index);
 }
 
 /* ---- The log -------------------------------------------------------------------------- */
@@ -213,7 +217,7 @@ static void raftdb_add_install(const struct raftdb *db, rocksdb_writebatch_t *ba
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     raftdb_add_snapshot(db, batch, snapshot);
-    log_record_meta_key(&key, db->group, 'a');
+    log_record_meta_key(&key, db->group, RAFTDB_ASIDE);
     log_record_format_place(&value, strbuf_span(&key), snapshot->index);
     raftdb_put_meta(db, batch, &key, &value);
 }
@@ -294,7 +298,7 @@ static int raftdb_check_diverged(const struct raftdb *db, struct strbuf *why)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     uint64_t index = 0;
-    const int rc = raftdb_get_meta(db, 'c', &key, &value);
+    const int rc = raftdb_get_meta(db, RAFTDB_DIVERGED, &key, &value);
     if (rc <= 0)
         return rc;
     /* The index stays 0 if the record is damaged. */

@@ -70,6 +70,11 @@ int raftdb_write_vote(struct raftdb *db, const struct log_record_vote *vote);
 /* Writes the snapshot's description and drops the log below its first_index; synced. */
 int raftdb_compact(struct raftdb *db, const struct log_record_snapshot *snapshot);
 
+/* The records that hold one index (log_record.h); 0 means no record. A write is synced. */
+enum raftdb_index { RAFTDB_ASIDE = 'a', RAFTDB_DIVERGED = 'c', RAFTDB_OFFERED = 'o' };
+int raftdb_read_index(const struct raftdb *db, enum raftdb_index what, uint64_t *ret_index);
+int raftdb_write_index(struct raftdb *db, enum raftdb_index what, uint64_t index);
+
 /* Location of the state (statedb_dir.h): 0 for statedb/, else the index of the staged state. */
 int raftdb_get_aside(const struct raftdb *db, uint64_t *ret_index);
 /* Records that location; synced. */

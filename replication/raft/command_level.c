@@ -46,6 +46,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_ROSTER_REMOVE, &store__roster_remove__descriptor, "contact_group", 2},
     {STORE__COMMAND__BODY_NODE_JOIN, &store__node_join__descriptor, "former_id", 3},
     {STORE__COMMAND__BODY_NODE_JOIN, &store__node_join__descriptor, "is_by_secret", 3},
+    {STORE__COMMAND__BODY_CLUSTER_RECOVER, &store__cluster_recover__descriptor, "takeover", 4},
     {STORE__COMMAND__BODY_NODE_PUT, &store__node_data__descriptor, "host", 3},
     {STORE__COMMAND__BODY_NODE_JOIN, &store__node_data__descriptor, "host", 3},
     {STORE__COMMAND__BODY_CLUSTER_INIT, &store__node_data__descriptor, "host", 3},

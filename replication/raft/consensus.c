@@ -236,6 +236,11 @@ static int step_event(struct consensus *c, const struct consensus_event *in)
     switch (in->type) {
     case CONSENSUS_RECEIVED:
         return consensus_peer_received(c, in->message);
+    case CONSENSUS_FORCED: {
+        const int rc = consensus_peer_received(c, in->message);
+        c->heard_ms = c->raft.now - c->raft.election_timeout; /* there is no leader */
+        return rc;
+    }
     case CONSENSUS_DURABLE:
         return step_durable(c, in);
     case CONSENSUS_PULLED:

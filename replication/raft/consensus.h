@@ -113,6 +113,9 @@ enum consensus_event_type {
     CONSENSUS_MEMBER_REMOVED, /* member */
     CONSENSUS_CATCH_UP,       /* member: bring it up to date before it may vote */
     CONSENSUS_TRANSFER,       /* member (0: the best one): make it the leader */
+    /* message: an APPEND that no leader has sent. It ends with a configuration in which this
+     * node is the only voter. The caller answers for the loss of committed entries. */
+    CONSENSUS_FORCED,
 };
 
 struct consensus_event {

@@ -39,6 +39,12 @@ void membership_format(const struct membership *m, struct strbuf *out);
 const struct membership_member *membership_find(const struct membership *m, uint64_t id);
 size_t membership_voter_count(const struct membership *m);
 
+static inline bool membership_is_voter(const struct membership *m, uint64_t id)
+{
+    const struct membership_member *member = membership_find(m, id);
+    return member && member->role == MEMBERSHIP_VOTER;
+}
+
 /* Sets a member's role, adding the member if need be. ERR_FULL when there is no room. */
 int membership_set(struct membership *m, uint64_t id, enum membership_role role);
 /* ERR_NOT_FOUND if it is not a member. */

@@ -27,6 +27,7 @@ struct positions_mark {
 struct positions_report {
     struct positions_mark start, now, yours;
     uint64_t acknowledged;
+    bool offers_vote;
 };
 
 struct positions_member {

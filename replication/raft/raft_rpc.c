@@ -220,6 +220,7 @@ void raft_rpc_add_position(const struct positions_report *position, struct strbu
     body.now = &now;
     body.yours = &yours;
     body.acknowledged = position->acknowledged;
+    body.offers_vote = position->offers_vote;
     wire.position = &body;
     rpc_message_pack(&wire.base, out);
 }
@@ -388,7 +389,8 @@ int raft_rpc_parse(struct span bytes, struct arena *arena, struct raft_rpc *ret_
         m.position = (struct positions_report){.start = parse_mark(outer->position->start),
                                                .now = parse_mark(outer->position->now),
                                                .yours = parse_mark(outer->position->yours),
-                                               .acknowledged = outer->position->acknowledged};
+                                               .acknowledged = outer->position->acknowledged,
+                                               .offers_vote = outer->position->offers_vote};
     if (parse_consensus(wire, arena, &m.consensus)) {
         m.consensus.term = wire->term;
         m.consensus.version = (uint8_t)wire->version;

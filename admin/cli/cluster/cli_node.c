@@ -309,6 +309,26 @@ static int cli_node_remove(struct cli_command *command)
     return CLI_EXIT_OK;
 }
 
+static int cli_node_take_over(struct cli_command *command)
+{
+    const char *name = command->args[0];
+    int exit_code =
+        cli_command_confirm(command, "continuing without the switched-off node", name);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    Admin__TakeOverNodeRequest request = ADMIN__TAKE_OVER_NODE_REQUEST__INIT;
+    request.name = UNCONST(name);
+    request.is_off = true;
+    CLEANUP(cli_command_release)
+    Admin__TakeOverNodeResponse *answer =
+        CLI_CALL(command, NodeService_TakeOver, &request, &exit_code);
+    if (answer && !cli_command_print(command, answer))
+        (void)printf("%s has full service; new data has one copy until you start %s, which "
+                     "returns by itself\n",
+                     answer->node_name, name);
+    return exit_code;
+}
+
 /* ---- The verbs --------------------------------------------------------------------------- */
 
 static const struct cli_verb node_verbs[] = {
@@ -319,6 +339,9 @@ static const struct cli_verb node_verbs[] = {
     {"node", "list", "", "List the nodes of the cluster.", 0, 0, 0, .run = cli_node_list},
     {"node", "remove", "NAME [--yes]", "Remove a node permanently.", CLI_OPTION_YES, 1, 1,
      .run = cli_node_remove},
+    {"node", "takeover", "PARTNER [--yes]",
+     "Give this node of a pair full service while its partner is off.", CLI_OPTION_YES, 1, 1,
+     .run = cli_node_take_over},
 };
 
 const struct cli_verb_table cli_node_verbs = CLI_VERBS(node_verbs);

@@ -33,10 +33,14 @@ bool services_propose_has_quorum(struct rpc_call *call)
 
     if (!nodes || !nodes->has_no_quorum)
         return true;
-    rpc_call_fail(call, RPC_STATUS_UNAVAILABLE,
-                  "restart the nodes that are down, unless presencectl cluster status names "
-                  "their addresses as the cause; " SERVICES_PROPOSE_RECOVERY_HINT,
-                  "no quorum: the cluster has no leader and refuses changes");
+    rpc_call_fail(
+        call, RPC_STATUS_UNAVAILABLE,
+        nodes->count == 2
+            ? "restart the other node, or see presencectl cluster status for a "
+              "takeover; " SERVICES_PROPOSE_RECOVERY_HINT
+            : "restart the nodes that are down, unless presencectl cluster status names "
+              "their addresses as the cause; " SERVICES_PROPOSE_RECOVERY_HINT,
+        "no quorum: the cluster has no leader and refuses changes");
     return false;
 }
 

@@ -149,6 +149,18 @@ function Orders({ node }: { node: NodeStatus }) {
         node.canRecover,
       )}
       <Action
+        id="NodeService_TakeOver"
+        name={t("Take over")}
+        subject={node.name}
+        look="danger"
+        isHidden={!node.canTakeOver}
+        values={{ name: node.name, isOff: true }}
+        confirm={node.name}
+        text={t(
+          "Confirm that this node is off. Its partner then has full service alone, and new data has one copy. The node joins again by itself when it starts.",
+        )}
+      />
+      <Action
         id="NodeService_Remove"
         name={t("Remove")}
         subject={node.name}

@@ -246,6 +246,29 @@ static void a_node_that_has_just_started_waits_for_word(void **state)
     assert_int_equal(h.nodes[1].trails_by, 0);
 }
 
+static void a_pair_with_one_voter_has_one_copy(void **state)
+{
+    (void)state;
+    struct cluster_node nodes[2];
+    struct cluster_health h;
+    nodes_make(nodes, 2);
+    nodes[1].is_voter = false;
+    cluster_health_judge(nodes, 2, true, &h);
+    assert_string_equal(h.notes[0].text, "new data has one copy: only n1 votes");
+    assert_string_equal(h.restart_blocker, h.notes[0].text);
+
+    nodes[1].is_voter = true;
+    nodes[1].is_up = false;
+    cluster_health_judge(nodes, 2, false, &h);
+    assert_true(h.nodes[1].can_take_over);
+    assert_non_null(strstr(h.worst.hint, "presencectl node takeover n2"));
+
+    nodes[0].is_voter = false;
+    cluster_health_judge(nodes, 2, false, &h);
+    assert_true(h.is_quorum_lost);
+    assert_false(h.nodes[1].can_take_over);
+}
+
 static void who_can_be_spared(void **state)
 {
     (void)state;
@@ -298,7 +321,7 @@ static void a_hung_disk_costs_a_pair_its_quorum(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(troubles) + 8];
+    struct CMUnitTest tests[COUNT_OF(troubles) + 9];
     for (size_t i = 0; i < COUNT_OF(troubles); i++)
         tests[i] = (struct CMUnitTest){.name = troubles[i].name,
                                        .test_func = problems_are_reported,
@@ -309,6 +332,7 @@ int main(void)
         cmocka_unit_test(the_missing_majority_is_named),
         cmocka_unit_test(what_is_missing_by_design_is_noted),
         cmocka_unit_test(a_node_that_has_just_started_waits_for_word),
+        cmocka_unit_test(a_pair_with_one_voter_has_one_copy),
         cmocka_unit_test(who_can_be_spared),
         cmocka_unit_test(the_spool_of_a_silent_node_is_noted),
         cmocka_unit_test(a_hung_disk_costs_a_pair_its_quorum),

@@ -3,7 +3,7 @@
  *
  *   the id; then V voter, S standby, P spare or - not a member; then any of
  *   d dead for long   j just died   n dead since an unknown time
- *   r just recovered   b its log is behind
+ *   r just recovered   b its log is behind   q stopping
  *   w witness   x removed from the node table   @G in group G   /S in site S
  *   s steady: healthy for long. The leader prefers site p. */
 #include "tests/support/unit.h"
@@ -39,6 +39,7 @@ static void world_flag(struct voter_plan_node *node, char flag)
 {
     node->is_witness = node->is_witness || flag == 'w';
     node->is_removed = node->is_removed || flag == 'x';
+    node->is_stopping = node->is_stopping || flag == 'q';
     node->is_steady = node->is_steady || flag == 's';
     node->is_caught_up = node->is_caught_up && flag != 'b';
     if (flag == 'd' || flag == 'j' || flag == 'n')
@@ -101,6 +102,9 @@ static const struct step_case {
     {"a second joins", "1V 2-", "add 2"},
     {"the second catches up", "1V 2Sb", "catch up 2"},
     {"the second is promoted", "1V 2S", "promote 2"},
+    {"the second need not settle", "1V 2Sr", "promote 2"},
+    {"a stopping node is not promoted", "1V 2Sq", "nothing"},
+    {"the last voter keeps its vote", "1Vq 2Sj", "nothing"},
     {"a spare becomes a standby first", "1V 2P", "add 2"},
     {"three voters", "1V 2V 3V", "nothing"},
     {"the fourth stays a standby", "1V 2V 3V 4S", "nothing"},

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/pair.h"
+
+uint64_t pair_partner(const struct membership *members, uint64_t self)
+{
+    if (membership_voter_count(members) != 2 || !membership_is_voter(members, self))
+        return 0;
+    const struct membership_member *m = members->members;
+    while (m->id == self || m->role != MEMBERSHIP_VOTER)
+        m++;
+    return m->id;
+}
+
+bool pair_has_diverged(const struct pair_history *history, const Store__PairTakeover *takeover)
+{
+    return (history->is_voter && history->partner != takeover->survivor_id) ||
+           history->index > takeover->last_index || history->term > takeover->last_term;
+}

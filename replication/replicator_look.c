@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* This node's view of its Raft group. */
+#include "replication/replicator_core.h"
+#include "replication/state/statedb.h"
+
+static struct pair_history look_history(const struct replicator *r)
+{
+    const struct membership *members = consensus_membership(r->consensus);
+    struct pair_history history = {.index = consensus_commit(r->consensus),
+                                   .term = statedb_get_applied(r->statedb)->term,
+                                   .is_voter = membership_is_voter(members, r->config->node_id),
+                                   .partner = pair_partner(members, r->config->node_id)};
+    /* A crash loses the commit index, but not what the others have reported as applied. */
+    for (size_t i = 0; i < r->positions.count; i++)
+        history.index = MAX(history.index, r->positions.members[i].highest.index);
+    return history;
+}
+
+void replicator_look(const struct replicator *r, struct replica_group *group)
+{
+    const struct membership *members = consensus_membership(r->consensus);
+    const uint64_t commit = consensus_commit(r->consensus);
+    group->term = consensus_term(r->consensus);
+    group->leader = consensus_leader(r->consensus);
+    group->is_leader = consensus_role(r->consensus) == CONSENSUS_LEADER;
+    group->is_changing = consensus_is_changing(r->consensus);
+    group->is_committed = consensus_are_members_committed(r->consensus);
+    group->history = look_history(r);
+    group->member_count = members->count;
+    for (size_t i = 0; i < members->count; i++) {
+        const struct membership_member *m = &members->members[i];
+        group->members[i] = (struct replica_member){
+            .id = m->id,
+            .role = m->role,
+            .is_caught_up =
+                m->role == MEMBERSHIP_VOTER
+                    ? consensus_match(r->consensus, m->id) >= commit
+                    : consensus_is_caught_up(r->consensus, m->id) && m->id != r->pair.outdated,
+            .is_stopping = replicator_pair_is_stopping(r, m->id)};
+    }
+}
+
+const struct membership *replicator_membership(const struct replicator *r)
+{
+    return consensus_membership(r->consensus);
+}
+
+bool replicator_is_caught_up(const struct replicator *r, uint64_t member)
+{
+    return consensus_is_caught_up(r->consensus, member);
+}
