@@ -11,6 +11,7 @@ import time
 import grpc
 
 from cases import wait_for
+from server import ADMIN_PORT
 
 EVERY_S = 0.005
 CALL_LIMIT_S = 10
@@ -81,3 +82,27 @@ def killed(store):
 def stopped(store):
     """Both stores hand over when they are asked to end."""
     return once(store, signal.SIGTERM)
+
+
+def restarted_in_pair(store, is_leader: bool) -> dict[str, float]:
+    """The longest pauses of the partner's puts while a node hands over its vote, and while it gets
+    the vote back."""
+    leader, follower = store.cluster.leader(), store.cluster.followers()[0]
+    node, partner = (leader, follower) if is_leader else (follower, leader)
+    caller = Caller(store, f"{partner.address}:{ADMIN_PORT}")
+    try:
+        time.sleep(CALM_S)
+        stop_at = time.monotonic()
+        node.stop()
+        time.sleep(4 * AFTER_S)  # beyond the target, in case no put is done any more
+        start_at = time.monotonic()
+        node.start().ctl("cluster", "wait")
+        end_at = time.monotonic()
+    finally:
+        caller.end()
+
+    def pause_ms(begin: float, end: float) -> float:
+        times = [begin, *sorted(at for _, at in caller.done if begin < at < end), end]
+        return max(later - at for at, later in zip(times, times[1:])) * 1000
+
+    return {"gap_ms": pause_ms(stop_at, start_at), "return_ms": pause_ms(start_at, end_at)}

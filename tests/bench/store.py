@@ -6,7 +6,8 @@
              [--first] [--list]
 
 PART: put (rates and latencies), leader (killed and stopped, so many times), rebuild (a gigabyte
-for a new node). --first: before all else that runs on this machine (as root). TAP on standard
+for a new node), pair (each node of a pair restarts, and hands over its vote).
+--first: before all else that runs on this machine (as root). TAP on standard
 output, tables in build/bench/store.md, all figures in build/bench/store.json.
 """
 import argparse
@@ -33,7 +34,7 @@ from store_report import LOADS, RAW, TARGETS, TITLE, markdown
 from under_test import ROOT
 from xmpp import OUT, say, tap, version
 
-PARTS = ("put", "leader", "rebuild")
+PARTS = ("put", "leader", "pair", "rebuild")
 PACKAGES = ("etcd-server", "nghttp2-client", "librocksdb-dev", "libssl3", "libuv1")
 
 
@@ -78,6 +79,17 @@ class Bench:
                 for store in both:
                     self.guarded(path, "leader", store.kind, lambda: how(store))
 
+    def pair(self):
+        store = stores.Presenced(self.folder, 2)
+        try:
+            store.cluster.nodes[0].ctl("setting", "set", "failover.hand_over_vote", "true")
+            store.cluster.nodes[0].ctl("cluster", "wait")
+            for role in ("leader", "follower") * self.arguments.times:
+                self.guarded("pair", role, store.kind,
+                             lambda role=role: handover.restarted_in_pair(store, role == "leader"))
+        finally:
+            store.close()
+
     def rebuild(self):
         def make_load(nodes):
             return Load(Room(self.folder, self.build, nodes.nodes[0].pki / "ca.pem"),
@@ -96,6 +108,8 @@ class Bench:
             finally:
                 for store in both:
                     store.close()
+        if "pair" in chosen:
+            self.pair()
         if "rebuild" in chosen:
             self.rebuild()
 

@@ -33,6 +33,12 @@ def largest(path, field, share=1.0):
     return measured
 
 
+def longest_in_pair(field):
+    return lambda figures: max((value for role in ("leader", "follower")
+                                for value in figures.values("pair", role, "presenced", field)),
+                               default=None)
+
+
 def times_etcd(load, field):
     """Median of the rounds' ratios: both have just run, whatever else the machine did."""
     def measured(figures):
@@ -59,6 +65,10 @@ TARGETS = (
     Target("killed_p99", "the same, p99", "ms", largest("killed", "back_ms", 0.99), 2500),
     Target("stopped", "leader stopped in an orderly way: longest time without a put", "ms",
            largest("stopped", "gap_ms"), 100),
+    Target("handover", "a node of a pair hands over its vote: longest time without a put", "ms",
+           longest_in_pair("gap_ms"), 1000),
+    Target("handover_return", "the same while it gets the vote back", "ms",
+           longest_in_pair("return_ms"), 1000),
     Target("rebuilt", "a node without state has 1 GB and is a member like the others", "s",
            own("rebuilt", "1", "seconds"), 60),
     Target("rebuilt_memory", "memory that the node it copies from takes for it", "MB",

@@ -58,8 +58,8 @@ class Presenced(Store):
     kind = "presenced"
     put_path = "/presenced.admin.v1.ProbeService/Put"
 
-    def __init__(self, folder):
-        self.cluster = Cluster(NODES, extra="probe:\n  enabled: true\nlog:\n  level: warn\n")
+    def __init__(self, folder, count=NODES):
+        self.cluster = Cluster(count, extra="probe:\n  enabled: true\nlog:\n  level: warn\n")
         self.cluster.wait_well()
         self.ca = self.cluster.nodes[0].pki / "ca.pem"
         self.tls = ssl.create_default_context(cafile=self.ca)

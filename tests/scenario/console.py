@@ -525,5 +525,22 @@ def drain_recovery_and_a_lost_quorum():
         inspect(page, "no-quorum")
 
 
+@case
+def the_survivor_of_a_pair_takes_over():
+    with contextlib.closing(Cluster(2)) as nodes:
+        survivor, partner = nodes.nodes
+        survivor.add_users("alice")
+        survivor.ctl("user", "role", "alice", "admin")
+        survivor.ctl("cluster", "wait")
+        partner.kill()
+        wait_for("loss of the quorum", lambda: nodes.status().get("isQuorumLost"), 60)
+        with browser().open(survivor, certificate=None) as page:
+            log_in(page, "alice", PASSWORD.format("alice"))
+            page.go("nodes")
+            act(page, f"{section('Nodes')} {row('n2')}", "Take over", confirm="n2")
+            page.see(f"{section('Nodes')} {row('n2')}", "its partner has taken over")
+        survivor.add_users("bob")
+
+
 if __name__ == "__main__":
     sys.exit(cases.main(to_close.close))

@@ -148,6 +148,7 @@ void sim_life_crash(struct sim_life *l, size_t machine, bool is_power_cut)
     SIM_LIFE_TRACE(l, "n%" PRIu64 " %s", l->ids[machine],
                    is_power_cut ? "loses power" : "is killed");
     l->report->crashes++;
+    m->stop_us = 0;
     sim_node_crash(m->node, is_power_cut);
     sim_life_client_forget(l, machine);
 }
@@ -255,6 +256,7 @@ static void life_begin(struct sim_life *l)
     sim_life_damage_begin(l);
     sim_life_grey_begin(l);
     sim_life_time_begin(l);
+    sim_life_pair_begin(l);
 }
 
 /* Advances the simulation. Returns false if an invariant was violated. */
@@ -367,9 +369,17 @@ int sim_life_run(const struct sim_config *config, struct sim_life_report *ret_re
     l->report = ret_report;
     *ret_report = (struct sim_life_report){0};
     prng_seed(&l->prng, config->seed);
-    l->faults = config->faults & (uint32_t)prng_next(&l->prng);
+    const uint64_t bits = prng_next(&l->prng);
+    l->faults = config->faults & (uint32_t)bits;
     const size_t drawn = 3 + sim_life_below(l, SIM_LIFE_NODES_MAX - 2);
     l->machine_count = config->node_count ? config->node_count : drawn;
+    if (!config->node_count && (l->faults & SIM_LIFE_PAIR) && (bits >> 32) % 3 == 0)
+        l->machine_count = 2;
+    if (l->machine_count == 2)
+        l->faults = (l->faults | (config->faults & SIM_LIFE_PAIR)) &
+                    ~(uint32_t)(SIM_LIFE_WITNESS | SIM_LIFE_MEMBERS);
+    else
+        l->faults &= ~(uint32_t)SIM_LIFE_PAIR;
     /* Some runs outlast the time after which a node gives up on its leader. */
     const bool is_long =
         (l->faults & (SIM_LIFE_HUNG_DISKS | SIM_LIFE_ONE_WAY)) && sim_life_below(l, 4) == 0;

@@ -26,7 +26,8 @@ enum sim_life_fault {
     SIM_LIFE_HUNG_DISKS = 1 << 12, /* writes do not complete for many seconds */
     SIM_LIFE_ONE_WAY = 1 << 13,    /* a node only sends, or only receives, for many seconds */
     SIM_LIFE_OLD_DATA = 1 << 14,   /* a data directory is set back to an old copy */
-    SIM_LIFE_USUAL = ((1 << 15) - 1) & ~SIM_LIFE_SMALL_LOGS,
+    SIM_LIFE_PAIR = 1 << 15,       /* two nodes, with handovers and takeovers */
+    SIM_LIFE_USUAL = ((1 << 16) - 1) & ~SIM_LIFE_SMALL_LOGS,
 };
 
 struct sim_life_report {
@@ -35,6 +36,7 @@ struct sim_life_report {
     uint64_t fetched;          /* snapshots */
     uint64_t set_backs, stuck; /* old copies that were found; nodes that gave up on a leader */
     uint64_t repaired;         /* damaged states */
+    uint64_t handovers, takeovers, refused_takeovers;
 };
 
 /* Returns 0, or ERR_CORRUPT with a message in why. */

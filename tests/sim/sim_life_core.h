@@ -37,6 +37,7 @@ struct sim_life_machine {
         seen_answer; /* since when it is ready but gets no answer; the last one */
     bool was_stuck;
     uint64_t led_from; /* its commit index when it became leader */
+    uint64_t stop_us;  /* its process is stopping, and ends by then; or 0 */
 };
 
 /* An old copy of a machine's data directory. */
@@ -75,6 +76,8 @@ struct sim_life {
     size_t message_count, setup_done;
 
     struct sim_clock_event nemesis, restart, rejoin;
+    struct sim_clock_event pair;
+    uint64_t excluded_id; /* by the last takeover */
     struct sim_clock_event grey;
     struct sim_life_copy copy;
     size_t one_way; /* the machine that is cut off in one direction */
@@ -148,6 +151,12 @@ void sim_life_grey_begin(struct sim_life *l);
 bool sim_life_grey_is_pending(const struct sim_life *l);
 /* The machine's node has stopped, because it found that it was set back. */
 void sim_life_grey_found(struct sim_life *l, size_t machine);
+
+/* ---- sim_life_pair.c -------------------------------------------------------------------- */
+
+void sim_life_pair_begin(struct sim_life *l);
+/* Whether the partner of this machine's node has taken over. */
+bool sim_life_pair_is_replaceable(const struct sim_life *l, size_t machine);
 
 /* ---- sim_life_time.c -------------------------------------------------------------------- */
 

@@ -44,10 +44,9 @@ static void plan_look(struct sim_life *l, size_t leader, const struct replica_gr
         else if (row->is_alive != is_alive)
             row->since_ms = l->clock.now_us / SIM_CLOCK_MS;
         row->is_alive = is_alive;
-        row->is_caught_up = false;
-        for (size_t k = 0; k < group->member_count; k++)
-            row->is_caught_up |=
-                group->members[k].id == row->id && group->members[k].is_caught_up;
+        const struct replica_member *member = replica_group_member(group, row->id);
+        row->is_caught_up = member && member->is_caught_up;
+        row->is_stopping = member && member->is_stopping;
     }
 }
 
@@ -136,6 +135,8 @@ static void plan_happens(struct sim_clock_event *event, void *arg)
     const size_t leader = sim_life_leader(l);
     if (leader == l->machine_count)
         return;
+    if (l->machine_count == 2 && sim_life_pair_is_replaceable(l, 1 - leader))
+        return; /* only its new id can be added */
     struct replicator *r = sim_node_replicator(l->machines[leader].node);
     const struct membership members = *replicator_membership(r);
     struct replica_group group;

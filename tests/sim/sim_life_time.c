@@ -41,7 +41,8 @@ static void time_steps(struct sim_clock_event *event, void *arg)
 void sim_life_time_begin(struct sim_life *l)
 {
     l->step = (struct sim_clock_event){.happens = time_steps, .arg = l};
-    if (l->faults & SIM_LIFE_CLOCKS)
+    /* After a handover or a takeover, nobody contradicts the only voter. */
+    if ((l->faults & SIM_LIFE_CLOCKS) && !(l->faults & SIM_LIFE_PAIR))
         sim_clock_set(&l->clock, &l->step, SIM_LIFE_SECOND_US);
 }
 

@@ -24,6 +24,9 @@ static int lives_run(const struct sim_config *config, struct sim_trace *ret_trac
     all.repaired += one.repaired;
     all.set_backs += one.set_backs;
     all.stuck += one.stuck;
+    all.handovers += one.handovers;
+    all.takeovers += one.takeovers;
+    all.refused_takeovers += one.refused_takeovers;
     return rc;
 }
 
@@ -32,9 +35,11 @@ static void lives_print_sum(void)
     (void)printf("%" PRIu64 " steps, %" PRIu64 " committed, %" PRIu64 " reads, %" PRIu64
                  " refused, %" PRIu64 " unknown, %" PRIu64 " crashes, %" PRIu64
                  " snapshots fetched, %" PRIu64 " states repaired, %" PRIu64
-                 " old copies found, %" PRIu64 " times stuck",
+                 " old copies found, %" PRIu64 " times stuck, %" PRIu64 " handovers, %" PRIu64
+                 " takeovers, %" PRIu64 " refused takeovers",
                  all.trace.steps, all.committed, all.reads, all.refused, all.unknown,
-                 all.crashes, all.fetched, all.repaired, all.set_backs, all.stuck);
+                 all.crashes, all.fetched, all.repaired, all.set_backs, all.stuck,
+                 all.handovers, all.takeovers, all.refused_takeovers);
 }
 
 int main(int argc, char **argv)

@@ -44,6 +44,8 @@ const struct sim_mutant sim_mutant_table[] = {
                                "a leader serves reads before committing in its term", 0},
     [SIM_MUTANT_EARLY_READ] = {"early-read", "a read does not wait for its index to be applied",
                                0},
+    [SIM_MUTANT_FORGOTTEN_OFFER] = {"forgotten-offer",
+                                    "a restart forgets that the vote was offered", 0},
     {NULL, NULL, 0},
 };
 

@@ -44,6 +44,7 @@ enum sim_mutant_bug {
     SIM_MUTANT_SURE_LEADER,
     SIM_MUTANT_NEW_LEADER,
     SIM_MUTANT_EARLY_READ,
+    SIM_MUTANT_FORGOTTEN_OFFER,
 };
 
 /* Indexed by enum sim_mutant_bug; ends with a NULL name. */

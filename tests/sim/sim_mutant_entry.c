@@ -2,6 +2,7 @@
 /* Mutants of proposals on their way to the log, of entries that are applied, and of reads. */
 #include "base/util/err.h"
 #include "replication/apply/applier.h"
+#include "replication/log/raftdb.h"
 #include "replication/raft/consensus.h"
 #include "replication/raft/proposal_dedupe.h"
 #include "replication/raft/proposer.h"
@@ -46,6 +47,8 @@ int __wrap_replicator_new(const struct replica_config *config,
     answer = world->answer;
     if (sim_mutant_is(SIM_MUTANT_SURE_REFUSAL))
         changed.answer = answer_surely;
+    if (sim_mutant_is(SIM_MUTANT_FORGOTTEN_OFFER))
+        (void)raftdb_write_index(raftdb, RAFTDB_OFFERED, 0);
     return __real_replicator_new(config, &changed, boot_id, raftdb, statedb, shared,
                                  ret_replicator, why);
 }

@@ -12,10 +12,11 @@ import disk_faults
 from archive_query import query
 from cases import expect, wait_for
 from nemesis import Nemesis
-from server import DOMAIN, Cluster, Server
+from server import Cluster, Server
 from wire import signed_in
 
 KINDS = ("flipped_bit", "lost_sector", "hung_disk", "full_disk", "clock_step", "old_data", "kill")
+PAIR_KINDS = ("clean_stop", "takeover")
 CUTS = ("receives_nothing", "sends_nothing", "blocked_port")
 DISK_MIB = 4096  # of a tmpfs, which takes memory only for what is written
 LASTING_S = 15  # DEGRADED_MODE_LASTING_MS
@@ -31,7 +32,8 @@ def cluster_for_faults(node_count, network):
         for _ in range(node_count):
             node = disk_faults.prepare_hang(cluster.fresh())
             node.start() if len(cluster.nodes) == 1 else node.join(cluster.nodes[0])
-        for name, value in (("archive.days", 1), ("replication.scrub_rate", "1GiB")):
+        for name, value in (("archive.days", 1), ("replication.scrub_rate", "1GiB"),
+                            ("failover.hand_over_vote", "true")):
             node.insist("setting", "set", name, value)
     except BaseException:
         cluster.close()
@@ -64,7 +66,8 @@ class MachineNemesis(Nemesis):
 
     def __init__(self, cluster, network, chance, reader):
         only = os.environ.get("PRESENCED_KINDS")
-        super().__init__(cluster, network, chance, tuple(only.split(",")) if only else KINDS,
+        kinds = KINDS + PAIR_KINDS if len(cluster.nodes) == 2 else KINDS
+        super().__init__(cluster, network, chance, tuple(only.split(",")) if only else kinds,
                          () if only else CUTS, leads=0.3, well_s=LIMIT_S)
         self.reader, self.restored = reader, 0
         self.outages = []  # as in history.Diary
@@ -183,18 +186,41 @@ class MachineNemesis(Nemesis):
         else:
             self.endure(node, lasts_s, may_be_long=False)
             wait_for("new ID", lambda: identity.read_text() != former, LIMIT_S)
+        self.wait_voting()
+
+    def wait_voting(self):
         self.wait_serving()
-        wait_for("votes", lambda: all(n["vote"] == "voter" for n in self.cluster.status()["nodes"]),
+        wait_for("votes", lambda: all(n["vote"] == "voter" for node in self.cluster.nodes
+                                      for n in self.cluster.status(node)["nodes"]), LIMIT_S)
+
+    # ---- A pair
+
+    def clean_stop(self, node, lasts_s):
+        expect(node.stop() == 0, node.tail())
+        self.others(node)[0].insist("node", "token")  # needs a quorum
+        time.sleep(lasts_s)
+        node.spawn()
+        self.wait_voting()
+
+    def takeover(self, node, lasts_s):
+        node.kill()
+        self.take_over_from(node, lasts_s)
+        self.wait_voting()
+
+    def take_over_from(self, node, lasts_s):
+        identity, survivor = node.folder / "data/node-id", self.others(node)[0]
+        former = identity.read_text()
+        wait_for("loss of the quorum", lambda: self.cluster.status(survivor).get("isQuorumLost"),
                  LIMIT_S)
+        survivor.ctl("node", "takeover", node.name, "--yes")
+        time.sleep(lasts_s)
+        node.spawn()
+        wait_for("new ID", lambda: identity.read_text() != former, LIMIT_S)
 
     def recover_pair(self, node):
         """The remedy that the node names."""
         node.process.expect_end(DAMAGED, LIMIT_S)
-        intact = self.others(node)[0]
-        intact.stop()
-        subprocess.run([intact.build / "presenced", "--recover-lost-majority", intact.config,
-                        "--confirm", DOMAIN], check=True, capture_output=True)
-        node.join(intact.start())
+        self.take_over_from(node, 0)
 
     # ---- The network
 

@@ -1,0 +1,251 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""One node of a pair has full service: after its partner's clean stop, or by a takeover."""
+import contextlib
+import pathlib
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+from cases import case, expect, wait_for
+from clusterwork import DEGRADED, OK, REFUSED, USAGE, Writer, close, clusters, says
+from disk_faults import copy_data, damage_log, set_back
+from provisioning import findings
+from server import DOMAIN, Cluster
+from upgrade_site import admin_call
+from wire import CLIENT, signed_in
+
+LIMIT_S = 90
+UNUSABLE = 3  # exit status of presenced
+ONE_COPY = "new data has one copy"
+
+
+def votes(made, node):
+    return [n["vote"] for n in made.status(node)["nodes"]]
+
+
+def wait_whole(made):
+    """Starts the nodes that are off. Each must know that the other is healthy and votes."""
+    for node in made.nodes:
+        if node not in made.living():
+            node.spawn()
+    for node in made.nodes:
+        node.wait_clients()
+    made.wait_well(LIMIT_S)
+    for node in made.nodes:
+        wait_for("two voters", lambda node=node: votes(made, node) == ["voter"] * 2, LIMIT_S)
+    made.wait_well(LIMIT_S)
+    return made
+
+
+def set_up(made):
+    made.nodes[0].add_users("alice", "bob", "carol")
+    made.nodes[0].ctl("setting", "set", "failover.hand_over_vote", "true")
+    made.nodes[0].ctl("group", "add", "pair", "n1", "n2")
+    return wait_whole(made)
+
+
+def pair():
+    if clusters:
+        return wait_whole(clusters[0])
+    clusters.append(Cluster(2))
+    return set_up(clusters[0])
+
+
+def status(node):
+    return node.ctl("cluster", "status", may_fail=True)
+
+
+def take_over(node, partner):
+    wait_for("loss of the quorum", lambda: "no quorum" in status(node).stderr, LIMIT_S)
+    return node.ctl("node", "takeover", partner.name, "--yes", may_fail=True)
+
+
+def node_id(node):
+    return (node.folder / "data/node-id").read_text()
+
+
+def wait_rejoined(made, node, former_id):
+    wait_for("new ID", lambda: node_id(node) != former_id, LIMIT_S)
+    wait_whole(made)
+    expect([n["group"] for n in made.status(node)["nodes"]] == ["pair"] * 2)
+
+
+def expect_room(nodes, name):
+    for node in nodes:
+        says(node.ctl("room", "list", "--consistent"), OK, name)
+
+
+def archive(node, user):
+    wire = signed_in(node, user, "reader", has_presence=False)
+    texts = [m.findtext(CLIENT + "body") for _, m in wire.archive()]
+    wire.leave()
+    return texts
+
+
+def recover(node, *arguments):
+    return subprocess.run(
+        [node.build / "presenced", "--recover-lost-majority", node.config, *arguments],
+        stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+
+
+def wait_diverged(nodes):
+    for node in nodes:
+        wait_for("report", lambda node=node: "diverged" in status(node).stderr, LIMIT_S)
+        expect("diverged" in findings(node, "node")["node.others"])
+        expect(not list(node.folder.glob("data/former-*")), node.tail())
+
+
+@case
+def a_clean_stop_hands_over_the_vote():
+    made, count = pair(), 100
+    for role in ("leader", "follower"):
+        leader = made.leader()
+        other = made.nodes[made.nodes[0] is leader]
+        stopping, staying = (leader, other) if role == "leader" else (other, leader)
+        writer = Writer(staying, "alice", count, padding=f" {role}")
+        expect(stopping.stop() == 0, stopping.tail())
+        writer.finish()
+        staying.ctl("room", "add", role, "alice")
+        wait_for("note", lambda node=staying: ONE_COPY in status(node).stdout, LIMIT_S)
+        expect(ONE_COPY in findings(staying, "raft")["raft.copies"])
+        wait_whole(made)
+        expect_room(made.nodes, role)
+        expect("raft.copies" not in findings(staying, "raft"))
+        expect([text for text in archive(stopping, "carol") if text.endswith(role)] ==
+               [f"alice {n} {role}" for n in range(1, count + 1)])
+
+
+@case
+def either_node_may_start_first():
+    made = pair()
+    for (first, last), has_vote in ((made.nodes, False), (made.nodes[::-1], True)):
+        expect(first.stop() == 0, first.tail())
+        last.ctl("room", "add", f"only-{last.name}", "alice")
+        expect(last.stop() == 0, last.tail())
+        expect("WHAT IS LOST" in recover(first).stderr and "WHAT IS LOST" not in recover(last).stderr)
+        if has_vote:
+            last.start().ctl("room", "add", "alone", "alice")
+        else:
+            says(take_over(first.start(), last), REFUSED, "handed over", "--recover-lost-majority")
+            says(status(first), DEGRADED, f"start {last.name}, which has the only vote")
+        expect_room(wait_whole(made).nodes, f"only-{last.name}")
+
+
+@case
+def both_nodes_stop_at_once():
+    made = pair()
+    made.nodes[0].ctl("room", "add", "before", "alice")
+    for node in made.nodes:
+        node.begin_stop()
+    expect([node.stop() for node in made.nodes] == [0, 0])
+    expect_room(wait_whole(made).nodes, "before")
+
+
+@case
+def the_survivor_takes_over_and_its_partner_joins_again():
+    made = pair()
+    survivor, partner = made.nodes
+    for name, why in (("n2", "is running"), ("n1", "is this node"), ("n3", "no node")):
+        done = survivor.ctl("node", "takeover", name, "--yes", may_fail=True)
+        expect(done.returncode != OK and why in done.stderr, done.stderr)
+    survivor.kill()
+    wait_for("loss of the quorum", lambda: "no quorum" in status(partner).stderr, LIMIT_S)
+    alice = signed_in(partner, "alice")
+    alice.enable()
+    alice.message(f"bob@{DOMAIN}", "only in the spool")
+    alice.wait_acknowledged(1)
+    partner.kill()
+
+    bob = signed_in(survivor.start(), "bob")
+    says(survivor.ctl("node", "takeover", "n2", may_fail=True), USAGE, "--yes")
+    says(take_over(survivor, partner), OK, "full service")
+    survivor.ctl("room", "add", "taken", "alice")
+    says(status(survivor), DEGRADED, ONE_COPY, "joins again by itself")
+    wait_for("audit record", lambda: "took over from the node n2" in survivor.ctl("audit").stdout)
+    for body, code in (({}, 400), ({"isOff": True}, 200)):  # the call can be repeated
+        answer = admin_call(survivor, "/v1/nodes/n2:takeOver", body)
+        expect(answer.status_code == code, answer.text)
+
+    former_id = node_id(partner)
+    partner.spawn()
+    wait_rejoined(made, partner, former_id)
+    bob.wait_message("only in the spool", LIMIT_S)
+    bob.leave()
+    expect_room(made.nodes, "taken")
+
+
+@case
+def a_partner_with_a_lost_log_or_disk_keeps_its_place():
+    made = pair()
+    partner, survivor = made.nodes
+    Writer(partner, "alice", 300).finish()
+    former_id = node_id(partner)
+    partner.kill()
+    damage_log(partner)
+    partner.spawn()
+    partner.process.expect_end(UNUSABLE, LIMIT_S)
+    expect("node takeover" in partner.tail(), partner.tail())
+    says(take_over(survivor, partner), OK)
+    partner.spawn()
+    wait_rejoined(made, partner, former_id)
+
+    former_id = node_id(partner)
+    partner.kill()
+    says(take_over(survivor, partner), OK)
+    partner.forget_all()
+    wait_rejoined(made, partner.join(survivor), former_id)
+
+
+@case
+def both_nodes_take_over():
+    with contextlib.closing(Cluster(2)) as made:
+        n1, n2 = set_up(made).nodes
+        n2.kill()
+        says(take_over(n1, n2), OK)
+        n1.ctl("room", "add", "first", "alice")
+        n1.kill()
+        says(take_over(n2.start(), n1), OK)
+        n2.ctl("room", "add", "second", "alice")
+        n1.start()
+        wait_diverged(made.nodes)
+        expect_room([n1], "first")
+        expect_room([n2], "second")
+
+        former_id = node_id(n2)
+        n2.stop()
+        n2.forget_all()
+        wait_rejoined(made, n2.join(n1), former_id)
+        expect_room(made.nodes, "first")
+
+
+@case
+def a_survivor_that_was_set_back_overwrites_nothing():
+    with contextlib.closing(Cluster(2)) as made:
+        n1, n2 = set_up(made).nodes
+        copy = copy_data(n1)
+        Writer(n1, "alice", 50).finish()
+        n1.kill()
+        n2.stop()
+        set_back(n1, copy)
+        says(take_over(n1.start(), n2), OK)
+        n2.start()
+        wait_diverged(made.nodes)
+        expect(len(archive(n2, "carol")) == 50)
+
+
+@case
+def a_recovery_does_not_stop_a_node_that_has_taken_over():
+    with contextlib.closing(Cluster(2)) as made:
+        n1, n2 = set_up(made).nodes
+        n2.kill()
+        says(take_over(n1, n2), OK)
+        says(recover(n2, "--confirm", DOMAIN), OK)
+        n2.start()
+        wait_diverged([n1])
+        wait_for("finding", lambda: "n1" in findings(n2, "node").get("node.removed", ""), LIMIT_S)
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(close))
