@@ -86,6 +86,11 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	Remove a node permanently. It can join again only with an empty data directory. Refused if
 	the remaining nodes would have no quorum.
 
+*node takeover* _PARTNER_ [--yes]
+	Give this node of a pair full service without a restart. You confirm that _PARTNER_ is off.
+	It joins again by itself when it starts; until then new data has one copy. Refused while it
+	answers, and if this node has handed over its vote.
+
 *node failover* _NAME_, *node fallback* _NAME_
 	Move a node's users to the other node of its group, or let them return. When a node fails,
 	both happen automatically. *node fallback* returns when the node serves clients; the exit
@@ -93,8 +98,9 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 
 *node drain* _NAME_
 	Move the clients off any node, 200 a second, without a presence change. The node keeps its
-	vote and redirects new clients until *node fallback*. Returns when no client is left.
-	Clients that reconnect because they know no other node are served; the exit status is then 4.
+	vote and takes no new clients until *node fallback*. Returns when its sessions have moved, or
+	20 s (*--timeout*) after the last client was disconnected, and names the sessions that remain.
+	The exit status is 4 if clients are still connected.
 
 *node recover* _NAME_
 	After both nodes of a group have failed, stop waiting for the second one.

@@ -41,7 +41,8 @@ Everything that is not in the node file is a cluster setting; see *presencectl*(
 	it gives up. After you confirm with the cluster's domain, the node is a one-node cluster
 	and can be started. *Never start the other nodes with their data*: empty their data
 	directories and join them again, including other survivors. An old node that reaches the
-	recovered one exits with status 3 and does not start again.
+	recovered one exits with status 3 and does not start again. In a pair, try
+	*presencectl node takeover* first.
 
 *--before* _ENTRY_
 	With *--recover-lost-majority*: drop this log entry, which stops every node, and all later
