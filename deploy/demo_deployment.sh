@@ -113,13 +113,13 @@ defaults
     source $(address_of lb)
     option forwardfor
     timeout connect 3s
-    timeout check 2s
+    timeout check 3s
     timeout client 2m
     timeout server 2m
     timeout tunnel 1h
     option redispatch 1
     option httpchk GET /readyz
-    default-server ssl verify required ca-file "$pki/ca.pem" check port 8443 check-ssl inter 1s fastinter 250ms fall 3 rise 1
+    default-server ssl verify required ca-file "$pki/ca.pem" check port 8443 check-ssl inter 3s fastinter 250ms downinter 1s fall 2 rise 1
     default-server on-marked-down shutdown-sessions
 listen login
     bind $(address_of lb):$login_port ssl crt "$pki/lb-bundle.pem"
@@ -132,7 +132,7 @@ listen chat
 $(lb_servers)
 backend quorum
     option httpchk GET /readyz/raft
-    default-server fall 1 rise 3 fastinter 1s
+    default-server inter 2s fastinter 1s fall 1 rise 3
 $(lb_servers)
 CONF
 }
