@@ -94,6 +94,7 @@ void live_session_confirm_marks(struct live_session *l, uint64_t h)
     size_t count = 0;
     for (; count < l->mark_count && l->mark_seqs[count] <= h; count++)
         l->position = MAX(l->position, l->mark_messages[count]);
+    l->pushes.confirmed = roster_mark_received(&l->pushes, h);
     l->mark_count -= count;
     for (size_t i = 0; count > 0 && i < l->mark_count; i++) {
         l->mark_seqs[i] = l->mark_seqs[count + i];
@@ -106,6 +107,7 @@ void live_session_drop_marks(struct live_session *l)
     free(STEAL(l->mark_seqs));
     free(STEAL(l->mark_messages));
     l->mark_count = 0;
+    l->pushes.written = l->pushes.seq = 0;
 }
 
 /* Returns the slot for an event: its existing one, a free one, or that of the oldest event.
@@ -264,6 +266,9 @@ void live_session_pack(const struct live_session *l, const struct presence *left
     m.mark_messages = l->mark_messages;
     m.n_mark_seqs = m.n_mark_messages = l->mark_count;
     m.position = l->position;
+    m.pushes_confirmed = l->pushes.confirmed;
+    m.pushes_written = l->pushes.written;
+    m.pushes_seq = l->pushes.seq;
     uint64_t events[LIVE_SESSION_EVENTS_MAX], seqs[LIVE_SESSION_EVENTS_MAX];
     for (size_t i = 0; i < l->event_count; i++) {
         events[i] = l->events[i].number;
@@ -374,6 +379,7 @@ static void live_session_take_marks(struct live_session *l, const Live__Session 
 void live_session_take(struct live_session *l, const Live__Session *m)
 {
     live_session_take_marks(l, m);
+    l->pushes = (struct roster_mark){m->pushes_confirmed, m->pushes_written, m->pushes_seq};
     l->epoch = m->epoch;
     l->version = m->version;
     l->node_id = m->node_id;

@@ -17,6 +17,7 @@
 #include "node/im/core/packet.h"
 #include "node/im/core/presence.h"
 #include "node/im/session/session.h"
+#include "node/im/stream/roster_mark.h"
 #include "node/im/stream/send_marks.h"
 #include "presenced/live/v1/live.pb-c.h"
 
@@ -58,6 +59,7 @@ struct live_session {
     uint64_t *mark_seqs, *mark_messages;
     size_t mark_count;
     uint64_t position;
+    struct roster_mark pushes;
 };
 
 /* A temporary presence subscription (temporary_presence.h). A mirror has only its expiry. */

@@ -56,6 +56,7 @@ static struct session *binding_session(struct session_request *r, const Store__S
     s->live.last_put = row->claim_index; /* its presence must follow the claim */
     s->live.bound_us = wallclock_us();
     s->live.bound_index = row->claim_index;
+    s->live.pushes.confirmed = row->claim_index;
     s->frontend = r->frontend;
     s->attached_ms = im_worker_now_ms(s->worker);
     s->arg = r->arg;

@@ -223,7 +223,8 @@ static void resumption_taken_over(struct session_request *r)
         feed_follow(w, row->claim_index);
     live_receive_flush_session(&w->live_receive, id);
     const struct live_session *mirror = hashmap_find(&w->copies, id);
-    if (mirror && takeover_check_lacks_presence(row, mirror)) {
+    if (mirror && (takeover_check_lacks_presence(row, mirror) ||
+                   takeover_lacks_changes(r->user, row, mirror))) {
         resumption_end_row(r, row);
         store__session_row__free_unpacked(row, NULL);
         return;

@@ -300,14 +300,34 @@ static bool takeover_change(uint64_t index, const Store__FeedRow *row,
         actor_msg_ask_withdrawal(s, span_text(row->user), index, walk->since_ms);
     if (!span_is(s->live.bare, row->user))
         return true;
-    if (row->kind == STORE__FEED_ROW__KIND__ROSTER && s->live.wants_roster)
+    const bool is_missed = index > s->live.pushes.confirmed;
+    if (row->kind == STORE__FEED_ROW__KIND__ROSTER && s->live.wants_roster && is_missed)
         session_output_roster(s, span_text(row->contact), index);
-    else if (row->kind == STORE__FEED_ROW__KIND__BLOCK)
+    else if (row->kind == STORE__FEED_ROW__KIND__BLOCK && is_missed)
         session_output_block_change(s, row);
     else if (row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION && s->live.is_available &&
              takeover_is_open(s, row))
         session_output_subscription(s, row);
     return true;
+}
+
+/* The log index after which the change feed has all rows. */
+static uint64_t takeover_feed_start(const struct im_worker *w)
+{
+    uint64_t trimmed = 0;
+    (void)read_feed_trimmed(im_view(w->im), &trimmed);
+    return trimmed ? trimmed - 1 : 0;
+}
+
+bool takeover_lacks_changes(const struct user *u, const Store__SessionRow *row,
+                            const struct live_session *copy)
+{
+    const uint64_t known = recent_changes_index(&u->worker->recent, takeover_since(u, copy));
+    const uint64_t received =
+        roster_mark_received(&copy->pushes, read_session_h_of(row, copy->epoch));
+    const uint64_t after = MAX(known, received);
+    return received && (copy->wants_roster || copy->wants_blocks) && u->changed_index > after &&
+           takeover_feed_start(u->worker) > after;
 }
 
 /* Replays roster and block list changes. The client has fetched the state before its bind
@@ -324,7 +344,9 @@ static void takeover_changes(struct session *s, uint64_t bind_index, uint64_t si
         session_teardown_close_later(s, SESSION_END_OVERFLOW);
     if (s->user->changed_index <= after)
         return;
-    if (read_feed(im_view(w->im), after, takeover_change, &walk) < 0)
+    const uint64_t start = takeover_feed_start(w);
+    const uint64_t from = start <= after ? after : MAX(start, s->live.pushes.confirmed);
+    if (read_feed(im_view(w->im), from, takeover_change, &walk) < 0)
         log_error("im: changes of a roster cannot be read", LOG_SPAN("user", s->live.bare));
 }
 

@@ -4,7 +4,8 @@
  *
  * The client first gets the messages that it never received, each exactly once. Then come the
  * changes that it may have missed: roster, block list, presence and, once its interests are
- * known, PEP events. Duplicates of these are harmless.
+ * known, PEP events. These can be duplicates, but pushes that the client is known to have are
+ * not repeated (roster_mark.h).
  *
  * Threads: the user's worker. */
 #pragma once
@@ -48,6 +49,10 @@ void takeover_merge_marks(struct live_session *copy, Store__SessionRow *row,
 void takeover_catch_up(struct session *s, const Store__SessionRow *row,
                        const struct takeover_sent *sent, uint64_t since_ms);
 
+/* Whether the client may lack a change of its roster or block list that the feed no longer has.
+ * It must then log in again. row: the session row after the claim. */
+bool takeover_lacks_changes(const struct user *u, const Store__SessionRow *row,
+                            const struct live_session *copy);
 /* The time from which the client of a mirrored session may have missed updates. */
 uint64_t takeover_since(const struct user *u, const struct live_session *copy);
 

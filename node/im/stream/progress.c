@@ -184,6 +184,8 @@ static void progress_mirrored_due(struct wheel_timer *t, void *arg)
 /* Moves the session's pending updates into part. Returns false if there are none. */
 static bool progress_take(struct session *s, struct progress_part *part)
 {
+    if (roster_mark_is_behind(s) && roster_mark_advance(s))
+        live_send_update(s, 0, NULL);
     const bool has_client_h = s->outbound.has_acks && s->outbound.acked_seq > s->acked_stored;
     const bool is_resumable = s->is_resumable && !s->is_resumable_stored;
     const size_t held_count = progress_hold_rows(s);

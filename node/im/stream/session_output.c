@@ -253,6 +253,10 @@ static void session_output_write(struct session *s, struct outbound_queue_item *
     s->frontend->write(s->arg, item->seq, span_of(item->wire, item->wire_size));
     if (item->origin && s->frontend && s->frontend->request_ack)
         s->frontend->request_ack(s->arg);
+    if ((item->contact || item->change) && s->is_resumable) {
+        s->push_seq = item->seq;
+        progress_touch(s); /* advances the roster mark */
+    }
     early_delivery_written(s, item);
     if (item->event_number)
         pep_notify_written(s, item->event_number, item->seq);

@@ -529,10 +529,12 @@ void live_send_all_sessions(struct im_worker *w, uint64_t to, uint64_t orphans_s
 {
     void *value = NULL;
     for (size_t position = 0; hashmap_next(&w->sessions, &position, NULL, &value);) {
-        const struct session *s = value;
+        struct session *s = value;
         struct strbuf note = {0};
         if (to == 0)
             break;
+        if (!roster_mark_is_behind(s)) /* otherwise all nodes will get it */
+            (void)roster_mark_advance(s);
         live_send_statuses(w, to, &s->live, 0);
         live_session_pack(&s->live, NULL, live_send_after(s), &note);
         (void)live_send_add(w, to, false, &note);
