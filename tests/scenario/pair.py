@@ -323,6 +323,40 @@ def a_crash_costs_no_room():
         wire.leave()
 
 
+@case
+def users_of_a_lost_node_appear_offline():
+    """Also in rooms and by directed presence. They return if the node was only paused."""
+    made = pair()
+    lost, survivor = made.nodes
+    name, _, stranger = users(made, "alice", "bob", "carol")
+    survivor.ctl("setting", "set", "xmpp.resume_window", "30s")
+    room = f"{name}@conference.{DOMAIN}"
+    alice, carol = managed(survivor, name, "a"), managed(lost, stranger, "c")
+    alice.send(f"<presence to='{room}/alice'/>")
+    sees(alice, f"{room}/alice")
+    carol.send(f"<presence to='{room}/carol'/><presence to='{alice.jid}'/>")
+
+    def shows_carol(kind):
+        missing = {carol.jid, f"{room}/carol"}
+        while missing:
+            seen = alice.until(lambda e: e.get("from") in missing, LIMIT_S)
+            expect(seen.get("type") == kind, show(seen))
+            missing.remove(seen.get("from"))
+
+    shows_carol(None)
+    lost.process.send_signal(signal.SIGSTOP)
+    shows_carol("unavailable")
+    lost.process.send_signal(signal.SIGCONT)
+    shows_carol(None)
+    made.wait_well()
+    lost.kill()
+    shows_carol("unavailable")
+    heal(made, survivor)
+    wait_for("end of her session", lambda: stranger not in lost.ctl("session", "list").stdout, 15)
+    survivor.ctl("setting", "set", "xmpp.resume_window", "5m")
+    alice.leave()
+
+
 def send_without_a_quorum(made, names, count):
     """Alice's messages, acknowledged by the first node while the second is paused."""
     owner, other = made.nodes

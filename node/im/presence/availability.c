@@ -291,8 +291,10 @@ static void availability_show(struct user *u, struct live_session *l, uint64_t n
 
 void availability_suspend(struct user *u, struct live_session *l, bool is_suspended)
 {
-    if (!l->shown || l->is_suspended == is_suspended)
+    if (!l->shown) {
+        l->is_suspended = is_suspended;
         return;
+    }
     if (!is_suspended) {
         availability_show(u, l, 0, presence_ref(l->shown), NULL);
         return;

@@ -367,6 +367,17 @@ void occupancy_notify_status(const struct im_worker *w, const struct occupancy_r
     occupancy_send_all(w, room, feed, NULL);
 }
 
+void occupancy_notify_absent(const struct im_worker *w, const struct occupancy_room *room,
+                             const Store__RoomOccupantRow *row)
+{
+    struct occupancy_current presence;
+    const Store__FeedRow *feed = occupancy_presence(room, row, &presence);
+    presence.event.cause = STORE__ROOM_EVENT__CAUSE__ENDED;
+    presence.occupant.role = STORE__ROOM_ROLE__ROLE_NONE;
+    presence.occupant.body = (ProtobufCBinaryData){0};
+    occupancy_send_all(w, room, feed, NULL);
+}
+
 /* ---- Occupants -------------------------------------------------------------------------- */
 
 /* One of several sessions that share a nick has left it: sends the occupants the presence of a

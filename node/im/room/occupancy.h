@@ -71,9 +71,11 @@ void occupancy_set_left(struct session *s, struct span room, bool has_left);
  * the others more than once. */
 void occupancy_each_shown(const struct occupancy *at, read_room_occupant_fn each, void *arg);
 
-/* Sends the local occupants a status from room_status.h. */
+/* Sends the local occupants a status, or an absence, from room_status.h. */
 void occupancy_notify_status(const struct im_worker *w, const struct occupancy_room *room,
                              const Store__RoomOccupantRow *row, struct span body);
+void occupancy_notify_absent(const struct im_worker *w, const struct occupancy_room *room,
+                             const Store__RoomOccupantRow *row);
 /* Sends an occupant an event about itself or another occupant. row: ROOM_OCCUPANT or another
  * room row of the feed. */
 void occupancy_notify(const struct occupancy *at, const Store__FeedRow *row);

@@ -31,7 +31,8 @@ static struct span room_status_bytes(ProtobufCBinaryData bytes)
 
 /* ---- Delivery --------------------------------------------------------------------------- */
 
-/* p: the note's chat state, or its status as PACKET_AVAILABLE. */
+/* p: the note's chat state, its status as PACKET_AVAILABLE, or its absence as
+ * PACKET_UNAVAILABLE. */
 static void room_status_fan_out(struct im_worker *w, const Live__RoomStatus *note,
                                 uint64_t after, struct packet *p)
 {
@@ -77,6 +78,10 @@ void room_status_deliver(struct im_worker *w, const struct actor_msg *msg)
         occupancy_notify_status(w, room, row, fields.body);
         return;
     }
+    if (fields.kind == PACKET_UNAVAILABLE) {
+        occupancy_notify_absent(w, room, row);
+        return;
+    }
     /* A node that lags for too long lacks the messages that come before the chat state. */
     if (row->role < STORE__ROOM_ROLE__ROLE_PARTICIPANT || row->is_hidden ||
         msg->after_index > w->feed.position || room_status_is_overtaken(w, msg, room))
@@ -104,6 +109,41 @@ static bool room_status_keep(struct im_worker *w, struct span id, struct room_ta
         room_status_fan_out(w, &note, e.after, p);
     packet_unref(p);
     return is_new;
+}
+
+static bool room_status_has_other_session(const struct user *u, const struct live_session *l,
+                                          struct span room, const char *nick)
+{
+    for (const struct live_session *other = u->live_sessions; other; other = other->next) {
+        READ_OWNED Store__RoomOccupantRow *row = NULL;
+        if (other != l && !other->is_suspended &&
+            read_room_occupant(im_view(u->worker->im), room,
+                               span_of(other->id, SESSION_ID_SIZE), &row) == 1 &&
+            strcmp(row->nick, nick) == 0)
+            return true;
+    }
+    return false;
+}
+
+void room_status_set_absent(struct user *u, const struct live_session *l, bool is_absent)
+{
+    struct im_worker *w = u->worker;
+    const struct span id = span_of(l->id, SESSION_ID_SIZE);
+    const Live__RoomStatus note =
+        room_table_note(id, &(struct room_table_entry){.epoch = l->epoch, .n = UINT64_MAX});
+    READ_EACH (read_room_entered, it, im_view(w->im), id, NULL) {
+        READ_OWNED Store__RoomOccupantRow *row = NULL;
+        if (read_room_occupant(im_view(w->im), it.room, id, &row) < 1 ||
+            room_status_has_other_session(u, l, it.room, row->nick))
+            continue;
+        const struct room_table_entry *e = room_table_find(&w->statuses, it.room, row);
+        struct packet *p = packet_new(
+            &(struct packet){.kind = is_absent ? PACKET_UNAVAILABLE : PACKET_AVAILABLE,
+                             .room = it.room,
+                             .body = e ? e->body : room_status_bytes(row->body)});
+        room_status_fan_out(w, &note, row->changed, p);
+        packet_unref(p);
+    }
 }
 
 /* ---- Storing a status for remote occupants ----------------------------------------------- */

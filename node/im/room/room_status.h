@@ -23,7 +23,9 @@
 struct actor_msg;
 struct im_worker;
 struct packet;
+struct live_session;
 struct session;
+struct user;
 
 enum { ROOM_STATUS_SIZE_MAX = 8192 }; /* payload bytes; a larger one goes through the log */
 
@@ -44,3 +46,7 @@ void room_status_deliver(struct im_worker *w, const struct actor_msg *msg);
 /* Call when a call or meeting begins or ends, or the store's row of an occupant changes.
  * room: SPAN_NONE for all rooms of the session. */
 void room_status_refresh(struct session *s, struct span room);
+
+/* Shows this node's occupants that a session has left its rooms, although the log still has it
+ * there; or that it is back. A nick stays if another session of the user has it. */
+void room_status_set_absent(struct user *u, const struct live_session *l, bool is_absent);

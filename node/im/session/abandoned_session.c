@@ -15,6 +15,7 @@
 #include "node/im/message/delivery.h"
 #include "node/im/message/inbox.h"
 #include "node/im/presence/availability.h"
+#include "node/im/room/room_status.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/session/takeover.h"
 #include "node/im/session/takeover_check.h"
@@ -193,6 +194,8 @@ static void abandoned_end_local(struct session *s, uint32_t client_h)
     if (!s->awaits_ack &&
         (is_provisional || (takeover_check_is_in_pair(s->worker) && !s->may_have_moved)))
         (void)session_acked(s, client_h);
+    if (s->worker->outage.is_on)
+        room_status_set_absent(s->user, &s->live, true);
     availability_gone(s->user, &s->live);
     live_send_update(s, 0, NULL);
     s->is_fenced = s->is_fenced || !is_provisional;
@@ -211,6 +214,10 @@ void abandoned_session_end(struct user *u, struct span id, uint32_t client_h)
     if (s)
         abandoned_end_local(s, client_h);
     const struct live_session *mirror = hashmap_find(&w->copies, id);
-    if (mirror && span_equal(mirror->bare, user_name(u)))
-        session_mirror_over(w, id, false);
+    if (!mirror || !span_equal(mirror->bare, user_name(u)))
+        return;
+    if (w->outage.is_on && !mirror->is_suspended)
+        room_status_set_absent(u, mirror, true);
+
+    session_mirror_over(w, id, false);
 }

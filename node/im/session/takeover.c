@@ -19,6 +19,7 @@
 #include "node/im/session/session_teardown.h"
 #include "node/im/session/takeover_check.h"
 #include "node/im/stream/session_output.h"
+#include "node/im/sync/suspension.h"
 #include "replication/read/read.h"
 #include "replication/read/read_feed.h"
 #include "replication/read/read_room.h"
@@ -357,7 +358,7 @@ void takeover_catch_up(struct session *s, const Store__SessionRow *row,
 {
     const uint64_t changes_after = recent_changes_index(&s->worker->recent, since_ms);
     takeover_messages(s, row, sent, changes_after);
-    availability_suspend(s->user, &s->live, false);
+    suspension_set(s->user, &s->live, false);
     takeover_changes(s, row->bind_index, since_ms);
     room_catchup_changes(s, changes_after);
     room_status_refresh(s, SPAN_NONE);

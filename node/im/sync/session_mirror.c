@@ -25,14 +25,11 @@
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/feed.h"
+#include "node/im/sync/suspension.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-enum {
-    SESSION_MIRROR_SUCCESSOR_MS = 2 * LIVE_SESSION_SUCCESSOR_MS,
-    /* After the loss of a node. Noticing that takes up to 8 s, and the next sweep 2 s. */
-    SESSION_MIRROR_SUSPEND_MS = 40000,
-};
+enum { SESSION_MIRROR_SUCCESSOR_MS = 2 * LIVE_SESSION_SUCCESSOR_MS };
 
 static struct span session_mirror_id(const struct live_session *l)
 {
@@ -272,6 +269,8 @@ static void session_mirror_update(struct im_worker *w, const Live__Note *note)
     if (l->has_client && !m->has_client)
         l->lost_ms = im_worker_now_ms(w);
     live_session_take(l, m);
+    if (l->is_suspended && im_worker_has_peer(w, l->node_id, l->node_epoch))
+        suspension_set(user_find(w, l->bare), l, false);
     for (size_t i = 0; i < m->n_directed; i++)
         live_session_direct(l, span_text(m->directed[i]), true);
     if (m->presence_n < l->presence_n)
@@ -501,7 +500,7 @@ static bool session_mirror_is_over(const struct im_worker *w, const struct live_
     READ_OWNED Store__SessionRow *row = NULL;
     if (l->is_replaced)
         return im_worker_now_ms(w) - l->changed_ms > SESSION_MIRROR_SUCCESSOR_MS;
-    if (l->epoch == 0 || w->outage.is_total) { /* no log entry will end it */
+    if (l->epoch == 0) { /* no log entry will end it */
         const uint64_t lost_ms = im_worker_peer_lost_ms(w, l->node_id, l->node_epoch);
         return lost_ms && im_worker_now_ms(w) - lost_ms > w->settings.resume_window_ms;
     }
@@ -521,18 +520,6 @@ static void session_mirror_sweep_successor(struct im_worker *w, struct live_sess
         inbox_spread_addressed(user_find(w, l->bare));
     }
     session_mirror_watch(w, l);
-}
-
-/* The mirror stays, because its node may only be cut off, or the quorum may return in time for
- * a resumption. */
-static void session_mirror_sweep_lost(struct im_worker *w, struct live_session *l)
-{
-    const uint64_t lost_ms = im_worker_peer_lost_ms(w, l->node_id, l->node_epoch);
-    const bool may_resume = l->epoch && l->has_marks && !w->outage.is_lasting;
-    if (l->is_suspended ? im_worker_has_peer(w, l->node_id, l->node_epoch)
-                        : !may_resume && lost_ms &&
-                              im_worker_now_ms(w) - lost_ms >= SESSION_MIRROR_SUSPEND_MS)
-        availability_suspend(user_find(w, l->bare), l, !l->is_suspended);
 }
 
 /* Whether the sessions of a lost node may still be there. */
@@ -555,13 +542,13 @@ void session_mirror_sweep(struct im_worker *w, bool is_log_skipped)
     w->has_expiring_mirrors = false;
     const size_t count = hashmap_count(&w->copies);
     struct live_session **over = (struct live_session **)mem_zeroed(count + 1, sizeof(void *));
-    size_t over_count = 0;
+    size_t over_count = 0, ended_count = 0;
     void *value = NULL;
     for (size_t position = 0; hashmap_next(&w->copies, &position, NULL, &value);)
         if (session_mirror_is_over(w, value, is_log_skipped)) {
             over[over_count++] = value;
         } else {
-            session_mirror_sweep_lost(w, value);
+            suspension_sweep(w, value, &ended_count);
             session_mirror_sweep_successor(w, value);
         }
     for (size_t i = 0; i < over_count; i++)

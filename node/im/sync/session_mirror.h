@@ -43,8 +43,8 @@ struct live_session *session_mirror_take(struct im_worker *w, struct span sessio
 void session_mirror_drop(struct im_worker *w, struct live_session *l);
 
 /* Periodic cleanup. Ends replaced mirrors whose successor never reported and, if log entries
- * were skipped, sessions that those entries may have ended. A lost node's sessions that cannot
- * resume appear offline after 40 s, until the node returns or they resume after all. */
+ * were skipped, sessions that those entries may have ended. Suspends a lost node's sessions
+ * (suspension.h). */
 void session_mirror_sweep(struct im_worker *w, bool is_log_skipped);
 
 /* Call at worker shutdown. */
