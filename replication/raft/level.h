@@ -67,6 +67,7 @@ enum {
     LEVEL_S3_BACKUPS = 3,
     LEVEL_PGFEED_HOST_LISTS = 3,
 
-    LEVEL_KEPT_ROOMS = 4, /* a temporary room outlasts a failed resumption */
-    LEVEL_PAIR = 4,       /* the handover of a vote, and the takeover */
+    LEVEL_SPOOLED_TIMES = 4, /* archives find spooled messages under their own time */
+    LEVEL_KEPT_ROOMS = 4,    /* a temporary room outlasts a failed resumption */
+    LEVEL_PAIR = 4,          /* the handover of a vote, and the takeover */
 };

@@ -8,6 +8,7 @@
 #include "replication/read/read_address.h"
 #include "replication/read/read_history.h"
 #include "replication/read/read_room.h"
+#include "replication/read/read_spool.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
@@ -36,6 +37,7 @@ struct archive_range {
     struct archive_at first, end; /* placed rows: first <= row < end */
     struct archive_part *parts;   /* several if the user or the contact was renamed */
     size_t part_count;
+    bool has_spooled; /* the live rows include some that are outside the times of the query */
 };
 
 /* ---- Scanning live or placed rows ----------------------------------------------------------
@@ -344,6 +346,30 @@ static int archive_bound_placed(struct archive_range *r, uint64_t start_us, uint
     return rc;
 }
 
+/* Narrows the live rows to a period. It is extended to the commit of its spooled messages. */
+static int archive_bound_times(struct archive_range *r, uint64_t start_us, uint64_t end_us)
+{
+    const struct read_archive_query *q = r->query;
+    uint64_t stamp_us = 0, index = 0, first_us = 0, last_us = end_us;
+    int rc = q->start_us ? read_spool_committed_by(r->view, q->start_us, &first_us) : 0;
+
+    if (rc == 0 && end_us < UINT64_MAX)
+        rc = read_spool_committed_by(r->view, end_us, &last_us);
+    r->has_spooled = first_us > q->start_us || last_us > end_us;
+    last_us = q->before_us ? MIN(last_us, q->before_us) : last_us;
+    /* Starting from the last existing row shortens the binary search. */
+    if (rc == 0)
+        rc = archive_edge(r, true, &index, &stamp_us);
+    r->high = index;
+    if (rc == 1 && start_us > 0)
+        rc = archive_bisect(r, start_us, &r->low);
+    if (rc >= 0 && r->high > 0 && last_us <= stamp_us) {
+        rc = archive_bisect(r, last_us, &index);
+        r->high = index - 1; /* index >= low >= 1 */
+    }
+    return MIN(rc, 0);
+}
+
 /* Converts the bounds of a query to ranges of keys. */
 static int archive_bound(struct archive_range *r, struct arena *arena)
 {
@@ -352,7 +378,6 @@ static int archive_bound(struct archive_range *r, struct arena *arena)
     const uint64_t end_us =
         MIN(q->end_us && q->end_us < UINT64_MAX ? q->end_us + 1 : UINT64_MAX,
             q->before_us ? q->before_us : UINT64_MAX);
-    uint64_t stamp_us = 0, index = 0;
 
     if (q->after == UINT64_MAX)
         return 0;
@@ -363,18 +388,7 @@ static int archive_bound(struct archive_range *r, struct arena *arena)
         return rc;
     r->low = q->after_us ? 1 : q->after + 1;
     r->high = q->before && !q->before_us ? q->before - 1 : UINT64_MAX - 1;
-    if (start_us == 0 && end_us == UINT64_MAX)
-        return 0;
-    /* Starting from the last existing row shortens the binary search. */
-    rc = archive_edge(r, true, &index, &stamp_us);
-    r->high = index;
-    if (rc == 1 && start_us > 0)
-        rc = archive_bisect(r, start_us, &r->low);
-    if (rc >= 0 && r->high > 0 && end_us <= stamp_us) {
-        rc = archive_bisect(r, end_us, &index);
-        r->high = index - 1; /* index >= low >= 1 */
-    }
-    return MIN(rc, 0);
+    return start_us == 0 && end_us == UINT64_MAX ? 0 : archive_bound_times(r, start_us, end_us);
 }
 
 static struct archive_range archive_range_of(const struct statedb_view *view, struct span user,
@@ -397,7 +411,7 @@ static struct span archive_bare(const char *address)
 }
 
 /* Fills in a message's row from the user's point of view. Returns false if the query has a full
- * JID that does not match. */
+ * JID or times that do not match. */
 static bool archive_describe(const struct archive_range *r, uint64_t index,
                              const Store__MessageRow *m, struct read_archive_row *ret_row)
 {
@@ -410,6 +424,9 @@ static bool archive_describe(const struct archive_range *r, uint64_t index,
                                          .placed_us = read_history_placed_us(m),
                                          .is_sent = is_sent,
                                          .message = m};
+    if (r->has_spooled && (m->stamp_us < r->query->start_us ||
+                           (r->query->end_us && m->stamp_us > r->query->end_us)))
+        return false;
     if (span_is_none(with) || with.size == r->with.size)
         return true;
     return span_is(with, is_sent ? m->to : m->from) || /* to oneself: either JID may match */
@@ -579,7 +596,7 @@ int read_archive_count(const struct statedb_view *view, struct span user,
     *ret_count = 0;
     if (rc < 0 || most == 0)
         return rc;
-    if (span_is_none(query->with) || query->with.size == r.with.size) {
+    if (!r.has_spooled && (span_is_none(query->with) || query->with.size == r.with.size)) {
         rc = archive_count_keys(&r, false, most, ret_count);
         return rc < 0 ? rc : archive_count_keys(&r, true, most, ret_count);
     }

@@ -5,6 +5,8 @@
  * archive's. Placed rows (read_history.h) are merged in by time, and come first on a tie. A
  * room's archive is under its name and excludes earlier rooms of that name.
  *
+ * A spooled message has its place by its commit, but start_us and end_us apply to its own time.
+ *
  * Threads: any. */
 #pragma once
 

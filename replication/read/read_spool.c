@@ -24,6 +24,30 @@ int read_spool_committed(const struct statedb_view *view, uint64_t node_id,
     return rc < 0 ? rc : 0;
 }
 
+enum { READ_SPOOL_MINUTE_US = 60 * 1000 * 1000 };
+
+void read_spool_minute_key(struct strbuf *key, uint32_t group, uint64_t committed_us)
+{
+    keyspace_spool(key, group, 0); /* no node has this ID */
+    strbuf_add_u64be(key, committed_us / READ_SPOOL_MINUTE_US);
+}
+
+int read_spool_committed_by(const struct statedb_view *view, uint64_t us, uint64_t *ret_us)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    int rc = 0;
+
+    *ret_us = us;
+    read_spool_minute_key(&key, KEYSPACE_GROUP, us);
+    CLEANUP(read_cursor_done)
+    struct read_cursor c =
+        read_cursor_from(view, KEYSPACE_CLUSTER, &key, key.size - sizeof(us), &rc);
+    while (read_cursor_next(&c))
+        if (keyspace_tail_u64(c.value, sizeof(us)) < us)
+            *ret_us = (keyspace_tail_u64(c.key, sizeof(us)) + 1) * READ_SPOOL_MINUTE_US;
+    return rc;
+}
+
 uint32_t read_spool_origin_hash(const Store__MessagePut *put)
 {
     return crc32c_add(0, span_text(put->origin_id)) | 1;

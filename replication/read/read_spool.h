@@ -10,6 +10,7 @@
 #include "presenced/store/v1/store.pb-c.h"
 
 struct statedb_view;
+struct strbuf;
 
 enum {
     READ_SPOOL_NEAR = 256, /* rows searched on each side of Spooled.applied_index */
@@ -34,3 +35,11 @@ uint32_t read_spool_body_hash(struct span body);
  * and the log index, 0, or an error. */
 int read_spool_original(const struct statedb_view *view, const Store__MessagePut *put,
                         size_t before_max, size_t after_max, uint64_t *ret_index);
+
+/* A spooled message has the time at which it was accepted, but archives are ordered by the time
+ * of the commit. For each minute in which such messages were committed, a row of the cluster
+ * has the earliest of their times. This sets the key of that row. */
+void read_spool_minute_key(struct strbuf *key, uint32_t group, uint64_t committed_us);
+/* Sets *ret_us to a time before which all messages older than `us` were committed. That is
+ * `us`, unless some were spooled. Returns 0 or an error. */
+int read_spool_committed_by(const struct statedb_view *view, uint64_t us, uint64_t *ret_us);

@@ -58,6 +58,17 @@ static uint64_t spooled_original(struct apply *a, const Store__MessagePut *c,
     return index;
 }
 
+/* See read_spool_minute_key(). */
+static void spooled_note_time(struct apply *a, uint64_t accepted_us)
+{
+    if (accepted_us >= a->stamp_us || !apply_has_level(a, LEVEL_SPOOLED_TIMES))
+        return;
+    read_spool_minute_key(&a->key, a->group, a->stamp_us);
+    const uint64_t earliest_us = apply_get_number(a, KEYSPACE_CLUSTER);
+    if (earliest_us == 0 || accepted_us < earliest_us)
+        apply_put_number(a, KEYSPACE_CLUSTER, accepted_us);
+}
+
 /* Gives the stored original the time at which the message was spooled, if that is earlier. */
 static void spooled_backdate(struct apply *a, uint64_t index, uint64_t accepted_us)
 {
@@ -67,6 +78,7 @@ static void spooled_backdate(struct apply *a, uint64_t index, uint64_t accepted_
     if (m && accepted_us < m->stamp_us) {
         m->stamp_us = accepted_us;
         apply_put(a, KEYSPACE_MESSAGES, &m->base);
+        spooled_note_time(a, accepted_us);
     }
 }
 
@@ -162,6 +174,7 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
     else
         apply_message_store(a, c);
     a->origin_hash = 0;
+    spooled_note_time(a, spooled->accepted_us);
     if (spooled->may_be_resent && !gone.sender && apply_has_level(a, LEVEL_SPOOLED_IDS))
         apply_dedupe_remember_resent(a, c);
     if (spooled->is_delivered)

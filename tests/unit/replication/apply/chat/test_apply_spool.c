@@ -91,6 +91,29 @@ static void each_sequence_number_is_stored_once_and_in_order(void **state)
     store__message_row__free_unpacked(row, NULL);
 }
 
+static void a_query_by_date_uses_the_time_of_acceptance(void **state)
+{
+    static const struct {
+        struct read_archive_query query;
+        uint64_t count;
+    } rows[] = {
+        {{.start_us = 1, .end_us = 1}, 2},    {{.end_us = 1000}, 2}, {{.start_us = 2}, 1},
+        {{.start_us = 2, .end_us = 1000}, 0}, {{.start_us = 1}, 3},
+    };
+    struct store *s = *state;
+
+    put_spooled(s, 'x', STORE_BOB, (Store__Spooled){.sequence = 1});
+    store_message(s, (struct store_message){.from = STORE_ALICE "/a", .to = STORE_BOB});
+    s->stamp_us += UINT64_C(3600) * 1000 * 1000;
+    put_spooled(s, 'x', STORE_BOB, (Store__Spooled){.sequence = 2, .previous = 1, .n = 2});
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        uint64_t count = 0;
+        assert_int_equal(
+            read_archive_count(store_view(s), SPAN(STORE_BOB), &rows[i].query, 9, &count), 0);
+        assert_int_equal(count, rows[i].count);
+    }
+}
+
 static void a_delivered_message_is_only_archived(void **state)
 {
     struct store *s = *state;
@@ -427,6 +450,7 @@ int main(void)
         CASE(a_transient_message_is_recognized_among_stored_ones),
         CASE(no_resent_message_passes_after_too_many_spooled_ones),
         CASE(a_resent_message_is_spooled_by_the_new_node),
+        CASE(a_query_by_date_uses_the_time_of_acceptance),
         CASE(a_refusal_is_returned_to_the_sender),
         CASE(a_successor_of_the_recipient_gets_nothing),
         CASE(a_successor_of_the_sender_gets_nothing),
