@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The counts and pushes with which a session continues on another node. */
+#include "node/im/core/im_worker.h"
+#include "node/im/core/user.h"
+#include "replication/read/read_feed.h"
+#include "tests/support/imcluster.h"
+
+static const struct live_session *bobs_mirror(struct test *t)
+{
+    return hashmap_find(&im_worker_of(t->c.nodes[N3].im, SPAN(BOB))->copies,
+                        span_of(t->b.id, SESSION_ID_SIZE));
+}
+
+static void bind_bob(struct test *t)
+{
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imclient_bind(&t->b, &t->c.nodes[N2], "bob", "y");
+    session_enable_acks(t->b.session, true);
+    session_want_roster(t->b.session);
+    IMWORLD_UNTIL(t->a.w, bobs_mirror(t) && bobs_mirror(t)->wants_roster);
+}
+
+static void move_bob(struct test *t, uint64_t h)
+{
+    imcluster_kill(&t->c, N2);
+    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, (uint32_t)h);
+}
+
+static void h_covers_a_message_behind_an_unconfirmed_status(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    IMWORLD_UNTIL(t->a.w, t->b.safe == 1);
+    t->c.is_deaf[N1][N2] = t->c.is_deaf[N3][N2] = true;
+    imclient_show(&t->b, PRESENCE_AVAILABLE, 1, NULL);
+    imclient_say(&t->b, BOB, "stored");
+    assert_int_equal(t->b.session->inbound.flight_count, 0);
+    imclient_await(&t->b, "M " BOB "/y stored");
+    move_bob(t, 0);
+    assert_int_equal(t->b2.resumed_h, 3);
+    imclient_say(&t->b2, ALICE, "new");
+    imclient_await(&t->a, "M " BOB "/y new");
+}
+
+/* The message is stored while no loop runs, so it has not waited for the presence. */
+static void store_behind_initial_presence(struct test *t)
+{
+    bind_bob(t);
+    imclient_show(&t->b, PRESENCE_AVAILABLE, 0, NULL);
+    imclient_say(&t->b, BOB, "stored");
+    imclient_await_stored(&t->b);
+}
+
+static void h_covers_a_message_behind_the_initial_presence(void **state)
+{
+    struct test *t = *state;
+    store_behind_initial_presence(t);
+    live_send_flush(&t->b.session->worker->live_send);
+    move_bob(t, 0);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+    assert_int_equal(t->b2.resumed_h, 2);
+}
+
+static void a_session_does_not_resume_without_its_initial_presence(void **state)
+{
+    struct test *t = *state;
+    store_behind_initial_presence(t);
+    move_bob(t, 0);
+    assert_int_equal(t->b2.resumed, SESSION_RESUME_FAILED);
+    assert_int_equal(t->b2.resumed_h, 2);
+}
+
+static void check_roster_push(struct test *t, uint64_t h, unsigned times)
+{
+    bind_bob(t);
+    imworld_subscribe(t->a.w, BOB, CAROL, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK);
+    IMWORLD_UNTIL(t->a.w, bobs_mirror(t)->pushes.seq == 1);
+    move_bob(t, h);
+    imclient_say(&t->a, BOB "/y", "last");
+    imclient_await(&t->b2, "M " ALICE "/x last");
+    assert_int_equal(imclient_times(&t->b2, "R " CAROL " none asked"), times);
+}
+
+static void a_counted_roster_push_is_not_repeated(void **state)
+{
+    check_roster_push(*state, 1, 0);
+}
+
+static void a_lost_roster_push_is_repeated(void **state)
+{
+    check_roster_push(*state, 0, 1);
+}
+
+/* Commits entries until the feed no longer has those that are applied now. */
+static void trim_feed(struct imworld *w)
+{
+    const uint64_t applied = replica_applied(w->replica);
+    Store__Progress nothing = STORE__PROGRESS__INIT;
+    for (uint64_t trimmed = 0; trimmed <= applied;) {
+        for (int i = 0; i < 1000; i++)
+            imworld_propose(w, STORE_COMMAND(PROGRESS, progress, &nothing));
+        IMWORLD_UNTIL(w, w->open_count == 0);
+        assert_int_equal(read_feed_trimmed(im_view(w->im), &trimmed), 0);
+    }
+}
+
+/* Bob's mirror is as old as his login. Carol's is sent again, as to a node that has started. */
+static void no_roster_change_is_missed_after_a_trim(void **state)
+{
+    struct test *t = *state;
+    bind_bob(t);
+    imcluster_sign_in(&t->c, &t->carol, N2, "carol", "z");
+    session_want_roster(t->carol.session);
+    trim_feed(t->a.w);
+    for (int i = 0; i < IMWORLD_WORKERS; i++)
+        t->c.nodes[N3].im->workers[i]->recent.place_count = 0;
+    struct im_worker *owner = t->carol.session->worker;
+    assert_true(roster_mark_advance(t->carol.session));
+    live_send_update(t->carol.session, 0, NULL);
+    live_send_flush(&owner->live_send);
+    imcluster_kill(&t->c, N2);
+    imworld_befriend(t->a.w, BOB, CAROL);
+    imclient_resume(&t->carol2, &t->c.nodes[N3], &t->carol, 0);
+    imclient_await(&t->carol2, "R " BOB " both");
+    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, 0);
+    assert_int_equal(t->b2.resumed, SESSION_RESUME_FAILED);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(h_covers_a_message_behind_an_unconfirmed_status,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(h_covers_a_message_behind_the_initial_presence,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_session_does_not_resume_without_its_initial_presence,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_counted_roster_push_is_not_repeated, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_lost_roster_push_is_repeated, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(no_roster_change_is_missed_after_a_trim,
+                                        imcluster_setup, imcluster_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
