@@ -17,7 +17,6 @@
 #include "node/im/room/room_catchup.h"
 #include "node/im/room/room_status.h"
 #include "node/im/session/session_teardown.h"
-#include "node/im/session/takeover_check.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/suspension.h"
 #include "replication/read/read.h"
@@ -47,7 +46,8 @@ struct session *takeover_session(struct user *u, struct live_session *copy,
     s->live.node_epoch = row->node_epoch;
     if (row->claim_index > s->live.last_put)
         s->live.last_put = row->claim_index;
-    inbound_seq_restore(&s->inbound, takeover_check_safe(row, &s->live), row->durable_n);
+    const uint64_t stored = MAX(row->safe, row->durable_n); /* see takeover_check.h */
+    inbound_seq_restore(&s->inbound, MAX(s->live.safe, stored), row->durable_n);
     outbound_queue_restore(&s->outbound, row->client_h);
     s->safe_stored = s->safe_applied = row->safe;
     s->acked_stored = row->client_h;
@@ -327,6 +327,8 @@ bool takeover_lacks_changes(const struct user *u, const Store__SessionRow *row,
     const uint64_t received =
         roster_mark_received(&copy->pushes, read_session_h_of(row, copy->epoch));
     const uint64_t after = MAX(known, received);
+    if (copy->group_index && takeover_feed_start(u->worker) >= copy->group_index)
+        return true;
     return received && (copy->wants_roster || copy->wants_blocks) && u->changed_index > after &&
            takeover_feed_start(u->worker) > after;
 }

@@ -34,12 +34,6 @@ bool takeover_check_is_count_lost(const struct im_worker *w, const Store__Sessio
            (copy->epoch < row->epoch || copy->has_client);
 }
 
-uint64_t takeover_check_safe(const Store__SessionRow *row, const struct live_session *copy)
-{
-    const uint64_t safe = MAX(row->safe, copy->safe);
-    return copy->presence_n > row->safe ? MAX(safe, row->durable_n) : safe;
-}
-
 bool takeover_check_lacks_presence(const Store__SessionRow *row,
                                    const struct live_session *copy)
 {

@@ -29,6 +29,5 @@ bool takeover_check_is_count_lost(const struct im_worker *w, const Store__Sessio
 /* Durable stanzas do not wait for the initial presence (inbound_seq.h), so the row's safe count
  * can be below a stored stanza. If the mirror has that presence, all stored stanzas are safe.
  * If it lacks the presence, no count is right. */
-uint64_t takeover_check_safe(const Store__SessionRow *row, const struct live_session *copy);
 bool takeover_check_lacks_presence(const Store__SessionRow *row,
                                    const struct live_session *copy);

@@ -167,9 +167,8 @@ static void takeover_ends_a_session_whose_pushes_are_too_old(void **state)
     IMWORLD_UNTIL(next, mirrored_index(next, &t->b) > 0);
     trim_feed_past(next, mirrored_index(next, &t->b));
     imcluster_kill(&t->c, N2);
-    resume(&t->b2, next, &t->b, h);
-    IMWORLD_UNTIL(next, t->b2.is_ended);
-    assert_int_equal(t->b2.end, SESSION_END_OVERFLOW);
+    imclient_resume(&t->b2, next, &t->b, (uint32_t)h);
+    assert_int_equal(t->b2.resumed, SESSION_RESUME_FAILED);
 }
 
 static void takeover_withdraws_the_presence_of_a_former_member(void **state)

@@ -2,6 +2,8 @@
 /* The session side of an XMPP stream: bind, resume, acknowledgements and termination. */
 #include "node/xmpp/session/xmpp_session.h"
 
+#include "node/im/core/user.h"
+#include "node/im/session/session_teardown.h"
 #include "proto/xmpp/core/stanza_error.h"
 #include "tests/support/xmppworld.h"
 
@@ -245,6 +247,28 @@ static void bind2_skips_archived_offline_messages(void **state)
     xmppclient_wants(&a, "<sent xmlns='urn:xmpp:carbons:2'>");
 }
 
+static void bind2_gets_the_messages_of_a_lost_session(void **state)
+{
+    char id[2 * SESSION_ID_SIZE + 1];
+    (void)state;
+    xmppclient_sign_in(&b, &world, "bob", "y");
+    enable(&a, "alice", id);
+    xmppclient_send(&b, "<message type='chat' to='alice@" IMWORLD_DOMAIN
+                        "/x'><body>lost</body></message>");
+    xmppclient_wants(&a, "<body>lost</body>");
+    const struct user *u = user_find(im_worker_of(world.im, SPAN("alice@" IMWORLD_DOMAIN)),
+                                     SPAN("alice@" IMWORLD_DOMAIN));
+    session_teardown_end(u->sessions, SESSION_END_EXPIRED);
+
+    xmppclient_open(&c, &world, "alice");
+    stream_channel_resume(c.channel, span_text(id), 0);
+    IMWORLD_UNTIL(&world, c.answer_count == 1);
+    stream_channel_bind(c.channel, SPAN("t/1"), STREAM_CHANNEL_OPTION_BIND2);
+    IMWORLD_UNTIL(&world, c.answer_count == 2);
+    xmppclient_send(&c, "<presence/>");
+    xmppclient_wants(&c, "<body>lost</body>");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -255,6 +279,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(acknowledgements_count_everything, xmpp_session_setup,
                                         xmpp_session_teardown),
         cmocka_unit_test_setup_teardown(a_resume_with_an_impossible_count_ends_the_stream,
+                                        xmpp_session_setup, xmpp_session_teardown),
+        cmocka_unit_test_setup_teardown(bind2_gets_the_messages_of_a_lost_session,
                                         xmpp_session_setup, xmpp_session_teardown),
         cmocka_unit_test_setup_teardown(a_stream_resumes, xmpp_session_setup,
                                         xmpp_session_teardown),
