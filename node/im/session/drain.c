@@ -48,12 +48,6 @@ void drain_close(struct drain *d)
         wheel_cancel(loop_wheel(d->worker->loop), &d->timer);
 }
 
-void drain_follow(struct drain *d, bool is_drained)
-{
-    (void)d;
-    (void)is_drained;
-}
-
 void drain_set(struct im *im, unsigned index, const struct admission *admission)
 {
     struct drain *d = &im->workers[index]->drain;

@@ -43,8 +43,5 @@ void drain_close(struct drain *d);
 /* Starts or ends the drain of the worker with this index. */
 void drain_set(struct im *im, unsigned index, const struct admission *admission);
 
-/* Has no effect; drain_set() replaces it. */
-void drain_follow(struct drain *d, bool is_drained);
-
 /* Disconnects the next clients of a node that cannot serve. */
 void drain_release(struct im_worker *w);

@@ -7,7 +7,6 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
-#include "cluster/ha/failover.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
 #include "node/im/core/session_state.h"
@@ -65,42 +64,21 @@ void feed_load_settings(struct im_worker *w)
         presentity_all_changed(w);
 }
 
-struct feed_nodes {
-    uint64_t self;
-    size_t other_count;       /* other full nodes, up or down */
-    bool has_failover_target; /* another full node is up and serving */
-    bool is_drained;
-};
-
-static void feed_add_node(struct feed_nodes *nodes, const Store__NodeRow *row)
-{
-    const enum failover_state state = (enum failover_state)row->condition;
-    if (row->is_removed || row->role != STORE__NODE_ROLE__NODE_FULL)
-        return;
-    if (row->node_id == nodes->self) {
-        nodes->is_drained = state == FAILOVER_FAILING_OVER || state == FAILOVER_IDLE;
-        return;
-    }
-    nodes->other_count++;
-    nodes->has_failover_target =
-        nodes->has_failover_target || (!row->is_down && failover_is_serving(state));
-}
-
 void feed_load_nodes(struct im_worker *w)
 {
     const struct im_config *config = &w->im->config;
-    struct feed_nodes nodes = {.self = config->node_id};
+    w->other_node_count = 0;
     if (config->post)
         READ_EACH (read_node_table, it, im_view(w->im), NULL)
-            feed_add_node(&nodes, it.row);
-    w->other_node_count = nodes.other_count;
-    w->is_alone = nodes.other_count == 0;
+            w->other_node_count += !it.row->is_removed &&
+                                   it.row->role == STORE__NODE_ROLE__NODE_FULL &&
+                                   it.row->node_id != config->node_id;
+    w->is_alone = w->other_node_count == 0;
     uint32_t level = 0;
     (void)read_node_level(im_view(w->im), &level);
     w->has_spool = config->spool && level >= LEVEL_SPOOL;
     w->has_level_2 = level >= LEVEL_SAFE_COUNTS;
     w->has_level_3 = level >= LEVEL_TRANSIENT_MARKS;
-    drain_follow(&w->drain, nodes.is_drained && nodes.has_failover_target);
     if (config->nodes_changed)
         config->nodes_changed(config->arg);
 }
