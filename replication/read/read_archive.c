@@ -352,7 +352,6 @@ static int archive_bound_times(struct archive_range *r, uint64_t start_us, uint6
     const struct read_archive_query *q = r->query;
     uint64_t stamp_us = 0, index = 0, first_us = 0, last_us = end_us;
     int rc = q->start_us ? read_spool_committed_by(r->view, q->start_us, &first_us) : 0;
-
     if (rc == 0 && end_us < UINT64_MAX)
         rc = read_spool_committed_by(r->view, end_us, &last_us);
     r->has_spooled = first_us > q->start_us || last_us > end_us;
@@ -568,11 +567,6 @@ int read_archive_find(const struct statedb_view *view, struct span user, uint64_
         return at.us ? archive_find_at(view, own.list[i].address, at, ret_position) : 0;
     }
     return rc;
-}
-
-int read_archive_has(const struct statedb_view *view, struct span user, uint64_t index)
-{
-    return read_archive_find(view, user, index, &(struct read_archive_position){0});
 }
 
 static int archive_count_found(const struct read_archive_row *row, void *arg)

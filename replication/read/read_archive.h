@@ -62,17 +62,20 @@ int read_archive(const struct statedb_view *view, struct span user,
 /* Returns 1 with the timestamp of the last live row; 0 if there is none; or an error. */
 int read_archive_end(const struct statedb_view *view, struct span user, uint64_t *ret_us);
 
-/* Whether the archive of a user holds a row of this index: 1 or 0. */
-int read_archive_has(const struct statedb_view *view, struct span user, uint64_t index);
-
 struct read_archive_position {
     uint64_t index;
     uint64_t stamp_us;  /* that orders it; of a spooled message, when it was committed */
     uint64_t placed_us; /* the same; 0 for a live row */
 };
-/* The same with the row's position. */
+/* Whether the archive of a user holds a row of this index: 1 with its position, or 0. */
 int read_archive_find(const struct statedb_view *view, struct span user, uint64_t index,
                       struct read_archive_position *ret_position);
+
+static inline int read_archive_has(const struct statedb_view *view, struct span user,
+                                   uint64_t index)
+{
+    return read_archive_find(view, user, index, &(struct read_archive_position){0});
+}
 
 static inline bool read_archive_precedes(struct read_archive_position a,
                                          struct read_archive_position b)
