@@ -10,9 +10,9 @@
 
 static void join(struct imclient *c, int number)
 {
-    char room[64];
-    (void)snprintf(room, sizeof(room), "%d" SERVICE, number);
-    const struct rooms_entry entry = {.room = span_text(room),
+    char name[64];
+    (void)snprintf(name, sizeof(name), "%d" SERVICE, number);
+    const struct rooms_entry entry = {.room = span_text(name),
                                       .nick = SPAN("Al"),
                                       .password = SPAN(""),
                                       .body = SPAN(""),

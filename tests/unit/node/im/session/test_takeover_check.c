@@ -93,7 +93,7 @@ static void a_lost_roster_push_is_repeated(void **state)
 }
 
 /* Commits entries until the feed no longer has those that are applied now. */
-static void trim_feed(struct imworld *w)
+static void commit_until_trimmed(struct imworld *w)
 {
     const uint64_t applied = replica_applied(w->replica);
     Store__Progress nothing = STORE__PROGRESS__INIT;
@@ -112,7 +112,7 @@ static void no_roster_change_is_missed_after_a_trim(void **state)
     bind_bob(t);
     imcluster_sign_in(&t->c, &t->carol, N2, "carol", "z");
     session_want_roster(t->carol.session);
-    trim_feed(t->a.w);
+    commit_until_trimmed(t->a.w);
     for (int i = 0; i < IMWORLD_WORKERS; i++)
         t->c.nodes[N3].im->workers[i]->recent.place_count = 0;
     struct im_worker *owner = t->carol.session->worker;

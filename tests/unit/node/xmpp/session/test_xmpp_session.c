@@ -249,7 +249,7 @@ static void bind2_skips_archived_offline_messages(void **state)
 
 static void bind2_gets_the_messages_of_a_lost_session(void **state)
 {
-    char id[2 * SESSION_ID_SIZE + 1];
+    char id[40];
     (void)state;
     xmppclient_sign_in(&b, &world, "bob", "y");
     enable(&a, "alice", id);
