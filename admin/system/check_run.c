@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "admin/core/admin_hooks.h"
+#include "admin/system/admin_health.h"
 #include "admin/system/admin_status.h"
 #include "admin/system/check_certs.h"
 #include "admin/system/check_dns.h"
@@ -129,7 +130,7 @@ static void check_port(struct check_report *c, const char *id, const char *what,
 static void check_ports(struct check_report *c)
 {
     const struct node_config *node = c->services->node;
-    if (node->role == NODE_CONFIG_FULL) {
+    if (node->role == NODE_CONFIG_FULL && !admin_health_admission(c->services).is_refusing) {
         check_port(c, "ports.xmpp", "XMPP", &node->listeners.xmpp,
                    (uint16_t)node->listeners.xmpp.port);
         check_port(c, "ports.xmpps", "XMPP over TLS", &node->listeners.xmpps,
