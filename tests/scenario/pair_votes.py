@@ -3,6 +3,7 @@
 """One node of a pair has full service: after its partner's clean stop, or by a takeover."""
 import contextlib
 import pathlib
+import signal
 import subprocess
 import sys
 
@@ -196,6 +197,21 @@ def a_partner_with_a_lost_log_or_disk_keeps_its_place():
     says(take_over(survivor, partner), OK)
     partner.forget_all()
     wait_rejoined(made, partner.join(survivor), former_id)
+
+
+@case
+def a_partner_that_only_hung_joins_again():
+    made = pair()
+    partner, survivor = made.leader(), made.followers()[0]
+    former_id = node_id(partner)
+    partner.process.send_signal(signal.SIGSTOP)
+    try:
+        says(take_over(survivor, partner), OK)
+        survivor.ctl("room", "add", "hung", "alice")
+    finally:
+        partner.process.send_signal(signal.SIGCONT)
+    wait_rejoined(made, partner, former_id)
+    expect_room(made.nodes, "hung")
 
 
 @case

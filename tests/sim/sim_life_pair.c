@@ -69,6 +69,9 @@ static void pair_take_over(struct sim_life *l, size_t machine)
     if (l->ids[machine] == l->excluded_id ||
         !pair_draws(l, has_leader ? PAIR_TAKEOVER_LOOKS : PAIR_OUTAGE_LOOKS))
         return;
+    READ_OWNED Store__NodeRow *partner = pair_read_row(l, 1 - machine);
+    if (!partner) /* the command names it */
+        return;
     const enum pair_takeover answer = replicator_pair_take_over(sim_node_replicator(node));
     SIM_LIFE_TRACE(l, "n%" PRIu64 " is told to take over: answer %d", l->ids[machine],
                    (int)answer);
@@ -79,8 +82,7 @@ static void pair_take_over(struct sim_life *l, size_t machine)
     l->excluded_id = l->ids[1 - machine];
 }
 
-/* The excluded node reaches the survivor, which compares their histories. A node that never
- * came up has no row, because the simulation has no NodeJoin. */
+/* The excluded node reaches the survivor, which compares their histories. */
 static void pair_rejoin(struct sim_life *l, size_t machine)
 {
     READ_OWNED Store__NodeRow *row = pair_read_row(l, machine);
@@ -89,10 +91,10 @@ static void pair_rejoin(struct sim_life *l, size_t machine)
     replicator_look(sim_node_replicator(l->machines[1 - machine].node), &survivor);
     if (!survivor.is_committed || !(l->is_healing || pair_draws(l, PAIR_START_LOOKS)))
         return;
-    if (row && !row->takeover)
+    if (!row || !row->takeover)
         sim_history_broken(&l->history, "the takeover from node %" PRIu64 " is not recorded",
                            l->ids[machine]);
-    else if (row && pair_has_diverged(&group.history, row->takeover))
+    else if (pair_has_diverged(&group.history, row->takeover))
         sim_history_broken(&l->history,
                            "node %" PRIu64 " has committed %" PRIu64
                            ", and has diverged from a takeover at %" PRIu64,

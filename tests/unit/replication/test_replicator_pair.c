@@ -169,6 +169,17 @@ static void a_takeover_keeps_the_log_and_answers_open_proposals(void **state)
     }
 }
 
+static void a_late_answer_does_not_reach_the_partner(void **state)
+{
+    (void)state;
+    struct world *w = world_new(2);
+    struct node *n1 = &w->nodes[0], *n2 = &w->nodes[1];
+    (void)read_index_asked(&n1->replicator->reads, n2->id, 1);
+    assert_takeover(n1, PAIR_TAKEOVER_BEGUN);
+    assert_false(has_diverged(n2, n1));
+    world_free(w);
+}
+
 static void a_third_member_prevents_both(void **state)
 {
     (void)state;
@@ -212,6 +223,7 @@ int main(void)
         cmocka_unit_test(a_late_offer_of_an_earlier_process_is_ignored),
         cmocka_unit_test(a_demotion_that_the_leader_loses_blocks_no_election),
         cmocka_unit_test(a_takeover_keeps_the_log_and_answers_open_proposals),
+        cmocka_unit_test(a_late_answer_does_not_reach_the_partner),
         cmocka_unit_test(a_third_member_prevents_both),
         cmocka_unit_test(histories_are_compared_with_the_end_of_the_log),
     };
