@@ -120,11 +120,9 @@ static void orphans_answered(int rc, const Store__Result *result, void *arg)
 {
     struct orphans *o = arg;
     (void)result;
-    struct im_worker *w = o->worker;
-    if (!w->is_closing && rc == 0)
+    o->is_proposing = false;
+    if (!o->worker->is_closing && rc == 0)
         orphans_next(o);
-    else if (!w->is_closing && rc != ERR_CLOSED)
-        loop_timer_after(o->worker->loop, &o->timer, ORPHANS_LOOK_MS);
 }
 
 static void orphans_end(struct orphans *o, struct orphans_session *s)
@@ -134,6 +132,7 @@ static void orphans_end(struct orphans *o, struct orphans_session *s)
     end.session_id.data = (uint8_t *)s->id;
     end.session_id.len = SESSION_ID_SIZE;
     end.epoch = s->epoch;
+    o->is_proposing = true;
     im_commit(w, STORE_COMMAND(SESSION_END, session_end, &end), orphans_answered, o);
 }
 
@@ -149,8 +148,6 @@ static void orphans_next(struct orphans *o)
         orphans_search(o);
     if (o->count > 0)
         orphans_end(o, &o->sessions[--o->count]);
-    else
-        loop_timer_after(o->worker->loop, &o->timer, ORPHANS_LOOK_MS);
 }
 
 static void orphans_due(struct wheel_timer *t, void *arg)
@@ -158,10 +155,9 @@ static void orphans_due(struct wheel_timer *t, void *arg)
     (void)t;
     struct orphans *o = arg;
     session_mirror_sweep(o->worker, false);
-    if (o->worker->index == 0)
+    if (o->worker->index == 0 && !o->is_proposing)
         orphans_next(o);
-    else
-        loop_timer_after(o->worker->loop, &o->timer, ORPHANS_LOOK_MS);
+    loop_timer_after(o->worker->loop, &o->timer, ORPHANS_LOOK_MS);
 }
 
 void orphans_open(struct orphans *o, struct im_worker *w)

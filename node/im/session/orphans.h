@@ -24,6 +24,7 @@ struct orphans {
         uint64_t epoch;
     } sessions[ORPHANS_FOUND_MAX]; /* to be ended */
     size_t count;
+    bool is_proposing;
     uint64_t searched_us; /* nodes lost before this time have no sessions left */
 };
 
