@@ -447,6 +447,16 @@ void replicator_change(struct replicator *r, enum consensus_event_type type, uin
     replicator_ask_turn(r);
 }
 
+const struct membership *replicator_membership(const struct replicator *r)
+{
+    return consensus_membership(r->consensus);
+}
+
+bool replicator_is_caught_up(const struct replicator *r, uint64_t member)
+{
+    return consensus_is_caught_up(r->consensus, member);
+}
+
 const struct commit_news *replicator_news(const struct replicator *r)
 {
     return &r->run.news;

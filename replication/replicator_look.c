@@ -39,13 +39,3 @@ void replicator_look(const struct replicator *r, struct replica_group *group)
             .is_stopping = replicator_pair_is_stopping(r, m->id)};
     }
 }
-
-const struct membership *replicator_membership(const struct replicator *r)
-{
-    return consensus_membership(r->consensus);
-}
-
-bool replicator_is_caught_up(const struct replicator *r, uint64_t member)
-{
-    return consensus_is_caught_up(r->consensus, member);
-}
