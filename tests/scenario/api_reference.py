@@ -18,6 +18,7 @@ NOBODY = free_address()  # nothing listens there
 ROLES = ("anyone", "sender", "viewer", "auditor", "helpdesk", "operator", "admin")
 # The value of a required field or of the path's variable, by its name or by SERVICE.name.
 VALUES = {
+    "isOff": True,
     "address": NOBODY,
     "addresses": [NOBODY],
     "affiliation": "member",
