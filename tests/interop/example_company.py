@@ -3,9 +3,11 @@
 """The example company, installed by the manual's commands and used by stock clients."""
 
 import contextlib
+import http.client
 import pathlib
 import re
 import secrets
+import ssl
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
@@ -13,7 +15,7 @@ import cases
 import manual
 import web_client as chat
 from browser import Browser
-from cases import case, expect
+from cases import case, expect, wait_for
 from client_login import RemoteLogin
 from company import DOMAIN, GUIDE, INSTALL, PARTNER_DOMAIN, Company
 from company_site import a_record, host
@@ -156,6 +158,21 @@ def every_cluster_has_the_values_of_setup():
     company.follow(manual.commands(INSTALL + "3.")[:1])  # a repeated setup must not apply it
     changed = company.follow(manual.commands(INSTALL + "Recommended values"), "im1")
     expect(changed == "presence.temporary changed from false to true\n", changed)
+
+
+@case
+def the_witness_is_scraped_like_any_node():
+    def scrape():
+        connection = http.client.HTTPSConnection(host("t1"), 9444, context=context, timeout=30)
+        with company["you"].entered(), contextlib.closing(connection):
+            connection.request("GET", "/metrics")
+            return b"presenced_node_impaired" in connection.getresponse().read()
+
+    company = company_with(*USUAL)
+    company.follow(manual.blocks("operate/monitoring.md#Metrics")[0], "im1")
+    context = ssl.create_default_context(cafile=company.site.ca)
+    context.load_cert_chain(company["im1"].folder / "viewer.pem")
+    wait_for("the witness's metrics", scrape, 30)
 
 
 @case

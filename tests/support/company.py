@@ -19,7 +19,7 @@ from company_machine import LIMIT_S, NodeMachine
 from company_site import ADDRESSES, PUBLIC_ADDRESS, Site, a_record
 from federated import Prosody
 from haproxy import make_bundle
-from manual import adapted, blocks, commands, yaml_block
+from manual import adapted, blocks, commands, section, yaml_block
 from server import ROOT
 from stock_client import StockClient
 
@@ -73,14 +73,18 @@ class Company(contextlib.ExitStack):
         return output
 
     def bring_back(self, name):
-        """Starts a stopped node, and ends a failover without the group's delay."""
-        def is_healthy():
-            node.ctl("node", "fallback", name, may_fail=True)
-            return node.ctl("cluster", "wait", "--timeout", 2, may_fail=True).returncode == 0
+        self[name].start()
+        self.wait_healthy(name)
 
-        node = self[name]
-        node.start()
-        wait_for(f"healthy cluster at {name}", is_healthy, LIMIT_S)
+    def wait_healthy(self, *names):
+        """Ends these nodes' drains and failovers, without the group's delay."""
+        def is_healthy():
+            for name in names:
+                self[name].ctl("node", "fallback", name, may_fail=True)
+            waited = self[names[0]].ctl("cluster", "wait", "--timeout", 2, may_fail=True)
+            return waited.returncode == 0
+
+        wait_for(f"healthy cluster at {names}", is_healthy, LIMIT_S)
 
     def wait_checks(self, name, *families):
         try:
@@ -95,6 +99,8 @@ class Company(contextlib.ExitStack):
         self.install_central()
         for name in self.telephony:
             self.install_telephony(name)
+        if "witness" in self.parts:
+            self.add_witness()
         if "ils" in self.parts:
             self.connect_ils()
         self.follow(commands(GUIDE + "Connect them", 9))
@@ -128,12 +134,8 @@ class Company(contextlib.ExitStack):
                 edge=f"edge.{DOMAIN}", balancer=f"chat.{DOMAIN}", partner=f"conference.{DOMAIN}"))
         self.follow(commands(INSTALL + "3."))
         get_token, *join = commands(INSTALL + "4.")
-        joins = [adapted(join, {"im2": name}) for name in self.central[1:]]
-        if "witness" in self.parts:
-            self.certify("w1")
-            joins.append(commands("deploy/failover.md#Add a witness"))
-        for lines in joins:
-            self.follow(lines, secret=token_in(self.follow([get_token])))
+        for name in self.central[1:]:
+            self.follow(adapted(join, {"im2": name}), secret=token_in(self.follow([get_token])))
         self.follow(commands(CENTRAL))
         self.follow(commands("deploy/ldap.md#LDAP"), "im1")
 
@@ -141,6 +143,11 @@ class Company(contextlib.ExitStack):
         self.certify(name, *self.names_for(balancer=f"login.{DOMAIN}"))
         self.follow(adapted(commands(GUIDE + "Before you start") + commands(TELEPHONY),
                             {"t1": name, "Boston": company_staff.OFFICES[name]}))
+
+    def add_witness(self):
+        self.site.machines["w1"] = self["t1"].witness("w1")
+        get_token, *join = commands(GUIDE + "Add the witness")
+        self.follow(join, secret=token_in(self.follow([get_token])))
 
     def connect_ils(self):
         hub, spoke = blocks("deploy/ils.md#Set up a network")
@@ -196,11 +203,13 @@ class Company(contextlib.ExitStack):
         config = self.example("haproxy-public-url.cfg").partition("# ---- Variant 2")[0]
         for name in ("im1", "t1"):
             self[name].run(re.search(r"presencectl edge update .*", config)[0])
-        self.site.start_haproxy("edge", re.sub(r".*server t1b .*\n", "", config),
-                                PUBLIC_ADDRESS, 443)
+        self.balancer = self.site.start_haproxy(
+            "edge", re.sub(r".*server t1b .*\n", "", config), PUBLIC_ADDRESS, 443)
         for server in self.site.zones:
             self.site.publish((a_record(f"{name}.{DOMAIN}", PUBLIC_ADDRESS)
                                for name in ("chat", "login")), server)
+        records = re.findall(r"(?m)^_xmpp.*", section(page + "Desktop clients and bots"))
+        self.site.publish([*records, a_record(STAFF_DOMAIN, PUBLIC_ADDRESS)], "publicdns")
 
     def add_edge(self):
         page, edge = "deploy/remote-access.md#Set-up", f"edge.{DOMAIN}"

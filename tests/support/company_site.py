@@ -20,7 +20,7 @@ INSIDE, OUTSIDE = "192.0.2.", "203.0.113."
 PUBLIC_ADDRESS = f"{OUTSIDE}10"  # of the edge proxy and the load balancer
 ADDRESSES = {
     **{name: f"{INSIDE}{number}" for name, number in {
-        "edge": 5, "im1": 11, "im2": 12, "im3": 13, "w1": 19, "t1": 21, "t2": 22, "t3": 24,
+        "edge": 5, "im1": 11, "im2": 12, "im3": 13, "t1": 21, "t2": 22, "t3": 24,
         "eu1": 41, "ldap1": 50, "ldap2": 50, "dns": 53, "www": 80, "partner": 90, "you": 100,
     }.items()},
     "publicdns": f"{OUTSIDE}53", "outside": f"{OUTSIDE}100",

@@ -10,7 +10,8 @@ SUFFIX = "dc=example,dc=com"
 SYNC_PASSWORD = "secret of the sync"
 # Where the users of each telephony cluster and of the peer cluster work.
 OFFICES = {"t1": "Boston", "t2": "Chicago", "t3": "Denver", "eu1": "Dublin"}
-NAMES = {"t1": ("erin", "ivan", "judy"), "t2": ("heidi", "karl", "lena"),
+NAMES = {"t1": ("erin", "ivan", "judy", "sven", "tara", "uma", "vera", "walt"),
+         "t2": ("heidi", "karl", "lena"),
          "t3": ("mona", "nils", "olga"), "eu1": ("grace", "pablo", "rosa")}
 
 

@@ -93,7 +93,7 @@ class Neighbour(OtherServer):
 
 
 class Prosody(Neighbour):
-    def start(self, dns_server, names, requires_certificates=True):
+    def start(self, dns_server, names, requires_certificates=True, modules=()):
         if not shutil.which("prosody"):
             raise Skip("./deploy/packages migration")
         config = self.folder / "prosody.cfg.lua"
@@ -111,7 +111,9 @@ unbound = {{ resolvconf = false; hoststxt = false; forward = "{dns_server.replac
     options = {{ ["do-not-query-localhost:"] = "no"; ["local-zone:"] = "test. transparent" }} }}
 authentication = "internal_hashed"
 modules_enabled = {{ "disco", "roster", "saslauth", "tls", "dialback", "ping", "pep",
-    "vcard_legacy" }}
+    "vcard_legacy", {", ".join(map(repr, modules))} }}
+consider_bosh_secure = true
+consider_websocket_secure = true
 VirtualHost "{self.domain}"
 Component "conference.{self.domain}" "muc"
     muc_room_locking = false

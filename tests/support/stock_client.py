@@ -4,11 +4,16 @@
 A driver in stock/ gets an IM address and a password, and finds the server by itself. It reads
 commands and writes events, one on each line, with tabs between the fields:
 
-    message TO TYPE BODY          online JID                  a new session has sent its presence
-    presence TO TYPE SHOW         resumed, offline
-    join ROOM NICKNAME            message FROM TYPE BODY
+    message TO TYPE BODY          connecting, resumed, offline
+    presence TO TYPE SHOW         bound                       a new session begins
+    join ROOM NICKNAME            online JID                  it has sent its presence
+    ping (only xmpp.js)           pong
+                                  message FROM TYPE BODY
                                   presence FROM TYPE SHOW STATUS
+                                  acked ID, returned ID       by XEP-0198; with an error
 
+A message's ID is its body. PUBLIC_HOST in the environment names the load balancer, if it uses one.
+WITHOUT_WORKAROUNDS leaves a library's known faults uncorrected.
 It logs out at the end of its input. Its log is in the machine's folder.
 """
 
@@ -17,6 +22,7 @@ import functools
 import subprocess
 import sys
 import threading
+import time
 
 from cases import expect
 from javascript import library
@@ -26,6 +32,7 @@ LIMIT_S = 90
 DRIVERS = ROOT / "tests/support/stock"
 SMACK = ROOT / "tests/interop/smack"
 SLIXMPP, NBXMPP, XMPPJS = "slixmpp==1.17.0", "nbxmpp==7.4.0", "@xmpp/client@0.14.0"
+STANZA = "stanza@12.22.1"
 STROPHE = ("strophe.js@5.0.0", "xhr2@0.2.1", "@xmldom/xmldom@0.9.12", "ws@8", "saxes@6")
 
 
@@ -60,19 +67,24 @@ def smack_program(source):
 
 COMMANDS = {
     "slixmpp": lambda: python_driver("slixmpp_driver.py", SLIXMPP),
+    "slixmpp-debian": lambda: ["/usr/bin/python3", "-B", DRIVERS / "slixmpp_driver.py"],
     # Debian's python3-nbxmpp brings the dependencies, which pip would have to compile.
     "nbxmpp": lambda: python_driver("nbxmpp_driver.py", NBXMPP, "--no-deps"),
     "xmpp.js": lambda: node_driver("xmppjs_driver.mjs", "stock-xmppjs", XMPPJS),
     "strophe": lambda: [*node_driver("strophe_driver.mjs", "strophe", *STROPHE), "websocket"],
     "strophe-bosh": lambda: [*node_driver("strophe_driver.mjs", "strophe", *STROPHE), "xbosh"],
+    "stanza": lambda: node_driver("stanza_driver.mjs", "stanza", STANZA),
     "smack": lambda: smack_program(DRIVERS / "SmackDriver.java"),
 }
 
 
 class StockClient:
-    def __init__(self, library_name, machine, person):
+    def __init__(self, library_name, machine, person, public_host=None):
         self.library, self.person, self.address = library_name, person, person.address
-        self.events, self.rooms = [], []
+        self.nickname = person.user_id or person.name
+        self.events, self.times, self.rooms = [], [], []  # times: of the events, monotonic
+        self.jid = self.state = None
+        self.available = {}  # the `show` of each full JID that this session sees
         self.is_online = self.has_ended = False
         self.changed = threading.Condition()
         self.log = machine.folder / f"{person.name}-{library_name}.log"
@@ -80,23 +92,45 @@ class StockClient:
             self.process = subprocess.Popen(
                 [*machine.inside, *COMMANDS[library_name](), person.address, person.password],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True,
-                env={**machine.environment, "NODE_EXTRA_CA_CERTS": "ca.pem"})
+                env={**machine.environment, "NODE_EXTRA_CA_CERTS": "ca.pem",
+                     **({"PUBLIC_HOST": public_host} if public_host else {})})
         threading.Thread(target=self.read, daemon=True).start()
 
     def read(self):
         for line in self.process.stdout:
             event = tuple(line.rstrip("\n").split("\t"))
-            with self.changed:
-                if event[0] == "online":  # an application joins its rooms in each new session
-                    for room in self.rooms:
-                        self.command("join", room, self.person.user_id or self.person.name)
-                if event[0] in ("online", "resumed", "offline"):
-                    self.is_online = event[0] != "offline"
+            with self.changed, open(self.log, "a") as log:
+                log.write(f"{time.strftime('%X')} event: {line}")
+                self.follow(*event)
+                self.times.append(time.monotonic())
                 self.events.append(event)
                 self.changed.notify_all()
         with self.changed:
             self.has_ended = True
             self.changed.notify_all()
+
+    def follow(self, kind, *fields):
+        """What an application does: it restores its status and its rooms in each new session."""
+        if kind == "bound":
+            self.available = {}
+        elif kind == "online":
+            self.jid = fields[0]
+            if self.state:
+                self.show(self.state)
+            for room in self.rooms:
+                self.command("join", room, self.nickname)
+        elif kind == "presence" and fields[1] == "":
+            self.available[fields[0]] = fields[2]
+        elif kind == "presence" and fields[1] == "unavailable":
+            self.available.pop(fields[0], None)
+        if kind in ("online", "resumed", "offline"):
+            self.is_online = kind != "offline"
+
+    def resources(self, address):
+        """The available resources of a contact, or the occupants of a room, with their `show`."""
+        with self.changed:
+            return {jid: show for jid, show in self.available.items()
+                    if jid.partition("/")[0] == address}
 
     def command(self, *fields):
         expect(not set("".join(fields)) & set("\t\n"), "a tab or a newline in", fields)
@@ -129,13 +163,13 @@ class StockClient:
         self.command("presence", to, "subscribe", "")
 
     def show(self, state):
+        self.state = state
         self.command("presence", "", "", state)
 
     def join(self, room):
-        nickname = self.person.user_id or self.person.name
         self.rooms.append(room)
-        self.command("join", room, nickname)
-        self.wait("presence", f"{room}/{nickname}", "")
+        self.command("join", room, self.nickname)
+        self.wait("presence", f"{room}/{self.nickname}", "")
 
     def close(self):
         with contextlib.suppress(BrokenPipeError, subprocess.TimeoutExpired):

@@ -19,6 +19,7 @@ import org.jivesoftware.smack.packet.Message;
 import org.jivesoftware.smack.packet.Presence;
 import org.jivesoftware.smack.packet.PresenceBuilder;
 import org.jivesoftware.smack.packet.Stanza;
+import org.jivesoftware.smack.packet.StanzaBuilder;
 import org.jivesoftware.smack.tcp.XMPPTCPConnection;
 import org.jivesoftware.smack.tcp.XMPPTCPConnectionConfiguration;
 import org.jivesoftware.smackx.muc.packet.MUCInitialPresence;
@@ -27,9 +28,11 @@ public class SmackDriver implements ConnectionListener {
     public static void main(String[] args) throws Exception {
         SmackConfiguration.setDefaultReplyTimeout(30_000);
         XMPPTCPConnection connection = new XMPPTCPConnection(XMPPTCPConnectionConfiguration.builder()
-            .setXmppAddressAndPassword(args[0], args[1]).setCustomX509TrustManager(trust("ca.pem")).build());
+            .setXmppAddressAndPassword(args[0], args[1]).setSendPresence(false)
+            .setCustomX509TrustManager(trust("ca.pem")).build());
         connection.addConnectionListener(new SmackDriver());
         connection.addStanzaListener(SmackDriver::onStanza, stanza -> true);
+        connection.addStanzaAcknowledgedListener(stanza -> report("acked", stanza.getStanzaId()));
         ReconnectionManager.getInstanceFor(connection).enableAutomaticReconnection();
         connection.connect().login();
         for (Scanner input = new Scanner(System.in); input.hasNextLine();) {
@@ -54,7 +57,7 @@ public class SmackDriver implements ConnectionListener {
 
     static Stanza stanzaOf(XMPPConnection connection, String[] command) throws Exception {
         if (command[0].equals("message")) {
-            return connection.getStanzaFactory().buildMessageStanza().to(command[1])
+            return StanzaBuilder.buildMessage(command[3]).to(command[1])
                 .ofType(Message.Type.fromString(command[2])).setBody(command[3]).build();
         }
         PresenceBuilder presence = connection.getStanzaFactory().buildPresenceStanza();
@@ -80,7 +83,9 @@ public class SmackDriver implements ConnectionListener {
     }
 
     static void onStanza(Stanza stanza) {
-        if (stanza instanceof Message message && message.getBody() != null) {
+        if (stanza instanceof Message message && message.getType() == Message.Type.error) {
+            report("returned", message.getStanzaId());
+        } else if (stanza instanceof Message message && message.getBody() != null) {
             report("message", message.getFrom(), message.getType(), message.getBody());
         } else if (stanza instanceof Presence presence) {
             report("presence", presence.getFrom(), presence.isAvailable() ? null : presence.getType(),
@@ -89,12 +94,26 @@ public class SmackDriver implements ConnectionListener {
     }
 
     @Override
+    public void connecting(XMPPConnection connection) {
+        report("connecting");
+    }
+
+    @Override
     public void authenticated(XMPPConnection connection, boolean isResumed) {
+        if (!isResumed) {
+            report("bound");
+            try {
+                connection.sendStanza(connection.getStanzaFactory().buildPresenceStanza().build());
+            } catch (SmackException.NotConnectedException | InterruptedException error) {
+                error.printStackTrace();
+            }
+        }
         report(isResumed ? "resumed" : "online", connection.getUser());
     }
 
     @Override
     public void connectionClosedOnError(Exception error) {
+        error.printStackTrace();
         report("offline");
     }
 }

@@ -9,6 +9,7 @@ globalThis.console = new Console(process.stderr); // standard output is for even
 export const library = createRequire(`${process.argv[2]}/`);
 export const [address, password] = process.argv.slice(-2);
 export const [username, domain] = address.split("@");
+export const publicHost = process.env.PUBLIC_HOST;
 export const report = (...fields) => process.stdout.write(`${fields.join("\t")}\n`);
 
 // Calls the driver's method for each command, and stop() after the last.

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The Python drivers' side of the protocol in stock_client.py."""
 
+import os
 import sys
 import threading
 
 ADDRESS, PASSWORD = sys.argv[-2:]
+PUBLIC_HOST = os.environ.get("PUBLIC_HOST")
 
 
 def report(*fields):

@@ -20,13 +20,21 @@ class Driver:
         client.add_event_handler("session_start", self.on_session)
         client.add_event_handler("session_resumed", lambda _: report("resumed"))
         client.add_event_handler("disconnected", self.on_disconnected)
-        client.add_event_handler(
-            "message", lambda m: report("message", m["from"], m["type"], m["body"]))
+        client.add_event_handler("connecting", lambda _: report("connecting"))
+        client.add_event_handler("stanza_acked", lambda stanza: report("acked", stanza["id"]))
+        client.register_handler(Callback("all messages", StanzaPath("message"), self.on_message))
         # The event "presence" leaves out a room's occupants.
         client.register_handler(Callback("all presence", StanzaPath("presence"), lambda p: report(
             "presence", p["from"], p.xml.get("type"), p["show"], p["status"])))
 
+    def on_message(self, message):
+        if message["type"] == "error":
+            report("returned", message["id"])
+        elif message["body"]:
+            report("message", message["from"], message["type"], message["body"])
+
     async def on_session(self, _):
+        report("bound")
         self.client.send_presence()
         await self.client.get_roster()
         report("online", self.client.boundjid)
@@ -39,7 +47,9 @@ class Driver:
             self.client.connect()
 
     def message(self, to, kind, body):
-        self.client.send_message(to, body, mtype=kind)
+        message = self.client.make_message(to, body, mtype=kind)
+        message["id"] = body
+        message.send()
 
     def presence(self, to, kind, show):
         self.client.send_presence(pto=to, ptype=kind, pshow=show)
@@ -60,5 +70,5 @@ async def main():
     await driver.client.disconnect()
 
 
-logging.basicConfig(level=logging.DEBUG)
+logging.basicConfig(level=logging.DEBUG, format="%(asctime)s %(message)s")
 asyncio.run(main())
