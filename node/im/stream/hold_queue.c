@@ -145,6 +145,12 @@ static void hold_queue_earlier_overdue(struct wheel_timer *t, void *arg)
     session_input_continue(s);
 }
 
+void hold_queue_skip_earlier(struct session *s)
+{
+    if (!s->is_resumable || s->worker->is_alone)
+        s->inbound.overdue_n = s->inbound.last_n;
+}
+
 void hold_queue_await_earlier(struct pending_op *op)
 {
     const struct im_worker *w = op->worker;

@@ -31,6 +31,8 @@ bool hold_queue_holds(struct pending_op *op);
  * trip, the transient ones count as handled, and can then be lost with this node. */
 enum { HOLD_QUEUE_EARLIER_MS = 250 };
 void hold_queue_await_earlier(struct pending_op *op);
+/* They count as handled at once if no other node can resume the session. */
+void hold_queue_skip_earlier(struct session *s);
 /* Sends an actor message that is no longer held. Takes ownership. */
 void hold_queue_post(struct session *s, struct actor_msg *msg);
 /* Message n has committed or finally failed. Releases the stanzas that waited for it, unless an
