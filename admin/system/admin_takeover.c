@@ -74,7 +74,7 @@ void admin_takeover_handle(struct rpc_call *call, const Admin__TakeOverNodeReque
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl node list",
                       "the cluster has no node %.64s", request->name);
     } else if (partner->is_self) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "name the node that is off",
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "name the node that is off",
                       "%s is this node", partner->name);
     } else if (partner->is_up && partner->silent_ms <= OBSERVED_STATE_SILENT_MS) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "turn it off first",
