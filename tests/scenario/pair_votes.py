@@ -125,7 +125,8 @@ def either_node_may_start_first():
         expect(first.stop() == 0, first.tail())
         last.ctl("room", "add", f"only-{last.name}", "alice")
         expect(last.stop() == 0, last.tail())
-        expect("WHAT IS LOST" in recover(first).stderr and "WHAT IS LOST" not in recover(last).stderr)
+        expect("WHAT IS LOST" in recover(first).stderr)
+        expect("WHAT IS LOST" not in recover(last).stderr)
         if has_vote:
             last.start().ctl("room", "add", "alone", "alice")
         else:

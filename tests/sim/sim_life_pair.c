@@ -12,9 +12,10 @@ enum {
     PAIR_LOOK_US = 20 * SIM_CLOCK_MS,
     /* Looks between two such events, on average. */
     PAIR_STOP_LOOKS = 60,
+    PAIR_SLOW_LOOKS = 3,
     PAIR_START_LOOKS = 25,
     PAIR_TAKEOVER_LOOKS = 150,
-    PAIR_OUTAGE_LOOKS = 30, /* for a takeover by a node without a leader */
+    PAIR_OUTAGE_LOOKS = 15, /* for a takeover by a node without a leader */
 };
 
 static bool pair_draws(struct sim_life *l, uint64_t looks)
@@ -53,6 +54,8 @@ static void pair_stop(struct sim_life *l, size_t machine)
     }
     if (m->stop_us == 0)
         return;
+    if (is_voter && pair_draws(l, PAIR_SLOW_LOOKS)) /* its log then lacks the demotion */
+        sim_node_hang_disk(m->node, m->stop_us);
     if (is_voter && l->clock.now_us < m->stop_us && !l->is_healing) {
         replicator_pair_hand_over(r);
         return;
