@@ -426,8 +426,7 @@ static bool session_input_waits(struct pending_op *op, const struct inbound_seq_
 
 void session_input_pump(struct session *s)
 {
-    if (!s->is_resumable || s->worker->is_alone) /* no other node will need its count */
-        s->inbound.overdue_n = s->inbound.last_n;
+    hold_queue_skip_earlier(s);
     receipt_relay_yield(s);
     degraded_send_divert(s);
     while (!s->is_resuming && !s->is_fenced && !s->is_dropped) {
