@@ -310,7 +310,7 @@ static void resumption_end_row(struct session_request *r, const Store__SessionRo
     end.is_resume_failed = true;
     r->failed_h = resumption_final_h(r, row);
     if (row->ended_us == 0 && row->is_resumable && !r->worker->is_alone)
-        log_warn("im: a session cannot be resumed, because no node has its current mirror",
+        log_warn("im: a session cannot be resumed, because its latest state may be lost",
                  LOG_SPAN("user", span_text(row->user)));
     r->claimed = resumption_ended;
     claim_propose(r, STORE_COMMAND(SESSION_END, session_end, &end));
