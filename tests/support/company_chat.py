@@ -111,11 +111,11 @@ class Chat:
     def note_partition(self, clients, since):
         """These clients were on a partitioned node. The other side cannot know which of their
         messages to each other it delivered (high-availability.md)."""
-        for message in self.messages:
-            if not message.is_to_room and {message.sender, *message.sessions} <= clients:
-                moved = retries(message.sender, since)
-                if moved and since - PAUSE_S < message.time < moved[0][0]:
-                    self.early_copies.add(message.body)
+        moved = {client: spans[0][0] for client in clients if (spans := retries(client, since))}
+        self.early_copies.update(
+            message.body for message in self.messages
+            if not message.is_to_room and {message.sender, *message.sessions} <= moved.keys()
+            and since - PAUSE_S < message.time < moved[message.sender])
 
     # ---- Each of these yields what is wrong now
 

@@ -22,14 +22,21 @@ client.on("connected", () => {
 client.on("raw:*", (direction, text) => console.log(new Date(), direction, text));
 client.on("disconnected", () => report("offline"));
 client.on("stream:management:resumed", () => report("resumed"));
+// In a new session, the library joins its rooms again and gets their history. The subject ends that.
+let isJoining = false;
+client.on("muc:topic", () => (isJoining = false));
 client.on("session:started", () => {
+  isJoining = true;
   report("bound");
   client.sendPresence();
   client.getRoster().then(() => report("online", client.jid), console.error);
 });
 client.on("message:acked", ({ id }) => report("acked", id));
 client.on("message:error", ({ id }) => report("returned", id));
-client.on("message", ({ from, type, body }) => body && type !== "error" && report("message", from, type, body));
+client.on("message", ({ from, type, body, delay }) => {
+  const isHistory = isJoining && type === "groupchat" && delay;
+  if (body && type !== "error" && !isHistory) report("message", from, type, body);
+});
 client.on("presence", ({ from, type, show, status }) => report("presence", from, type, show, status));
 client.connect();
 
