@@ -54,7 +54,8 @@ OLD_FORMS = [
      r"|\b(?:whereabouts|jobcli|pie|portable|gathering|intake)_", "use the file's own term", ()),
     (r"\((?:const )?(?:void|Admin__\w+) \*\)(?:[\w>-]*call->)?request\b(?!->|\.)",
      "use a typed handler or RPC_CALL_REQUEST()", ("tests/",)),
-    (r"\.in = &admin__", "use ADMIN_METHOD()", ("tests/",)),
+    # A witness's calls are not part of the admin API.
+    (r"\.in = &admin__", "use ADMIN_METHOD()", ("admin/access/witness_call.c", "tests/")),
     (r"Admin__\w+ \*\w+ =\s+cli_command_call\(", "use CLI_CALL()", ()),
     (r"\bobject_(?:store_(?:read|find|all|decode)|edit_read|rpc_(?:read|try)|rules_new)"
      r"\((?:[^;,]*,)?\s*&kinds_", "use OBJECT_READ() or its relatives",
