@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A witness's copy of the API tokens and administrator certificates, in memory. The witness
- * asks a full node for changes every second, and keeps its copy while none answers.
+ * asks a full node for changes every second, and keeps its copy while none answers. The
+ * revoked certificates are also in DATA_DIR/cluster/revoked.
  *
  * Threads: the admin loop. */
 #pragma once

@@ -342,6 +342,11 @@ def a_witness_knows_the_credentials_and_its_calls_are_audited():
     for node in cluster().nodes[:2]:
         node.kill()
     gets(by_certificate, 200)
+    witness.stop()
+    witness.start_blank()
+    erin = client(certificate=pair_of(witness.pki, "erin"))
+    answer = erin.get(f"https://{witness.address}:9443/v1/cluster", timeout=60)
+    expect(answer.status_code == 401 and "it is revoked" in answer.text, answer.text)
 
 
 if __name__ == "__main__":
