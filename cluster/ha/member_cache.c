@@ -50,6 +50,8 @@ size_t member_cache_parse(struct span text, struct arena *arena,
 void member_cache_format(const struct links_peer *peers, size_t count, struct strbuf *text)
 {
     for (size_t i = 0; i < count; i++) {
+        if (peers[i].is_replaceable)
+            continue;
         strbuf_printf(text, "%" PRIu64 " %u", peers[i].id, (unsigned)peers[i].port);
         for (size_t j = 0; j < peers[i].address_count; j++)
             strbuf_printf(text, " %s", peers[i].addresses[j]);

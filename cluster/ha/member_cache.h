@@ -6,6 +6,9 @@
  * the others. So each node writes the addresses as soon as it sees them in the table, before it
  * lets a new node vote.
  *
+ * A node that loses its log joins one of these nodes again, and deletes its own data. So the
+ * survivor of a takeover omits its partner, which lacks the newer data.
+ *
  * One line per node: "ID PORT ADDRESS... [HOST]". Plain data of the cluster thread. */
 #pragma once
 

@@ -207,7 +207,8 @@ size_t node_view_peers(const struct node_view *v,
                                 .addresses = (const char *const *)row->addresses,
                                 .address_count = MIN(row->n_addresses, DIAL_ADDRESSES_MAX),
                                 .port = (uint16_t)row->port,
-                                .host = node_view_host(row)};
+                                .host = node_view_host(row),
+                                .is_replaceable = row->takeover != NULL};
     }
     return count;
 }

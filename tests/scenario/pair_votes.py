@@ -231,7 +231,14 @@ def both_nodes_take_over():
         expect_room([n2], "second")
 
         former_id = node_id(n2)
-        n2.stop()
+        Writer(n2, "alice", 300).finish()
+        n2.kill()
+        damage_log(n2)  # it must not replace its data with n1's
+        n2.spawn()
+        n2.process.expect_end(UNUSABLE, LIMIT_S)
+        expect("no other node has a copy" in n2.tail(), n2.tail())
+        expect(node_id(n2) == former_id and list(n2.folder.glob("data/statedb*")))
+
         n2.forget_all()
         wait_rejoined(made, n2.join(n1), former_id)
         expect_room(made.nodes, "first")
