@@ -76,8 +76,8 @@ struct links_peer {
     const char *const *addresses; /* none: dialed only while connected to us */
     size_t address_count;         /* at most DIAL_ADDRESSES_MAX */
     uint16_t port;
-    const char *host;    /* "": none; NULL: not known */
     bool is_replaceable; /* after a takeover: it must join again under a new id */
+    const char *host;    /* "": none; NULL: not known */
 };
 
 /* Returns 0, or the error from opening the port. */
