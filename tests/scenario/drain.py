@@ -205,6 +205,7 @@ def a_drain_refuses_clients_and_waits_for_its_sessions():
         says(drain.result(), OK, "1 sessions have yet to resume", "is drained")
         expect("has not resumed" not in drain.result().stderr, drain.result().stderr)
         alice.leave()
+        node.ctl("check", "ports", "--strict")
         fall_back(made, node)
         signed_in(node, "carol").leave()
         expect(request(https(node, 8443), "/cucm-uds/version")[0] == 200)

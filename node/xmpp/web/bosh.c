@@ -211,6 +211,7 @@ static void bosh_return(struct bosh *b, struct bosh_slot *slot)
     struct bosh_call *call = STEAL(slot->call);
     strbuf_add(&call->answer, strbuf_span(&slot->answer));
     call->is_known = b->is_known;
+    call->is_last = b->is_ended || !b->pipe;
     bosh_call_return(call);
 }
 

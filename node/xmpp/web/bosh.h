@@ -55,6 +55,7 @@ struct bosh_call {
     struct sockaddr_storage peer;
     struct strbuf answer;
     bool is_known; /* it reached an authenticated session */
+    bool is_last;  /* that session has ended */
     /* answered() runs once on the connection's loop (`home`), and the call is then freed. arg
      * is NULL if the connection is gone. */
     struct loop *home;

@@ -130,6 +130,9 @@ static void web_bosh_answered(struct bosh_call *call, void *arg)
     w->is_known |= call->is_known;
     web_wait(c);
     web_answer_bosh(x, 200, strbuf_span(&call->answer));
+    /* A new session would get 503 on this connection, and clients back off after that. */
+    if (call->is_last && c->service->config.admission->is_refusing)
+        c2s_end(c, false);
 }
 
 /* Answers a request on a connection from before the node closed its port. */
