@@ -198,7 +198,8 @@ class NodeMachine(Machine):
 
     def ctl(self, *arguments, stdin="", may_fail=False):
         """Like Server.ctl(), so that the functions of provisioning.py accept this node."""
-        done = subprocess.run([*self.inside, "presencectl", *self.ctl_options, *map(str, arguments)],
+        done = subprocess.run([*self.inside, "presencectl", *self.ctl_options,
+                               *map(str, arguments)],
                               input=stdin, env=self.environment, capture_output=True, text=True,
                               timeout=LIMIT_S, check=False)
         expect(may_fail or done.returncode == 0, self.name, *arguments, done.stdout, done.stderr)
