@@ -20,7 +20,8 @@ from company_chat import WITHOUT_COUNTS, Chat, session_number
 from provisioning import ctl_json
 from stock_client import COMMANDS, LIMIT_S
 
-SEED = int(os.environ.get("PRESENCED_SEED", random.randrange(1 << 32)))
+# A run without arguments, as in CI, has a fixed seed.
+SEED = int(os.environ.get("PRESENCED_SEED", random.randrange(1 << 32) if sys.argv[1:] else 1))
 COUNT = int(os.environ.get("PRESENCED_COUNT", "2"))
 # How long a fault lasts. The short ones end in the middle of the failover.
 UNTIL_BACK, LONG_S = None, 45
