@@ -78,7 +78,7 @@ void claim_answer_resume(struct session_request *r, enum session_resumed outcome
                          struct session *s, uint64_t h)
 {
     const session_resumed_fn resumed = r->resumed;
-    if (outcome == SESSION_RESUME_BUSY)
+    if (outcome == SESSION_RESUME_BUSY || outcome == SESSION_RESUME_OVERTAKEN)
         log_info("im: resumption refused, its claim was not committed",
                  LOG_STR("user", r->user_name), LOG_U64("degraded", r->worker->outage.is_on));
     void *arg = r->arg;

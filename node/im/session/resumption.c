@@ -393,7 +393,7 @@ static void resumption_elsewhere(struct session_request *r)
     const bool is_living = is_mine && row->ended_us == 0;
     const bool may_resume = is_living && row->is_resumable && copy;
     const bool is_overtaken = is_living && resumption_is_overtaken(r, row);
-    r->outcome = is_overtaken ? SESSION_RESUME_BUSY : SESSION_RESUME_UNKNOWN;
+    r->outcome = is_overtaken ? SESSION_RESUME_OVERTAKEN : SESSION_RESUME_UNKNOWN;
     if (is_living)
         r->epoch = row->epoch;
     const bool is_newest =

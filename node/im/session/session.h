@@ -71,6 +71,7 @@ enum session_resumed {
     SESSION_RESUME_UNKNOWN,   /* no such session of this user */
     SESSION_RESUME_BAD_COUNT, /* client_h is impossible, h were sent; the session remains */
     SESSION_RESUME_BUSY,      /* the store cannot accept a claim now; retry later */
+    SESSION_RESUME_OVERTAKEN, /* a newer request has resumed it; a bind must not end it */
 };
 typedef void (*session_resumed_fn)(void *arg, enum session_resumed outcome, struct session *s,
                                    uint64_t h);

@@ -85,7 +85,7 @@ struct xmpp_session {
     uint32_t resume_h;                   /* the client's count, for that resume */
     char resume_id[SESSION_ID_SIZE];
     bool is_resume_refused;                   /* and the store has not taken its count */
-    bool is_resume_failed;                    /* its session has ended */
+    bool is_resume_failed;                    /* its session has ended, or resumed elsewhere */
     struct iq_account_change *account_change; /* password change in progress, or NULL */
     struct iq_command_run *command;           /* admin command in progress, or NULL */
     char *caps;                /* the client's last capabilities, or NULL (xmpp_caps.h) */

@@ -339,7 +339,8 @@ static void xmpp_session_resumed(void *arg, enum session_resumed outcome, struct
 
     f->request = NULL;
     f->is_resume_refused = outcome == SESSION_RESUME_BUSY;
-    f->is_resume_failed = outcome == SESSION_RESUME_FAILED;
+    f->is_resume_failed =
+        outcome == SESSION_RESUME_FAILED || outcome == SESSION_RESUME_OVERTAKEN;
     switch (outcome) {
     case SESSION_RESUMED: {
         xmpp_session_has_session(f, s);
@@ -362,6 +363,7 @@ static void xmpp_session_resumed(void *arg, enum session_resumed outcome, struct
         xmpp_session_fail_count(f, f->resume_h, h);
         return;
     case SESSION_RESUME_BUSY:
+    case SESSION_RESUME_OVERTAKEN:
         xmpp_session_refuse_resume(f, STANZA_ERROR_RESOURCE_CONSTRAINT, false, 0);
         return;
     }

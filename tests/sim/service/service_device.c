@@ -290,6 +290,7 @@ static void device_refused(struct service_device *d, enum session_resumed outcom
                            d->has, service_stream_node(d->stream) + 1);
         break;
     case SESSION_RESUME_BUSY:
+    case SESSION_RESUME_OVERTAKEN:
     case SESSION_RESUMED:
         break;
     }

@@ -43,6 +43,22 @@ static uint64_t send_two(struct test *t)
     return t->b.seqs[t->b.read - 1] - 1;
 }
 
+/* A delayed request with an inline bind arrives after Bob has resumed at N1. */
+static void an_overtaken_request_does_not_end_the_session(void **state)
+{
+    struct test *t = *state;
+    const uint32_t h = (uint32_t)send_two(t);
+    imclient_resume(&t->b2, &t->c.nodes[N1], &t->b, h + 1);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+    imclient_resume(&t->b3, &t->c.nodes[N3], &t->b, h);
+    if (t->b3.resumed == SESSION_RESUME_BUSY) /* as in xmpp_session.c */
+        bind_after_refusal(&t->b3, &t->c.nodes[N3], BOB, &t->b, h);
+    else
+        imcluster_sign_in(&t->c, &t->b3, N3, "bob", "new");
+    imclient_say(&t->a, BOB "/y", "3");
+    imclient_await(&t->b2, "M " ALICE "/x 3");
+}
+
 static void its_messages_reach_a_client_on_another_node(void **state)
 {
     struct test *t = *state;
@@ -120,6 +136,8 @@ static void the_session_of_another_user_stays(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(an_overtaken_request_does_not_end_the_session,
+                                        imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(its_messages_reach_a_client_on_another_node,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_bind_ends_the_session_of_another_node,

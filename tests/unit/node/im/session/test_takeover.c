@@ -314,7 +314,7 @@ static void an_abandoned_request_does_not_take_the_session(void **state)
     assert_int_equal(t->b2.resumed, SESSION_RESUMED);
     loop_timer_after(w->loop, &t->b3.request->retry, 0);
     IMWORLD_UNTIL(&t->c.nodes[N3], t->b3.is_resumed);
-    assert_int_equal(t->b3.resumed, SESSION_RESUME_BUSY);
+    assert_int_equal(t->b3.resumed, SESSION_RESUME_OVERTAKEN);
     imclient_say(&t->a, BOB, "m");
     imclient_await(&t->b2, "M " ALICE "/x m");
 }
@@ -331,7 +331,7 @@ static void a_request_with_an_old_h_does_not_take_the_session(void **state)
     imclient_resume(&t->b2, &t->c.nodes[N1], &t->b, h);
     assert_int_equal(t->b2.resumed, SESSION_RESUMED);
     imclient_resume(&t->b3, &t->c.nodes[N3], &t->b, h - 1);
-    assert_int_equal(t->b3.resumed, SESSION_RESUME_BUSY);
+    assert_int_equal(t->b3.resumed, SESSION_RESUME_OVERTAKEN);
 }
 
 static size_t ack_request_count;
