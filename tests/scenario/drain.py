@@ -202,7 +202,7 @@ def a_drain_refuses_clients_and_waits_for_its_sessions():
         expect(not concurrent.futures.wait([drain], 1).done, "the drain did not wait")
         alice, answer = resume(other, alice, "alice")
         expect(answer.tag == SM + "resumed", show(answer))
-        says(drain.result(), OK, "1 sessions have yet to resume", "is drained")
+        says(drain.result(), OK, "1 session has yet to resume", "is drained")
         expect("has not resumed" not in drain.result().stderr, drain.result().stderr)
         alice.leave()
         node.ctl("check", "ports", "--strict")

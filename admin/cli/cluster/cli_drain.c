@@ -42,12 +42,15 @@ static void drain_show(struct drain_progress *p, const Admin__NodeStatus *node)
         p->moved_ms = monoclock_ms();
     }
     const bool is_resuming = node->clients == 0 && node->sessions > 0;
+    const char *sessions =
+        node->sessions == 1 ? "session has yet to resume" : "sessions have yet to resume";
+    const char *clients = node->clients == 1 ? "client remaining" : "clients remaining";
     if (!p->is_shown || node->clients != p->clients ||
         (is_resuming && node->sessions != p->sessions))
         (void)fprintf(stderr, p->is_terminal ? "\r\033[K%s: %llu %s" : "%s: %llu %s\n",
                       node->name,
                       (unsigned long long)(is_resuming ? node->sessions : node->clients),
-                      is_resuming ? "sessions have yet to resume" : "clients remaining");
+                      is_resuming ? sessions : clients);
     p->clients = node->clients;
     p->sessions = node->sessions;
     p->is_shown = true;
