@@ -32,7 +32,7 @@ static const struct {
                                  TAKEOVER_START_HINT},
 };
 
-/* A node that is the only voter already has nothing to do, so the call can be repeated. */
+/* The call can be repeated after a takeover. After a handover it is refused. */
 static bool takeover_is_over(struct rpc_call *call)
 {
     const struct services_context *services = services_context_of(call);
@@ -48,9 +48,20 @@ static bool takeover_is_over(struct rpc_call *call)
     struct cluster_nodes *nodes = cluster_nodes(services->cluster);
     if (!nodes || !nodes->own.is_ready)
         return false;
-    for (size_t i = 0; i < nodes->count; i++)
+    bool has_taken_over = answer == PAIR_TAKEOVER_BEGUN;
+    for (size_t i = 0; i < nodes->count; i++) {
         if (nodes->nodes[i].is_voter != nodes->nodes[i].is_self)
             return false;
+        has_taken_over |= nodes->nodes[i].is_replaceable;
+    }
+    if (!has_taken_over) {
+        rpc_call_fail(
+            call, RPC_STATUS_FAILED_PRECONDITION,
+            "start the partner; if its disk is empty: presencectl node remove, then "
+            "join it and add it to its group",
+            "nothing was changed: this node already has the only vote, and full service");
+        return true;
+    }
     if (answer == PAIR_TAKEOVER_BEGUN)
         log_warn("admin: this node has taken over from its partner, and new data has one copy");
     Admin__TakeOverNodeResponse response = ADMIN__TAKE_OVER_NODE_RESPONSE__INIT;
