@@ -255,6 +255,9 @@ void replicator_pair_send(struct replicator *r, uint64_t to, struct span message
 void replicator_pair_offered(struct replicator *r, uint64_t from, uint64_t boot_id);
 /* Whether the member has handed its vote to this node, and has not started again. */
 bool replicator_pair_is_stopping(const struct replicator *r, uint64_t member);
+/* Whether the message shows that the leader of a pair lacks entries that this node has
+ * committed. That leader ran alone on an old copy of its data. */
+bool replicator_pair_is_conflict(const struct replicator *r, const struct consensus_message *m);
 /* Whether a takeover has excluded that node. No message may pass either way: with a later
  * position of this node, it would count as diverged. */
 bool replicator_pair_is_excluded(const struct replicator *r, uint64_t node);

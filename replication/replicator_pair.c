@@ -253,3 +253,28 @@ bool replicator_pair_is_excluded(const struct replicator *r, uint64_t node)
         return true; /* the state does not have the takeover yet */
     return read_node(statedb_view(r->statedb), node, &row) == 1 && row->takeover;
 }
+
+/* ---- A leader that was set back ---------------------------------------------------------- */
+
+/* Whether a log with this entry cannot have the last applied one. Terms never fall in a log. */
+static bool pair_contradicts_applied(const struct replicator *r, uint64_t index, uint64_t term)
+{
+    const uint64_t own_index = statedb_get_applied(r->statedb)->index;
+    const uint64_t own_term = statedb_get_applied(r->statedb)->term;
+    return (index <= own_index && term > own_term) || (index >= own_index && term < own_term);
+}
+
+bool replicator_pair_is_conflict(const struct replicator *r, const struct consensus_message *m)
+{
+    const struct consensus *core = r->consensus;
+    if (consensus_membership(core)->count != 2 || m->term < consensus_term(core))
+        return false;
+    /* Raft paper, 5.4: a leader has every committed entry. */
+    if (m->type == CONSENSUS_APPEND)
+        return pair_contradicts_applied(r, m->prev_log_index, m->prev_log_term) &&
+               pair_is_intact(r);
+    /* So does a voter without the mark (pair.h). */
+    return m->type == CONSENSUS_INSTALL && m->snapshot.index > consensus_last(core) &&
+           pair_other(r) && !r->pair.is_marked && consensus_are_members_committed(core) &&
+           pair_is_intact(r);
+}

@@ -214,6 +214,13 @@ uint64_t replicator_peer_wake_ms(const struct replicator *r)
 
 static void peer_consensus(struct replicator *r, uint64_t from, struct consensus_message *m)
 {
+    if (replicator_pair_is_conflict(r, m)) {
+        replicator_fail(r, ERR_CORRUPT,
+                        "this node and its partner have diverged: the partner has run alone on "
+                        "an old copy of its data_dir; save this node's data_dir before you "
+                        "start it again");
+        return;
+    }
     /* The leader sends them again, as after a lost message. During a repair it may need this
      * node for its quorum. */
     if (m->type == CONSENSUS_APPEND && m->entry_count > 0 && !replicator_repair_is_halted(r) &&

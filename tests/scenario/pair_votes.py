@@ -111,6 +111,7 @@ def a_clean_stop_hands_over_the_vote():
         staying.ctl("room", "add", role, "alice")
         wait_for("note", lambda node=staying: ONE_COPY in status(node).stdout, LIMIT_S)
         expect(ONE_COPY in findings(staying, "raft")["raft.copies"])
+        expect("raft.failover" not in findings(staying, "raft"))
         wait_whole(made)
         expect_room(made.nodes, role)
         expect("raft.copies" not in findings(staying, "raft"))
@@ -257,6 +258,34 @@ def a_survivor_that_was_set_back_overwrites_nothing():
         n2.start()
         wait_diverged(made.nodes)
         expect(len(archive(n2, "carol")) == 50)
+
+
+@case
+def an_old_copy_of_the_only_voter_overwrites_nothing():
+    for has_vote in (True, False):
+        with contextlib.closing(Cluster(2)) as made:
+            n1, n2 = set_up(made).nodes
+            n2.stop()
+            copy = copy_data(n1)
+            wait_for("refusal", lambda node=n1: "nothing was changed" in node.ctl(
+                "node", "takeover", "n2", "--yes", may_fail=True).stderr, LIMIT_S)
+            wait_whole(made)
+            n2.ctl("room", "add", "newer", "alice")
+            if has_vote:
+                n1.kill()
+                n2.stop()
+            else:
+                n2.stop()
+                n1.kill()
+            set_back(n1, copy)
+            Writer(n1.start(), "alice", 200).finish()
+            n1.stop()
+            n1.start()
+            n2.spawn()
+            n2.process.expect_end(UNUSABLE, LIMIT_S)
+            expect("have diverged" in n2.tail(), n2.tail())
+            n1.stop()
+            says(n2.start().ctl("room", "list"), OK, "newer")
 
 
 @case

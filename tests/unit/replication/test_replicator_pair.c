@@ -86,6 +86,32 @@ static void either_node_hands_over_within_two_heartbeats(void **state)
     }
 }
 
+static void a_leader_that_lacks_committed_entries_is_a_conflict(void **state)
+{
+    (void)state;
+    struct world *w = world_new(2);
+    struct node *n2 = &w->nodes[1];
+    assert_commits(n2);
+    const uint64_t index = statedb_get_applied(n2->statedb)->index;
+    const uint64_t term = statedb_get_applied(n2->statedb)->term;
+    struct consensus_message m = {.type = CONSENSUS_APPEND,
+                                  .term = term + 1,
+                                  .prev_log_index = index,
+                                  .prev_log_term = term};
+    assert_false(replicator_pair_is_conflict(n2->replicator, &m));
+    m.prev_log_term++;
+    assert_true(replicator_pair_is_conflict(n2->replicator, &m));
+    m.prev_log_index++;
+    assert_false(replicator_pair_is_conflict(n2->replicator, &m));
+
+    m.type = CONSENSUS_INSTALL;
+    m.snapshot.index = index + 100;
+    assert_true(replicator_pair_is_conflict(n2->replicator, &m));
+    hand_over(n2);
+    assert_false(replicator_pair_is_conflict(n2->replicator, &m));
+    world_free(w);
+}
+
 static void the_mark_outlasts_a_crash_until_the_offer_is_void(void **state)
 {
     (void)state;
@@ -219,6 +245,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(either_node_hands_over_within_two_heartbeats),
+        cmocka_unit_test(a_leader_that_lacks_committed_entries_is_a_conflict),
         cmocka_unit_test(the_mark_outlasts_a_crash_until_the_offer_is_void),
         cmocka_unit_test(a_late_offer_of_an_earlier_process_is_ignored),
         cmocka_unit_test(a_demotion_that_the_leader_loses_blocks_no_election),
