@@ -18,6 +18,7 @@ struct message {
     bool is_in[2];
     Store__MessagePut put;
     Store__Imported imported;
+    uint64_t spooled_us; /* when a spooled message was accepted */
 };
 
 static struct model {
@@ -89,6 +90,7 @@ static void chat(bool is_spooled)
     spooled.session_id = store_bytes(store_id(s, 'x'));
     spooled.accepted_us = some_time();
     spooled.applied_index = s->index;
+    new->spooled_us = is_spooled ? spooled.accepted_us : 0;
     new->put.spooled = is_spooled ? &spooled : NULL;
     assert_int_equal(put(&new->put).outcome, DONE);
 }
@@ -288,6 +290,18 @@ static struct read_archive_position some_row(size_t user)
     return found;
 }
 
+/* Dates apply to the time that a message shows. */
+static bool is_in_period(const struct read_archive_position *at,
+                         const struct read_archive_query *q)
+{
+    uint64_t shown_us = at->stamp_us;
+
+    for (size_t i = 0; i < m.count; i++)
+        if (m.messages[i].at.index == at->index && m.messages[i].spooled_us)
+            shown_us = m.messages[i].spooled_us;
+    return shown_us >= q->start_us && (!q->end_us || shown_us <= q->end_us);
+}
+
 static void compare(size_t user)
 {
     const int with = below(2) ? ANYBODY : (int)((user + 1 + below(USERS - 1)) % USERS);
@@ -310,8 +324,7 @@ static void compare(size_t user)
             &all.rows[q.is_backwards ? all.count - 1 - i : i];
         assert_true(!after.index ||
                     read_archive_precedes(after, *at) == (in_order(&after, at) < 0));
-        if (at->stamp_us >= q.start_us && (!q.end_us || at->stamp_us <= q.end_us) &&
-            (!after.index || in_order(&after, at) < 0) &&
+        if (is_in_period(at, &q) && (!after.index || in_order(&after, at) < 0) &&
             (!before.index || in_order(at, &before) < 0))
             assert_int_equal(got.rows[count++].index, at->index);
     }
