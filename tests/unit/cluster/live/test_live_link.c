@@ -252,6 +252,28 @@ static bool all_received_all(const struct talkers *all)
     return true;
 }
 
+static bool is_linked(const struct talkers *all, size_t a, size_t b)
+{
+    return links_is_up(all->links.nodes[a].links, b + 1) &&
+           links_is_up(all->links.nodes[b].links, a + 1);
+}
+
+/* The node has no route meanwhile. New traffic would slow every step of its handshakes, on a
+ * busy machine beyond LIVE_MESH_SEEK_MS. */
+static void reconnect(struct talkers *all, size_t node)
+{
+    links_reconnect(all->links.nodes[node].links);
+    LINKWORLD_UNTIL(&all->links,
+                    is_linked(all, node, (node + 1) % NODES) && all_received_all(all));
+}
+
+/* The next cut needs this link as the other route. */
+static void mend_and_wait(struct talkers *all, size_t a, size_t b)
+{
+    mend(all, a, b);
+    LINKWORLD_UNTIL(&all->links, is_linked(all, a, b));
+}
+
 static void links_are_cut_under_traffic(void **state)
 {
     (void)state;
@@ -271,9 +293,9 @@ static void links_are_cut_under_traffic(void **state)
         if (changes++ % 2 == 0)
             cut(all, a, b);
         else
-            mend(all, a, b);
+            mend_and_wait(all, a, b);
         if (changes % 5 == 0)
-            links_reconnect(all->links.nodes[b].links); /* they reconnect at once */
+            reconnect(all, b);
     }
     LINKWORLD_UNTIL(&all->links, all_received_all(all));
     for (size_t i = 0; i < NODES; i++) {
