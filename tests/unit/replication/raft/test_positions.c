@@ -60,7 +60,7 @@ static void former_members_make_room(void **state)
 
 static void a_position_travels_with_any_message_or_alone(void **state)
 {
-    const struct positions_report sent = {{1, 2, 3}, {0, 4, 5}, {6, 7, 8}, 9, false};
+    const struct positions_report sent = {{1, 2, 3}, {0, 4, 5}, {6, 7, 8}, 9, true};
     (void)state;
     for (enum raft_rpc_kind kind = RAFT_RPC_READ_ASK; kind <= RAFT_RPC_POSITION; kind++) {
         CLEANUP(strbuf_done) struct strbuf wire = {0};
@@ -70,7 +70,8 @@ static void a_position_travels_with_any_message_or_alone(void **state)
         raft_rpc_add_position(&sent, &wire);
         assert_int_equal(raft_rpc_parse(strbuf_span(&wire), &arena, &m), 0);
         assert_int_equal(m.kind, kind);
-        assert_memory_equal(&m.position, &sent, sizeof(sent));
+        assert_memory_equal(&m.position, &sent, offsetof(struct positions_report, offers_vote));
+        assert_true(m.position.offers_vote);
     }
 }
 
