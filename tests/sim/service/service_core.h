@@ -100,6 +100,10 @@ struct service_view {
     uint64_t session, presence;
 };
 
+/* How long the presence that a node had at a bind or resume may take to reach the device. The
+ * node's pauses do not count. */
+enum { SERVICE_STALE_US = 3000 * SIM_CLOCK_MS };
+
 struct service_device {
     struct service *service;
     size_t number, user;
@@ -113,7 +117,7 @@ struct service_device {
     bool has_id;
     uint64_t session;          /* counts logins */
     uint64_t moves;            /* counts connections, successful or not */
-    uint64_t moved_us;         /* time of the last bind or resume */
+    uint64_t stale_until_us;   /* SERVICE_STALE_US after the last bind or resume */
     uint64_t acked, sent, has; /* XEP-0198 counts: acked, sent, received */
     uint64_t answered;
     struct service_stanza *open; /* the unacknowledged stanzas: sent - acked of them */

@@ -236,7 +236,7 @@ static void device_bound(struct service_device *d, uint64_t rc, struct span id)
         return;
     }
     s->report->sign_ins++;
-    d->moved_us = s->clock.now_us;
+    d->stale_until_us = s->clock.now_us + SERVICE_STALE_US;
     d->session++;
     d->state = SERVICE_ONLINE;
     d->has_id = true;
@@ -261,7 +261,7 @@ static void device_resumed(struct service_device *d, uint64_t h, uint64_t presen
     SERVICE_TRACE(s, "%s resumed at n%zu: %" PRIu64 " of %" PRIu64, d->address,
                   service_stream_node(d->stream) + 1, h, d->sent);
     s->report->resumes++;
-    d->moved_us = s->clock.now_us;
+    d->stale_until_us = s->clock.now_us + SERVICE_STALE_US;
     d->state = SERVICE_ONLINE;
     device_acked(d, h);
     service_judge_resumed(d, presence_n);

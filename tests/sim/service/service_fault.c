@@ -76,6 +76,10 @@ static void fault_pause(struct service *s, size_t node)
         return;
     SERVICE_TRACE(s, "n%zu pauses for %d ms", node + 1, (int)(pause_us / SIM_CLOCK_MS));
     service_node_pause(&s->nodes[node], s->clock.now_us + pause_us);
+    for (struct service_device *d = s->devices; d < s->devices + SERVICE_DEVICES; d++)
+        if (d->stream && service_stream_node(d->stream) == node &&
+            s->clock.now_us < d->stale_until_us)
+            d->stale_until_us += pause_us;
     if (s->partitioned_us < s->clock.now_us + pause_us)
         s->partitioned_us = s->clock.now_us + pause_us;
 }

@@ -19,8 +19,6 @@
 #include "replication/state/statedb_scan.h"
 #include "tests/sim/service/service_core.h"
 
-enum { MOVED_US = 3000 * SIM_CLOCK_MS };
-
 /* ---- Messages --------------------------------------------------------------------------- */
 
 size_t service_judge_sent(struct service *s, const struct service_message *m)
@@ -156,7 +154,7 @@ static void judge_gone(struct service_device *d, struct service_device *of,
     seen_as->is_available = false;
     /* A device that has just connected to a partitioned node first gets that node's stale
      * presence. */
-    if (!is_wrong || s->clock.now_us - d->moved_us < MOVED_US ||
+    if (!is_wrong || s->clock.now_us < d->stale_until_us ||
         service_block_is_between(s, of->user, d->user))
         return;
     if (of->state == SERVICE_ONLINE)
