@@ -285,7 +285,7 @@ def a_crash_costs_no_room():
     names = users(made, "alice", "bob")
     room = f"{names[0]}@conference.{DOMAIN}"
     former = [managed(lost, name, "old") for name in names]
-    for wire, name in zip(former, names):
+    for wire, name in zip(former, names, strict=True):
         wire.send(f"<presence to='{room}/{name}-old'/>")  # creates the room unlocked
         sees(wire, f"{room}/{name}-old")
     former[1].answer = lambda element: None  # only his request to resume reports the count
@@ -297,7 +297,7 @@ def a_crash_costs_no_room():
     with losing_quorum(survivor):
         lost.kill()
 
-    alice, bob = (bind_after_refusal(survivor, *one) for one in zip(names, former))
+    alice, bob = (bind_after_refusal(survivor, *one) for one in zip(names, former, strict=True))
     sees(alice, former[1].jid, kind="unavailable")
     expect((body := next_body(bob)) == "not read", body)
     join(alice, f"{room}/alice")
