@@ -5,7 +5,7 @@
  * the refusing node had applied the message without its send mark. */
 
 #define MESSAGES 3
-#define FOR_DESK 3 /* to the desk's full JID; the others are to that of the phone's session */
+#define FOR_LAPTOP 3 /* to the laptop's full JID; the others are to that of the phone's session */
 #define EACH(m) for (m : 1 .. MESSAGES)
 
 /* The applier */
@@ -29,7 +29,7 @@ mtype = { CONNECTED, AWAY, PROVISIONAL, BOUND };
 mtype phone = CONNECTED;
 byte h;
 bool counted[MESSAGES + 1]; /* by h */
-bool at_phone[MESSAGES + 1], at_desk[MESSAGES + 1];
+bool at_phone[MESSAGES + 1], at_laptop[MESSAGES + 1];
 bool is_offered, is_flushed, has_followed;
 byte m;
 
@@ -47,7 +47,7 @@ active proctype cluster()
 end:
     do
     :: d_step { stored < MESSAGES && !is_ended -> stored++; inbox[stored] = true }
-    :: d_step { inbox[FOR_DESK] -> at_desk[FOR_DESK] = true; inbox[FOR_DESK] = false }
+    :: d_step { inbox[FOR_LAPTOP] -> at_laptop[FOR_LAPTOP] = true; inbox[FOR_LAPTOP] = false }
 
     /* The first session of the phone. A resumption renumbers what it has not received. */
     :: d_step { phone == CONNECTED && inbox[1] && !mark[1] -> numbered++; mark[1] = numbered }
@@ -119,23 +119,23 @@ end:
         is_flushed = true
     }
 
-    /* The desk's node reads the end from the change feed. */
+    /* The laptop's node reads the end from the change feed. */
 #ifndef LOCAL_OFFER
     :: d_step {
         is_ended && !is_offered ->
-        EACH(m) { at_desk[m] = at_desk[m] || (inbox[m] && m != FOR_DESK) };
+        EACH(m) { at_laptop[m] = at_laptop[m] || (inbox[m] && m != FOR_LAPTOP) };
         is_offered = true
     }
 #endif
-    :: d_step { inbox[1] && (at_desk[1] || (phone == BOUND && at_phone[1])) -> inbox[1] = false }
-    :: d_step { inbox[2] && (at_desk[2] || (phone == BOUND && at_phone[2])) -> inbox[2] = false }
+    :: d_step { inbox[1] && (at_laptop[1] || (phone == BOUND && at_phone[1])) -> inbox[1] = false }
+    :: d_step { inbox[2] && (at_laptop[2] || (phone == BOUND && at_phone[2])) -> inbox[2] = false }
     od
 }
 
 active proctype judge()
 {
     timeout ->
-    EACH(m) { assert(m > stored || counted[m] || at_phone[m] || at_desk[m]) };
+    EACH(m) { assert(m > stored || counted[m] || at_phone[m] || at_laptop[m]) };
 #ifdef NO_END
     assert(false)
 #endif

@@ -328,10 +328,10 @@ def users_of_a_lost_node_appear_offline():
     """Also in rooms and by directed presence. They return if the node was only paused."""
     made = pair()
     lost, survivor = made.nodes
-    name, _, stranger = users(made, "alice", "bob", "carol")
+    name, _, carol_id = users(made, "alice", "bob", "carol")
     survivor.ctl("setting", "set", "xmpp.resume_window", "30s")
     room = f"{name}@conference.{DOMAIN}"
-    alice, carol = managed(survivor, name, "a"), managed(lost, stranger, "c")
+    alice, carol = managed(survivor, name, "a"), managed(lost, carol_id, "c")
     alice.send(f"<presence to='{room}/alice'/>")
     sees(alice, f"{room}/alice")
     carol.send(f"<presence to='{room}/carol'/><presence to='{alice.jid}'/>")
@@ -352,7 +352,7 @@ def users_of_a_lost_node_appear_offline():
     lost.kill()
     shows_carol("unavailable")
     heal(made, survivor)
-    wait_for("end of her session", lambda: stranger not in lost.ctl("session", "list").stdout, 15)
+    wait_for("end of her session", lambda: carol_id not in lost.ctl("session", "list").stdout, 15)
     survivor.ctl("setting", "set", "xmpp.resume_window", "5m")
     alice.leave()
 
