@@ -2,12 +2,13 @@
 /* Decides whether this node takes clients. Readiness, the drain and every client listener
  * follow this decision.
  *
- *   reason     applies                         with failover.refuse_connections   without it
- *   witness    always                          has no client listeners            the same
- *   removed    always                          refuses                            refuses
- *   impaired   while it releases its clients   refuses                            redirects;
- * 503 drained    while another node serves       refuses                            redirects
- * once
+ *   reason     applies                         without failover.refuse_connections
+ *   witness    always                          has no client listeners
+ *   removed    always                          refuses
+ *   impaired   while it releases its clients   redirects XMPP; 503 over HTTP and SIP
+ *   drained    while another node serves       redirects an XMPP client once
+ *
+ * With that setting, the node refuses clients for each of these reasons.
  *
  * To refuse is to close the ports of XMPP, WebSocket and BOSH, and to answer 503 over HTTP and
  * SIP. That sends a client to its next server (RFC 6120, 3.2.1; RFC 3263, 4.3). A node that
