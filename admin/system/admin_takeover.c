@@ -88,7 +88,8 @@ void admin_takeover_handle(struct rpc_call *call, const Admin__TakeOverNodeReque
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "name the node that is off",
                       "%s is this node", partner->name);
     } else if (partner->is_up && partner->silent_ms <= OBSERVED_STATE_SILENT_MS) {
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "turn it off first",
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "only a node of a pair can take over, and its partner must be off",
                       "%s is running", partner->name);
     } else if (partner->is_awaited) {
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
