@@ -220,8 +220,7 @@ const char *directory_user_fold_address(struct span name, struct arena *arena)
     return arena_text(arena, strbuf_span(&text));
 }
 
-/* Reverses the escapes of directory_user_fold_id(), which XMPP clients apply too. */
-static struct span name_unescape(struct span name, struct arena *arena)
+struct span directory_user_unescape(struct span name, struct arena *arena)
 {
     char *text = arena_zeroed(arena, name.size + 1);
     size_t size = 0;
@@ -332,7 +331,7 @@ int directory_user_holders(const struct statedb_view *view, struct span name,
     if (!s.domain || name.size == 0 || name.size > ADDRESS_TEXT_MAX ||
         span_index(name, '\0') < name.size)
         return 0;
-    name = name_unescape(name, arena);
+    name = directory_user_unescape(name, arena);
     name_search_fields(&s, name);
     const char *address = directory_user_fold_address(name, arena);
     if (address && span_is(address_domain_of(span_text(address)), s.domain))

@@ -102,6 +102,9 @@ static inline bool directory_user_has_im(const Admin__EndUser *user)
  * in which IDs are compared. NULL if it has a character that is invalid in an address. */
 const char *directory_user_fold_id(struct span user_id, struct arena *arena);
 
+/* Reverses the escapes of directory_user_fold_id(), which XMPP clients apply too. */
+struct span directory_user_unescape(struct span name, struct arena *arena);
+
 /* The part of a name before its last '@'; the whole name if it has none. */
 struct span directory_user_local_part(struct span name);
 

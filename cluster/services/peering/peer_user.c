@@ -4,7 +4,9 @@
 #include <ctype.h>
 #include <strings.h>
 
+#include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "replication/apply/peer/apply_own_entry.h"
 #include "replication/read/read.h"
@@ -34,7 +36,7 @@ static const struct {
     SHARED(mobile_number, false), SHARED(home_number, false),
     SHARED(pager_number, false),  SHARED(user_principal_name, true),
 };
-enum { SHARED_COUNT = COUNT_OF(shared_fields) };
+enum { SHARED_COUNT = COUNT_OF(shared_fields), SHARED_KEYS_MAX = 16, SHARED_DIGITS_MAX = 32 };
 
 static char **shared_field(Admin__EndUser *user, size_t n)
 {
@@ -79,6 +81,18 @@ static void shared_add(Peering__DirectoryEntry *entry, const char *name, const c
     entry->attributes[entry->n_attributes++] = attribute;
 }
 
+static void shared_add_number(Peering__DirectoryEntry *entry, const char *number,
+                              struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    const struct span digits = directory_home_digits(span_text(number), arena);
+
+    if (digits.size == 0 || digits.size > SHARED_DIGITS_MAX || entry->n_keys == SHARED_KEYS_MAX)
+        return;
+    strbuf_printf(&key, DIRECTORY_HOME_NUMBER_KEY "%.*s", SPAN_ARG(digits));
+    entry->keys[entry->n_keys++] = arena_text(arena, strbuf_span(&key));
+}
+
 /* The user for whom the entry was queued, who may have another address by now; or NULL. */
 static Admin__EndUser *shared_user(const struct statedb_view *view,
                                    const Peering__DirectoryEntry *entry, struct arena *arena)
@@ -109,7 +123,7 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
     const char *moved = read_peer_attribute(entry, APPLY_OWN_ENTRY_MOVED);
     entry->attributes = arena_zeroed(arena, (SHARED_COUNT + 3) * sizeof(void *));
     entry->n_attributes = 0;
-    entry->keys = arena_zeroed(arena, SHARED_COUNT * sizeof(void *));
+    entry->keys = arena_zeroed(arena, SHARED_KEYS_MAX * sizeof(void *));
     for (size_t i = 0; i < SHARED_COUNT; i++) {
         char *value = *shared_field(user, i);
         const size_t size = strlen(value) * (shared_fields[i].is_key ? 2 : 1);
@@ -120,6 +134,7 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
         if (shared_fields[i].is_key)
             entry->keys[entry->n_keys++] = shared_key(span_text(value), arena);
     }
+    shared_add_number(entry, user->telephone_number, arena);
     if (version)
         shared_add(entry, APPLY_OWN_ENTRY_VERSION, version, arena);
     if (moved)
