@@ -85,6 +85,8 @@ static const struct settings_key keys[] = {
                   "Whether presence subscriptions are approved automatically."),
     SETTINGS_BOOL(struct cluster_settings, shows_offline_phone, "presence.show_offline_phones",
                   "false", "Whether phone presence is shown while the user is signed out."),
+    SETTINGS_BOOL(struct cluster_settings, shows_out_of_office, "presence.show_out_of_office",
+                  "false", "Whether a calendar's out-of-office time shows the user as away."),
     SETTINGS_BOOL(struct cluster_settings, has_temporary_presence, "presence.temporary",
                   "false",
                   "Whether clients can watch users who are not contacts, for a limited time."),
@@ -322,6 +324,10 @@ static const struct settings_key keys[] = {
     SETTINGS_TEXT(struct cluster_settings, pws_callback_ca_file, "pws.callback_ca_file", "",
                   "PEM file, on every node, of the CAs for HTTPS callbacks; empty: the "
                   "system's."),
+    SETTINGS_BOOL(
+        struct cluster_settings, pws_has_cisco_soap, "pws.cisco_soap", "false",
+        "Whether the Presence Web Service's SOAP responses have the layout of Cisco's "
+        "WSDL."),
     SETTINGS_U32(struct cluster_settings, pws_request_rate, "pws.request_rate", "2000", "1",
                  "1000000",
                  "Presence Web Service requests per second of one application on one node."),
@@ -380,6 +386,10 @@ static const struct settings_key keys[] = {
     SETTINGS_DURATION(struct cluster_settings, sip_phone_source_timeout_ms,
                       "sip.phone_source_timeout", "1m", "3s", "1h",
                       "How long a gateway or PBX may be dead before its calls end."),
+    SETTINGS_DURATION(struct cluster_settings, sip_call_expires_max_ms, "sip.call_expires_max",
+                      "0s", "0s", "1d",
+                      "The longest lifetime granted to a call that a PBX publishes; 0: as for "
+                      "other publications."),
     SETTINGS_DURATION(struct cluster_settings, sip_expires_min_ms, "sip.expires_min", "1m",
                       "1s", "1h",
                       "Shortest SIP registration, publication or subscription; a request for "
@@ -420,7 +430,7 @@ static const struct settings_key keys[] = {
     SETTINGS_CHOICE(struct cluster_settings, sip_blf_watchers, "sip.blf_watchers", "contacts",
                     blf_watchers,
                     "Who may watch a user's busy lamp: approved contacts, also users who share "
-                    "a team with the user, or all users of the cluster."),
+                    "a team with the user, or all users of the cluster and its peers."),
     SETTINGS_BOOL(struct cluster_settings, sip_has_blf_pickup, "sip.blf_pickup", "false",
                   "Whether busy lamps get the caller and the dialog identifiers that call "
                   "pickup needs."),

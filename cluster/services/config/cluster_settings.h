@@ -119,7 +119,8 @@ struct cluster_settings {
     uint32_t roster_max;                 /* contacts per user */
     bool roster_auto_accept;             /* approve subscription requests automatically */
     bool shows_offline_phone;            /* show the phones of users who are signed out */
-    bool has_temporary_presence;         /* presence.temporary */
+    bool shows_out_of_office;
+    bool has_temporary_presence; /* presence.temporary */
     uint32_t temporary_max;
     uint64_t temporary_lifetime_ms;
     uint64_t admin_session_ms, audit_retention_ms;
@@ -184,6 +185,7 @@ struct cluster_settings {
     char pws_callback_networks[CLUSTER_SETTINGS_NETWORKS_SIZE];
     char pws_callback_ca_file[CLUSTER_SETTINGS_URL_SIZE];
     uint32_t pws_request_rate, pws_contacts_max;
+    bool pws_has_cisco_soap;
     uint32_t im_address_scheme; /* enum cluster_settings_scheme */
     uint64_t rename_forward_ms;
     bool oauth_enabled, oauth_match_ldap_entry, oauth_follow_ldap_password;
@@ -201,7 +203,7 @@ struct cluster_settings {
     char dns_servers[CLUSTER_SETTINGS_URL_SIZE];
     char check_ignored_hosts[CLUSTER_SETTINGS_SERVICES_SIZE]; /* "edge.example.com 192.0.2.1" */
     uint32_t backup_warning_days;                             /* 0: no warning */
-    uint64_t sip_phone_source_timeout_ms;
+    uint64_t sip_phone_source_timeout_ms, sip_call_expires_max_ms;
     uint64_t sip_expires_min_ms, sip_expires_max_ms;
     uint64_t sip_notify_interval_ms;
     uint64_t sip_keepalive_interval_ms;
