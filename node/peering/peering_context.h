@@ -36,7 +36,7 @@ struct peering_context {
     uint64_t node_id;
     uint64_t outage_ms, expiry_ms; /* the settings peering.* */
     uint32_t queue_max;
-    struct strbuf info; /* a packed Frame with `cluster`, `authorities` and `mesh` */
+    struct strbuf info; /* a packed Frame with `cluster` and the fields that accompany it */
     struct strbuf certificate, key;
     uint64_t issuer; /* read_peer_digest() of the certificate's CA */
     int64_t valid_from_s, renewal_s;

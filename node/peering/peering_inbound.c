@@ -33,8 +33,9 @@ enum {
     INBOUND_PROPOSALS_MAX = 1024,
     INBOUND_SLOTS = 1024, /* senders are hashed to slots; a collision only causes a delay */
     INBOUND_SPREAD_SIZE = 64 << 10,
-    INBOUND_HEARD_MS = 250,       /* on a slow link, other frames replace late heartbeats */
-    INBOUND_UNREAD_MAX = 1 << 20, /* bytes of acknowledgements */
+    INBOUND_FEATURES_MAX = 16 << 10, /* bytes */
+    INBOUND_HEARD_MS = 250,          /* on a slow link, other frames replace late heartbeats */
+    INBOUND_UNREAD_MAX = 1 << 20,    /* bytes of acknowledgements */
 };
 
 enum inbound_state { INBOUND_NEW, INBOUND_PROPOSED, INBOUND_DEFERRED, INBOUND_DONE };
@@ -345,6 +346,9 @@ static void inbound_describe(struct peering_inbound *s, const Peering__Frame *fr
         change.authorities = frame->authorities;
         change.mesh = peer_mesh_accept(frame->mesh, &arena);
     }
+    if (read_node_has_level(s->context->view, LEVEL_PEER_FEATURES))
+        change.features = frame->features;
+    stored.features = row ? row->features : NULL;
     stored.cluster = row ? row->cluster : NULL;
     stored.authorities = row ? row->authorities : NULL;
     stored.mesh = row ? row->mesh : NULL;
@@ -418,6 +422,9 @@ static const Peering__Frame *inbound_unpack(struct peering_inbound *s, struct sp
     else if (frame->authorities && peer_info_authorities_fault(frame->authorities))
         inbound_fail(s, RPC_STATUS_INVALID_ARGUMENT,
                      peer_info_authorities_fault(frame->authorities));
+    else if (frame->features &&
+             peering__features__get_packed_size(frame->features) > INBOUND_FEATURES_MAX)
+        inbound_fail(s, RPC_STATUS_INVALID_ARGUMENT, "the features are too large");
     else if (s->count + frame->n_items > 2 * (size_t)PEERING_CONTEXT_WINDOW_ITEMS ||
              s->size > 2 * (size_t)PEERING_CONTEXT_WINDOW_SIZE ||
              s->proposals > 2 * (size_t)INBOUND_PROPOSALS_MAX ||

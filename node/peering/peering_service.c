@@ -257,6 +257,29 @@ static void service_measure(struct peering_service *s, const struct read_peer_li
 
 /* ---- The service ------------------------------------------------------------------------ */
 
+/* NULL while a node has an earlier release. */
+static Peering__Features *service_features(const struct statedb_view *view,
+                                           struct cluster_settings_federation *settings,
+                                           struct arena *arena)
+{
+    if (!read_node_has_level(view, LEVEL_PEER_FEATURES))
+        return NULL;
+    Peering__Features *features = arena_zeroed(arena, sizeof(*features));
+    const Store__FederationRow *row = settings->is_enabled && settings->is_with_peers
+                                          ? read_peer_federation(view, arena)
+                                          : NULL;
+    peering__features__init(features);
+    if (!row)
+        return features;
+    features->federation = arena_zeroed(arena, sizeof(*features->federation));
+    peering__federation_policy__init(features->federation);
+    features->federation->allow = settings->allow;
+    features->federation->deny = settings->deny;
+    features->federation->accepts_dialback = settings->accepts_dialback;
+    features->federation->dialback_secret = row->secret;
+    return features;
+}
+
 static void service_load(struct peering_service *s, bool has_links, struct arena *arena)
 {
     struct peering_context *c = &s->context;
@@ -271,6 +294,7 @@ static void service_load(struct peering_service *s, bool has_links, struct arena
         info.authorities = peer_info_authorities(c->view, arena);
         info.cluster = peer_info_own(c->view, arena);
         info.mesh = info.authorities ? peer_mesh_own(c->view, arena) : NULL;
+        info.features = service_features(c->view, &settings.federation, arena);
     }
     strbuf_clear(&c->info);
     rpc_message_pack(&info.base, &c->info);

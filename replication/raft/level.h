@@ -69,5 +69,6 @@ enum {
 
     LEVEL_SPOOLED_TIMES = 4, /* archives find spooled messages under their own time */
     LEVEL_KEPT_ROOMS = 4,    /* a temporary room outlasts a failed resumption */
+    LEVEL_PEER_FEATURES = 4, /* relayed stanzas, erasures, and messages recorded when sent */
     LEVEL_PAIR = 4,          /* the handover of a vote, and the takeover */
 };

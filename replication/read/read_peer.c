@@ -303,6 +303,24 @@ bool read_peer_is_current(const Store__PeerRow *row)
     return row->authorities != NULL;
 }
 
+bool read_peer_has_features(const Store__PeerRow *row)
+{
+    return row && row->features && !row->is_removing;
+}
+
+const Peering__FederationPolicy *read_peer_federation_policy(const Store__PeerRow *row)
+{
+    return read_peer_has_features(row) ? row->features->federation : NULL;
+}
+
+bool read_peer_serves(const Store__PeerRow *row, struct span domain)
+{
+    for (size_t i = 0; i < row->cluster->n_domains; i++)
+        if (span_is(domain, row->cluster->domains[i]))
+            return !row->is_removing;
+    return false;
+}
+
 bool read_peer_trusts(const Store__PeerRow *row, uint64_t digest)
 {
     for (size_t i = 0; row->authorities && i < row->authorities->n_trusted; i++)

@@ -41,6 +41,12 @@ Peering__DirectoryEntry *read_peer_entry(const struct statedb_view *view, uint64
 
 /* Whether all of the peer's nodes have command level 3, so that it takes the newer items. */
 bool read_peer_is_current(const Store__PeerRow *row);
+/* Whether both clusters have level 4, so that the peer takes its items. row may be NULL. */
+bool read_peer_has_features(const Store__PeerRow *row);
+/* The policy of a peer that federates together with its peers, or NULL. row may be NULL. */
+const Peering__FederationPolicy *read_peer_federation_policy(const Store__PeerRow *row);
+/* Whether the peer has the domain, alone or together with other clusters. */
+bool read_peer_serves(const Store__PeerRow *row, struct span domain);
 
 /* Never NULL. */
 Store__PeerComparisonRow *read_peer_comparison(const struct statedb_view *view, uint64_t peer,

@@ -364,6 +364,9 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(
         struct cluster_settings, federation.accepts_dialback, "federation.dialback", "false",
         "Whether a server without a valid certificate is trusted by DNS and dialback."),
+    SETTINGS_BOOL(
+        struct cluster_settings, federation.is_with_peers, "federation.with_peers", "true",
+        "Whether this cluster and its peers accept other servers' stanzas for each other."),
     SETTINGS_TEXT(
         struct cluster_settings, federation.ca_file, "federation.ca_file", "",
         "PEM file, on every node, of the CAs for other servers; empty: the system's."),

@@ -90,7 +90,7 @@ struct cluster_settings_room {
 };
 
 struct cluster_settings_federation {
-    bool is_enabled, accepts_dialback;
+    bool is_enabled, accepts_dialback, is_with_peers;
     char allow[2048], deny[2048]; /* domains, separated by blanks */
     char ca_file[256];
     uint64_t expiry_ms;

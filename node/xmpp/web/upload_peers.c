@@ -7,14 +7,6 @@
 #include "base/util/err.h"
 #include "replication/replica.h"
 
-static bool peers_serves(const Store__PeerRow *row, const char *domain)
-{
-    for (size_t i = 0; i < row->cluster->n_domains; i++)
-        if (strcmp(row->cluster->domains[i], domain) == 0)
-            return !row->is_removing;
-    return false;
-}
-
 bool upload_peers_find(const struct upload_config *place, struct upload_peers_ask *ask)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -22,7 +14,7 @@ bool upload_peers_find(const struct upload_config *place, struct upload_peers_as
 
     ask->count = ask->at = 0;
     for (size_t i = 0; place->peers_loop && i < all.count; i++)
-        if (peers_serves(all.rows[i], place->domain))
+        if (read_peer_serves(all.rows[i], span_text(place->domain)))
             ask->peers[ask->count++] = all.rows[i]->id;
     return ask->count > 0;
 }

@@ -265,6 +265,7 @@ static void peer_step_describe(struct apply *a, Store__PeerRow *row, const Store
     if (read_peer_is_current(row) != was_current)
         peer_begin_sync(a, row);
     row->mesh = c->mesh;
+    row->features = c->features;
     apply_outbox_peer_put(a, row);
     apply_homes_domains(a, row, former);
     peer_switch_authority(a);
