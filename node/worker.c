@@ -26,6 +26,7 @@
 #include "node/auth/auth_service.h"
 #include "node/auth/credentials.h"
 #include "node/auth/fast_token.h"
+#include "node/federation/federation_relay.h"
 #include "node/federation/federation_service.h"
 #include "node/im/core/im.h"
 #include "node/im/im_lifecycle.h"
@@ -372,8 +373,8 @@ static void worker_opened(void *arg)
     int rc = im_lifecycle_open_worker(w->config.im, w->config.index);
     if (rc == 0 && node->kind == NODE_CONFIG_CENTRAL) {
         w->push = push_service_open(w->config.im, w->config.index);
-        w->peering =
-            peering_service_open(w->config.im, w->config.index, node, w->config.uploads);
+        w->peering = peering_service_open(w->config.im, w->config.index, node,
+                                          w->config.uploads, federation_relay_convert);
         w->federation = federation_service_open(w->config.im, w->config.index, node, &settings);
     }
     const struct node_config_listener *const wheres[C2S_LISTENER_COUNT + 1] = {

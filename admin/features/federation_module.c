@@ -4,6 +4,7 @@
 #include <openssl/x509_vfy.h>
 #include <stdlib.h>
 
+#include "base/net/cidr.h"
 #include "base/net/dns_lookup.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
@@ -145,6 +146,68 @@ static void federation_check_streams(struct check_report *c, const Store__Federa
                          "no stanza waits for an unreachable domain");
 }
 
+/* Whether each domain of one list is in the other. */
+static bool federation_list_is_within(const char *list, const char *other)
+{
+    struct span rest = span_text(list);
+
+    for (struct span word = cidr_next(&rest); word.size; word = cidr_next(&rest)) {
+        struct span others = span_text(other), found = cidr_next(&others);
+        while (found.size && !span_equal(found, word))
+            found = cidr_next(&others);
+        if (!found.size)
+            return false;
+    }
+    return true;
+}
+
+/* Other servers send all stanzas for a shared domain to one of its clusters. */
+static void federation_check_peer(struct check_report *c,
+                                  const struct cluster_settings_federation *own,
+                                  const Store__PeerRow *peer, const char *domain)
+{
+    const Peering__FederationPolicy *policy = read_peer_federation_policy(peer);
+
+    if (!policy)
+        check_report_add(
+            c, "federation.peers", CHECK_REPORT_WARN,
+            read_peer_has_features(peer) ? "set federation.enabled and federation.with_peers "
+                                           "there, or federation.with_peers to false here"
+                                         : "upgrade all nodes of both clusters",
+            "%s shares %s, but other servers cannot reach its users through this cluster",
+            peer->name, domain);
+    else if ((own->accepts_dialback && !policy->accepts_dialback) ||
+             !federation_list_is_within(policy->deny, own->deny) ||
+             (policy->allow[0] &&
+              (!own->allow[0] || !federation_list_is_within(own->allow, policy->allow))))
+        check_report_add(c, "federation.peers", CHECK_REPORT_WARN,
+                         "give both the same federation.allow, deny and dialback, or keep that "
+                         "cluster out of the _xmpp-server records",
+                         "%s shares %s, and refuses servers that this cluster permits",
+                         peer->name, domain);
+    else
+        check_report_add(c, "federation.peers", CHECK_REPORT_PASS, NULL,
+                         "this cluster and %s accept stanzas for each other", peer->name);
+}
+
+static void federation_check_peers(struct check_report *c,
+                                   const struct cluster_settings_federation *own,
+                                   const struct directory_domain_list *domains,
+                                   struct arena *arena)
+{
+    const struct read_peer_list peers =
+        read_peer_all(replica_view(c->services->replica), arena);
+
+    for (size_t i = 0; own->is_with_peers && i < peers.count; i++) {
+        size_t k = 0;
+        while (k < domains->count &&
+               !read_peer_serves(peers.rows[i], span_text(domains->names[k])))
+            k++;
+        if (k < domains->count)
+            federation_check_peer(c, own, peers.rows[i], domains->names[k]);
+    }
+}
+
 static void federation_check(struct check_report *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -164,6 +227,7 @@ static void federation_check(struct check_report *c)
     federation_check_node(c, settings.federation.ca_file);
     federation_check_streams(c, read_peer_federation(view, &arena));
     const struct directory_domain_list domains = directory_domain_all(view, &arena);
+    federation_check_peers(c, &settings.federation, &domains, &arena);
     for (size_t i = 0; i < domains.count && i < FEDERATION_CHECKED_MAX; i++)
         if (!federation_check_domain(c, settings.dns_servers, domains.names[i]))
             return;

@@ -19,10 +19,28 @@ void federation_context_release(struct federation_context *c)
         c->closed(c->closed_arg);
 }
 
+struct read_peer_list federation_context_peers(const struct federation_context *c,
+                                               struct arena *arena)
+{
+    const struct read_peer_list all = read_peer_all(c->view, arena);
+    struct read_peer_list found = {.count = 0};
+
+    for (size_t i = 0; c->settings.is_with_peers && i < all.count; i++)
+        if (read_peer_federation_policy(all.rows[i]))
+            found.rows[found.count++] = all.rows[i];
+    return found;
+}
+
 bool federation_context_serves(const struct federation_context *c, struct span domain)
 {
-    return domain.size && (im_is_local(c->im, domain) ||
-                           (rooms_is(c->im, domain) && !im_peer_of(c->im, domain)));
+    CLEANUP(arena_done) struct arena arena = {0};
+
+    if (domain.size == 0 || im_is_local(c->im, domain))
+        return domain.size > 0;
+    const uint64_t peer = im_peer_of(c->im, domain);
+    return peer ? c->settings.is_with_peers &&
+                      read_peer_federation_policy(read_peer(c->view, peer, &arena))
+                : rooms_is(c->im, domain);
 }
 
 static bool federation_list_covers(const char *list, struct span domain)
@@ -41,13 +59,18 @@ static bool federation_list_covers(const char *list, struct span domain)
     return false;
 }
 
+bool federation_context_lists_permit(const char *allow, const char *deny, struct span domain)
+{
+    return !federation_list_covers(deny, domain) &&
+           (!allow[0] || federation_list_covers(allow, domain));
+}
+
 bool federation_context_permits(const struct federation_context *c, struct span domain)
 {
     const struct cluster_settings_federation *s = &c->settings;
 
     return s->is_enabled && domain.size && im_peer_of(c->im, domain) == ROUTING_FEDERATION &&
-           !federation_list_covers(s->deny, domain) &&
-           (!s->allow[0] || federation_list_covers(s->allow, domain));
+           federation_context_lists_permit(s->allow, s->deny, domain);
 }
 
 struct span federation_context_secret(const struct federation_context *c, struct arena *arena)

@@ -11,6 +11,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "node/federation/federation_tls.h"
 #include "node/im/core/im_commit.h"
+#include "replication/read/read_peer.h"
 
 struct im;
 struct loop;
@@ -40,11 +41,19 @@ struct federation_context {
 void federation_context_hold(struct federation_context *c);
 void federation_context_release(struct federation_context *c);
 
-/* Whether this cluster serves a domain: a user domain or the MUC service. */
+/* Whether this cluster serves a domain: a user domain or the MUC service, also of a peer that
+ * it federates with. */
 bool federation_context_serves(const struct federation_context *c, struct span domain);
 
 /* Whether federation is on, the domain is remote, and the allow and deny lists permit it. */
 bool federation_context_permits(const struct federation_context *c, struct span domain);
+
+/* Whether these lists permit the domain. */
+bool federation_context_lists_permit(const char *allow, const char *deny, struct span domain);
+
+/* The peers that this cluster federates together with (federation_relay.h). */
+struct read_peer_list federation_context_peers(const struct federation_context *c,
+                                               struct arena *arena);
 
 /* The cluster's dialback secret, in the arena; empty until federation was first enabled. */
 struct span federation_context_secret(const struct federation_context *c, struct arena *arena);

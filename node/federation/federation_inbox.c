@@ -9,6 +9,7 @@
 #include "base/util/mem.h"
 #include "node/im/core/packet.h"
 #include "node/im/message/delivery.h"
+#include "node/im/remote/remote_domain.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/peering/peering_context.h"
 #include "node/peering/peering_stanza.h"
@@ -34,7 +35,7 @@ struct federation_op {
     struct federation_inbox *inbox;
     Peering__Item *item;
     size_t slot, size;
-    uint64_t received_ms, digest, arrival;
+    uint64_t received_ms, digest, arrival, home;
     enum receipt_state state;
     bool is_durable, is_addressed;
     bool needs_record; /* transient, but proposed first for the compliance record */
@@ -52,12 +53,35 @@ void federation_inbox_flush(struct federation_inbox *inbox)
     strbuf_done(&inbox->spread);
 }
 
-static void receipt_dispatch(struct federation_inbox *inbox, Peering__Item *item)
+static void receipt_relay(const struct federation_inbox *inbox, Peering__Item *item,
+                          uint64_t home)
+{
+    CLEANUP(strbuf_done) struct strbuf packed = {0};
+    Peering__Stanza *stanza = item->relayed->stanza;
+    char *error = STEAL(stanza->origin_id); /* it stays in this cluster */
+
+    rpc_message_pack(&item->base, &packed);
+    stanza->origin_id = error;
+    struct packet *p = packet_new(&(struct packet){.kind = PACKET_RELAYED,
+                                                   .from = span_text(stanza->from),
+                                                   .to = span_text(stanza->to),
+                                                   .id = packet_optional(stanza->id),
+                                                   .origin_id = packet_optional(error),
+                                                   .body = strbuf_span(&packed)});
+    remote_domain_relay(inbox->context->worker, home, p, inbox->last_index);
+    packet_unref(p);
+}
+
+static void receipt_dispatch(struct federation_inbox *inbox, Peering__Item *item, uint64_t home)
 {
     Peering__Frame frame = PEERING__FRAME__INIT;
     const bool is_of_room = item->body_case == PEERING__ITEM__BODY_STANZA &&
                             packet_kind_of(item->stanza->kind) == PACKET_GROUPCHAT;
 
+    if (home) {
+        receipt_relay(inbox, item, home);
+        return;
+    }
     if (item->body_case != PEERING__ITEM__BODY_PRESENCE && !is_of_room) {
         federation_inbox_flush(inbox);
         peering_stanza_take(inbox->context->worker, item, inbox->last_index);
@@ -79,22 +103,6 @@ static void receipt_settle(struct federation_op *op)
     op->state = RECEIPT_DONE;
     op->inbox->busy[op->slot]--;
     op->inbox->deferred[op->slot] -= op->needs_record;
-}
-
-static void receipt_refused(struct im_worker *w, const Peering__Item *item,
-                            const Store__Result *result)
-{
-    if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST &&
-        item->room_request->kind == PEERING__ROOM_REQUEST__KIND__ENTER)
-        peering_stanza_refuse_entry(w, item->room_request, result);
-    /* RFC 6121, 8.5.3.2.1. The room then removes an occupant whose leave was lost. */
-    if (item->body_case == PEERING__ITEM__BODY_STANZA &&
-        packet_kind_of(item->stanza->kind) == PACKET_GROUPCHAT &&
-        refusal_of(result) == REFUSAL_NO_SUCH_SESSION) {
-        struct packet *p = remote_peer_packet_of(item->stanza, 0);
-        delivery_bounce(w, p, "service-unavailable");
-        packet_unref(p);
-    }
 }
 
 /* No retry can commit an item that exceeds COMMAND_SIZE_MAX. */
@@ -140,7 +148,7 @@ static void receipt_answered(int rc, const Store__Result *result, void *arg)
         inbox->deferred[op->slot]++;
     }
     if (rc == 0 && result->outcome == STORE__RESULT__OUTCOME__REFUSED)
-        receipt_refused(c->worker, item, result);
+        peering_stanza_refused(c->worker, item, result);
     receipt_advance(inbox);
     federation_inbox_flush(inbox);
     federation_context_release(c);
@@ -158,6 +166,7 @@ static void receipt_propose(struct federation_op *op)
     limits.is_addressed = op->is_addressed;
     limits.is_transient = op->needs_record;
     change.step = STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE;
+    change.peer_id = op->home;
     change.item = op->item;
     change.limits = &limits;
     change.position = op->digest;
@@ -198,7 +207,7 @@ static bool receipt_start(struct federation_inbox *inbox, struct federation_op *
         inbox->deferred[op->slot]++;
     } else {
         op->state = RECEIPT_DONE;
-        receipt_dispatch(inbox, op->item);
+        receipt_dispatch(inbox, op->item, op->home);
     }
     return true;
 }
@@ -212,7 +221,7 @@ static void receipt_complete(struct federation_inbox *inbox)
     inbox->size -= op->size;
     if (op->state == RECEIPT_DEFERRED) {
         inbox->deferred[op->slot]--;
-        receipt_dispatch(inbox, op->item);
+        receipt_dispatch(inbox, op->item, op->home);
     }
     peering__item__free_unpacked(op->item, NULL);
     free(op);
@@ -245,7 +254,7 @@ void federation_inbox_add(struct federation_inbox *inbox, Peering__Item *item,
     const bool is_durable = class != FEDERATION_INBOX_TRANSIENT || needs_record;
 
     if (!is_durable && !inbox->first) {
-        receipt_dispatch(inbox, item);
+        receipt_dispatch(inbox, item, origin.home);
         return;
     }
     rpc_message_pack(&item->base, &packed);
@@ -257,6 +266,7 @@ void federation_inbox_add(struct federation_inbox *inbox, Peering__Item *item,
         .size = packed.size,
         .received_ms = loop_now_ms(inbox->context->loop),
         .digest = origin.digest,
+        .home = origin.home,
         .arrival = (uint64_t)origin.stream << 32 | ++inbox->added_count,
         .is_durable = is_durable,
         .needs_record = needs_record,

@@ -47,6 +47,7 @@ enum federation_inbox_class {
 struct federation_inbox_origin {
     uint64_t digest; /* 0: it cannot be recognized */
     uint32_t stream; /* random */
+    uint64_t home;   /* the peer that a relayed stanza is for */
 };
 
 /* Copies the item. sender: the bare JID. */

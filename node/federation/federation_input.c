@@ -21,6 +21,7 @@
 #include "node/xmpp/iq/iq_push.h"
 #include "node/xmpp/iq/iq_router.h"
 #include "node/xmpp/pep/xmpp_caps.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/delay.h"
 #include "proto/xmpp/core/stanza_id.h"
@@ -67,6 +68,23 @@ Peering__Stanza federation_input_stanza(const struct federation_input *in, struc
     return stanza;
 }
 
+void federation_input_add(const struct federation_input *in, Peering__Item *item,
+                          enum federation_inbox_class class)
+{
+    CLEANUP(strbuf_done) struct strbuf packed = {0};
+    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, in->arena};
+
+    if (!in->relayed) {
+        federation_inbox_add(in->inbox, item, address_bare(&in->from), class, in->origin);
+        return;
+    }
+    rpc_message_pack(&item->base, &packed);
+    in->relayed->item =
+        peering__item__unpack(&allocator, packed.size, (const uint8_t *)packed.data);
+    in->relayed->is_durable = class != FEDERATION_INBOX_TRANSIENT;
+    in->relayed->is_addressed = class == FEDERATION_INBOX_ADDRESSED;
+}
+
 /* ---- Replies ---------------------------------------------------------------------------- */
 
 static struct xmpp_iq foreign_request(const struct federation_input *in)
@@ -87,6 +105,12 @@ void federation_input_acknowledge(const struct federation_input *in)
 void federation_input_refuse(const struct federation_input *in,
                              enum stanza_error_condition condition)
 {
+    federation_input_explain(in, condition, NULL);
+}
+
+void federation_input_explain(const struct federation_input *in,
+                              enum stanza_error_condition condition, const char *text)
+{
     struct stanza stanza = in->stanza;
     struct xmpp_iq iq = foreign_request(in);
 
@@ -96,11 +120,11 @@ void federation_input_refuse(const struct federation_input *in,
     if (!stanza_may_answer(&stanza) || (stanza.kind == STANZA_IQ && stanza.id.size == 0))
         return;
     if (stanza.kind != STANZA_PRESENCE) {
-        xmpp_iq_fail(&iq, condition);
+        xmpp_iq_fail_with(&iq, stanza_error_node(in->arena, condition, text));
         return;
     }
     const ProtobufCBinaryData error =
-        federation_input_content(in, stanza_error_reply(in->arena, &stanza, condition, NULL));
+        federation_input_content(in, stanza_error_reply(in->arena, &stanza, condition, text));
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
     n->presence = presence_new(&(struct presence){.kind = PRESENCE_FAULT,
                                                   .from = stanza.to,
@@ -119,7 +143,6 @@ static bool foreign_forward_pong(const struct federation_input *in)
     struct federation_input pong = *in;
 
     if (in->stanza.kind != STANZA_IQ || stanza_may_answer(&in->stanza) ||
-        im_peer_of(in->context->im, in->stanza.to) ||
         im_peer_of(in->context->im, in->stanza.from) != ROUTING_FEDERATION ||
         !span_is_none(in->to.local) || !span_has_prefix(in->stanza.id, prefix))
         return false;
@@ -171,6 +194,20 @@ static bool foreign_is_of_room(const struct federation_input *in)
            remote_presence_queues_rooms(in->context->im, s->from);
 }
 
+bool federation_input_is_durable(const struct federation_input *in)
+{
+    struct message_class class;
+
+    if (in->stanza.kind == STANZA_IQ)
+        return false;
+    if (rooms_is(in->context->im, in->stanza.to) || foreign_is_of_room(in))
+        return true;
+    if (in->stanza.kind == STANZA_PRESENCE)
+        return presence_stanza_is_subscription(in->stanza.type);
+    message_class_of(&in->stanza, &class);
+    return message_class_stored(&class, false) != MESSAGE_CLASS_PASS;
+}
+
 /* Passes on a message, an IQ, or the presence of a room's occupant. */
 static void foreign_stanza(const struct federation_input *in)
 {
@@ -197,11 +234,10 @@ static void foreign_stanza(const struct federation_input *in)
                         .is_carbon_received = class.is_carbon_received});
     item.body_case = PEERING__ITEM__BODY_STANZA;
     item.stanza = &stanza;
-    federation_inbox_add(in->inbox, &item, address_bare(&in->from),
+    federation_input_add(in, &item,
                          foreign_is_of_room(in)             ? FEDERATION_INBOX_ADDRESSED
                          : class.kind == MESSAGE_CLASS_PASS ? FEDERATION_INBOX_TRANSIENT
-                                                            : FEDERATION_INBOX_DURABLE,
-                         in->origin);
+                                                            : FEDERATION_INBOX_DURABLE);
 }
 
 /* Handles the answer to a capabilities request of federation_pep.h. Returns false for any other
@@ -233,8 +269,7 @@ static void foreign_subscription(const struct federation_input *in)
     subscription.body = federation_input_content(in, in->stanza.node);
     item.body_case = PEERING__ITEM__BODY_SUBSCRIPTION;
     item.subscription = &subscription;
-    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_DURABLE,
-                         in->origin);
+    federation_input_add(in, &item, FEDERATION_INBOX_DURABLE);
 }
 
 static void foreign_presence(const struct federation_input *in)
@@ -265,8 +300,7 @@ static void foreign_presence(const struct federation_input *in)
     presence.stamp_us = monoclock_wall_us();
     item.body_case = PEERING__ITEM__BODY_PRESENCE;
     item.presence = &presence;
-    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_TRANSIENT,
-                         in->origin);
+    federation_input_add(in, &item, FEDERATION_INBOX_TRANSIENT);
     /* XEP-0163, 4.3.4: without the contact's presence, only a probe shows a login. */
     if (in->stanza.type == STANZA_PROBE &&
         !federation_pep_follows(in->context, address_bare(&in->to), in->stanza.from))
@@ -289,9 +323,7 @@ static bool foreign_may_differ(const struct xml_node *n)
                                xml_node_is(n, "occupant-id", XMPP_NS_OCCUPANT_ID));
 }
 
-/* Identifies a message for duplicate detection. Returns 0 for stanzas that must not be dropped:
- * room history repeats at each join, and an error at each attempt to send a message. */
-static uint64_t foreign_digest(const struct stanza *s)
+uint64_t federation_input_digest(const struct stanza *s)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     unsigned char hash[SHA256_DIGEST_LENGTH];
@@ -317,16 +349,13 @@ void federation_input_take(struct federation_input *in)
 {
     struct federation_context *c = in->context;
 
-    metric_add(c->received, 1);
-    in->stanza.from = address_full(&in->from);
-    in->stanza.to = address_full(&in->to);
-    in->origin.digest = foreign_digest(&in->stanza);
+    in->origin.digest = federation_input_digest(&in->stanza);
     (void)delay_strip(in->stanza.node, foreign_is_our_domain, c);
     (void)stanza_id_strip(in->stanza.node, foreign_is_our_domain, c);
     (void)carbons_strip(in->stanza.node);
     if (foreign_forward_pong(in))
         return;
-    /* A peer cluster accepts stanzas only from this cluster's own users. */
+    /* The recipient's home does not federate together with this cluster. */
     if (im_peer_of(c->im, in->stanza.to) ||
         im_peer_of(c->im, in->stanza.from) != ROUTING_FEDERATION)
         federation_input_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);

@@ -6,14 +6,17 @@
 
 #include "node/federation/federation_inbox.h"
 #include "node/im/core/packet.h"
+#include "node/peering/peering_context.h"
 #include "proto/auth/address.h"
 #include "proto/xmpp/core/stanza.h"
 
 /* A stanza in jabber:client. Its stream has proved the sender's domain, and the recipient's
- * domain is ours. */
+ * domain is ours. Its addresses are prepared. */
 struct federation_input {
     struct federation_context *context;
     struct federation_inbox *inbox;
+    struct peering_context_relayed
+        *relayed; /* from a peer: gets the item instead of the inbox */
     struct arena *arena;
     struct stanza stanza;
     struct address from, to;
@@ -25,6 +28,21 @@ void federation_input_take(struct federation_input *in);
 /* Replies with an error, unless the stanza is itself a reply or an error. */
 void federation_input_refuse(const struct federation_input *in,
                              enum stanza_error_condition condition);
+
+/* The same with a text, which may be NULL. */
+void federation_input_explain(const struct federation_input *in,
+                              enum stanza_error_condition condition, const char *text);
+
+/* Whether the stanza goes through the log of its recipient's cluster. */
+bool federation_input_is_durable(const struct federation_input *in);
+
+/* Identifies a message for duplicate detection. Returns 0 for stanzas that must not be dropped:
+ * room history repeats at each join, and an error at each attempt to send a message. */
+uint64_t federation_input_digest(const struct stanza *s);
+
+/* Passes on a copy of the item that the stanza has become. */
+void federation_input_add(const struct federation_input *in, Peering__Item *item,
+                          enum federation_inbox_class class);
 
 /* For federation_room_input.c. All results are in the arena. */
 char *federation_input_text(const struct federation_input *in, struct span text);

@@ -384,6 +384,10 @@ void federation_outbox_tick(struct federation_outbox *o, bool is_slow_tick)
         federation_outbox_stop(o);
     else if (!o->remote)
         sender_start(o);
+    if (is_slow_tick && o->remote &&
+        remote_peer_wants_snapshot(c->worker, ROUTING_FEDERATION) &&
+        federation_context_peers(c, &arena).count > 0)
+        remote_snapshot_start(c->worker, ROUTING_FEDERATION, 0);
     federation_pep_tick(&o->pep);
     if (is_slow_tick)
         sender_sweep(o, false);

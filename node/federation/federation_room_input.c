@@ -55,8 +55,7 @@ static void remote_occupant_submit(const struct federation_input *in,
         }
         request->body = (ProtobufCBinaryData){0};
     }
-    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_DURABLE,
-                         in->origin);
+    federation_input_add(in, &item, FEDERATION_INBOX_DURABLE);
 }
 
 /* The payload without the elements that only the room may add. */
@@ -225,8 +224,7 @@ static void remote_occupant_pass(const struct federation_input *in, Peering__Sta
 
     item.body_case = PEERING__ITEM__BODY_STANZA;
     item.stanza = stanza;
-    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_TRANSIENT,
-                         in->origin);
+    federation_input_add(in, &item, FEDERATION_INBOX_TRANSIENT);
 }
 
 /* The reply to a vCard request comes from the occupant's bare JID. */

@@ -16,6 +16,7 @@
 #include "cluster/services/config/node_config.h"
 #include "node/federation/federation_client.h"
 #include "node/federation/federation_input.h"
+#include "node/federation/federation_relay.h"
 #include "node/federation/federation_stream.h"
 #include "proto/auth/dialback_key.h"
 #include "proto/xmpp/core/xmpp_ns.h"
@@ -62,12 +63,14 @@ static const char *incoming_certificate_fault(const struct federation_peer *p,
 
 /* ---- Domains ---------------------------------------------------------------------------- */
 
-static bool incoming_has_proved(const struct federation_peer *p, struct span domain)
+/* How the stream has proved the domain, or NULL. */
+static const struct incoming_claim *incoming_proof(const struct federation_peer *p,
+                                                   struct span domain)
 {
     for (size_t i = 0; i < p->claim_count; i++)
         if (p->claims[i].is_proved && span_equal(p->claims[i].remote, domain))
-            return true;
-    return false;
+            return &p->claims[i];
+    return NULL;
 }
 
 /* Returns NULL after ending the stream. */
@@ -178,14 +181,23 @@ static void incoming_dialback(struct federation_peer *p, const struct server_str
         incoming_answer_claim(claim, fault);
 }
 
-/* Verifies a dialback key as the authoritative server (XEP-0220). */
+/* Verifies a dialback key as the authoritative server (XEP-0220). A peer may have made it. */
 static void incoming_verify(struct federation_peer *p, const struct server_stream_element *e)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
-    const struct dialback_key_input input = {
-        federation_context_secret(p->server->context, &arena), e->from, e->to, e->id};
-    const bool is_valid =
-        input.secret.size && e->id.size && dialback_key_matches(&input, e->text);
+    struct dialback_key_input input = {federation_context_secret(p->server->context, &arena),
+                                       e->from, e->to, e->id};
+    const struct read_peer_list peers = federation_context_peers(p->server->context, &arena);
+    bool is_valid = false;
+
+    for (size_t i = 0; e->id.size && !is_valid && i <= peers.count; i++) {
+        if (i > 0) {
+            const ProtobufCBinaryData secret =
+                read_peer_federation_policy(peers.rows[i - 1])->dialback_secret;
+            input.secret = span_of(secret.data, secret.len);
+        }
+        is_valid = input.secret.size && dialback_key_matches(&input, e->text);
+    }
 
     federation_stream_send_dialback(
         &p->stream,
@@ -228,6 +240,17 @@ static void incoming_opened(struct federation_stream *s, const struct server_str
     federation_stream_write(s, strbuf_span(&out));
 }
 
+static void incoming_take(const struct federation_peer *p, struct federation_input *in)
+{
+    const struct incoming_claim *proof = incoming_proof(p, in->from.domain);
+
+    metric_add(in->context->received, 1);
+    in->stanza.from = address_full(&in->from);
+    in->stanza.to = address_full(&in->to);
+    if (!federation_relay_pass(in, !proof || proof->is_by_dialback))
+        federation_input_take(in);
+}
+
 static void incoming_stanza(struct federation_peer *p, const struct xml_reader_event *event)
 {
     struct federation_input in = {.context = p->server->context,
@@ -247,7 +270,7 @@ static void incoming_stanza(struct federation_peer *p, const struct xml_reader_e
              address_parse_in(in.stanza.from, in.arena, &in.from) < 0 ||
              address_parse_in(in.stanza.to, in.arena, &in.to) < 0)
         incoming_refuse(p, STREAM_ERROR_IMPROPER_ADDRESSING, NULL);
-    else if (!incoming_has_proved(p, in.from.domain))
+    else if (!incoming_proof(p, in.from.domain))
         incoming_refuse(p, STREAM_ERROR_INVALID_FROM,
                         "the stream has not proved the sender's domain");
     else if (!federation_context_serves(in.context, in.to.domain))
@@ -255,7 +278,7 @@ static void incoming_stanza(struct federation_peer *p, const struct xml_reader_e
     else if (rc == STANZA_INVALID)
         federation_input_refuse(&in, condition);
     else
-        federation_input_take(&in);
+        incoming_take(p, &in);
 }
 
 static void incoming_element(struct federation_stream *s, const struct server_stream_element *e,

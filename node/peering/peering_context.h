@@ -26,6 +26,18 @@ enum {
     PEERING_CONTEXT_WINDOW_SIZE = 4 << 20,
 };
 
+/* What this cluster makes of a stanza that a peer has relayed from another server. */
+struct peering_context_relayed {
+    Peering__Item *item; /* NULL: it was answered or dropped */
+    Store__PeerRelay origin;
+    bool is_durable, is_addressed;
+};
+
+/* Converts a valid Item.relayed; the result is in the arena. */
+typedef struct peering_context_relayed *(*peering_context_relay_fn)(struct im_worker *w,
+                                                                    const Peering__Item *item,
+                                                                    struct arena *arena);
+
 struct peering_context {
     struct loop *loop;
     struct im *im;
@@ -33,6 +45,7 @@ struct peering_context {
     const struct statedb_view *view;
     const struct node_config *node;
     struct peering_uploads *uploads; /* NULL: no file upload, or not the listener's worker */
+    peering_context_relay_fn convert_relayed;
     uint64_t node_id;
     uint64_t outage_ms, expiry_ms; /* the settings peering.* */
     uint32_t queue_max;

@@ -26,6 +26,7 @@
 #include "replication/read/read_identity.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer_room.h"
+#include "replication/read/routing.h"
 
 #define INBOUND_NOT_HOME "the peer is not home to the sender"
 
@@ -44,9 +45,10 @@ enum inbound_state { INBOUND_NEW, INBOUND_PROPOSED, INBOUND_DEFERRED, INBOUND_DO
 struct inbound_op {
     struct inbound_op *next;
     struct peering_inbound *stream;
-    Peering__Item *item;         /* NULL: the end of a frame */
-    struct inbound_frame *frame; /* set for the end of a frame */
-    char *to_account;            /* from Frame.addressees, or NULL */
+    Peering__Item *item;                     /* NULL: the end of a frame */
+    struct inbound_frame *frame;             /* set for the end of a frame */
+    char *to_account;                        /* from Frame.addressees, or NULL */
+    struct peering_context_relayed *relayed; /* NULL unless it is from another server */
     bool is_valid;
     bool needs_record; /* transient, but proposed first for the compliance record */
     size_t slot;
@@ -113,13 +115,23 @@ static void inbound_spread(struct peering_inbound *s, const Peering__Frame *beat
     strbuf_clear(&s->spread);
 }
 
-static bool inbound_is_own(const struct peering_inbound *s, const Peering__Item *item)
+/* The host of a room also passes on the IQs of its federated occupants. */
+static bool inbound_is_own(const struct peering_inbound *s, const struct inbound_op *op)
 {
-    return im_peer_of(s->context->im, span_text(peering_item_sender(item))) == s->peer;
+    const struct im *im = s->context->im;
+    const Peering__Item *item = op->item;
+    const uint64_t home = im_peer_of(im, span_text(peering_item_sender(item)));
+
+    return op->relayed || home == s->peer ||
+           (home == ROUTING_FEDERATION && item->body_case == PEERING__ITEM__BODY_STANZA &&
+            item->stanza->occupant &&
+            im_peer_of(im, span_text(item->stanza->origin_id)) == s->peer);
 }
 
-static void inbound_dispatch_transient(struct peering_inbound *s, Peering__Item *item)
+static void inbound_dispatch_transient(struct peering_inbound *s, const struct inbound_op *op)
 {
+    CLEANUP(strbuf_done) struct strbuf foreign = {0};
+    Peering__Item *item = op->item;
     Peering__Frame frame = PEERING__FRAME__INIT;
 
     if (item->body_case != PEERING__ITEM__BODY_PRESENCE &&
@@ -128,11 +140,14 @@ static void inbound_dispatch_transient(struct peering_inbound *s, Peering__Item 
         peering_stanza_take(s->context->worker, item, s->last_index);
         return;
     }
-    if (item->body_case == PEERING__ITEM__BODY_PRESENCE)
+    if (item->body_case == PEERING__ITEM__BODY_PRESENCE && !op->relayed)
         peering_rooms_note(s->context, s->peer, item->presence);
     frame.items = &item;
     frame.n_items = 1;
-    rpc_message_pack(&frame.base, &s->spread);
+    rpc_message_pack(&frame.base, op->relayed ? &foreign : &s->spread);
+    if (op->relayed)
+        remote_peer_spread(s->context->worker, ROUTING_FEDERATION, strbuf_span(&foreign),
+                           s->last_index);
     if (s->spread.size > INBOUND_SPREAD_SIZE)
         inbound_spread(s, NULL);
 }
@@ -154,12 +169,10 @@ static void inbound_answered(int rc, const Store__Result *result, void *arg)
         inbound_fail(s, RPC_STATUS_UNAVAILABLE, "this node cannot commit now");
     else if (result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND)
         inbound_fail(s, RPC_STATUS_PERMISSION_DENIED, "this cluster has removed the caller");
-    else if (refusal_of(result) == REFUSAL_NOT_HOME)
+    else if (refusal_of(result) == REFUSAL_NOT_HOME && !op->relayed)
         inbound_refuse(s, INBOUND_NOT_HOME);
-    else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED && s->call &&
-             item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST &&
-             item->room_request->kind == PEERING__ROOM_REQUEST__KIND__ENTER)
-        peering_stanza_refuse_entry(s->context->worker, item->room_request, result);
+    else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED && s->call)
+        peering_stanza_refused(s->context->worker, item, result);
     if (op->needs_record && s->call &&
         peering_stanza_is_recorded(s->context->worker, item, result))
         op->state = INBOUND_DEFERRED;
@@ -182,11 +195,16 @@ static void inbound_propose(struct peering_inbound *s, struct inbound_op *op)
     if (op->needs_record) {
         limits.is_transient = true;
         s->deferred[op->slot]++; /* the sender's later items wait for its delivery */
-    } else {
+    } else if (op->item->position) {
         change.previous = s->proposed;
         change.position = s->proposed = op->item->position;
     }
     change.item = op->is_valid ? op->item : NULL;
+    if (op->relayed) {
+        limits.relay = &op->relayed->origin;
+        limits.is_addressed = op->relayed->is_addressed;
+        limits.is_approved = limits.may_create = false; /* only for colleagues */
+    }
     if (op->to_account)
         limits.to_account = op->to_account;
     change.limits = &limits;
@@ -201,9 +219,12 @@ static void inbound_propose(struct peering_inbound *s, struct inbound_op *op)
 /* Returns false if the item has to wait. */
 static bool inbound_start(struct peering_inbound *s, struct inbound_op *op)
 {
-    op->needs_record = op->item && op->is_valid && !op->item->position &&
+    const bool is_durable =
+        op->item && (op->item->position || (op->relayed && op->relayed->is_durable));
+
+    op->needs_record = op->item && op->is_valid && !is_durable &&
                        peering_stanza_needs_record(s->context->worker, op->item);
-    if (op->item && (op->item->position || op->needs_record)) {
+    if (is_durable || op->needs_record) {
         /* A transient item is delivered in its turn, whenever it was recorded. */
         if ((s->deferred[op->slot] && !op->needs_record) ||
             s->proposals == INBOUND_PROPOSALS_MAX)
@@ -216,11 +237,11 @@ static bool inbound_start(struct peering_inbound *s, struct inbound_op *op)
     if (!op->item || !op->is_valid)
         return true;
     /* The directory entry of an unknown sender may be among the items before it. */
-    if (s->busy[op->slot] || s->deferred[op->slot] || !inbound_is_own(s, op->item)) {
+    if (s->busy[op->slot] || s->deferred[op->slot] || !inbound_is_own(s, op)) {
         op->state = INBOUND_DEFERRED;
         s->deferred[op->slot]++;
     } else {
-        inbound_dispatch_transient(s, op->item);
+        inbound_dispatch_transient(s, op);
     }
     return true;
 }
@@ -235,8 +256,8 @@ static void inbound_complete(struct peering_inbound *s)
     s->count--;
     if (op->state == INBOUND_DEFERRED && s->call) {
         s->deferred[op->slot]--;
-        if (inbound_is_own(s, op->item))
-            inbound_dispatch_transient(s, op->item);
+        if (inbound_is_own(s, op))
+            inbound_dispatch_transient(s, op);
         else
             inbound_refuse(s, INBOUND_NOT_HOME);
     }
@@ -293,25 +314,43 @@ static void inbound_advance(struct peering_inbound *s)
 
 /* ---- Frames ----------------------------------------------------------------------------- */
 
+/* Validates the item, and converts a relayed stanza. */
+static void inbound_prepare(struct peering_inbound *s, struct inbound_op *op,
+                            struct arena *arena)
+{
+    const struct peering_context *c = s->context;
+    const char *fault = peering_item_fault(op->item);
+
+    if (!fault && !read_node_has_level(c->view, LEVEL_PEER_FEATURES) &&
+        (peering_item_needs_level(op->item, LEVEL_PEER_FEATURES) ||
+         (!read_node_has_level(c->view, LEVEL_PEER_ROOMS) &&
+          !peering_item_downgrade(op->item))))
+        fault = "an item needs a release that not all nodes run";
+    if (fault) {
+        inbound_refuse(s, fault);
+        return;
+    }
+    op->slot = hashmap_hash(im_bare(span_text(peering_item_sender(op->item)))) % INBOUND_SLOTS;
+    if (op->item->body_case == PEERING__ITEM__BODY_RELAYED) {
+        op->relayed = c->convert_relayed(c->worker, op->item, arena);
+        if (!op->relayed->item)
+            return;
+        op->item = op->relayed->item;
+    }
+    op->is_valid = true;
+    peering_item_set_time(op->item, monoclock_wall_us(), s->behind_us, arena);
+    if (s->is_recording)
+        peering_item_classify(op->item);
+}
+
 static void inbound_append(struct peering_inbound *s, struct inbound_frame *frame,
                            Peering__Item *item)
 {
     struct inbound_op *op = arena_zeroed(&frame->arena, sizeof(*op));
-    const char *fault = item ? peering_item_fault(item) : NULL;
 
-    if (item && !fault && !read_node_has_level(s->context->view, LEVEL_PEER_ROOMS) &&
-        !peering_item_downgrade(item))
-        fault = "an item needs a release that not all nodes run";
-    if (item && !fault)
-        peering_item_set_time(item, monoclock_wall_us(), s->behind_us, &frame->arena);
-    *op = (struct inbound_op){
-        .stream = s, .item = item, .frame = item ? NULL : frame, .is_valid = !fault};
-    if (fault)
-        inbound_refuse(s, fault);
-    else if (item)
-        op->slot = hashmap_hash(im_bare(span_text(peering_item_sender(item)))) % INBOUND_SLOTS;
-    if (item && !fault && s->is_recording)
-        peering_item_classify(item);
+    *op = (struct inbound_op){.stream = s, .item = item, .frame = item ? NULL : frame};
+    if (item)
+        inbound_prepare(s, op, &frame->arena);
     if (s->first)
         s->last->next = op;
     else

@@ -40,6 +40,7 @@ static const struct item_rule {
     {"keys", ITEM_PLAIN, 16},       {"words", ITEM_PLAIN, 16},
     {"nodes", ITEM_PLAIN, 1000},    {"compared", ITEM_PLAIN, 1000},
     {"corrections", ITEM_PLAIN, 8}, {"examples", ITEM_PLAIN, 5},
+    {"files", ITEM_PLAIN, 1000},
 };
 
 static struct item_rule item_rule_of(const char *name)
@@ -82,8 +83,6 @@ static const char *item_text_fault(char *text, enum item_content content)
     return NULL;
 }
 
-static const char *item_message_fault(ProtobufCMessage *message);
-
 static const char *item_value_fault(const ProtobufCFieldDescriptor *field,
                                     enum item_content content, void *values, size_t n)
 {
@@ -103,13 +102,13 @@ static const char *item_value_fault(const ProtobufCFieldDescriptor *field,
                    ? NULL
                    : "an enum value is unknown";
     case PROTOBUF_C_TYPE_MESSAGE:
-        return item_message_fault(((ProtobufCMessage **)values)[n]);
+        return peering_item_message_fault(((ProtobufCMessage **)values)[n]);
     default:
         return NULL;
     }
 }
 
-static const char *item_message_fault(ProtobufCMessage *message)
+const char *peering_item_message_fault(ProtobufCMessage *message)
 {
     const char *fault = NULL;
 
@@ -171,7 +170,10 @@ static bool item_has_shape(const Peering__Item *item)
     case PEERING__ITEM__BODY_BOUNCE:
         return item->bounce->stanza && item->bounce->stanza->to[0] &&
                item_is_kind(item->bounce->stanza, PACKET_REPLY_FAULT);
+    case PEERING__ITEM__BODY_RELAYED:
+        return item->relayed->stanza != NULL;
     case PEERING__ITEM__BODY_SUBSCRIPTION:
+    case PEERING__ITEM__BODY_ERASURE:
         return is_durable;
     case PEERING__ITEM__BODY_DIRECTORY:
         return is_durable && item_has_bare_entries(item->directory);
@@ -202,7 +204,7 @@ const char *peering_item_fault(Peering__Item *item)
         return "an item is incomplete, of an unknown kind, or wrongly durable or transient";
     if (item->position && peering__item__get_packed_size(item) > PEERING_ITEM_SIZE_MAX)
         return "an item is too large";
-    return item_message_fault(&item->base);
+    return peering_item_message_fault(&item->base);
 }
 
 const char *peering_item_sender(const Peering__Item *item)
@@ -220,18 +222,19 @@ const char *peering_item_sender(const Peering__Item *item)
         return item->event->from;
     case PEERING__ITEM__BODY_LAST_ITEMS:
         return item->last_items->from;
+    case PEERING__ITEM__BODY_RELAYED:
+        return item->relayed->stanza->from;
     default:
         return "";
     }
 }
 
-static bool item_needs_level_3(Peering__Item *item)
+bool peering_item_needs_level(Peering__Item *item, uint32_t level)
 {
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
 
     change.item = item;
-    return command_level(STORE_COMMAND(PEER_CHANGE, peer_change, &change)) >=
-           LEVEL_PEER_COMPARISON;
+    return command_level(STORE_COMMAND(PEER_CHANGE, peer_change, &change)) >= level;
 }
 
 /* Below level 3, a mirror shows every occupant. */
@@ -250,7 +253,7 @@ bool peering_item_downgrade(Peering__Item *item)
     if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST)
         return !item->room_request->is_reset;
     if (item->body_case != PEERING__ITEM__BODY_ROOM_UPDATE)
-        return !item->position || !item_needs_level_3(item);
+        return !item->position || !peering_item_needs_level(item, LEVEL_PEER_COMPARISON);
     Peering__RoomUpdate *update = item->room_update;
     update->sequence = update->sent_us = update->request = 0;
     item_downgrade_room(update->config, NULL);

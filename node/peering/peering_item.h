@@ -18,6 +18,12 @@ enum { PEERING_ITEM_SIZE_MAX = 1000 << 10 }; /* bytes of a durable item */
 /* Why the item is invalid (a static string), or NULL. */
 const char *peering_item_fault(Peering__Item *item);
 
+/* The same for the fields of any message from a peer. */
+const char *peering_item_message_fault(ProtobufCMessage *message);
+
+/* Whether a command with the item needs at least this level. */
+bool peering_item_needs_level(Peering__Item *item, uint32_t level);
+
 /* The directory page that an item carries, or NULL. */
 Peering__DirectoryPage *peering_item_directory(const Peering__Item *item);
 

@@ -228,6 +228,11 @@ static Peering__Item *outbound_make_item(const struct outbound_transient *t,
         outbound_make_presence(t, item, arena);
     } else if (t->packet->kind == PACKET_EVENT) {
         outbound_make_event(t, item, arena);
+    } else if (t->packet->kind == PACKET_RELAYED) {
+        ProtobufCMessage *packed = NULL;
+        if (rpc_message_unpack_large(&peering__item__descriptor, t->packet->body,
+                                     PEERING_CONTEXT_FRAME_MAX, arena, &packed) == 0)
+            item = (Peering__Item *)packed;
     } else if (t->packet->kind == PACKET_LAST_ITEMS) {
         item->body_case = PEERING__ITEM__BODY_LAST_ITEMS;
         item->last_items = outbound_new(arena, &peering__last_items_request__descriptor);

@@ -341,7 +341,8 @@ static void service_ticked(struct wheel_timer *timer, void *arg)
 
 struct peering_service *peering_service_open(struct im *im, unsigned worker_index,
                                              const struct node_config *node,
-                                             const struct upload_config *uploads)
+                                             const struct upload_config *uploads,
+                                             peering_context_relay_fn convert_relayed)
 {
     static const char help[] = "Items exchanged with peer clusters.";
     struct peering_service *s = mem_zeroed(1, sizeof(*s));
@@ -352,6 +353,7 @@ struct peering_service *peering_service_open(struct im *im, unsigned worker_inde
         .worker = im->workers[worker_index],
         .view = im_view(im),
         .node = node,
+        .convert_relayed = convert_relayed,
         .node_id = im->config.node_id,
         .sent = metric_counter("peer_items_total", help, "direction", "out"),
         .received = metric_counter("peer_items_total", help, "direction", "in"),

@@ -11,6 +11,8 @@
  * Threads: the worker's loop; peering_service_free() after it has ended. */
 #pragma once
 
+#include "node/peering/peering_context.h"
+
 struct im;
 struct loop;
 struct node_config;
@@ -21,7 +23,8 @@ struct upload_peers_ask;
 /* Call after the worker's part of the IM core has opened. uploads may be NULL. */
 struct peering_service *peering_service_open(struct im *im, unsigned worker_index,
                                              const struct node_config *node,
-                                             const struct upload_config *uploads);
+                                             const struct upload_config *uploads,
+                                             peering_context_relay_fn convert_relayed);
 
 /* The loop of the worker that listens. Any thread. */
 struct loop *peering_service_listener_loop(const struct im *im);

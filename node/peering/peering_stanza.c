@@ -18,6 +18,7 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/apply/refusal.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
 
 /* An IQ between occupants is shown as from room/nick, so the sender must hold that nick. */
@@ -90,6 +91,19 @@ static bool remote_answer_vcard(struct im_worker *w, const Peering__Stanza *from
     return true;
 }
 
+/* Whether it is a federated occupant's IQ through one of our rooms, to the user of a peer that
+ * can answer in the room's name. */
+static bool remote_is_for_colleague(const struct im *im, const struct packet *p)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+
+    if (!p->room.size || im_peer_of(im, p->room) ||
+        im_peer_of(im, p->from) != ROUTING_FEDERATION)
+        return false;
+    const Store__PeerRow *home = read_peer(im_view(im), im_peer_of(im, p->to), &arena);
+    return read_peer_federation_policy(home) && read_peer_serves(home, routing_domain(p->room));
+}
+
 static void remote_take_stanza(struct im_worker *w, const Peering__Stanza *stanza,
                                struct packet *p, uint64_t after_index)
 {
@@ -105,7 +119,7 @@ static void remote_take_stanza(struct im_worker *w, const Peering__Stanza *stanz
         return;
     if (packet_is_request(p) && is_to_bare && (is_for_user || is_for_room)) {
         remote_answer_request(w, stanza, p, is_for_room);
-    } else if (is_for_user) {
+    } else if (is_for_user || remote_is_for_colleague(w->im, p)) {
         struct actor_msg *n = actor_msg_of_packet(p);
         n->after_index = after_index;
         actor_msg_send(w, n);
@@ -130,8 +144,8 @@ void peering_stanza_take(struct im_worker *w, const Peering__Item *item, uint64_
     packet_unref(p);
 }
 
-void peering_stanza_refuse_entry(struct im_worker *w, const Peering__RoomRequest *request,
-                                 const Store__Result *result)
+static void remote_refuse_entry(struct im_worker *w, const Peering__RoomRequest *request,
+                                const Store__Result *result)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf from = {0}, body = {0};
@@ -149,6 +163,22 @@ void peering_stanza_refuse_entry(struct im_worker *w, const Peering__RoomRequest
                                                   .body = strbuf_span(&body)});
     actor_msg_add_user(n, im_bare(n->presence->to));
     actor_msg_send(w, n);
+}
+
+void peering_stanza_refused(struct im_worker *w, const Peering__Item *item,
+                            const Store__Result *result)
+{
+    if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST &&
+        item->room_request->kind == PEERING__ROOM_REQUEST__KIND__ENTER)
+        remote_refuse_entry(w, item->room_request, result);
+    /* RFC 6121, 8.5.3.2.1. The room then removes an occupant whose leave was lost. */
+    if (item->body_case == PEERING__ITEM__BODY_STANZA &&
+        packet_kind_of(item->stanza->kind) == PACKET_GROUPCHAT &&
+        refusal_of(result) == REFUSAL_NO_SUCH_SESSION) {
+        struct packet *p = remote_peer_packet_of(item->stanza, 0);
+        delivery_bounce(w, p, "service-unavailable");
+        packet_unref(p);
+    }
 }
 
 bool peering_stanza_needs_record(const struct im_worker *w, const Peering__Item *item)

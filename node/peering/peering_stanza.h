@@ -15,9 +15,10 @@ struct im_worker;
  * effect first. */
 void peering_stanza_take(struct im_worker *w, const Peering__Item *item, uint64_t after_index);
 
-/* Sends a remote user the error for a refused room join. */
-void peering_stanza_refuse_entry(struct im_worker *w, const Peering__RoomRequest *request,
-                                 const Store__Result *result);
+/* Sends the errors for a refused item that the state machine does not queue: for a room join,
+ * and for a federated room's message to a session that has ended. */
+void peering_stanza_refused(struct im_worker *w, const Peering__Item *item,
+                            const Store__Result *result);
 
 /* Whether a transient item must be in the compliance record before it is delivered. */
 bool peering_stanza_needs_record(const struct im_worker *w, const Peering__Item *item);

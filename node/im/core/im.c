@@ -158,7 +158,8 @@ struct span im_actor(const struct im *im, struct span address, char key[IM_PEER_
     const uint64_t peer = im_peer_of(im, address);
 
     if (peer)
-        return im_peer_key(peer, key);
+        return span_has_prefix(address, SPAN(IM_PEER_KEY_PREFIX)) ? address
+                                                                  : im_peer_key(peer, key);
     return routing_serves(im_view(im), im_domain(im), domain) == 1 ? im_bare(address) : domain;
 }
 

@@ -21,6 +21,7 @@
 #include "node/im/presence/presentity.h"
 #include "node/im/presence/publication.h"
 #include "node/im/presence/temporary_presence.h"
+#include "node/im/remote/remote_call.h"
 #include "node/im/room/room_catchup.h"
 #include "node/im/room/room_table.h"
 #include "node/im/session/drain.h"
@@ -78,8 +79,9 @@ struct im_worker {
     struct message evict;
     struct actor_msg_outbox *outboxes; /* indexed by worker */
     struct wheel_timer outbox_timer;
-    struct pool *searches;    /* scans archives; NULL until the first search */
-    struct pool *lists;       /* the same for conversation lists */
+    struct pool *searches; /* scans archives; NULL until the first search */
+    struct pool *lists;    /* the same for conversation lists */
+    struct remote_call_route peer_calls;
     size_t pending;           /* proposals in flight, and objects that wait for them */
     size_t uncommitted_count; /* its clients' messages on their way to the log */
     struct metric *gauges[IM_GAUGE_COUNT];

@@ -39,8 +39,12 @@ enum packet_kind {
     PACKET_AVAILABLE = 13,
     PACKET_UNAVAILABLE = 14,
     PACKET_PRESENCE_FAULT = 15,
+    /* Another server's stanza on its way to a peer cluster's link; never stored. The body is a
+     * packed Peering__Item. A request's origin_id is the payload of the error that its sender
+     * gets if there is no link. Level 4. */
+    PACKET_RELAYED = 16,
 };
-enum { PACKET_KINDS = 16 };
+enum { PACKET_KINDS = 17 };
 
 /* Storage class, which decides what happens if the recipient is offline (rules.md: M1). */
 enum packet_class {
@@ -156,7 +160,7 @@ static inline bool packet_is_message(const struct packet *p)
 }
 static inline bool packet_is_presence(const struct packet *p)
 {
-    return p->kind >= PACKET_AVAILABLE;
+    return p->kind >= PACKET_AVAILABLE && p->kind <= PACKET_PRESENCE_FAULT;
 }
 
 /* Maps a reason received from another node to the static string of frontend.h. Unknown reasons

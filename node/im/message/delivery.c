@@ -29,6 +29,7 @@ static enum delivery_end delivery_no_recipient(const struct packet *p)
     case PACKET_ROOM:
     case PACKET_ANNOUNCEMENT:
     case PACKET_LAST_ITEMS:
+    case PACKET_RELAYED:
     case PACKET_AVAILABLE:
     case PACKET_UNAVAILABLE:
     case PACKET_PRESENCE_FAULT:

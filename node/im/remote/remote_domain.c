@@ -170,6 +170,18 @@ static void remote_domain_receive_news(struct im_worker *w, uint64_t from,
 
 /* ---- To a connection -------------------------------------------------------------------- */
 
+static void remote_domain_refuse_relayed(struct im_worker *w, const struct packet *p)
+{
+    struct packet *error = packet_new(&(struct packet){.kind = PACKET_REPLY_FAULT,
+                                                       .from = p->to,
+                                                       .to = p->from,
+                                                       .id = p->id,
+                                                       .body = p->origin_id});
+
+    remote_domain_answer(w, error);
+    packet_unref(error);
+}
+
 /* Sends a packet to the connection. may_pass: it may be forwarded to the active node, which
  * first applies the log up to n->after_index. */
 static void remote_domain_packet(struct im_worker *w, struct remote_domain_place *place,
@@ -186,6 +198,8 @@ static void remote_domain_packet(struct im_worker *w, struct remote_domain_place
         remote.stanza = &row.message;
         remote.reason = packet_borrowed(span_text(reason));
         remote_domain_send_note(w, node, span_text(place->domain), &remote, n->after_index);
+    } else if (n->packet->kind == PACKET_RELAYED && n->packet->origin_id.size) {
+        remote_domain_refuse_relayed(w, n->packet);
     } else if (!reason &&
                (!remote_domain_is_peer(place->domain) || packet_is_request(n->packet))) {
         delivery_bounce(w, n->packet,
@@ -242,8 +256,9 @@ void remote_domain_take(struct im_worker *w, struct span to, const struct actor_
     char key[IM_PEER_KEY_SIZE];
     const struct span domain = im_actor(w->im, to, key);
     /* Allocate no state for a domain that is not configured. */
-    const bool is_known =
-        hashmap_find(&w->remote_places, domain) || im_realm(w->im, to) != ROUTING_ELSEWHERE;
+    const bool is_known = hashmap_find(&w->remote_places, domain) ||
+                          span_has_prefix(domain, SPAN(IM_PEER_KEY_PREFIX)) ||
+                          im_realm(w->im, to) != ROUTING_ELSEWHERE;
     struct remote_domain_place *place = is_known ? remote_domain_place(w, domain) : NULL;
     if (!place && n->kind == ACTOR_MSG_PACKET)
         delivery_bounce(w, n->packet, "remote-server-not-found");
@@ -260,6 +275,18 @@ void remote_domain_take(struct im_worker *w, struct span to, const struct actor_
 void remote_domain_answer(struct im_worker *w, struct packet *p)
 {
     actor_msg_send(w, actor_msg_of_packet(p));
+}
+
+void remote_domain_relay(struct im_worker *w, uint64_t peer, struct packet *p,
+                         uint64_t after_index)
+{
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PACKET);
+    char key[IM_PEER_KEY_SIZE];
+
+    actor_msg_add_user(n, im_peer_key(peer, key));
+    n->packet = packet_ref(p);
+    n->after_index = after_index;
+    actor_msg_send(w, n);
 }
 
 static void remote_domain_hand(void *arg, const struct packet *p)

@@ -70,6 +70,10 @@ void remote_domain_send_presence(struct remote_domain *g, struct presence *p);
 /* Sends the server's own reply to a remote entity; p is borrowed. */
 void remote_domain_answer(struct im_worker *w, struct packet *p);
 
+/* Sends a PACKET_RELAYED over a peer's link, after that log entry; p is borrowed. */
+void remote_domain_relay(struct im_worker *w, uint64_t peer, struct packet *p,
+                         uint64_t after_index);
+
 /* The active node for the domain of a JID; 0 if it is unreachable. */
 uint64_t remote_domain_where(const struct im_worker *w, struct span address);
 

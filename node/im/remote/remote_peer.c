@@ -304,6 +304,8 @@ static void remote_peer_take(struct im_worker *w, uint64_t id, const Peering__Fr
     peer->heard_ms = peer->frame_ms = im_worker_now_ms(w);
     peer->snapshot = frame->snapshot;
     peer->wants_snapshot |= frame->wants_snapshot;
+    if (frame->wants_snapshot) /* a new stream: relayed presence may have been lost */
+        remote_peer_of(w, ROUTING_FEDERATION)->wants_snapshot = true;
     for (size_t i = 0; i < frame->n_items; i++)
         remote_peer_item(w, peer, frame->items[i]);
     if (frame->is_snapshot_complete && peer->swept != peer->snapshot) {

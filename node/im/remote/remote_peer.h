@@ -51,7 +51,8 @@ uint64_t remote_peer_silent_ms(struct im_worker *w, uint64_t peer, uint32_t send
  * first call. */
 uint64_t remote_peer_quiet_ms(struct im_worker *w, uint64_t peer, bool *ret_is_heard);
 
-/* Whether the peer has asked for a snapshot since the last call. */
+/* Whether the peer has asked for a snapshot since the last call. For ROUTING_FEDERATION:
+ * whether any peer has. */
 bool remote_peer_wants_snapshot(struct im_worker *w, uint64_t peer);
 
 /* Records, and returns, the number of our last complete snapshot to the peer. */

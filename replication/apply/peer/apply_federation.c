@@ -82,41 +82,6 @@ static void federation_finish_items(struct apply *a, const Store__PeerChange *c)
     }
 }
 
-static void federation_digest_key(struct apply *a, uint64_t digest, uint64_t buckets_ago)
-{
-    CLEANUP(strbuf_done) struct strbuf bytes = {0};
-
-    strbuf_add_u64be(&bytes, digest);
-    keyspace_origin_id(&a->key, a->group, a->stamp_us / KEYSPACE_BUCKET_US - buckets_ago,
-                       SPAN(""), SPAN(""), strbuf_span(&bytes));
-}
-
-/* An equal message on the same stream is one that its author has repeated. */
-static bool federation_is_resent(struct apply *a, uint64_t digest, uint64_t arrival)
-{
-    for (uint64_t ago = 0; ago < 2; ago++) {
-        federation_digest_key(a, digest, ago);
-        const uint64_t former = apply_get_number(a, KEYSPACE_ORIGIN_IDS);
-        if (former)
-            return former == arrival || former >> 32 != arrival >> 32;
-    }
-    return false;
-}
-
-static void federation_receive(struct apply *a, const Store__PeerChange *c)
-{
-    const bool has_digest = c->position && apply_has_level(a, LEVEL_FEDERATION_DIGESTS);
-
-    if (has_digest && federation_is_resent(a, c->position, c->previous))
-        return;
-    a->peer = ROUTING_FEDERATION;
-    apply_inbound_item(a, c->item, c->limits);
-    if (!has_digest || a->result->outcome != STORE__RESULT__OUTCOME__DONE)
-        return;
-    federation_digest_key(a, c->position, 0);
-    apply_put_number(a, KEYSPACE_ORIGIN_IDS, c->previous);
-}
-
 void apply_federation_change(struct apply *a, const Store__PeerChange *c)
 {
     if (c->step == STORE__PEER_CHANGE__STEP__FEDERATION_DONE) {
@@ -126,7 +91,7 @@ void apply_federation_change(struct apply *a, const Store__PeerChange *c)
         federation_switch(a, c->queue_max);
     } else if (c->step == STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE && c->item &&
                c->limits) {
-        federation_receive(a, c);
+        apply_inbound_federated(a, c, c->position, c->previous);
     } else {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
     }

@@ -149,8 +149,8 @@ static bool inbound_follow_addressee(struct apply *a, const Peering__Item *item,
     return false;
 }
 
-void apply_inbound_item(struct apply *a, const Peering__Item *item,
-                        const Store__PeerLimits *limits)
+static void inbound_item(struct apply *a, const Peering__Item *item,
+                         const Store__PeerLimits *limits)
 {
     if (!inbound_follow_addressee(a, item, limits->to_account))
         return;
@@ -184,32 +184,93 @@ void apply_inbound_item(struct apply *a, const Peering__Item *item,
     }
 }
 
+static void inbound_digest_key(struct apply *a, uint64_t digest, uint64_t buckets_ago)
+{
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+
+    strbuf_add_u64be(&bytes, digest);
+    keyspace_origin_id(&a->key, a->group, a->stamp_us / KEYSPACE_BUCKET_US - buckets_ago,
+                       SPAN(""), SPAN(""), strbuf_span(&bytes));
+}
+
+/* An equal message on the same stream is one that its author has repeated. */
+static bool inbound_is_resent(struct apply *a, uint64_t digest, uint64_t arrival)
+{
+    for (uint64_t ago = 0; ago < 2; ago++) {
+        inbound_digest_key(a, digest, ago);
+        const uint64_t former = apply_get_number(a, KEYSPACE_ORIGIN_IDS);
+        if (former)
+            return former == arrival || former >> 32 != arrival >> 32;
+    }
+    return false;
+}
+
+static void inbound_relay(struct apply *a, uint64_t home, const Peering__Relayed *relayed)
+{
+    if (!relayed->stanza) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+    } else if (!apply_outbox_add(a, home, relayed)) {
+        apply_outbox_bounce_relayed(a, relayed, refusal_text(REFUSAL_QUEUE_FULL));
+        apply_refuse(a, REFUSAL_QUEUE_FULL);
+    }
+}
+
+void apply_inbound_federated(struct apply *a, const Store__PeerChange *c, uint64_t digest,
+                             uint64_t arrival)
+{
+    const bool has_digest = digest && apply_has_level(a, LEVEL_FEDERATION_DIGESTS);
+
+    if (!c->item || (has_digest && inbound_is_resent(a, digest, arrival)))
+        return;
+    a->peer = ROUTING_FEDERATION;
+    if (c->item->body_case == PEERING__ITEM__BODY_RELAYED && !c->limits->relay)
+        inbound_relay(a, c->peer_id, c->item->relayed);
+    else
+        inbound_item(a, c->item, c->limits);
+    if (!has_digest || a->result->outcome != STORE__RESULT__OUTCOME__DONE)
+        return;
+    inbound_digest_key(a, digest, 0);
+    apply_put_number(a, KEYSPACE_ORIGIN_IDS, arrival);
+}
+
+/* Returns false, with the outcome, unless the item is the next one of its stream. */
+static bool inbound_take_position(struct apply *a, const Store__PeerChange *c,
+                                  Store__PeerQueueRow *queue)
+{
+    if (c->position <= queue->received || c->previous > queue->received) {
+        apply_outcome(a, c->position <= queue->received ? STORE__RESULT__OUTCOME__DUPLICATE
+                                                        : STORE__RESULT__OUTCOME__GAP);
+        return false;
+    }
+    queue->received = c->position;
+    apply_outbox_queue_put(a, c->peer_id, queue);
+    return true;
+}
+
 void apply_inbound_receive(struct apply *a, const Store__PeerChange *c)
 {
     Store__PeerQueueRow *queue = apply_outbox_queue(a, c->peer_id);
+    const Store__PeerRelay *relay = c->limits ? c->limits->relay : NULL;
 
     if (!queue || queue->max == 0) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
-    if (c->item && c->limits && c->limits->is_transient &&
+    if (!relay && c->item && c->limits && c->limits->is_transient &&
         c->item->body_case == PEERING__ITEM__BODY_STANZA) {
         a->peer = c->peer_id;
         inbound_stanza(a, c->item->stanza, c->limits);
         return;
     }
-    if (c->position <= queue->received || c->previous > queue->received) {
-        apply_outcome(a, c->position <= queue->received ? STORE__RESULT__OUTCOME__DUPLICATE
-                                                        : STORE__RESULT__OUTCOME__GAP);
+    if ((c->position || !relay) && !inbound_take_position(a, c, queue))
         return;
-    }
-    queue->received = c->position;
-    apply_outbox_queue_put(a, c->peer_id, queue);
     a->peer = c->peer_id;
     if (c->item && apply_has_level(a, LEVEL_PEER_ROOMS))
         a->sent_us = apply_inbound_sent_us(c->item, a->stamp_us);
-    if (c->item && c->limits)
-        apply_inbound_item(a, c->item, c->limits);
+    if (relay)
+        apply_inbound_federated(a, c, relay->digest, relay->arrival);
+    else if (c->item && c->limits)
+        inbound_item(a, c->item, c->limits);
     else
         apply_compare_state_fault(a, a->peer, "an invalid or unknown item");
     /* Other outcomes describe the stream, so an item's own is always a refusal. */

@@ -118,9 +118,15 @@ static const Peering__Stanza *outbox_sent_message(const Peering__Item *item)
     return item->body_case == PEERING__ITEM__BODY_STANZA ? item->stanza : NULL;
 }
 
+static bool outbox_is_relayed(const Peering__Item *item)
+{
+    return item->body_case == PEERING__ITEM__BODY_RELAYED;
+}
+
 static bool outbox_is_message(const Peering__Item *item)
 {
     return outbox_sent_message(item) ||
+           (outbox_is_relayed(item) && item->relayed->is_message) ||
            (item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE && item->room_update->stanza);
 }
 
@@ -148,6 +154,8 @@ char **apply_outbox_addressee(const Peering__Item *item)
         return &item->subscription->to;
     case PEERING__ITEM__BODY_BOUNCE:
         return item->bounce->stanza ? &item->bounce->stanza->from : NULL;
+    case PEERING__ITEM__BODY_RELAYED:
+        return item->relayed->stanza ? &item->relayed->stanza->to : NULL;
     default:
         return NULL;
     }
@@ -178,7 +186,7 @@ static Store__PeerOutboxRow outbox_row_of(struct apply *a, uint64_t peer, Peerin
  * bounces; for anything else, only a comparison can make up. Returns false. */
 static bool outbox_drop(struct apply *a, uint64_t peer, const Peering__Item *item)
 {
-    if (!outbox_sent_message(item))
+    if (!outbox_sent_message(item) && !outbox_is_relayed(item))
         apply_compare_state_due(a, peer);
     return false;
 }
@@ -282,6 +290,15 @@ void apply_outbox_bounce(struct apply *a, uint64_t peer, const Store__MessagePut
         (void)apply_outbox_add(a, peer, &bounce);
 }
 
+void apply_outbox_bounce_relayed(struct apply *a, const Peering__Relayed *relayed,
+                                 const char *reason)
+{
+    const Store__MessagePut put = apply_outbox_put(relayed->stanza);
+
+    if (relayed->is_message)
+        apply_outbox_bounce(a, ROUTING_FEDERATION, &put, reason);
+}
+
 /* ---- Removing --------------------------------------------------------------------------- */
 
 static struct apply_list outbox_list(struct apply *a, uint64_t peer, uint64_t after,
@@ -349,7 +366,8 @@ void apply_outbox_requeue(struct apply *a, uint64_t peer, uint64_t after, uint64
             if (!row || (row->item->position > used && !has_moved))
                 return;
             after = row->item->position;
-            if (after <= used && outbox_sent_message(row->item))
+            if (after <= used &&
+                (outbox_sent_message(row->item) || outbox_is_relayed(row->item)))
                 continue;
             outbox_move_to_end(a, peer, &rows.rows[i], row);
             has_moved = true;
@@ -416,6 +434,8 @@ static bool outbox_expire(struct apply *a, uint64_t peer, Store__PeerQueueRow *q
             continue;
         outbox_remove(a, queue, &rows.rows[i], row);
         (void)outbox_drop(a, peer, row->item);
+        if (outbox_is_relayed(row->item))
+            apply_outbox_bounce_relayed(a, row->item->relayed, reason);
         const Peering__Stanza *sent = outbox_sent_message(row->item);
         if (sent) {
             Store__MessagePut put = apply_outbox_put(sent);

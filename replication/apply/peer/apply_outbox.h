@@ -53,6 +53,10 @@ Store__MessagePut apply_outbox_put(const Peering__Stanza *stanza);
 void apply_outbox_bounce(struct apply *a, uint64_t peer, const Store__MessagePut *c,
                          const char *reason);
 
+/* The same to another server, if the stanza is a message. */
+void apply_outbox_bounce_relayed(struct apply *a, const Peering__Relayed *relayed,
+                                 const char *reason);
+
 /* Removes acknowledged items and expired messages. Each message that bounces needs its own log
  * entry; Result.number counts it, and has_more asks for another step. */
 void apply_outbox_trim(struct apply *a, const Store__PeerChange *c);
