@@ -186,6 +186,8 @@ static bool item_has_shape(const Peering__Item *item)
                item_is_kind(item->room_request->stanza, PACKET_FAULT);
     case PEERING__ITEM__BODY_ROOM_UPDATE:
         return is_durable && item_is_kind(item->room_update->stanza, PACKET_FAULT);
+    case PEERING__ITEM__BODY_REVOCATIONS:
+        return is_durable && strchr(item->revocations->user, '@');
     case PEERING__ITEM__BODY_MOVE:
         return is_durable && strchr(item->move->user, '@') && !strchr(item->move->user, '/') &&
                item_is_kind(item->move->stanza, PACKET_FAULT);

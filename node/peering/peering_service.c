@@ -12,6 +12,7 @@
 #include "cluster/pki/cluster_ca.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/peering/peer_home.h"
 #include "cluster/services/peering/peer_info.h"
 #include "cluster/services/peering/peer_mesh.h"
 #include "cluster/services/peering/peer_report.h"
@@ -141,6 +142,8 @@ static void service_announce(struct peering_service *s, const Store__PeeringRow 
                       (unsigned)where->port, err_name(s->listen_rc));
     own.node_id = s->context.node_id;
     own.endpoint = peer_info_endpoint(s->context.node, arena);
+    if (read_node_has_level(s->context.view, LEVEL_PEER_FEATURES))
+        own.ports = peer_info_ports(s->context.node, own.endpoint, arena);
     own.error = arena_text(arena, strbuf_span(&error));
     rpc_message_pack(&own.base, &wanted);
     for (size_t i = 0; i < identity->n_endpoints; i++)
@@ -269,6 +272,7 @@ static Peering__Features *service_features(const struct statedb_view *view,
                                           ? read_peer_federation(view, arena)
                                           : NULL;
     peering__features__init(features);
+    features->home = peer_home_own(view, arena);
     if (!row)
         return features;
     features->federation = arena_zeroed(arena, sizeof(*features->federation));

@@ -7,7 +7,6 @@
 #include "replication/apply/apply_authority.h"
 #include "replication/apply/apply_group.h"
 #include "replication/apply/apply_node.h"
-#include "replication/apply/apply_object.h"
 #include "replication/apply/apply_probe.h"
 #include "replication/apply/apply_setting.h"
 #include "replication/apply/apply_source.h"
@@ -33,6 +32,7 @@
 #include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_peer.h"
 #include "replication/apply/peer/apply_peer_accounts.h"
+#include "replication/apply/peer/apply_shared_object.h"
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_contact_group.h"
@@ -470,7 +470,7 @@ static void applier_dispatch(struct apply *a, const Store__Command *c)
         apply_probe_change(a, c->probe_change);
         return;
     case STORE__COMMAND__BODY_OBJECT_CHANGE:
-        apply_object_change(a, c->object_change);
+        apply_shared_object_change(a, c->object_change);
         return;
     default:
         applier_dispatch_cluster(a, c);

@@ -116,6 +116,8 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_BLOCK_SET, &store__block_set__descriptor, "privacy", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "privacy", 3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_change__descriptor, "features", 4},
+    {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_endpoint__descriptor, "ports", 4},
+    {STORE__COMMAND__BODY_PEER_CHANGE, &peering__item__descriptor, "revocations", 4},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_change__descriptor, "is_erasure_scan", 4},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_limits__descriptor, "relay", 4},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__item__descriptor, "relayed", 4},

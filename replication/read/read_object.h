@@ -18,11 +18,16 @@ struct statedb_view;
 
 enum {
     /* The kinds that the applier treats specially. */
-    READ_OBJECT_DOMAIN = 1,        /* key: the prepared domain */
-    READ_OBJECT_USER = 2,          /* key: the bare address */
+    READ_OBJECT_DOMAIN = 1,      /* key: the prepared domain */
+    READ_OBJECT_USER = 2,        /* key: the bare address */
+    READ_OBJECT_REVOCATION = 42, /* key: see grant_revocation.c */
+    READ_OBJECT_LINE = 105,
     READ_OBJECT_PUSH_DEVICE = 202, /* key: the bare address, '/' and a suffix */
     READ_OBJECT_USER_NAME = 1000,  /* unique index: a user's names, as addresses */
     READ_OBJECT_UUID = 2,          /* the unique index that every kind has */
+    READ_OBJECT_USER_NUMBER = 20,  /* index: the telephone number */
+    READ_OBJECT_USER_LDAP_ID = 31, /* unique index */
+    READ_OBJECT_LINE_USER = 13,    /* index: the addresses of a line's users */
 };
 
 /* Key encoders: the first clears `key` and writes the tag; the second appends number, text,

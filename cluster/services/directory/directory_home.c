@@ -165,17 +165,26 @@ int directory_home_of_number(const struct statedb_view *view, struct span number
     return home_try_key(&s, key.data) ? DIRECTORY_HOME_PEER : DIRECTORY_HOME_NOBODY;
 }
 
-static uint32_t home_port(const Peering__Endpoint *node, enum directory_home_service service)
+static uint32_t home_port(const Peering__HomeInfo *info, const Peering__Endpoint *node,
+                          enum directory_home_service service)
 {
+    static const Peering__ClientPorts defaults = {
+        .sip = 5060, .sips = 5061, .sip_wss = 5063, .pws = 8083, .web = 5443};
+    const Peering__ClientPorts *more = &defaults;
+
+    for (size_t i = 0; info && i < info->n_nodes && more == &defaults; i++)
+        if (info->nodes[i]->peering_port == node->port &&
+            strcmp(info->nodes[i]->client_host, node->client_host) == 0)
+            more = info->nodes[i];
     const uint32_t ports[] = {
         [DIRECTORY_HOME_XMPP] = node->xmpp_port,
         [DIRECTORY_HOME_XMPPS] = node->xmpps_port,
         [DIRECTORY_HOME_SERVICES] = node->services_port,
-        [DIRECTORY_HOME_SIP] = 5060,
-        [DIRECTORY_HOME_SIPS] = 5061,
-        [DIRECTORY_HOME_SIP_WSS] = 5063,
-        [DIRECTORY_HOME_PWS] = 8083,
-        [DIRECTORY_HOME_WEB] = 5443,
+        [DIRECTORY_HOME_SIP] = more->sip,
+        [DIRECTORY_HOME_SIPS] = more->sips,
+        [DIRECTORY_HOME_SIP_WSS] = more->sip_wss,
+        [DIRECTORY_HOME_PWS] = more->pws,
+        [DIRECTORY_HOME_WEB] = more->web,
     };
     return ports[service];
 }
@@ -189,7 +198,8 @@ struct directory_home_servers directory_home_servers(const struct directory_home
 
     for (size_t i = 0; i < count && servers.count < COUNT_OF(servers.at); i++) {
         const Peering__Endpoint *node = home->peer->cluster->endpoints[(first + i) % count];
-        const uint16_t port = (uint16_t)home_port(node, service);
+        const uint16_t port =
+            (uint16_t)home_port(directory_home_info(home->peer), node, service);
         if (node->client_host[0] && port)
             servers.at[servers.count++] =
                 (struct directory_home_server){node->client_host, port};

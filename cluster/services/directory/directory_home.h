@@ -52,6 +52,12 @@ int directory_home_of_number(const struct statedb_view *view, struct span number
 /* A telephone number without its separators and parameters; empty if the text is not one. */
 struct span directory_home_digits(struct span text, struct arena *arena);
 
+/* What a peer has announced; NULL if it has an earlier release. */
+static inline const Peering__HomeInfo *directory_home_info(const Store__PeerRow *peer)
+{
+    return peer->features ? peer->features->home : NULL;
+}
+
 enum directory_home_service {
     DIRECTORY_HOME_XMPP,
     DIRECTORY_HOME_XMPPS,
@@ -64,7 +70,8 @@ enum directory_home_service {
 };
 
 /* The primary and the backup server of a peer's user, among the peer's nodes that take clients
- * and offer the service. There are none for anybody else. */
+ * and offer the service. There are none for anybody else. A peer of an earlier release is
+ * taken to have the default ports for SIP, the Presence Web Service and the web. */
 struct directory_home_servers {
     struct directory_home_server {
         const char *host;

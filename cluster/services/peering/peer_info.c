@@ -117,6 +117,22 @@ Peering__Endpoint *peer_info_endpoint(const struct node_config *node, struct are
     return endpoint;
 }
 
+Peering__ClientPorts *peer_info_ports(const struct node_config *node,
+                                      const Peering__Endpoint *endpoint, struct arena *arena)
+{
+    Peering__ClientPorts *ports = arena_zeroed(arena, sizeof(*ports));
+
+    peering__client_ports__init(ports);
+    ports->client_host = endpoint->client_host;
+    ports->peering_port = endpoint->port;
+    ports->sip = info_port(&node->listeners.sip);
+    ports->sips = info_port(&node->listeners.sips);
+    ports->sip_wss = info_port(&node->listeners.sip_wss);
+    ports->pws = info_port(&node->listeners.pws);
+    ports->web = info_port(&node->listeners.web);
+    return ports;
+}
+
 int peer_info_certificate(const Store__PeeringRow *identity, const struct node_config *node,
                           uint64_t node_id, struct strbuf *ret_certificate,
                           struct strbuf *ret_key, struct strbuf *why)

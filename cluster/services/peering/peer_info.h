@@ -27,6 +27,9 @@ Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct aren
 
 /* Where peers reach this node, and where its users log in. */
 Peering__Endpoint *peer_info_endpoint(const struct node_config *node, struct arena *arena);
+/* Its other ports for clients. Level 4. */
+Peering__ClientPorts *peer_info_ports(const struct node_config *node,
+                                      const Peering__Endpoint *endpoint, struct arena *arena);
 
 /* Appends a new key for this node, and its certificate followed by the peering CA's. Returns 0,
  * or an error and why. */

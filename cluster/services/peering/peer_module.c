@@ -5,6 +5,8 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
+#include "cluster/services/directory/directory_home.h"
+#include "cluster/services/peering/peer_home.h"
 #include "cluster/services/peering/peer_info.h"
 #include "cluster/services/peering/peer_mesh.h"
 #include "cluster/services/peering/peer_move.h"
@@ -126,33 +128,34 @@ static void peer_handle_duplicates(struct rpc_call *call,
 
 /* ---- Moving a user ---------------------------------------------------------------------- */
 
+/* What a move of the user to the peer leaves to do, one thing a line. */
+static char *peer_move_advice(struct rpc_call *call, const Store__PeerRow *peer,
+                              const char *user)
+{
+    CLEANUP(strbuf_done) struct strbuf advice = {0};
+    const struct statedb_view *view = services_context_view(call);
+    Admin__EndUser *entry = NULL;
+
+    strbuf_add_text(&advice, peer_mesh_move_warning(view, peer, &call->arena));
+    if (directory_user_by_address(view, span_text(user), &call->arena, &entry) == 1)
+        peer_home_advise(view, peer, entry, &advice);
+    return arena_text(&call->arena, strbuf_span(&advice));
+}
+
 static void peer_answer_move(struct rpc_call *call, const char *user)
 {
-    CLEANUP(strbuf_done) struct strbuf notice = {0};
     const struct statedb_view *view = services_context_view(call);
     const Store__PeerMoveRow *row = read_peer_move(view, span_text(user), &call->arena);
     const Store__PeerRow *peer = row ? read_peer(view, row->peer_id, &call->arena) : NULL;
     Admin__UserMove *answer = peer_move_get(view, span_text(user), &call->arena);
-    Admin__EndUser *entry = NULL;
 
     if (!peer || !answer) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "%s is not being moved", user);
         return;
     }
-    if (answer->notice[0]) {
-        rpc_call_finish(call, &answer->base);
-        return;
-    }
-    if (read_move_is_pending(row) && row->state != STORE__PEER_MOVE_ROW__STATE__INCOMING) {
-        strbuf_add_text(&notice, peer_mesh_move_warning(view, peer, &call->arena));
-        if (directory_user_by_address(view, span_text(user), &call->arena, &entry) == 1 &&
-            entry->ldap_directory[0])
-            strbuf_printf(&notice,
-                          "%sthe user comes from an LDAP directory, and can log in at the peer "
-                          "only once the peer syncs that entry; take it out of the sync here",
-                          notice.size ? "; " : "");
-    }
-    answer->notice = arena_text(&call->arena, strbuf_span(&notice));
+    if (!answer->notice[0] && read_move_is_pending(row) &&
+        row->state != STORE__PEER_MOVE_ROW__STATE__INCOMING)
+        answer->notice = peer_move_advice(call, peer, user);
     rpc_call_finish(call, &answer->base);
 }
 
@@ -247,35 +250,62 @@ static void peer_move_offered(struct rpc_call *call, const Store__Result *result
                       (const char *)call->user, peer_move_refusal(result->reason));
 }
 
-static void peer_handle_move(struct rpc_call *call, const Admin__MoveUserRequest *request)
+/* The peer of a move that may be offered, with the address in call->user; or NULL after failing
+ * the call. */
+static const Store__PeerRow *peer_move_target(struct rpc_call *call,
+                                              const Admin__MoveUserRequest *request)
 {
     const Store__PeerRow *row = peer_named(call, request->peer);
     const char *user = row ? directory_account_jid(call, request->user) : NULL;
-    Admin__EndUser *entry = NULL;
+    struct directory_home home;
     const char *name = NULL, *rival = NULL;
-    bool is_served = false;
 
     if (!user)
-        return;
-    for (size_t i = 0; i < row->cluster->n_domains; i++)
-        is_served |= span_is(routing_domain(span_text(user)), row->cluster->domains[i]);
+        return NULL;
     call->user = UNCONST(user);
-    if (directory_user_by_address(services_context_view(call), span_text(user), &call->arena,
-                                  &entry) == 1)
-        rival =
-            peer_user_rival(services_context_view(call), row->id, entry, &call->arena, &name);
-    if (!row->is_up)
+    if (directory_home_of_address(services_context_view(call), span_text(user), &call->arena,
+                                  &home) == DIRECTORY_HOME_HERE)
+        rival = peer_user_rival(services_context_view(call), row->id, home.user, &call->arena,
+                                &name);
+    if (home.peer && !read_move_is_sent(services_context_view(call), span_text(user)))
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "run the command there",
+                      "%s cannot be moved: this cluster is not the user's home, which is %s",
+                      user, home.peer->name);
+    else if (!row->is_up)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl peer list",
                       "the link to peer %s is down", row->name);
     else if (rival)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl user update",
                       "%s cannot be moved: at peer %s, the name %s belongs to %s", user,
                       row->name, name, rival);
-    else if (!is_served)
+    else if (!read_peer_serves(row, routing_domain(span_text(user))))
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "run presencectl domain add there",
                       "peer %s does not serve the domain of %s", row->name, user);
     else
-        peer_propose(call, STORE__PEER_CHANGE__STEP__MOVE, row->id, user, peer_move_offered);
+        return row;
+    return NULL;
+}
+
+static void peer_handle_move(struct rpc_call *call, const Admin__MoveUserRequest *request)
+{
+    const Store__PeerRow *row = peer_move_target(call, request);
+
+    if (row)
+        peer_propose(call, STORE__PEER_CHANGE__STEP__MOVE, row->id, call->user,
+                     peer_move_offered);
+}
+
+static void peer_handle_preview(struct rpc_call *call, const Admin__MoveUserRequest *request)
+{
+    const Store__PeerRow *row = peer_move_target(call, request);
+    Admin__UserMove answer = ADMIN__USER_MOVE__INIT;
+
+    if (!row || !directory_account_existing(call, request->user))
+        return;
+    answer.user = call->user;
+    answer.peer = row->name;
+    answer.notice = peer_move_advice(call, row, answer.user);
+    rpc_call_finish(call, &answer.base);
 }
 
 static const struct rpc_method peer_methods[] = {
@@ -288,6 +318,7 @@ static const struct rpc_method peer_methods[] = {
     ADMIN_METHOD(PeerService_GetMesh, VIEWER, peer_handle_mesh),
     ADMIN_METHOD(PeerService_ListDuplicates, VIEWER, peer_handle_duplicates),
     ADMIN_METHOD(PeerService_MoveUser, ADMIN, peer_handle_move),
+    ADMIN_METHOD(PeerService_GetMovePreview, VIEWER, peer_handle_preview),
     ADMIN_METHOD(PeerService_GetMove, VIEWER, peer_handle_get_move),
     ADMIN_METHOD(PeerService_ListMoves, VIEWER, peer_handle_list_moves),
     ADMIN_METHOD(PeerService_CancelMove, ADMIN, peer_handle_cancel_move),

@@ -8,6 +8,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_profile.h"
+#include "proto/rpc/object/kinds_phone.h"
 #include "replication/apply/peer/apply_own_entry.h"
 #include "replication/read/read.h"
 #include "replication/read/read_identity.h"
@@ -135,6 +136,8 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
             entry->keys[entry->n_keys++] = shared_key(span_text(value), arena);
     }
     shared_add_number(entry, user->telephone_number, arena);
+    OBJECT_EACH_WITH (kinds_phone_line, line, view, "users", span_text(user->address), NULL)
+        shared_add_number(entry, line->number, arena);
     if (version)
         shared_add(entry, APPLY_OWN_ENTRY_VERSION, version, arena);
     if (moved)

@@ -12,6 +12,7 @@
 #include "replication/apply/peer/apply_peer_users.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/peer/apply_room_mirror.h"
+#include "replication/apply/peer/apply_shared_object.h"
 #include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_roster.h"
@@ -172,6 +173,9 @@ static void inbound_item(struct apply *a, const Peering__Item *item,
         break;
     case PEERING__ITEM__BODY_ROOM_UPDATE:
         apply_room_mirror_update(a, item->room_update);
+        break;
+    case PEERING__ITEM__BODY_REVOCATIONS:
+        apply_shared_object_receive(a, item->revocations);
         break;
     case PEERING__ITEM__BODY_COMPARISON:
         apply_compare_receive(a, item->comparison, limits);

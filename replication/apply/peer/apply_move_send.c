@@ -6,6 +6,7 @@
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_peer_accounts.h"
+#include "replication/apply/peer/apply_shared_object.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_contact_group.h"
@@ -322,6 +323,7 @@ Peering__MovePart *apply_move_send_account(struct apply_move_send *m,
         part->undelivered[part->n_undelivered] = sending_index_at(inbox, part->n_undelivered);
     if (m->row->move_id)
         apply_move_push_add(a, account, part);
+    apply_shared_object_send(a, m->row->peer_id, m->user); /* some may predate the peering */
     sending_queue(m, part);
 
     keyspace_text(&a->key, a->group, user);

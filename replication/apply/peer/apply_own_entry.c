@@ -43,6 +43,28 @@ uint64_t apply_own_entry_policy_version(struct apply *a)
     return read_peer_hash(strbuf_span(&values));
 }
 
+/* Adds what the keys of the user's numbers are made from. entry may be NULL. */
+static void own_entry_add_numbers(struct apply *a, struct span user,
+                                  const Store__ObjectRow *entry, struct strbuf *content)
+{
+    int rc = 0;
+
+    for (size_t i = 0; entry && i < entry->n_keys; i++)
+        if (entry->keys[i]->index == READ_OBJECT_USER_NUMBER)
+            strbuf_add_text(content, entry->keys[i]->value);
+    if (read_object_version(a->view, READ_OBJECT_LINE) == 0)
+        return;
+    READ_EACH (read_object_indexed, it, a->view, READ_OBJECT_LINE, READ_OBJECT_LINE_USER, user,
+               &rc) {
+        read_object_key_begin(&a->key, a->group, KEYSPACE_OBJECT_ROW);
+        read_object_key_add(&a->key, READ_OBJECT_LINE, it.key);
+        if (apply_has(a, KEYSPACE_MENTIONS))
+            strbuf_add(content, strbuf_span(&a->value));
+    }
+    if (rc < 0)
+        a->rc = rc;
+}
+
 uint64_t apply_own_entry_user_version(struct apply *a, struct span user,
                                       const Store__UserRow *row, uint64_t policy)
 {
@@ -57,8 +79,11 @@ uint64_t apply_own_entry_user_version(struct apply *a, struct span user,
         rpc_message_pack(&row->person->base, &content);
     read_object_key_begin(&a->key, a->group, KEYSPACE_OBJECT_ROW);
     read_object_key_add(&a->key, READ_OBJECT_USER, user);
-    if (apply_has(a, KEYSPACE_MENTIONS))
+    const Store__ObjectRow *entry = APPLY_GET(a, KEYSPACE_MENTIONS, store__object_row);
+    if (entry)
         strbuf_add(&content, strbuf_span(&a->value));
+    if (apply_has_level(a, LEVEL_PEER_FEATURES))
+        own_entry_add_numbers(a, user, entry, &content);
     return read_peer_hash(strbuf_span(&content)) | 1;
 }
 

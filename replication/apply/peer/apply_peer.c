@@ -262,7 +262,8 @@ static void peer_step_describe(struct apply *a, Store__PeerRow *row, const Store
     row->cluster = cluster;
     const bool was_current = read_peer_is_current(row);
     row->authorities = c->authorities;
-    if (read_peer_is_current(row) != was_current)
+    /* From level 4 on, directory entries have the users' numbers. */
+    if (read_peer_is_current(row) != was_current || (c->features && !row->features))
         peer_begin_sync(a, row);
     row->mesh = c->mesh;
     row->features = c->features;
