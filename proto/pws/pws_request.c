@@ -157,6 +157,16 @@ static enum pws_error pws_read_subscription(struct pws_input *in)
     return !error && r->expiry_s == 0 && r->contact_count == 0 ? PWS_EMPTY_UPDATE : error;
 }
 
+/* In Cisco's layout, unsubscribeAll has no type and may be empty. */
+static enum pws_error pws_read_unsubscription(struct pws_input *in)
+{
+    const struct xml_node *all = pws_child(in->body, "unsubscribeAll");
+    const struct span value = pws_child_text(in->body, "unsubscribeAll");
+    const bool is_all = !in->body || xml_node_is_true(value) ||
+                        (all && value.size == 0 && !pws_child(in->body, "contactsList"));
+    return is_all ? PWS_OK : pws_read_contacts(in, false);
+}
+
 static enum pws_error pws_read_parameters(struct pws_input *in)
 {
     struct pws_request *r = in->request;
@@ -176,9 +186,7 @@ static enum pws_error pws_read_parameters(struct pws_input *in)
     case PWS_SUBSCRIBE:
         return pws_read_subscription(in);
     case PWS_UNSUBSCRIBE:
-        return !in->body || xml_node_is_true(pws_child_text(in->body, "unsubscribeAll"))
-                   ? PWS_OK
-                   : pws_read_contacts(in, false);
+        return pws_read_unsubscription(in);
     default:
         return PWS_OK;
     }
@@ -212,8 +220,10 @@ enum pws_error pws_request_read_soap(struct http_msg *m, struct pws_request *ret
 {
     struct pws_request *r = ret_request;
     struct soap_envelope envelope;
-    const int rc = soap_envelope_parse(strbuf_span(&m->body), SOAP_ENVELOPE_11, PWS_NS_SESSION,
-                                       &m->arena, &envelope);
+    const struct span body = strbuf_span(&m->body);
+    int rc = soap_envelope_parse(body, SOAP_ENVELOPE_11, PWS_NS_SESSION, &m->arena, &envelope);
+    if (rc < 0 && envelope.fault == SOAP_ENVELOPE_MUST_UNDERSTAND) /* Cisco's session-key */
+        rc = soap_envelope_parse(body, SOAP_ENVELOPE_11, PWS_NS, &m->arena, &envelope);
     *r = (struct pws_request){.is_soap = true, .version = envelope.version};
     while (r->operation < PWS_OPERATIONS &&
            (rc < 0 || !span_is(envelope.operation->name, pws_request_name(r->operation))))
@@ -224,6 +234,8 @@ enum pws_error pws_request_read_soap(struct http_msg *m, struct pws_request *ret
     }
     struct pws_input in = {.request = r, .arena = &m->arena, .body = envelope.operation};
     const bool is_endpoint = r->operation == PWS_REGISTER || r->operation == PWS_UNREGISTER;
+    if (r->operation == PWS_UNSUBSCRIBE && pws_child(in.body, "unsubscribeRequest"))
+        in.body = pws_child(in.body, "unsubscribeRequest");
     r->key = pws_child_text(envelope.header, "session-key");
     in.id = pws_child_text(in.body, is_endpoint ? "endPointID" : "subscriptionID");
     if (r->operation == PWS_LOGIN) {

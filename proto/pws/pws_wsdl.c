@@ -8,6 +8,7 @@
 #define MANY(name, type)                                                                       \
     "<xs:element name='" name "' type='" type "' minOccurs='0' maxOccurs='unbounded'/>"
 #define SEQUENCE(content)     "<xs:sequence>" content "</xs:sequence>"
+#define CHOICE(content)       "<xs:choice>" content "</xs:choice>"
 #define ATTRIBUTE(name, type) "<xs:attribute name='" name "' type='" type "'/>"
 #define VALUE(text)           "<xs:enumeration value='" text "'/>"
 #define PRESENCE_LISTS                                                                         \
@@ -44,7 +45,27 @@ static const char *const pws_wsdl_messages[PWS_OPERATIONS][2] = {
                                   MAYBE("unsubscribeAll", "xs:boolean")), ""},
 };
 
+/* Where Cisco's layout differs. */
+#define STATUS SEQUENCE(ONE("status", "xs:string"))
+static const char *const pws_wsdl_cisco_messages[PWS_OPERATIONS][2] = {
+    [PWS_LOGIN] = {NULL, CHOICE(ONE("success", "p:Success") ONE("redirect", "p:Redirect"))},
+    [PWS_LOGOUT] = {NULL, STATUS},
+    [PWS_SET_PRESENCE] = {NULL, STATUS},
+    [PWS_POLL] = {NULL, SEQUENCE(ONE("presenceResponse", "p:PresenceLists"))},
+    [PWS_FETCH] = {NULL, SEQUENCE(ONE("presenceResponse", "p:PresenceLists"))},
+    [PWS_UNREGISTER] = {NULL, STATUS},
+    [PWS_UNSUBSCRIBE] = {SEQUENCE(ONE("unsubscribeRequest", "p:Unsubscription")), STATUS},
+};
+
 static const char *const pws_wsdl_types[][2] = {
+    {"Success", SEQUENCE(ONE("session-key", "xs:string"))
+                ATTRIBUTE("backupServer", "xs:string")},
+    {"Redirect", ATTRIBUTE("primaryServer", "xs:string")
+                 ATTRIBUTE("backupServer", "xs:string")},
+    {"PresenceLists", PRESENCE_LISTS},
+    {"Unsubscription", SEQUENCE(ONE("subscriptionID", "xs:int")
+                                CHOICE(ONE("contactsList", "p:ContactsList")
+                                       ONE("unsubscribeAll", "xs:boolean")))},
     {"Session", SEQUENCE(ONE("session-key", "xs:string") MAYBE("backupServer", "xs:string"))},
     {"Contact", ATTRIBUTE("contactURI", "xs:string")},
     {"ContactsList", SEQUENCE(MANY("contact", "p:Contact"))},
@@ -71,19 +92,22 @@ static const char *const pws_wsdl_enumerations[][2] = {
 static const char *const pws_wsdl_suffixes[] = {"", "Response"};
 static const char *const pws_wsdl_bindings[] = {"soap11", "soap12"};
 
-static void pws_wsdl_write_types(struct strbuf *out)
+static void pws_wsdl_write_types(struct strbuf *out, bool is_cisco)
 {
     strbuf_add_text(out,
                     "<types><xs:schema targetNamespace='" PWS_NS_SESSION "'>"
                     "<xs:element name='session-key' type='xs:string'/></xs:schema>\n"
                     "<xs:schema targetNamespace='" PWS_NS "' elementFormDefault='qualified'>\n"
+                    "<xs:element name='session-key' type='xs:string'/>\n"
                     "<xs:element name='description' type='p:Error'/>\n");
     for (enum pws_operation op = 0; op < PWS_OPERATIONS; op++)
         for (size_t i = 0; i < 2; i++)
             strbuf_printf(
                 out,
                 "<xs:element name='%s%s'><xs:complexType>%s</xs:complexType></xs:element>\n",
-                pws_request_name(op), pws_wsdl_suffixes[i], pws_wsdl_messages[op][i]);
+                pws_request_name(op), pws_wsdl_suffixes[i],
+                is_cisco && pws_wsdl_cisco_messages[op][i] ? pws_wsdl_cisco_messages[op][i]
+                                                           : pws_wsdl_messages[op][i]);
     for (size_t i = 0; i < COUNT_OF(pws_wsdl_types); i++)
         strbuf_printf(out, "<xs:complexType name='%s'>%s</xs:complexType>\n",
                       pws_wsdl_types[i][0], pws_wsdl_types[i][1]);
@@ -95,12 +119,13 @@ static void pws_wsdl_write_types(struct strbuf *out)
     strbuf_add_text(out, "</xs:schema></types>\n");
 }
 
-static void pws_wsdl_write_interface(struct strbuf *out)
+static void pws_wsdl_write_interface(struct strbuf *out, bool is_cisco)
 {
-    strbuf_add_text(
+    strbuf_printf(
         out,
-        "<message name='key'><part name='session-key' element='t:session-key'/></message>\n"
-        "<message name='error'><part name='error' element='p:description'/></message>\n");
+        "<message name='key'><part name='session-key' element='%s:session-key'/></message>\n"
+        "<message name='error'><part name='error' element='p:description'/></message>\n",
+        is_cisco ? "p" : "t");
     for (enum pws_operation op = 0; op < PWS_OPERATIONS; op++)
         for (size_t i = 0; i < 2; i++)
             strbuf_printf(
@@ -140,7 +165,7 @@ static void pws_wsdl_write_binding(struct strbuf *out, const char *soap)
     strbuf_add_text(out, "</binding>\n");
 }
 
-void pws_wsdl_write(struct strbuf *out, const char *address)
+void pws_wsdl_write(struct strbuf *out, const char *address, bool is_cisco)
 {
     strbuf_add_text(out, "<?xml version='1.0' encoding='UTF-8'?>\n"
                          "<definitions xmlns='http://schemas.xmlsoap.org/wsdl/'"
@@ -148,8 +173,8 @@ void pws_wsdl_write(struct strbuf *out, const char *address)
                          " xmlns:soap12='http://schemas.xmlsoap.org/wsdl/soap12/'"
                          " xmlns:xs='http://www.w3.org/2001/XMLSchema' xmlns:t='" PWS_NS_SESSION
                          "' xmlns:p='" PWS_NS "' targetNamespace='" PWS_NS "'>\n");
-    pws_wsdl_write_types(out);
-    pws_wsdl_write_interface(out);
+    pws_wsdl_write_types(out, is_cisco);
+    pws_wsdl_write_interface(out, is_cisco);
     for (size_t i = 0; i < 2; i++)
         pws_wsdl_write_binding(out, pws_wsdl_bindings[i]);
     strbuf_add_text(out, "<service name='PresenceSoapService'>\n");

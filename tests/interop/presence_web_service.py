@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The Presence Web Service on three nodes, driven by requests, curl and zeep."""
 
+import contextlib
 import pathlib
 import subprocess
 import sys
@@ -449,6 +450,38 @@ class Soap:
                 [],
             )
         }
+
+
+@case
+def zeep_with_ciscos_layout():
+    (alice,) = new_users("alice")
+    contacts = {"contact": [{"contactURI": f"{alice}@{DOMAIN}"}]}
+    basic, hour = {"presenceType": "BASIC_PRESENCE"}, {"expiration": 3600}
+    setting("pws.cisco_soap", "true")
+    with contextlib.ExitStack() as stack:
+        stack.callback(setting, "pws.cisco_soap", "false")
+        url, soap = stack.enter_context(Endpoint()).url, Soap(cluster().nodes[0], "soap11")
+        success = soap.service.login(username="app", password="secret-app").success
+        expect(success.backupServer in [node.address for node in cluster().nodes[1:]], success)
+        app = success["session-key"]
+        key = soap.service.login(username=alice, **{"app-session-id": app}).success["session-key"]
+        info = {"basicPresence": "AWAY", "override": False}
+        statuses = [soap(key, "setPresence", presenceInfo=info, **basic, **hour)]
+        endpoint = {"endPointID": soap(app, "registerEndPoint", url=url, endPointID=0, **hour)}
+        new = {"subscriptionType": "PRESENCE_NOTIFICATION", "subscriptionID": 0}
+        made = {"subscriptionID": soap(key, "subscribe", contactsList=contacts, **new, **endpoint)}
+        for answer in (
+            soap(key, "getPolledPresence", contactsList=contacts, **basic),
+            soap(key, "getSubscribedPresence", **made, **basic),
+        ):
+            expect(answer.basicPresenceList.contact[0].presenceStatus == "AWAY", answer)
+        expect(soap(key, "getSubscribedPresence", **made, **basic).basicPresenceList is None)
+        statuses += [
+            soap(key, "unsubscribe", unsubscribeRequest={**made, "unsubscribeAll": True}),
+            soap(app, "unregisterEndPoint", **endpoint),
+            soap(app, "logout"),
+        ]
+        expect(statuses == ["SUCCESS"] * 4, statuses)
 
 
 @case

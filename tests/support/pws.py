@@ -50,6 +50,7 @@ class Session:
             data=body.encode(),
             headers={"Presence-Session-Key": self.key, **headers},
             timeout=LIMIT_S,
+            allow_redirects=False,
         )
 
     def ask(self, *request, **headers):

@@ -5,7 +5,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/directory_home.h"
 
 enum { PWS_WITHDRAWAL_ROUNDS = 32 };
 
@@ -205,18 +205,34 @@ void pws_presence_set(struct pws_call *call)
 
 /* ---- Reading ---------------------------------------------------------------------------- */
 
-void pws_presence_begin_list(struct pws_call *call)
+void pws_presence_begin_list(struct pws_call *call, size_t count)
 {
     const bool is_rich = call->request.is_rich;
     pws_call_begin(call);
+    if (pws_call_is_cisco_soap(call))
+        xml_builder_open(&call->out, "presenceResponse");
     if (call->request.is_soap) {
         xml_builder_leaf(&call->out, "presenceType",
                          is_rich ? "RICH_PRESENCE" : "BASIC_PRESENCE");
-        xml_builder_open(&call->out, is_rich ? "richPresenceList" : "basicPresenceList");
+        if (count > 0 || !pws_call_is_cisco_soap(call)) /* Cisco's list cannot be empty */
+            xml_builder_open(&call->out, is_rich ? "richPresenceList" : "basicPresenceList");
     } else if (!call->request.is_single) {
         xml_builder_open(&call->out, "presenceList");
         xml_builder_attr(&call->out, "type", is_rich ? SPAN("rich") : SPAN("basic"));
     }
+}
+
+/* The display name, or NULL. */
+static const char *pws_presence_name(const struct pws_call *call, struct span address,
+                                     struct arena *arena)
+{
+    struct directory_home home;
+    (void)directory_home_of_address(pws_call_view(call), address, arena, &home);
+    for (size_t i = 0; home.entry && !home.entry->is_hidden && i < home.entry->n_attributes;
+         i++)
+        if (strcmp(home.entry->attributes[i]->name, "display_name") == 0)
+            return home.entry->attributes[i]->value;
+    return home.user ? home.user->display_name : NULL;
 }
 
 void pws_presence_write(struct pws_call *call, const struct pws_contact *contact)
@@ -225,10 +241,8 @@ void pws_presence_write(struct pws_call *call, const struct pws_contact *contact
     const struct presence_state *state = pws_watch_state(contact);
     if (call->request.is_rich) {
         CLEANUP(arena_done) struct arena arena = {0};
-        Admin__EndUser *user = NULL;
-        const bool has_user = state && directory_user_by_address(pws_call_view(call), address,
-                                                                 &arena, &user) == 1;
-        pws_pidf_write(&call->out, address, has_user ? user->display_name : NULL, state);
+        pws_pidf_write(&call->out, address,
+                       state ? pws_presence_name(call, address, &arena) : NULL, state);
     } else if (call->request.is_single) {
         xml_builder_leaf(&call->out, "presence", pws_pidf_basic(state));
     } else {
@@ -244,7 +258,7 @@ static void pws_presence_polled(void *arg)
     struct pws_call *call = arg;
     if (call->watch->unknown_count > 0)
         return;
-    pws_presence_begin_list(call);
+    pws_presence_begin_list(call, call->request.contact_count);
     for (size_t i = 0; i < call->request.contact_count; i++)
         pws_presence_write(call,
                            hashmap_find(&call->watch->contacts, call->request.contacts[i]));
@@ -255,6 +269,15 @@ static void pws_presence_polled(void *arg)
 void pws_presence_poll(struct pws_call *call)
 {
     struct pws_service *service = call->service;
+    struct directory_home home;
+    /* In a list, one unreachable home must not hide the other contacts. */
+    if (call->request.contact_count == 1 &&
+        directory_home_of_address(pws_call_view(call), call->request.contacts[0], call->arena,
+                                  &home) == DIRECTORY_HOME_PEER &&
+        !home.is_reachable) {
+        pws_call_fail(call, PWS_OVERLOADED, directory_home_text(&home, call->arena));
+        return;
+    }
     call->watch =
         pws_watch_new(service->hub, call->session.user, service->settings.roster_auto_accept,
                       pws_presence_polled, call);

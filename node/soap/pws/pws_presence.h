@@ -18,5 +18,5 @@ void pws_presence_withdraw(struct pws_service *service, const Live__PwsRecord *s
                            void (*done)(void *arg), void *arg);
 
 /* Start a reply with a list of contacts' presence, and add to it. */
-void pws_presence_begin_list(struct pws_call *call);
+void pws_presence_begin_list(struct pws_call *call, size_t count);
 void pws_presence_write(struct pws_call *call, const struct pws_contact *contact);

@@ -8,8 +8,10 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/ha/redirect.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "node/soap/pws/pws_presence.h"
+#include "proto/http/http_params.h"
 #include "replication/commit_send.h"
 #include "replication/replica.h"
 
@@ -181,8 +183,10 @@ static void pws_session_reply(struct pws_call *call)
              LOG_STR("user", call->session.user));
     pws_call_begin(call);
     xml_builder_open(&call->out, is_soap ? "success" : "session");
+    if (backup && pws_call_is_cisco_soap(call))
+        xml_builder_attr(&call->out, "backupServer", span_text(backup->address));
     xml_builder_leaf(&call->out, is_soap ? "session-key" : "sessionKey", call->session.token);
-    if (backup)
+    if (backup && !pws_call_is_cisco_soap(call))
         xml_builder_leaf(&call->out, "backupServer", backup->address);
     pws_call_reply(call, 201);
 }
@@ -280,13 +284,50 @@ static void pws_session_share(struct pws_call *call, const struct pws_entry *ses
     pws_session_reply(call);
 }
 
+static void pws_session_redirect(struct pws_call *call, const struct directory_home *home)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const struct directory_home_servers servers =
+        directory_home_servers(home, DIRECTORY_HOME_PWS);
+    if (!home->is_reachable || servers.count == 0) {
+        pws_call_fail(call, PWS_OVERLOADED, directory_home_text(home, call->arena));
+        return;
+    }
+    const char *host = servers.at[0].host;
+    if (call->request.is_soap && !pws_call_is_cisco_soap(call)) { /* it has no redirect */
+        strbuf_printf(&text, "Log in at %s: %s", host, directory_home_text(home, call->arena));
+        pws_call_fail(call, home->user ? PWS_LOGIN_FAILED : PWS_BAD_USER, text.data);
+        return;
+    }
+    pws_call_begin(call);
+    if (!call->request.is_soap) {
+        strbuf_printf(&text, strchr(host, ':') ? "https://[%s]" : "https://%s", host);
+        strbuf_printf(&text, ":%u" PWS_REQUEST_PATH "/users/", servers.at[0].port);
+        http_params_encode(&text, call->request.user);
+        strbuf_add_text(&text, call->request.is_forced ? "/session" : "/sessions");
+        httpd_add_header(call->http, "location", strbuf_span(&text));
+        xml_builder_open(&call->out, "session");
+    }
+    xml_builder_open(&call->out, "redirect");
+    xml_builder_attr(&call->out, "primaryServer", span_text(host));
+    if (servers.count > 1)
+        xml_builder_attr(&call->out, "backupServer", span_text(servers.at[1].host));
+    pws_call_reply(call, 307);
+}
+
 void pws_session_login_user(struct pws_call *call)
 {
     struct auth_account user;
+    struct directory_home home;
     const int rc = auth_account_find(pws_call_view(call), AUTH_ACCOUNT_LOGIN,
                                      call->request.user, call->arena, &user);
     struct login_event event = {
         .protocol = LOGIN_EVENT_PWS, .peer = &call->http->peer, .name = call->request.user};
+    if (!user.is_im_enabled && directory_home_find(pws_call_view(call), call->request.user,
+                                                   call->arena, &home) == DIRECTORY_HOME_PEER) {
+        pws_session_redirect(call, &home);
+        return;
+    }
     if (rc >= 0)
         auth_account_report_delegated(&event, rc == 1 ? &user : NULL);
     if (rc != 1) {

@@ -223,7 +223,7 @@ void pws_subscription_fetch(struct pws_call *call)
         pws_call_replicate(call, pws_subscription_fetch);
         return;
     }
-    pws_presence_begin_list(call);
+    pws_presence_begin_list(call, e->watch->changed_count);
     for (size_t position = 0; (contact = pws_watch_take(e->watch, &position));)
         pws_presence_write(call, contact);
     pws_callback_fetched(e);

@@ -71,6 +71,12 @@ static const struct row {
     {.error = PWS_NO_LIST,
      SOAP("<unsubscribe><subscriptionID>1</subscriptionID></unsubscribe>")},
     {.error = PWS_OK,
+     SOAP("<unsubscribe><unsubscribeRequest><subscriptionID>1</subscriptionID>"
+          "<unsubscribeAll/></unsubscribeRequest></unsubscribe>")},
+    {.error = PWS_NO_LIST,
+     SOAP("<unsubscribe><unsubscribeRequest><subscriptionID>1</subscriptionID>"
+          "<unsubscribeAll>false</unsubscribeAll></unsubscribeRequest></unsubscribe>")},
+    {.error = PWS_OK,
      SOAP("<setPresence><presenceInfo><override>0</override><richPresence>&lt;presence>"
           "&lt;tuple id='t'/>&lt;/presence></richPresence></presenceInfo></setPresence>")},
 };
