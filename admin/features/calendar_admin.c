@@ -34,6 +34,11 @@ static void calendar_admin_check_server(struct check_report *c,
     else
         check_report_add(c, "calendar.poll", CHECK_REPORT_PASS, NULL,
                          "%s: %u of %u calendars are read", s->name, s->current, s->users);
+    if (s->incomplete > 0)
+        check_report_add(c, "calendar.event", CHECK_REPORT_WARN,
+                         "ask the user to correct the event",
+                         "%s: calendars with a skipped event: %u, such as %s", s->name,
+                         s->incomplete, s->skipped);
     if (s->cycle_seconds > s->poll_seconds)
         check_report_add(c, "calendar.rate", CHECK_REPORT_WARN,
                          "raise the server's requests_per_second or poll_seconds",

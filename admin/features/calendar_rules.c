@@ -37,7 +37,13 @@ static bool calendar_rules_account(struct object_edit *edit, const Admin__Calend
     return true;
 }
 
-/* Each mailbox has at most one enabled server. */
+static bool calendar_rules_is_hybrid(const char *type, const char *other)
+{
+    return strcmp(type, other) != 0 && strcmp(type, "caldav") != 0 &&
+           strcmp(other, "caldav") != 0;
+}
+
+/* Each mailbox has at most one enabled server, or one of Graph and one of EWS. */
 static bool calendar_rules_domains(struct object_edit *edit, const Admin__CalendarServer *s)
 {
     const Admin__CalendarServer *former = edit->former;
@@ -47,7 +53,8 @@ static bool calendar_rules_domains(struct object_edit *edit, const Admin__Calend
     (void)OBJECT_ALL(edit->view, kinds_calendar_server, edit->arena, &others, &count);
     for (size_t n = 0; s->enabled && n < count; n++) {
         const Admin__CalendarServer *other = others[n];
-        if (!other->enabled || (former && strcmp(former->uuid, other->uuid) == 0))
+        if (!other->enabled || calendar_rules_is_hybrid(s->type, other->type) ||
+            (former && strcmp(former->uuid, other->uuid) == 0))
             continue;
         if (s->n_domains == 0 && other->n_domains == 0)
             return INVALID(edit, "give one of them its mail domains with --domain",

@@ -2,9 +2,9 @@
 /* The state of calendar presence on one node.
  *
  * Every node knows all users with calendar_presence (calendar_directory.h). One node is
- * responsible for each user: it polls the calendar (calendar_poller.h) and publishes "meeting"
- * (calendar_user.h). The result of each poll is a record that is copied to all nodes, so any
- * node can report it, and the next responsible node continues without a new poll.
+ * responsible for each user: it polls the calendar (calendar_poller.h) and publishes meetings
+ * and absences (calendar_user.h). The result of each poll is a record that is copied to all
+ * nodes, so any node can report it, and the next responsible node continues without a new poll.
  *
  * Times in seconds are wall-clock times. Threads: the calendar thread. */
 #pragma once
@@ -18,6 +18,7 @@ enum calendar_state {
     CALENDAR_PENDING,
     CALENDAR_FREE,
     CALENDAR_MEETING,
+    CALENDAR_AWAY, /* out of office */
     CALENDAR_STALE,
     CALENDAR_STATES,
 };
@@ -52,7 +53,9 @@ struct calendar_source {
 struct calendar_user {
     struct calendar_context *context;
     struct calendar_source *source; /* NULL: freed once the publication is withdrawn */
-    struct calendar_user *next;     /* in the source's queue */
+    struct calendar_source *other;  /* the second server of a hybrid domain, or NULL */
+    char *other_error; /* `other` has failed with this error, so `source` is tried; or NULL */
+    struct calendar_user *next; /* in the source's queue */
     struct wheel_timer timer;
     struct metric *gauge; /* the gauge that counts the user, or NULL */
     char *mailbox, *user_id, *upn;
@@ -60,6 +63,7 @@ struct calendar_user {
     bool has_failed_first;     /* a poll that began with this mailbox has failed */
     int64_t published_until_s; /* end of the publication; an upper bound if by another node */
     bool is_published_here;    /* this node has set published_until_s */
+    enum calendar_state published_state;
     bool is_own, is_queued, is_polling, is_publishing;
     char address[];
 };
@@ -69,12 +73,12 @@ struct calendar_context {
     struct replica *replica;
     struct im_hub *hub; /* NULL before the node serves, and after it has closed */
     struct record_table *records;
-    struct presence_state *meeting;
+    struct presence_state *meeting, *away;
     struct calendar_source *sources;
     struct hashmap users; /* IM address to struct calendar_user */
     size_t unassigned_count, publishing_count;
     uint64_t server_version, user_version, next_scan_ms;
-    bool has_nodes_changed;
+    bool has_nodes_changed, shows_away;
     struct metric *gauges[CALENDAR_STATES];
     struct metric *requests[FREEBUSY_FAILED + 1]; /* by the poll's state afterwards */
     struct metric *polls_read, *polls_failed;

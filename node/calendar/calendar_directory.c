@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_user.h"
 #include "node/calendar/calendar_poller.h"
 #include "node/calendar/calendar_user.h"
@@ -60,20 +61,26 @@ static int calendar_load_sources(struct calendar_context *context,
     return rc;
 }
 
-static struct calendar_source *calendar_source_for(const struct calendar_context *context,
-                                                   const char *mailbox)
+/* domain NULL: whether it serves the domains that no server names. */
+static bool calendar_serves(const Admin__CalendarServer *server, const char *domain)
 {
-    const char *at = strrchr(mailbox, '@');
-    struct calendar_source *fallback = NULL;
+    for (size_t i = 0; domain && i < server->n_domains; i++)
+        if (strcasecmp(server->domains[i], domain) == 0)
+            return true;
+    return !domain && server->n_domains == 0;
+}
 
-    for (struct calendar_source *source = context->sources; source; source = source->next) {
-        if (source->server->n_domains == 0)
-            fallback = source;
-        for (size_t i = 0; at && i < source->server->n_domains; i++)
-            if (strcasecmp(source->server->domains[i], at + 1) == 0)
-                return source;
-    }
-    return fallback;
+/* Of a hybrid domain's two servers, Graph comes first. Returns whether there is any. */
+static bool calendar_sources_for(const struct calendar_context *context, const char *domain,
+                                 struct calendar_source *ret_sources[2])
+{
+    ret_sources[0] = ret_sources[1] = NULL;
+    for (struct calendar_source *source = context->sources; source; source = source->next)
+        if (calendar_serves(source->server, domain))
+            ret_sources[source->protocol->uses_token ? 0 : 1] = source;
+    if (!ret_sources[0])
+        ret_sources[0] = STEAL(ret_sources[1]);
+    return ret_sources[0] != NULL;
 }
 
 static void calendar_set_text(char **field, const char *text)
@@ -91,13 +98,16 @@ static void calendar_assign_user(struct calendar_context *context, const Admin__
     const char *mailbox = entry->mail[0]            ? entry->mail
                           : entry->directory_uri[0] ? entry->directory_uri
                                                     : entry->address;
-    struct calendar_source *source = calendar_source_for(context, mailbox);
-    if (!source) {
+    const char *at = strrchr(mailbox, '@');
+    struct calendar_source *sources[2];
+    if (!(at && calendar_sources_for(context, at + 1, sources)) &&
+        !calendar_sources_for(context, NULL, sources)) {
         context->unassigned_count++;
         return;
     }
     struct calendar_user *user = calendar_user_get(context, entry->address);
-    user->source = source;
+    user->source = sources[0];
+    user->other = sources[1];
     calendar_set_text(&user->mailbox, mailbox);
     calendar_set_text(&user->user_id, entry->name);
     calendar_set_text(&user->upn, entry->user_principal_name);
@@ -109,7 +119,8 @@ static int calendar_load(struct calendar_context *context, const struct statedb_
 
     for (size_t at = 0; hashmap_next(&context->users, &at, NULL, &value);) {
         struct calendar_user *user = value;
-        user->source = NULL;
+        user->source = user->other = NULL;
+        free(STEAL(user->other_error));
         user->is_queued = false;
     }
     context->unassigned_count = 0;
@@ -123,6 +134,10 @@ static int calendar_load(struct calendar_context *context, const struct statedb_
         if (user->source) {
             user->source->user_count++;
             user->source->own_count += user->is_own;
+        }
+        if (user->other) {
+            user->other->user_count++;
+            user->other->own_count += user->is_own;
         }
         calendar_user_update(user);
     }
@@ -138,11 +153,15 @@ void calendar_directory_sync(struct calendar_context *context, bool is_urgent)
         return;
     const uint64_t server_version = object_store_version(view, &kinds_calendar_server);
     const uint64_t user_version = object_store_version(view, &kinds_directory_user);
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, view);
     if (server_version == context->server_version &&
+        settings.shows_out_of_office == context->shows_away &&
         (!context->sources ||
          (user_version == context->user_version && !context->has_nodes_changed)))
         return;
     context->has_nodes_changed = false;
+    context->shows_away = settings.shows_out_of_office;
     const int rc = calendar_load(context, view);
     context->server_version = rc < 0 ? 0 : server_version;
     context->user_version = user_version;

@@ -168,10 +168,11 @@ static void poller_store(struct calendar_user *user, const struct calendar_poll 
 
     if (is_done ? !mailbox->is_read && !mailbox->error : !poll->is_server_failure && !is_blamed)
         return;
+    if (is_done && !is_read && calendar_user_try_other(user, mailbox->error))
+        return;
     metric_add(is_read ? user->context->polls_read : user->context->polls_failed, 1);
     if (is_done)
-        calendar_user_store(user, is_read ? &mailbox->busy : NULL, mailbox->error,
-                            now_s + poll_s);
+        calendar_user_store(user, is_read ? mailbox : NULL, mailbox->error, now_s + poll_s);
     else if (f->state == FREEBUSY_THROTTLED && poll->is_server_failure)
         calendar_user_store(user, NULL, f->error, now_s);
     else if (f->retry_after_s)
@@ -197,6 +198,8 @@ static void poller_finish(struct calendar_poll *poll, bool is_cancelled)
         if (user->source == source && strcmp(user->mailbox, f->mailboxes[i].address) == 0) {
             poller_update_suspicion(user, poll, i);
             poller_store(user, poll, i);
+            if (poll->query && user->source != source && user->other_error)
+                calendar_poller_refresh(user, STEAL(poll->query));
         }
         calendar_user_update(user);
     }
@@ -320,6 +323,10 @@ static void poller_start_batch(struct calendar_source *source, struct calendar_q
         struct calendar_user_status status = calendar_user_status(user);
         queue->first = user->next;
         user->is_queued = false;
+        if (user->source != source) { /* it has changed to its domain's other server */
+            calendar_user_update(user);
+            continue;
+        }
         /* Another node's result may have arrived while the user waited. */
         if (user->is_polling || status.due_s > calendar_user_now_s())
             continue;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/calendar/calendar_report.h"
 
-#include <stdio.h>
-
 #include "admin/features/calendar_admin.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -25,6 +23,7 @@ static Admin__CalendarUser *calendar_report_user(const struct calendar_user *use
     if (status->record) {
         row->read_us = (uint64_t)status->record->read_s * 1000000;
         row->error = arena_text(arena, span_text(status->record->error));
+        row->skipped = arena_text(arena, span_text(status->record->skipped));
     }
     return row;
 }
@@ -37,7 +36,7 @@ static Admin__CalendarServerStatus *calendar_report_server(const struct calendar
     Admin__CalendarStatus *all = &query->status;
     Admin__CalendarServerStatus *row =
         object_value_new(&admin__calendar_server_status__descriptor, &query->arena);
-    char error[FREEBUSY_ERROR_MAX + 1] = "";
+    CLEANUP(strbuf_done) struct strbuf error = {0};
     int64_t error_s = 0;
     void *value = NULL;
 
@@ -51,12 +50,18 @@ static Admin__CalendarServerStatus *calendar_report_server(const struct calendar
         row->pending += status.state == CALENDAR_PENDING;
         row->stale += status.state == CALENDAR_STALE;
         row->in_meeting += status.state == CALENDAR_MEETING;
+        if (status.record && status.record->skipped[0] && row->incomplete++ == 0) {
+            CLEANUP(strbuf_done) struct strbuf text = {0};
+            strbuf_printf(&text, "%s: %s", user->address, status.record->skipped);
+            row->skipped = arena_text(&query->arena, strbuf_span(&text));
+        }
         if (!status.record || !status.record->error[0])
             continue;
         row->failing++;
         if (status.record->polled_s >= error_s) {
             error_s = status.record->polled_s;
-            (void)snprintf(error, sizeof(error), "%s", status.record->error);
+            strbuf_clear(&error);
+            strbuf_add_text(&error, status.record->error);
         }
         if (all->n_failures < CALENDAR_FAILURES_MAX)
             all->failures[all->n_failures++] =
@@ -64,7 +69,8 @@ static Admin__CalendarServerStatus *calendar_report_server(const struct calendar
     }
     row->name = arena_text(&query->arena, span_text(server->name));
     row->type = arena_text(&query->arena, span_text(server->type));
-    row->error = arena_text(&query->arena, span_text(error));
+    if (error.size)
+        row->error = arena_text(&query->arena, strbuf_span(&error));
     row->current = row->users - row->pending - row->stale;
     row->poll_seconds = server->poll_seconds;
     row->cycle_seconds =

@@ -142,6 +142,11 @@ int calendar_thread_open(struct replica *replica, struct service_thread_set *thr
         .activities = PRESENCE_STATE_MEETING, .tuples = &tuple, .tuple_count = 1};
 
     context->replica = replica;
+    context->away =
+        presence_state_new(&(struct presence_state){.activities = PRESENCE_STATE_AWAY,
+                                                    .note = SPAN("Out of office"),
+                                                    .tuples = &tuple,
+                                                    .tuple_count = 1});
     context->meeting = presence_state_new(&meeting);
     for (size_t i = 0; i < CALENDAR_STATES; i++)
         context->gauges[i] =
@@ -174,5 +179,6 @@ void calendar_thread_free(struct calendar_thread *thread)
     if (!thread)
         return;
     presence_state_unref(thread->context.meeting);
+    presence_state_unref(thread->context.away);
     free(thread);
 }

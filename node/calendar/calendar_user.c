@@ -17,7 +17,7 @@ enum {
 };
 
 const char *const calendar_user_state_names[CALENDAR_STATES] = {"pending", "free", "meeting",
-                                                                "stale"};
+                                                                "away", "stale"};
 
 int64_t calendar_user_now_s(void)
 {
@@ -45,6 +45,7 @@ void calendar_user_free(struct calendar_user *user)
     free(user->mailbox);
     free(user->user_id);
     free(user->upn);
+    free(user->other_error);
     free(user);
 }
 
@@ -86,6 +87,37 @@ void calendar_user_status_done(struct calendar_user_status *status)
     live__calendar_record__free_unpacked(STEAL(status->record), NULL);
 }
 
+static bool calendar_user_is_at_other(const struct calendar_user *user,
+                                      const Live__CalendarRecord *m)
+{
+    return m && user->other && strcmp(m->server_uuid, user->other->server->uuid) == 0;
+}
+
+static void calendar_user_swap_sources(struct calendar_user *user)
+{
+    struct calendar_source *former = user->source;
+    user->source = user->other;
+    user->other = former;
+}
+
+/* Sets the state if one of the periods is running; otherwise the next one limits until_s. */
+static void calendar_user_apply_periods(struct calendar_user_status *status,
+                                        enum calendar_state state, const int64_t *times,
+                                        size_t count, int64_t now_s)
+{
+    size_t i = 0;
+    while (i + 1 < count && times[i + 1] <= now_s)
+        i += 2;
+    if (i + 1 >= count || status->state == CALENDAR_STALE)
+        return;
+    if (times[i] <= now_s) {
+        status->state = state;
+        status->until_s = times[i + 1];
+    } else if (!status->until_s || times[i] < status->until_s) {
+        status->until_s = times[i];
+    }
+}
+
 struct calendar_user_status calendar_user_status(const struct calendar_user *user)
 {
     const struct record *r =
@@ -95,55 +127,86 @@ struct calendar_user_status calendar_user_status(const struct calendar_user *use
 
     if (!r || !user->source)
         return status;
-    const Admin__CalendarServer *server = user->source->server;
     const Live__CalendarRecord *m = status.record =
         live__calendar_record__unpack(NULL, r->value.size, (const uint8_t *)r->value.ptr);
+    const Admin__CalendarServer *server =
+        (calendar_user_is_at_other(user, m) ? user->other : user->source)->server;
     if (!m || strcmp(m->server_uuid, server->uuid) != 0 ||
         strcmp(m->mailbox, user->mailbox) != 0) {
         calendar_user_status_done(&status);
         return status;
     }
-    if (m->server_version >= server->version && m->polled_s <= now_s + CALENDAR_SLEEP_MAX_S)
+    /* A failed mailbox is due again once its domain's other server is added or changed. */
+    const bool has_new_other =
+        m->error[0] && user->other &&
+        m->hybrid_version < MAX(user->other->server->version, user->source->server->version);
+    if (!user->other_error && !has_new_other && m->server_version >= server->version &&
+        m->polled_s <= now_s + CALENDAR_SLEEP_MAX_S)
         status.due_s = m->due_s;
     status.stale_s = m->read_s + server->stale_seconds;
     status.state = status.stale_s <= now_s ? CALENDAR_STALE : CALENDAR_FREE;
-    for (size_t i = 0; status.state == CALENDAR_FREE && i + 1 < m->n_busy; i += 2) {
-        if (m->busy[i + 1] <= now_s)
-            continue;
-        status.state = m->busy[i] <= now_s ? CALENDAR_MEETING : CALENDAR_FREE;
-        status.until_s = m->busy[i] <= now_s ? m->busy[i + 1] : m->busy[i];
-        break;
-    }
+    calendar_user_apply_periods(&status, CALENDAR_MEETING, m->busy, m->n_busy, now_s);
+    if (user->context->shows_away) /* an absent user attends no meeting */
+        calendar_user_apply_periods(&status, CALENDAR_AWAY, m->away, m->n_away, now_s);
     return status;
 }
 
-void calendar_user_store(struct calendar_user *user, const struct busy_time *busy,
+bool calendar_user_try_other(struct calendar_user *user, const char *error)
+{
+    if (!user->other || user->other_error || monoclock_ms() < user->other->paused_until_ms)
+        return false;
+    user->other_error = mem_text(error, strlen(error));
+    calendar_user_swap_sources(user);
+    return true;
+}
+
+static size_t calendar_user_write_periods(const struct busy_time *busy, int64_t *ret_times)
+{
+    for (size_t i = 0; i < busy->count; i++) {
+        ret_times[2 * i] = busy->periods[i].start_s;
+        ret_times[2 * i + 1] = busy->periods[i].end_s;
+    }
+    return 2 * busy->count;
+}
+
+void calendar_user_store(struct calendar_user *user, const struct freebusy_mailbox *result,
                          const char *error, int64_t due_s)
 {
     CLEANUP(calendar_user_status_done)
     struct calendar_user_status former = calendar_user_status(user);
     Live__CalendarRecord m = LIVE__CALENDAR_RECORD__INIT;
-    int64_t times[2 * BUSY_TIME_PERIODS_MAX];
+    CLEANUP(strbuf_done) struct strbuf errors = {0};
+    int64_t busy[2 * BUSY_TIME_PERIODS_MAX], away[2 * BUSY_TIME_PERIODS_MAX];
 
+    if (!result && user->other_error) { /* neither server can read it */
+        strbuf_printf(&errors, "%s; %s: %s", user->other_error, user->source->server->name,
+                      error);
+        error = errors.data;
+        calendar_user_swap_sources(user);
+    }
+    free(STEAL(user->other_error));
     m.server_uuid = user->source->server->uuid;
     m.server_version = user->source->server->version;
+    m.hybrid_version = user->other ? MAX(user->other->server->version, m.server_version) : 0;
     m.mailbox = user->mailbox;
     m.polled_s = calendar_user_now_s();
     m.due_s = due_s;
-    if (busy) {
+    if (result) {
         m.read_s = m.polled_s;
-        m.busy = times;
-        for (size_t i = 0; i < busy->count; i++) {
-            times[m.n_busy++] = busy->periods[i].start_s;
-            times[m.n_busy++] = busy->periods[i].end_s;
-        }
+        m.busy = busy;
+        m.n_busy = calendar_user_write_periods(&result->busy, busy);
+        m.away = away;
+        m.n_away = calendar_user_write_periods(&result->away, away);
+        m.skipped = UNCONST(result->skipped);
     } else {
         m.error = UNCONST(error);
     }
-    if (!busy && former.record) {
+    if (!result && former.record) {
         m.read_s = former.record->read_s;
         m.busy = former.record->busy;
         m.n_busy = former.record->n_busy;
+        m.away = former.record->away;
+        m.n_away = former.record->n_away;
     }
     uint8_t *value = mem_resized(NULL, live__calendar_record__get_packed_size(&m), 1);
     (void)record_table_put(user->context->records, span_text(user->address),
@@ -168,10 +231,12 @@ static void calendar_user_published(void *arg, int rc, struct span etag)
     calendar_user_wait(user, rc < 0 ? CALENDAR_PUBLISH_RETRY_MS : 0);
 }
 
-/* until_s: 0 outside a meeting. Returns false if the call must be retried. */
-static bool calendar_user_publish(struct calendar_user *user, int64_t until_s, int64_t now_s)
+/* until_s: 0 outside a meeting or absence. Returns false if the call must be retried. */
+static bool calendar_user_publish(struct calendar_user *user, enum calendar_state state,
+                                  int64_t until_s, int64_t now_s)
 {
     struct calendar_context *context = user->context;
+    struct presence_state *shown = state == CALENDAR_AWAY ? context->away : context->meeting;
 
     if (!user->is_own) {
         user->is_published_here = false;
@@ -179,7 +244,8 @@ static bool calendar_user_publish(struct calendar_user *user, int64_t until_s, i
             user->published_until_s = until_s;
         return true;
     }
-    if (until_s ? user->is_published_here && until_s == user->published_until_s
+    if (until_s ? user->is_published_here && until_s == user->published_until_s &&
+                      state == user->published_state
                 : user->published_until_s <= now_s)
         return true;
     if (user->is_publishing || context->publishing_count == CALENDAR_PUBLISHING_MAX)
@@ -188,10 +254,11 @@ static bool calendar_user_publish(struct calendar_user *user, int64_t until_s, i
                                                 .origin = COMPOSITION_CALENDAR,
                                                 .source = SPAN("calendar"),
                                                 .is_untagged = true,
-                                                .state = until_s ? context->meeting : NULL,
+                                                .state = until_s ? shown : NULL,
                                                 .lifetime_s =
                                                     until_s ? (uint32_t)(until_s - now_s) : 0};
     user->published_until_s = until_s;
+    user->published_state = state;
     user->is_published_here = user->is_publishing = true;
     context->publishing_count++;
     hub_publish(context->hub, &request, calendar_user_published, user);
@@ -210,8 +277,10 @@ void calendar_user_update(struct calendar_user *user)
     const int64_t now_s = (int64_t)(now_ms / 1000);
     CLEANUP(calendar_user_status_done)
     struct calendar_user_status status = calendar_user_status(user);
-    struct calendar_source *source = user->source;
 
+    if (!user->other_error && calendar_user_is_at_other(user, status.record))
+        calendar_user_swap_sources(user);
+    struct calendar_source *source = user->source;
     calendar_user_count_in(user,
                            source && user->is_own ? user->context->gauges[status.state] : NULL);
     if (source && user->is_own && status.due_s <= now_s && !user->is_queued &&
@@ -223,10 +292,10 @@ void calendar_user_update(struct calendar_user *user)
         *(queue->first ? &queue->last->next : &queue->first) = user;
         queue->last = user;
     }
-    const int64_t until_s = status.state == CALENDAR_MEETING
+    const int64_t until_s = status.state == CALENDAR_MEETING || status.state == CALENDAR_AWAY
                                 ? calendar_user_sooner(status.stale_s, status.until_s, now_s)
                                 : 0;
-    if (!calendar_user_publish(user, until_s, now_s) || !source) {
+    if (!calendar_user_publish(user, status.state, until_s, now_s) || !source) {
         calendar_user_wait(user, CALENDAR_PUBLISH_RETRY_MS);
         return;
     }

@@ -11,7 +11,7 @@
 struct calendar_user_status {
     Live__CalendarRecord *record; /* NULL if none matches the user's server and mailbox */
     enum calendar_state state;
-    int64_t until_s; /* the end of the meeting, or the start of the next one; or 0 */
+    int64_t until_s; /* the end of the meeting or absence, or the start of the next one; or 0 */
     int64_t stale_s; /* when the record becomes stale */
     int64_t due_s;   /* time of the next poll */
 };
@@ -31,6 +31,10 @@ void calendar_user_status_done(struct calendar_user_status *status);
 /* Queues a due poll, brings the publication up to date and sets the timer. */
 void calendar_user_update(struct calendar_user *user);
 
-/* Stores the result of a poll: busy, or with NULL an error, which keeps the earlier periods. */
-void calendar_user_store(struct calendar_user *user, const struct busy_time *busy,
+/* The user's server has an error for the mailbox. Returns true if the domain's other server is
+ * polled next, and nothing is to be stored yet. */
+bool calendar_user_try_other(struct calendar_user *user, const char *error);
+
+/* Stores the result of a poll, or with NULL an error, which keeps the earlier periods. */
+void calendar_user_store(struct calendar_user *user, const struct freebusy_mailbox *result,
                          const char *error, int64_t due_s);

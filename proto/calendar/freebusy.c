@@ -97,7 +97,7 @@ void freebusy_begin(struct freebusy *poll)
     poll->protocol = freebusy_protocol_of(poll->server->type);
     poll->state = FREEBUSY_SEND;
     for (size_t i = 0; i < poll->mailbox_count; i++)
-        poll->mailboxes[i].busy.window = poll->window;
+        poll->mailboxes[i].busy.window = poll->mailboxes[i].away.window = poll->window;
     poll->protocol->begin(poll);
 }
 

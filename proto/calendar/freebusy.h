@@ -30,9 +30,10 @@ enum freebusy_state {
 /* A mailbox with neither a result nor an error was not queried: poll it again. */
 struct freebusy_mailbox {
     const char *address, *user_id, *upn; /* input; upn may be "" */
-    struct busy_time busy;
+    struct busy_time busy, away;         /* away: out of office */
     bool is_read;
     const char *error;
+    const char *skipped; /* why an event is missing from the result, or NULL */
 };
 
 /* An OAuth access token, shared by the polls of one server. */

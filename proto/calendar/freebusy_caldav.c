@@ -13,7 +13,7 @@
 #define CALDAV_XMLNS    " xmlns:d='" DAV "' xmlns:c='" CALDAV "'"
 #define CALDAV_PROLOGUE "<?xml version='1.0' encoding='utf-8'?>"
 
-enum { CALDAV_MULTI_STATUS = 207 };
+enum { CALDAV_MULTI_STATUS = 207, CALDAV_WORK_MAX = 2 * ICALENDAR_WORK_MAX };
 
 static void caldav_ask(struct freebusy *poll, const char *method, const char *url,
                        struct span body)
@@ -112,26 +112,37 @@ static const char *caldav_read_calendar(struct freebusy *poll, const struct xml_
     return url ? NULL : "a calendar is on another server";
 }
 
+/* An event that cannot be read adds none of its times. */
 static const char *caldav_read_event(struct freebusy *poll, const struct xml_node *response,
                                      struct arena *arena)
 {
     const struct xml_node *data = caldav_property(response, "calendar-data", CALDAV);
     const struct xml_node *status = xml_node_child(response, "status", DAV);
-    struct icalendar_reader reader = {.owner = poll->mailboxes[0].address,
+    struct freebusy_mailbox *mailbox = &poll->mailboxes[0];
+    struct busy_time busy = mailbox->busy, away = mailbox->away;
+    struct icalendar_reader reader = {.owner = mailbox->address,
                                       .time_zone = poll->server->time_zone,
                                       .is_tentative_busy = poll->server->tentative_is_busy,
-                                      .work = poll->work};
+                                      .away = &away};
 
     if (status && strstr(arena_text(arena, xml_node_text(status, arena)), " 507"))
         return "the server has truncated the list of events (HTTP 507)";
     if (!data)
         return NULL;
-    const char *error = icalendar_read(&reader, arena_text(arena, xml_node_text(data, arena)),
-                                       &poll->mailboxes[0].busy);
-    poll->work = reader.work;
-    if (error && reader.unknown_zone[0])
-        return freebusy_error(poll, "%s: %s", error, reader.unknown_zone);
-    return error;
+    const char *error =
+        icalendar_read(&reader, arena_text(arena, xml_node_text(data, arena)), &busy);
+    poll->work += MIN(reader.work, ICALENDAR_WORK_MAX);
+    if (!error) {
+        mailbox->busy = busy;
+        mailbox->away = away;
+    } else if (!icalendar_has_time_zone(reader.time_zone)) {
+        return error;
+    } else if (!mailbox->skipped) {
+        mailbox->skipped = reader.unknown_zone[0]
+                               ? freebusy_error(poll, "%s: %s", error, reader.unknown_zone)
+                               : error;
+    }
+    return poll->work >= CALDAV_WORK_MAX ? "the events have too many occurrences" : NULL;
 }
 
 static const char *caldav_read_responses(struct freebusy *poll, struct span body)

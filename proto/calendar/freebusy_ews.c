@@ -112,7 +112,9 @@ static void ews_read_mailbox(struct freebusy *poll, struct freebusy_mailbox *mai
         int64_t start_s = 0, end_s = 0;
         if (!busy_time_parse(ews_text(event, "StartTime"), &start_s) ||
             !busy_time_parse(ews_text(event, "EndTime"), &end_s))
-            mailbox->error = "an event has no valid time";
+            mailbox->skipped = "an event has no valid time";
+        else if (span_is(type, "OOF"))
+            busy_time_add(&mailbox->away, start_s, end_s);
         else if (span_is(type, "Busy") ||
                  (poll->server->tentative_is_busy && span_is(type, "Tentative")))
             busy_time_add(&mailbox->busy, start_s, end_s);

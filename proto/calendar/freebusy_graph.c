@@ -148,7 +148,9 @@ static void graph_read_schedule(struct freebusy *poll, struct freebusy_mailbox *
         const char *status = graph_text(item, "status");
         int64_t start_s = 0, end_s = 0;
         if (!graph_read_time(item, "start", &start_s) || !graph_read_time(item, "end", &end_s))
-            mailbox->error = "an event has no valid time in UTC";
+            mailbox->skipped = "an event has no valid time in UTC";
+        else if (strcasecmp(status, "oof") == 0)
+            busy_time_add(&mailbox->away, start_s, end_s);
         else if (strcasecmp(status, "busy") == 0 ||
                  (poll->server->tentative_is_busy && strcasecmp(status, "tentative") == 0))
             busy_time_add(&mailbox->busy, start_s, end_s);

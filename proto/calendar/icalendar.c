@@ -14,7 +14,6 @@
 
 enum {
     ICALENDAR_COMPONENTS_MAX = 4000, /* libical frees nested components recursively */
-    ICALENDAR_WORK_MAX = 400000,     /* occurrences */
     ICALENDAR_RULE_WORK = 1000,      /* a rule can take long without any occurrence */
     ICALENDAR_ZONE_RULES_MAX = 64,
     ICALENDAR_RANGES_MAX = 16,   /* further ones change only their own occurrence */
@@ -36,8 +35,9 @@ struct icalendar_time {
 
 struct icalendar_event {
     struct icalendar_time start;
-    int64_t days, seconds; /* its length: days in local time, and then exact seconds */
-    bool is_override, is_busy;
+    int64_t days, seconds;   /* its length: days in local time, and then exact seconds */
+    struct busy_time *times; /* where its occurrences go, or NULL */
+    bool is_override;
 };
 
 /* An override with RANGE=THISANDFUTURE. It moves the later occurrences as far as its own, and
@@ -225,7 +225,7 @@ static const char *icalendar_busy_status(icalcomponent *event)
     return "";
 }
 
-static bool icalendar_is_busy(const struct icalendar_reader *reader, icalcomponent *event)
+static bool icalendar_takes_time(const struct icalendar_reader *reader, icalcomponent *event)
 {
     icalproperty *transp = icalcomponent_get_first_property(event, ICAL_TRANSP_PROPERTY);
     icalproperty *organizer = icalcomponent_get_first_property(event, ICAL_ORGANIZER_PROPERTY);
@@ -236,8 +236,7 @@ static bool icalendar_is_busy(const struct icalendar_reader *reader, icalcompone
 
     if (status == ICAL_STATUS_CANCELLED ||
         (transp && icalproperty_get_transp(transp) == ICAL_TRANSP_TRANSPARENT) ||
-        strcasecmp(shown, "FREE") == 0 || strcasecmp(shown, "OOF") == 0 ||
-        strcasecmp(shown, "WORKINGELSEWHERE") == 0)
+        strcasecmp(shown, "FREE") == 0 || strcasecmp(shown, "WORKINGELSEWHERE") == 0)
         return false;
     EACH_PROPERTY(p, event, ICAL_ATTENDEE_PROPERTY)
     {
@@ -252,6 +251,15 @@ static bool icalendar_is_busy(const struct icalendar_reader *reader, icalcompone
         is_tentative = is_tentative || answer != ICAL_PARTSTAT_ACCEPTED;
     }
     return !is_tentative || reader->is_tentative_busy;
+}
+
+static struct busy_time *icalendar_times_of(const struct icalendar_object *object,
+                                            icalcomponent *event)
+{
+    if (!icalendar_takes_time(object->reader, event))
+        return NULL;
+    return strcasecmp(icalendar_busy_status(event), "OOF") == 0 ? object->reader->away
+                                                                : object->busy;
 }
 
 static void icalendar_set_duration(struct icalendar_event *e, struct icaldurationtype d)
@@ -316,14 +324,14 @@ static void icalendar_add(const struct icalendar_object *object,
                    icalendar_local_in(range->from_s, zone);
     }
     int64_t last_day_s = local_s + e->days * BUSY_TIME_DAY_S;
-    if (!e->is_busy || local_s > window.end_s + ICALENDAR_MARGIN_S ||
+    if (!e->times || local_s > window.end_s + ICALENDAR_MARGIN_S ||
         last_day_s + e->seconds < window.start_s - ICALENDAR_MARGIN_S)
         return;
     if (last_day_s > window.end_s + ICALENDAR_MARGIN_S)
         last_day_s = window.end_s + ICALENDAR_MARGIN_S;
     const int64_t key_s = icalendar_utc_s(original_s, zone);
     if (is_override || !hashmap_find(&object->excluded, span_of(&key_s, sizeof(key_s))))
-        busy_time_add(object->busy, icalendar_utc_s(local_s, zone),
+        busy_time_add(e->times, icalendar_utc_s(local_s, zone),
                       icalendar_utc_s(last_day_s, zone) + e->seconds);
 }
 
@@ -391,7 +399,7 @@ static bool icalendar_read_event(const struct icalendar_object *object, icalcomp
     *e = (struct icalendar_event){
         .start = icalendar_time_of(object, start, icalproperty_get_dtstart(start)),
         .is_override = icalcomponent_get_first_property(event, ICAL_RECURRENCEID_PROPERTY),
-        .is_busy = icalendar_is_busy(object->reader, event)};
+        .times = icalendar_times_of(object, event)};
     if (e->start.local.month < 1 || e->start.local.month > 12 || e->start.local.day < 1 ||
         e->start.local.day > 31)
         return false;
@@ -424,7 +432,7 @@ static void icalendar_add_event(struct icalendar_object *object, icalcomponent *
 {
     struct icalendar_event e;
 
-    if ((!object->range_count && !icalendar_is_busy(object->reader, event)) ||
+    if ((!object->range_count && !icalendar_times_of(object, event)) ||
         !icalendar_read_event(object, event, &e))
         return;
     EACH_PROPERTY(p, event, ICAL_EXDATE_PROPERTY)

@@ -14,13 +14,14 @@
 
 #define ICALENDAR_BUSY_STATUS "X-MICROSOFT-CDO-BUSYSTATUS"
 
-enum { ICALENDAR_ZONE_SIZE = 64 };
+enum { ICALENDAR_ZONE_SIZE = 64, ICALENDAR_WORK_MAX = 400000 /* occurrences */ };
 
 struct icalendar_reader {
     const char *owner;     /* mail address, to find the owner's ATTENDEE property */
     const char *time_zone; /* IANA name, for dates and floating times */
     bool is_tentative_busy;
-    size_t work; /* 0 at first; limits the occurrences of all objects together */
+    struct busy_time *away; /* gets the out-of-office time; may be NULL */
+    size_t work;            /* 0 at first; limits the occurrences of all objects together */
     char unknown_zone[ICALENDAR_ZONE_SIZE]; /* output: the TZID that caused an error, or "" */
 };
 

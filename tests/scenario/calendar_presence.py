@@ -18,11 +18,11 @@ from kerberos import Realm
 from provisioning import Axl, add_app_user, ctl_json, findings
 from server import DOMAIN, Cluster, Server
 from sip import Agent, pidf
-from sip_site import metric, sip_users, trunk
+from sip_site import metric, setting, sip_users, trunk
 from wire import CLIENT, signed_in
 
 LIMIT_S = 30
-MEETING = "In a meeting"
+MEETING, ABSENT = "In a meeting", "Out of office"
 FAST = ("--poll-seconds", 1)
 started = contextlib.ExitStack()
 
@@ -90,7 +90,8 @@ class Scene:
     def sees(self, user, state):
         def current():
             shown = {s for jid, s in self.resources.items() if jid.startswith(user + "@")}
-            return next((s for s in ("On the phone", MEETING, "available") if s in shown), None)
+            states = ("On the phone", MEETING, "available", ABSENT)
+            return next((s for s in states if s in shown), None)
 
         while current() != state:
             try:
@@ -139,6 +140,16 @@ def radicale_event_reaches_xmpp_and_sip_watchers():
         radicale.request("DELETE", f"/{user}/work/daily.ics")
         s.sees(user, "available")
         subscription.until(lambda notify: ":meeting" not in notify.body, LIMIT_S)
+
+        odd = (f'DTSTART;TZID="(UTC+01:00) Brussel":{iso(time.time(), "%Y%m%d")}T000000',)
+        radicale.put(f"/{user}/work/odd.ics", *odd, "DURATION:P2D")
+        radicale.put(f"/{user}/work/daily.ics", *series, "X-MICROSOFT-CDO-BUSYSTATUS:OOF")
+        read = ctl_json(node(), "calendar", "refresh", user)
+        expect(read["state"] == "free" and "Brussel" in read["skipped"], read)
+        wait_for("finding", lambda: "calendar.event" in findings(node(), "calendar"), LIMIT_S)
+        with setting(node(), "presence.show_out_of_office", "true"):
+            s.sees(user, ABSENT)
+        s.sees(user, "available")
 
         node().ctl("calendar", "update", "main", "--password-stdin", stdin="wrong")
         refused("HTTP 401", "calendar", "refresh", user)
@@ -204,6 +215,28 @@ def ews_with_basic_and_ntlm():
         node().ctl("calendar", "update", "main", "--enabled=false")
         s.sees(user, "available")
         expect(not exchange.violations, exchange.violations)
+
+
+@case
+def a_domain_with_exchange_server_and_microsoft_365():
+    with scene(3, 2) as s, setting(node(), "presence.show_out_of_office", "true"):
+        cloud, local, missing = s.users
+        graph, exchange = s.start(Graph), s.start(Exchange)
+        graph.events[mail(cloud)] = now() + now("oof")
+        exchange.events[mail(local)] = now("OOF")
+        exchange.add_to(node(), "exchange", "--domain", f"mail.{DOMAIN}")
+        s.stack.callback(node().ctl, "calendar", "remove", "exchange", "--yes")
+        graph.add_to(node(), "main", "--domain", f"mail.{DOMAIN}")
+        s.sees(cloud, ABSENT)
+        s.sees(local, ABSENT)
+        wait_for("results", lambda: state_of(missing).get("error"), LIMIT_S)
+        refused("ErrorMailRecipientNotFound", "calendar", "refresh", missing)
+        expect(ctl_json(node(), "calendar", "refresh", local)["server"] == "exchange")
+
+        del exchange.events[mail(local)]  # the mailbox is migrated
+        graph.events[mail(local)] = now()
+        expect(ctl_json(node(), "calendar", "refresh", local)["server"] == "main")
+        s.sees(local, MEETING)
 
 
 def expect_polled(server, users, count, limit_s=LIMIT_S):

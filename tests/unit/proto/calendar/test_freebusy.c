@@ -24,7 +24,7 @@ static const struct row {
         const char *body;
     } responses[3];
     enum freebusy_state state;
-    const char *words; /* of the error, or of the next URL */
+    const char *words; /* of the error or skipped event, or of the next URL */
 } rows[] = {
     {"schedule URL",
      "graph",
@@ -120,7 +120,9 @@ static void test_responses(void **state)
         }
         const char *text = poll.state == FREEBUSY_DONE ? mailbox.error : poll.error;
         text = poll.state == FREEBUSY_SEND ? poll.request.url : text;
-        if (poll.state != row->state || !text || !strstr(text, row->words) || mailbox.is_read)
+        text = mailbox.skipped ? mailbox.skipped : text;
+        if (poll.state != row->state || !text || !strstr(text, row->words) ||
+            mailbox.is_read != (mailbox.skipped != NULL))
             fail_msg("%s: state %d, %s", row->name, poll.state, text ? text : "no error");
         arena_done(&poll.arena);
         strbuf_done(&token.header);
