@@ -10,12 +10,11 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from people import bare, befriend, close, online, server
-from sip import Agent, pidf, uri
+from sip import DIALOG, Agent, call, pidf, uri
 from sip_site import records, setting, sip_users, trunk
 
 PRIVATE = {"Contact": "<sip:ua@192.168.1.10:5060>"}
 LIST = {"Supported": "eventlist", "Content-Type": "application/resource-lists+xml"}
-DIALOG = {"Event": "dialog", "Content-Type": "application/dialog-info+xml"}
 
 
 def friends(transport="udp"):
@@ -33,15 +32,6 @@ def list_of(*uris):
     return (
         '<resource-lists xmlns="urn:ietf:params:xml:ns:resource-lists">'
         f"<list>{entries}</list></resource-lists>"
-    )
-
-
-def call(user, state):
-    return (
-        '<dialog-info xmlns="urn:ietf:params:xml:ns:dialog-info" version="0" state="full" '
-        f'entity="{uri(user)}"><dialog id="1" call-id="the-call" local-tag="l" remote-tag="r" '
-        f'direction="recipient"><state>{state}</state>'
-        "<remote><identity>sip:caller@pstn.example</identity></remote></dialog></dialog-info>"
     )
 
 
@@ -197,6 +187,19 @@ def any_user_of_a_shared_line_may_block_its_lamp():
         online(second).ask(f"<block xmlns='urn:xmpp:blocking'>{item}</block>", "set")
         lamp.refresh()
         expect(lamp.until(lambda n: "confirmed" not in n.body).state == "active")
+
+
+@case
+def a_call_that_its_pbx_does_not_refresh_ends():
+    alice, bob = friends()
+    lamp, pbx = bob.subscribe(alice.user, "dialog"), trunk(server(), alice.user)
+    with setting(server(), "sip.call_expires_max", "2s"):
+        idle = pbx.publish(call(alice.user, "terminated").replace("the-", "a-"), headers=DIALOG)
+        busy = pbx.publish(call(alice.user, "confirmed"), headers=DIALOG)
+        refreshed = pbx.publish(etag=busy["SIP-ETag"], headers={"Event": "dialog"})
+    expect(busy["Expires"] == refreshed["Expires"] == "2" != idle["Expires"], busy, idle)
+    lamp.until(has(">confirmed<"))
+    lamp.until(has(">terminated<"))
 
 
 @case

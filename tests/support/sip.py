@@ -38,6 +38,19 @@ def uri(name):
     return f"sip:{name}" if "@" in name else f"sip:{name}@{DOMAIN}"
 
 
+DIALOG = {"Event": "dialog", "Content-Type": "application/dialog-info+xml"}
+
+
+def call(user, state):
+    """A dialog-info document with one incoming call."""
+    return (
+        '<dialog-info xmlns="urn:ietf:params:xml:ns:dialog-info" version="0" state="full" '
+        f'entity="{uri(user)}"><dialog id="1" call-id="the-call" local-tag="l" remote-tag="r" '
+        f'direction="recipient"><state>{state}</state>'
+        "<remote><identity>sip:caller@pstn.example</identity></remote></dialog></dialog-info>"
+    )
+
+
 def pidf(user, basic="open", note="", activity="", tuple_id="t1"):
     activities = f"<r:activities><r:{activity}/></r:activities>" if activity else ""
     return (f'<?xml version="1.0"?><presence xmlns="urn:ietf:params:xml:ns:pidf" '

@@ -45,6 +45,12 @@ uint64_t sip_sources_interval_ms(const struct sip_context *context)
     return context->settings->sip_phone_source_timeout_ms / SOURCES_PROBES_PER_TIMEOUT;
 }
 
+uint32_t sip_sources_call_lifetime(const struct sip_context *context, uint32_t wanted_s)
+{
+    const uint32_t max_s = (uint32_t)(context->settings->sip_call_expires_max_ms / 1000);
+    return max_s ? MIN(wanted_s, max_s) : wanted_s;
+}
+
 /* Even, and so distinct from the numbers of devices (sip_device.h). */
 static uint64_t sources_server_of(const struct sip_hop *hop)
 {

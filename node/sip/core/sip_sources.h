@@ -9,7 +9,8 @@
  *
  * One that has answered before is dead when it has sent nothing for that timeout, or at once
  * when nothing listens on its port, as during a restart. So a peer that ignores OPTIONS keeps
- * its calls. Each node decides for itself. */
+ * its calls until they expire, which sip.call_expires_max bounds. Each node decides for itself.
+ */
 #pragma once
 
 #include "node/sip/core/sip_incoming.h"
@@ -27,6 +28,10 @@ void sip_sources_observe(struct sip_context *context, sip_sources_dead_fn dead, 
  * its state after a restart, so a refused probe ends nothing. */
 uint64_t sip_sources_heard(const struct sip_incoming *request, uint32_t call_s,
                            bool republishes);
+
+/* The lifetime to grant to a published call (RFC 3903, 6). A source that has died or has lost
+ * the call does not refresh it, which ends the calls that no probe can. */
+uint32_t sip_sources_call_lifetime(const struct sip_context *context, uint32_t wanted_s);
 
 /* Whether this node probes the server, and it has ever answered. */
 bool sip_sources_is_watched(const struct sip_context *context, struct span name,

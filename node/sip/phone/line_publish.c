@@ -171,7 +171,7 @@ static bool line_change_replace(struct line_change *c, const Admin__Line *line)
 }
 
 /* False after replying with an error. */
-static bool line_change_stage(struct line_change *c, const struct line_commit *commit)
+static bool line_change_stage(struct line_change *c, struct line_commit *commit)
 {
     const struct phone_line_list lines = c->target.lines;
     bool is_found = false;
@@ -191,6 +191,8 @@ static bool line_change_stage(struct line_change *c, const struct line_commit *c
         sip_incoming_reply_status(c->request, 404, "the number is in several partitions");
         return false;
     }
+    if (c->state.flags & LINE_PUBLISH_CALL)
+        commit->expires = sip_sources_call_lifetime(c->request->context, commit->expires);
     (void)sip_sources_heard(c->request,
                             c->state.flags & LINE_PUBLISH_CALL ? commit->expires : 0, false);
     c->state.publisher = arena_text(&c->request->arena, c->request->trunk);

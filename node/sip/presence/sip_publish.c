@@ -164,6 +164,18 @@ static bool sip_publish_read(struct publish_wait *wait, bool is_dialog)
     return true;
 }
 
+/* A refresh has no state, and may be that of a call. */
+static void sip_publish_note_source(const struct sip_incoming *request,
+                                    struct publication_request *change)
+{
+    const bool may_be_call = !change->state || call_state_has_call(change->state);
+    const bool republishes = change->key.size > 0;
+    if (may_be_call && !republishes)
+        change->lifetime_s = sip_sources_call_lifetime(request->context, change->lifetime_s);
+    change->device =
+        sip_sources_heard(request, may_be_call ? change->lifetime_s : 0, republishes);
+}
+
 static void sip_publish_handle(struct sip_incoming *request, void *state)
 {
     CLEANUP(strbuf_done) struct strbuf source = {0};
@@ -196,11 +208,8 @@ static void sip_publish_handle(struct sip_incoming *request, void *state)
     }
     if (m->body.size > 0 && !sip_publish_read(wait, is_dialog))
         return;
-    if (is_trunk && !is_client) /* a refresh has no state, and may be that of a call */
-        change->device = sip_sources_heard(
-            request,
-            !change->state || call_state_has_call(change->state) ? change->lifetime_s : 0,
-            change->key.size > 0);
+    if (is_trunk && !is_client)
+        sip_publish_note_source(request, change);
     strbuf_add(&source, request->trunk.size ? request->trunk : SPAN("sip"));
     strbuf_add_text(&source, is_dialog ? "/dialog" : "");
     change->source = arena_copy(&request->arena, strbuf_span(&source));
