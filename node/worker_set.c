@@ -133,6 +133,8 @@ static void worker_set_load_settings(struct im_settings *ret_settings, void *arg
         .roster_max = settings.roster_max,
         .has_auto_accept = settings.roster_auto_accept,
         .shows_offline_phone = settings.shows_offline_phone,
+        .has_blf_pickup = settings.sip_has_blf_pickup,
+        .blf_watchers = settings.sip_blf_watchers,
         .has_temporary = settings.has_temporary_presence,
         .temporary_max = settings.temporary_max,
         .temporary_ms = (uint32_t)settings.temporary_lifetime_ms,

@@ -7,6 +7,8 @@
 
 #define STANZA_PAYLOAD_CLIENT   "jabber:client"
 #define STANZA_PAYLOAD_RPID     "urn:ietf:params:xml:ns:pidf:rpid"
+#define STANZA_PAYLOAD_MUC      "http://jabber.org/protocol/muc"
+#define STANZA_PAYLOAD_OWN      "urn:presenced:own-state:0"
 #define STANZA_PAYLOAD_STATES   "http://jabber.org/protocol/chatstates"
 #define STANZA_PAYLOAD_RECEIPTS "urn:xmpp:receipts"
 #define STANZA_PAYLOAD_MARKERS  "urn:xmpp:chat-markers:0"
@@ -122,6 +124,8 @@ enum {
     STANZA_PAYLOAD_SHOW = 1, /* and <activities/> */
     STANZA_PAYLOAD_STATUS = 2,
     STANZA_PAYLOAD_OTHER = 4,
+    STANZA_PAYLOAD_JOIN = 8,
+    STANZA_PAYLOAD_SAVED = 16,
     STANZA_PAYLOAD_STATE = STANZA_PAYLOAD_SHOW | STANZA_PAYLOAD_STATUS,
 };
 
@@ -136,26 +140,66 @@ static void stanza_payload_copy(const struct xml_node *parent, unsigned parts,
         else if (xml_node_is(n, "show", STANZA_PAYLOAD_CLIENT) ||
                  xml_node_is(n, "activities", STANZA_PAYLOAD_RPID))
             part = STANZA_PAYLOAD_SHOW;
+        else if (xml_node_is(n, "x", STANZA_PAYLOAD_MUC))
+            part = STANZA_PAYLOAD_JOIN;
+        else if (xml_node_is(n, "own", STANZA_PAYLOAD_OWN))
+            part = STANZA_PAYLOAD_SAVED;
         if (part & parts)
             xml_writer_node(out, n, SPAN(STANZA_PAYLOAD_CLIENT));
     }
 }
 
-bool stanza_payload_compose(struct span payload, struct span state, struct strbuf *out)
+bool stanza_payload_compose(struct span payload, struct span state, bool is_forced,
+                            struct strbuf *out)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct xml_node *own = stanza_payload_parse(payload, &arena);
     const struct xml_node *other = stanza_payload_parse(state, &arena);
-    const bool is_dnd = span_is(stanza_payload_text(own, "show", &arena, NULL), "dnd");
+    const bool is_dnd =
+        !is_forced && span_is(stanza_payload_text(own, "show", &arena, NULL), "dnd");
     unsigned replaced = is_dnd ? 0 : STANZA_PAYLOAD_SHOW;
     if (stanza_payload_text(other, "status", &arena, NULL).size &&
         !(is_dnd && stanza_payload_text(own, "status", &arena, NULL).size))
         replaced |= STANZA_PAYLOAD_STATUS;
     if (!replaced)
         return false;
+    strbuf_add_text(out, "");
     stanza_payload_copy(other, replaced, out);
     stanza_payload_copy(own, ~replaced, out);
     return true;
+}
+
+void stanza_payload_save(struct span payload, struct strbuf *out)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf state = {0};
+    stanza_payload_copy(stanza_payload_parse(payload, &arena), STANZA_PAYLOAD_STATE, &state);
+    /* As text, so that no client takes these elements for those of the stanza. */
+    strbuf_add_text(out, "<own xmlns='" STANZA_PAYLOAD_OWN "'");
+    xml_writer_attr(out, "state", state.size ? strbuf_span(&state) : SPAN_NONE);
+    strbuf_add_text(out, "/>");
+}
+
+bool stanza_payload_restore(struct span payload, struct strbuf *out)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct xml_node *shown = stanza_payload_parse(payload, &arena);
+    const struct xml_node *saved = xml_node_child(shown, "own", STANZA_PAYLOAD_OWN);
+    if (!saved)
+        return false;
+    strbuf_add_text(out, "");
+    stanza_payload_copy(stanza_payload_parse(xml_node_attr(saved, "state"), &arena),
+                        STANZA_PAYLOAD_STATE, out);
+    stanza_payload_copy(shown, STANZA_PAYLOAD_OTHER, out);
+    return true;
+}
+
+void stanza_payload_without_join(struct span payload, struct strbuf *out)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    strbuf_add_text(out, "");
+    stanza_payload_copy(stanza_payload_parse(payload, &arena), ~(unsigned)STANZA_PAYLOAD_JOIN,
+                        out);
 }
 
 bool stanza_payload_decompose(struct span payload, struct span state, struct span former,
@@ -173,7 +217,7 @@ bool stanza_payload_decompose(struct span payload, struct span state, struct spa
     }
     strbuf_add_text(out, "");
     stanza_payload_copy(stanza_payload_parse(former, &arena), STANZA_PAYLOAD_STATE, out);
-    stanza_payload_copy(own, STANZA_PAYLOAD_OTHER, out);
+    stanza_payload_copy(own, ~(unsigned)STANZA_PAYLOAD_STATE, out);
     return true;
 }
 

@@ -28,8 +28,19 @@ const char *stanza_payload_show(struct span payload);
 
 /* Appends the payload with the <show/>, <status/> and <activities/> of `state`, another
  * payload. A state without a status keeps the payload's. The payload's own "dnd" outranks the
- * state, and only gains its status. Returns false, and appends nothing, if nothing changes. */
-bool stanza_payload_compose(struct span payload, struct span state, struct strbuf *out);
+ * state, and only gains its status, unless is_forced. Returns false, and appends nothing, if
+ * nothing changes. */
+bool stanza_payload_compose(struct span payload, struct span state, bool is_forced,
+                            struct strbuf *out);
+
+/* Appends an element that holds the payload's <show/>, <status/> and <activities/>. If a
+ * payload has that element, stanza_payload_restore() appends it as it was before, and returns
+ * true. */
+void stanza_payload_save(struct span payload, struct strbuf *out);
+bool stanza_payload_restore(struct span payload, struct strbuf *out);
+
+/* Appends the payload without its request to join a room (XEP-0045, 7.2). */
+void stanza_payload_without_join(struct span payload, struct strbuf *out);
 
 /* If the payload repeats the <show/> and <status/> of a state that has both, appends it with
  * those of `former` instead, and returns true. */

@@ -15,13 +15,14 @@ import events
 import occupant
 from cases import case, expect
 from federated import Client, Presenced, Prosody, dns_of, records
-from federated_cases import TUNE, WANTS_TUNE, wait_item, word
-from occupations import CALL, Occupations, View
+from federated_cases import TUNE, WANTS_TUNE, open_room, wait_item, word
+from occupations import CALL, Occupations, View, online, set_invisible
 from peers import peer, subscribe, wait_drained
 from provisioning import ctl_json
+from remote_watchers import web_user
 from server import DOMAIN, Cluster, Server
 from sip_site import sip_users
-from wire import SM, Wire, signed_in
+from wire import CLIENT, SM, Wire, signed_in
 
 PLAIN = (None, None, None)
 PUBLISHED = {"published": ("dnd", CALL, "-1")}
@@ -42,13 +43,6 @@ def friends(made):
     made.nodes[0].ctl("user", "link", *names)
     made.wait_well()
     return names
-
-
-def online(node, user, resource="desk", content=""):
-    view = View(signed_in(node, user, resource, has_presence=False))
-    view.wire.send(f"<presence>{content}</presence>")
-    view.wire.until(lambda e: e.get("from") == view.wire.jid)
-    return view
 
 
 def watching(client):
@@ -143,6 +137,61 @@ def directed_presence_outlasts_a_call():
 
 
 @case
+def a_call_shows_in_directed_presence_to_a_non_contact():
+    (one, other), (ann, ben) = cluster().nodes, sip_users(cluster().nodes[0], "ann", "ben")
+    cluster().wait_well()
+    bare, reader, caller = f"{ben}@{DOMAIN}", online(one, ann), online(other, ben)
+    caller.wire.send(f"<presence to='{reader.wire.jid}'><show>xa</show></presence><presence/>")
+    with Occupations(one) as occupations:
+        occupations.call(ben)
+        reader.sees(bare, {"desk": ("dnd", CALL, None)})
+        occupations.call(ben, False)
+        reader.sees(bare, {"desk": ("xa", None, None)})
+
+
+@case
+def a_call_does_not_show_an_invisible_user():
+    (one, other), (ann, ben) = cluster().nodes, friends(cluster())
+    bare, contacts = f"{ben}@{DOMAIN}", [online(one, ann, "a"), online(other, ann, "b")]
+    desk = View(signed_in(other, ben, "desk", has_presence=False))
+    set_invisible(desk.wire)
+    desk.wire.send("<presence/>")
+    busy = ("dnd", CALL, None)
+
+    def all_see(wanted):
+        for view in contacts:
+            view.sees(bare, wanted)
+
+    with Occupations(one) as occupations:
+        occupations.call(ben)
+        desk.sees(bare, {"desk": PLAIN} | PUBLISHED)
+        contacts.append(online(one, ann, "late"))
+        for view in contacts:
+            desk.wire.message(view.wire.jid, "hidden")
+            view.wire.wait_message("hidden")
+            expect(view.of(bare) == {}, view.of(bare))
+        set_invisible(desk.wire, False)
+        all_see({"desk": busy} | PUBLISHED)
+        mobile = online(one, ben, "mobile")
+        set_invisible(desk.wire)
+        all_see({"mobile": busy})
+        desk.wire.leave()
+        all_see({"mobile": busy} | PUBLISHED)
+        mobile.wire.leave()
+
+
+@case
+def an_override_shows_in_every_resource():
+    (one, other), (ann, ben) = cluster().nodes, friends(cluster())
+    bare, contact = f"{ben}@{DOMAIN}", online(one, ann)
+    desk, web = online(other, ben, content="<show>dnd</show>"), web_user(one, ben)
+    for override, shown in (("false", "dnd"), ("true", "away"), ("false", "dnd")):
+        web.set("AWAY", override)
+        contact.sees(bare, {"desk": (shown, None, None), "published": ("away", None, "-1")})
+    desk.wire.leave()
+
+
+@case
 def directed_presence_alone_lasts_on_another_node():
     (one, other), names = cluster().nodes, sip_users(cluster().nodes[0], "ann", "bot")
     cluster().wait_well()
@@ -232,6 +281,29 @@ def a_contact_at_prosody():
     ours, theirs, dns = federated(lambda pki: Prosody("other.test", pki))
     theirs.start(dns.server, ["ben"])
     check_remote_contact(ours, tune_client(ours, "ann"), tune_client(theirs, "ben"))
+
+
+@case
+def a_call_shows_in_a_room_at_prosody():
+    ours, theirs, dns = federated(lambda pki: Prosody("other.test", pki))
+    theirs.start(dns.server, ["ben"])
+    ann, ben = Client(ours, "ann"), Client(theirs, "ben")
+    owner, room = watching(ben), open_room(ben)
+    with Occupations(ours) as occupations:
+        occupations.call("ann")
+        occupant.enter(ann, room, "Ann", status="<status>Listening</status>")
+        owner.sees(room, {"Owner": PLAIN, "Ann": ("dnd", CALL, None)})
+        occupations.call("ann", False)
+        owner.sees(room, {"Owner": PLAIN, "Ann": (None, "Listening", None)})
+        ann.send(f"<presence to='{room}/A'/>")
+        occupant.told(ann, room, "A")
+        ann.passed.clear()
+        occupations.call("ann")
+        owner.sees(room, {"Owner": PLAIN, "A": ("dnd", CALL, None)})
+        occupant.say(ann, room, "last")
+        ann.until(lambda e: e.findtext(CLIENT + "body") == "last")
+        expect(not any(map(occupant.is_subject, ann.passed)), "it has joined again")
+        expect(all(occupant.nick(e) != "Ann" for e in ann.passed), "the former nick is used")
 
 
 @contextlib.contextmanager

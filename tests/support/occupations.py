@@ -9,7 +9,7 @@ from cases import expect
 from phone_peer import PhonePeer, pidf
 from server import DOMAIN
 from sip_site import add_gateway
-from wire import CLIENT
+from wire import CLIENT, signed_in
 
 CALL, MEETING = "On the phone", "In a meeting"
 
@@ -79,3 +79,19 @@ class View:
                 element = self.wire.next(1)
                 self.wire.answer(element)
                 getattr(self.wire, "passed", []).append(element)  # see federated.Client
+
+
+def online(node, user, resource="desk", content=""):
+    view = View(signed_in(node, user, resource, has_presence=False))
+    view.wire.send(f"<presence>{content}</presence>")
+    view.wire.until(lambda e: e.get("from") == view.wire.jid)
+    return view
+
+
+def set_invisible(wire, is_invisible=True):
+    """Activates the privacy list of XEP-0126, or none."""
+    item = "<item action='deny' order='1'><presence-out/></item>"
+    hide = (f"<list name='invisible'>{item}</list>", "<active name='invisible'/>")
+    for request in hide if is_invisible else ("<active/>",):
+        answer = wire.ask(f"<query xmlns='jabber:iq:privacy'>{request}</query>", "set")
+        expect(answer.get("type") == "result", request)

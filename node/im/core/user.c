@@ -245,6 +245,44 @@ static void user_set_here(const struct user *u, bool is_here)
 
 /* ---- Blocking --------------------------------------------------------------------------- */
 
+static bool user_hides_published(const struct user *u, const Store__PrivacyLists *lists,
+                                 const struct read_privacy_query *query)
+{
+    for (size_t i = 0; i < lists->n_active; i++) {
+        const Store__PrivacyActive *active = lists->active[i];
+        if (!hashmap_find(&u->ended_lists,
+                          span_of(active->session_id.data, active->session_id.len)) &&
+            read_privacy_denies(lists, read_privacy_find(lists, active->list), query) != 0)
+            return true;
+    }
+    return false;
+}
+
+static bool user_session_has_ended(const struct user *u, struct span id)
+{
+    READ_OWNED Store__SessionRow *row = NULL;
+    for (const struct live_session *l = u->live_sessions; l; l = l->next)
+        if (l->shown && span_equal(id, span_of(l->id, SESSION_ID_SIZE)))
+            return false;
+    const int rc = read_session(im_view(u->worker->im), id, &row);
+    return rc == 0 || (rc == 1 && row->ended_us);
+}
+
+bool user_release_lists(struct user *u)
+{
+    const size_t count = hashmap_count(&u->ended_lists);
+    if (!u->is_loaded && u->subscribers && !subscribers_has_blocks(u->subscribers))
+        return false;
+    if (!u->is_loaded && read_privacy_is_stored(im_view(u->worker->im), user_name(u)))
+        user_load_for_turn(u);
+    for (size_t i = 0; u->privacy && i < u->privacy->n_active; i++) {
+        const ProtobufCBinaryData id = u->privacy->active[i]->session_id;
+        if (user_session_has_ended(u, span_of(id.data, id.len)))
+            (void)hashmap_set(&u->ended_lists, span_of(id.data, id.len), u);
+    }
+    return hashmap_count(&u->ended_lists) > count;
+}
+
 bool user_lists_deny(const struct user *u, const Store__PrivacyLists *lists,
                      const struct live_session *l, enum read_privacy_kind kind,
                      struct span address, const Store__RosterRow *item)
@@ -253,6 +291,9 @@ bool user_lists_deny(const struct user *u, const Store__PrivacyLists *lists,
                                              kind, item};
     const Store__PrivacyList *list =
         l ? read_privacy_active(lists, span_of(l->id, SESSION_ID_SIZE)) : NULL;
+    if (l && l == u->published && kind == READ_PRIVACY_PRESENCE_OUT &&
+        user_hides_published(u, lists, &query))
+        return true;
     /* Inherited presence stays under the list of the session that sent it. */
     const bool is_inherited = l && l->shown && !l->is_available;
     for (size_t i = 0; is_inherited && !list && i < lists->n_active; i++)
@@ -437,6 +478,7 @@ void user_free(struct user *u)
     if (u->published)
         live_session_done(u->published);
     free(u->published);
+    hashmap_done(&u->ended_lists);
     presence_unref(u->occupation);
     free(u->subscribers);
     free(u->name);

@@ -46,6 +46,7 @@ struct user {
     struct live_session *live_sessions; /* records of all its sessions in the cluster */
     struct live_session *published;     /* the resource that shows its publications, or NULL */
     struct presence *occupation;        /* its presence when last is_occupied, or NULL */
+    struct hashmap ended_lists;         /* ids of ended sessions, see user_release_lists() */
     struct contact_table roster;
     struct hashmap blocks;           /* set of blocked JIDs */
     Store__PrivacyLists *privacy;    /* NULL if none are stored; otherwise they decide */
@@ -60,6 +61,7 @@ struct user {
     struct user *evict_next; /* in the worker's cache eviction list */
     bool is_reaping, is_loaded, is_evicting;
     bool is_occupied;       /* `published` also applies to the sessions (occupation.h) */
+    bool is_overridden;     /* and also to those with DND */
     uint64_t occupied_ms;   /* loop time of the last change of that */
     uint64_t changed_index; /* log index of the last roster or block list change seen here */
     uint64_t probed_ms;     /* when a session here last probed the contacts */
@@ -126,6 +128,9 @@ bool user_hides_from(struct user *u, const struct live_session *l, struct span a
 bool user_lists_deny(const struct user *u, const Store__PrivacyLists *lists,
                      const struct live_session *l, enum read_privacy_kind kind,
                      struct span address, const Store__RosterRow *item);
+/* The resource `published` is hidden by the default list, and by every active list until this
+ * function has seen its session end. Returns whether it has found such a session. */
+bool user_release_lists(struct user *u);
 /* Whether a session with this resource has or had an active list. Its presence was shown under
  * that list, so a successor must not inherit it. */
 bool user_has_active_list(struct user *u, struct span resource);

@@ -18,6 +18,7 @@ struct hub_link_note {
     struct presence_state *state;
     struct message *detached;
     struct record_peers_node node;
+    uint32_t access;
     bool is_on, is_dnd;
     struct span first, second; /* point into `text` */
     char text[];
@@ -176,31 +177,25 @@ static void hub_link_state_done(struct hub_link_call *call, bool is_closed)
 {
     (void)is_closed;
     const struct hub_link_note *n = CONTAINER_OF(call, struct hub_link_note, call);
-    watcher_set_state(call->hub, n->first, n->state);
+    watcher_set_state(call->hub, n->first, n->state, n->access);
 }
 
 static void hub_link_emit_state(const struct hub_link *link, struct span user,
-                                struct presence_state *state)
+                                struct presence_state *state, uint32_t access)
 {
     struct hub_link_note *n = hub_link_note_new(user, SPAN_NONE);
     n->call.done = hub_link_state_done;
     n->state = presence_state_ref(state);
+    n->access = access;
     hub_link_emit(link, &n->call);
-}
-
-static void hub_link_report_contact(const struct hub_link *link, struct span key,
-                                    struct presence *const *resources, size_t count)
-{
-    struct presence_state *state = presentity_compose_remote(resources, count);
-    hub_link_emit_state(link, key, state);
-    presence_state_unref(state);
 }
 
 static void hub_link_watch_run(struct hub_link_call *call)
 {
     const struct hub_link_note *n = CONTAINER_OF(call, struct hub_link_note, call);
-    static const struct hub_contact_hooks hooks = {presentity_probe_remote,
-                                                   hub_link_report_contact};
+    static const struct hub_contact_hooks hooks = {
+        presentity_probe_remote, presentity_lease_remote, presentity_compose_remote,
+        hub_link_emit_state};
     if (hub_contact_user_of(n->first).size) {
         hub_contact_watch(call->link, n->first, n->is_on, &hooks);
         return;
@@ -219,6 +214,37 @@ void hub_link_watch(struct hub_link *link, struct span user, bool is_watched)
     n->call.run = hub_link_watch_run;
     n->is_on = is_watched;
     hub_link_post(link, &n->call);
+}
+
+static void hub_link_add_lamp_run(struct hub_link_call *call)
+{
+    hub_contact_add_lamp(call->link, CONTAINER_OF(call, struct hub_link_note, call)->first);
+}
+
+void hub_link_add_lamp(struct hub_link *link, struct span key)
+{
+    struct hub_link_note *n = hub_link_note_new(key, SPAN_NONE);
+    n->call.run = hub_link_add_lamp_run;
+    hub_link_post(link, &n->call);
+}
+
+static void hub_link_lamp_done(struct hub_link_call *call, bool is_closed)
+{
+    (void)is_closed;
+    const struct im_hub_observer *observer = &call->hub->observer;
+    if (observer->lamp_leased)
+        observer->lamp_leased(observer->arg,
+                              CONTAINER_OF(call, struct hub_link_note, call)->first,
+                              loop_now_ms(call->hub->loop) + PRESENTITY_LEASE_MS);
+}
+
+void hub_link_lamp_leased(struct im_worker *w, struct span user)
+{
+    SLIST_EACH (link, &w->hubs, entry) {
+        struct hub_link_note *n = hub_link_note_new(user, SPAN_NONE);
+        n->call.done = hub_link_lamp_done;
+        hub_link_emit(link, &n->call);
+    }
 }
 
 static void hub_link_observe_run(struct hub_link_call *call)
@@ -276,7 +302,7 @@ void hub_link_composed(struct im_worker *w, struct span user, const struct compo
         if (link->is_observing)
             hub_link_report(link, user, c);
         if (hashmap_find(&link->watched, user))
-            hub_link_emit_state(link, user, c->state);
+            hub_link_emit_state(link, user, c->state, 0);
     }
 }
 

@@ -60,6 +60,7 @@ void hub_link_post(struct hub_link *link, struct hub_link_call *call);
 /* Starts or stops reporting a user's composed state. The current state is reported first. A key
  * of hub_contact.h in place of the user names a remote contact. */
 void hub_link_watch(struct hub_link *link, struct span user, bool is_watched);
+void hub_link_add_lamp(struct hub_link *link, struct span key); /* see hub_contact.h */
 void hub_link_observe(struct hub_link *link, bool is_observing);
 
 /* ---- On the worker ---------------------------------------------------------------------- */
@@ -71,6 +72,8 @@ void hub_link_emit(const struct hub_link *link, struct hub_link_call *event);
 /* Whether a hub needs the user's composed state. */
 bool hub_link_wants(const struct im_worker *w, struct span user);
 void hub_link_composed(struct im_worker *w, struct span user, const struct composition *c);
+/* See im_hub_observer.lamp_leased. */
+void hub_link_lamp_leased(struct im_worker *w, struct span user);
 
 /* The user's roster item for the contact changed. With SPAN_NONE: the account or its block
  * list. Any worker may report any user. */

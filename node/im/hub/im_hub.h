@@ -39,6 +39,8 @@ struct im_hub_observer {
     void (*user_changed)(void *arg, struct span user, bool is_signed_in, bool is_dnd);
     /* The answers of im_hub_is_responsible() may have changed. May be NULL. */
     void (*nodes_changed)(void *arg);
+    /* A busy lamp at a peer shows the user until this loop time. May be NULL. */
+    void (*lamp_leased)(void *arg, struct span user, uint64_t until_ms);
     void *arg;
 };
 /* Starts observing, and reports all users who are signed in now. It costs time for each

@@ -61,5 +61,6 @@ void im_hub_set_peer(struct im_hub *hub, struct record_peers_node node);
 void im_hub_receive_record(struct im_hub *hub, uint64_t from, const Live__Record *m);
 
 /* In watcher.c. contact: empty if the user's account or block list changed. */
-void watcher_set_state(struct im_hub *hub, struct span user, struct presence_state *state);
+void watcher_set_state(struct im_hub *hub, struct span user, struct presence_state *state,
+                       uint32_t access);
 void watcher_reauthorize(struct im_hub *hub, struct span user, struct span contact);

@@ -14,6 +14,7 @@
 #include "node/im/hub/im_hub_core.h"
 #include "node/im/presence/presentity.h"
 #include "proto/presence/call_state.h"
+#include "proto/presence/peer_state.h"
 
 /* A sweep visits every watcher, so account changes are batched. */
 enum { WATCHER_SWEEP_MS = 200, WATCHER_REQUEST_AGAIN_MS = 3000 };
@@ -23,7 +24,8 @@ struct watcher_group {
     struct im_hub *hub;
     LIST_HEAD(, watcher) watchers;
     struct presence_state *state; /* NULL until the worker has sent it */
-    bool is_iterated;
+    uint32_t access;              /* enum peer_state_access */
+    bool is_iterated, is_at_peer;
     size_t presentity_size; /* the start of the key */
     char key[];             /* the presentity, or a key of hub_contact.h */
 };
@@ -61,6 +63,11 @@ struct presence_state *watcher_state(const struct watcher *w)
     return w->permission == WATCHER_ACTIVE ? w->group->state : w->group->hub->offline;
 }
 
+uint32_t watcher_access(const struct watcher *w)
+{
+    return w->group->access;
+}
+
 static void watcher_release_group(struct watcher_group *g)
 {
     if (!LIST_EMPTY(&g->watchers) || g->is_iterated)
@@ -91,17 +98,31 @@ static void watcher_each(struct im_hub *hub, struct span key,
 
 /* ---- Authorization ---------------------------------------------------------------------- */
 
+/* The access by which a peer can admit the watcher, or 0. */
+static uint32_t watcher_wanted_access(const struct watcher *w)
+{
+    if (!w->group->is_at_peer)
+        return 0;
+    if (w->is_lamp)
+        return PEER_STATE_LAMP;
+    return w->is_approved ? PEER_STATE_PRESENCE : 0;
+}
+
 static unsigned watcher_authorize(struct watcher *w)
 {
     const enum watcher_permission former = w->permission;
     const struct presence_state *seen = watcher_state(w);
     const struct im *im = w->group->hub->im;
     const struct span presentity = watcher_presentity(w);
-    w->permission = watcher_group_is_remote(w->group)
-                        ? presentity_remote_permission(im, presentity, w->subscriber)
-                        : presentity_permission(im, presentity, w->subscriber, w->is_approved);
+    const uint32_t wanted = watcher_wanted_access(w);
+    w->permission =
+        watcher_group_is_remote(w->group)
+            ? presentity_remote_permission(im, presentity, w->subscriber,
+                                           w->awaits_home || (w->group->access & wanted))
+            : presentity_permission(im, presentity, w->subscriber, w->is_approved);
     w->is_asking = w->is_asking && w->permission == WATCHER_REJECTED;
-    if (w->is_asking)
+    if (w->is_asking || (w->permission == WATCHER_REJECTED && wanted &&
+                         !(w->group->access & PEER_STATE_ANSWERED)))
         w->permission = WATCHER_PENDING;
     const struct presence_state *state = watcher_state(w);
     return (w->permission != former ? WATCHER_CHANGED_PERMISSION : 0U) |
@@ -208,24 +229,44 @@ void watcher_reauthorize(struct im_hub *hub, struct span user, struct span conta
 
 /* ---- State ------------------------------------------------------------------------------ */
 
-static unsigned watcher_visit_state(struct watcher *w, const void *arg)
+static unsigned watcher_authorize_first(struct watcher *w)
 {
-    (void)arg;
-    return w->permission == WATCHER_ACTIVE ? WATCHER_CHANGED_STATE : 0U;
+    w->awaits_home = !w->group->state && watcher_wanted_access(w);
+    w->is_asking = !w->is_resumed;
+    const unsigned changes = watcher_authorize(w);
+    if (w->is_asking)
+        watcher_request(w);
+    return changes;
 }
 
-void watcher_set_state(struct im_hub *hub, struct span user, struct presence_state *state)
+static unsigned watcher_visit_state(struct watcher *w, const void *is_changed)
+{
+    unsigned changes = 0;
+    if (watcher_wanted_access(w))
+        changes = w->awaits_home ? watcher_authorize_first(w) : watcher_authorize(w);
+    return changes |
+           (*(const bool *)is_changed && w->permission == WATCHER_ACTIVE ? WATCHER_CHANGED_STATE
+                                                                         : 0U);
+}
+
+void watcher_set_state(struct im_hub *hub, struct span user, struct presence_state *state,
+                       uint32_t access)
 {
     struct watcher_group *g = hashmap_find(&hub->groups, user);
     if (!g)
         return;
     state = call_state_with_ended(g->state, state);
-    if (!g->state || !presence_state_equal(g->state, state)) {
+    /* A change of other access must not show, because it could reveal a block. */
+    const bool is_changed = !g->state || !presence_state_equal(g->state, state) ||
+                            ((g->access ^ access) & PEER_STATE_LINE_BLOCKED);
+    g->access = access;
+    if (is_changed) {
         presence_state_unref(g->state);
         g->state = presence_state_ref(presence_state_equal(state, hub->offline) ? hub->offline
                                                                                 : state);
-        watcher_each(hub, user, watcher_visit_state, NULL);
     }
+    if (is_changed || g->is_at_peer)
+        watcher_each(hub, user, watcher_visit_state, &is_changed);
     presence_state_unref(state);
 }
 
@@ -241,6 +282,7 @@ void watcher_start(struct im_hub *hub, struct watcher *w, struct span presentity
     if (!g) {
         g = mem_zeroed(1, sizeof(*g) + key.size + 1);
         g->hub = hub;
+        g->is_at_peer = pair.size && im_peer_of(hub->im, presentity) != ROUTING_FEDERATION;
         g->presentity_size = presentity.size;
         memcpy(g->key, key.ptr, key.size);
         hashmap_set(&hub->groups, key, g);
@@ -248,10 +290,9 @@ void watcher_start(struct im_hub *hub, struct watcher *w, struct span presentity
     }
     w->group = g;
     LIST_INSERT_HEAD(&g->watchers, w, entry);
-    w->is_asking = !w->is_resumed;
-    watcher_authorize(w);
-    if (w->is_asking)
-        watcher_request(w);
+    if (w->is_lamp && g->is_at_peer)
+        hub_link_add_lamp(im_hub_link(hub, w->subscriber), key);
+    (void)watcher_authorize_first(w);
 }
 
 void watcher_stop(struct watcher *w)

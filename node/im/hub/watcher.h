@@ -5,6 +5,9 @@
  * The presentity's roster and block list authorize a watcher. A subscriber without permission
  * causes a subscription request (RFC 6121, 3.1) and is pending until the presentity answers.
  * A remote presentity (hub_contact.h) needs a local subscriber, whose roster authorizes it.
+ * A peer's policies can admit a lamp, or a watcher with is_approved, without that. Such a
+ * watcher is active, with an unknown state, until the peer has answered or
+ * HUB_CONTACT_ANSWER_MS have passed.
  *
  * Threads: the hub's loop. Callbacks are asynchronous, and may stop any watcher. */
 #pragma once
@@ -40,9 +43,10 @@ struct watcher {
     bool is_resumed;   /* after a failover: do not send the subscription request again */
     bool wants_roster; /* report changes of the presentity's roster and pending requests */
     bool is_approved;  /* needs no roster entry and sends no request; blocking still applies */
+    bool is_lamp;
 
     /* Private to the hub. */
-    bool is_asking;
+    bool is_asking, awaits_home;
     enum watcher_permission permission; /* valid from watcher_start() on */
     struct watcher_group *group;
     LIST_ENTRY(watcher) entry;
@@ -58,6 +62,9 @@ void watcher_stop(struct watcher *w); /* harmless if it is not started */
  * states for as long as the caller holds a reference. */
 struct presence_state *watcher_state(const struct watcher *w);
 struct span watcher_presentity(const struct watcher *w);
+
+/* What the home of a peer's user allows (enum peer_state_access); otherwise 0. */
+uint32_t watcher_access(const struct watcher *w);
 
 /* Whether the bare JID is at a peer cluster or a federated domain. */
 bool watcher_is_remote(const struct im_hub *hub, struct span address);

@@ -5,7 +5,6 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
 #include "node/im/core/session_state.h"
@@ -270,7 +269,7 @@ static void availability_show(struct user *u, struct live_session *l, uint64_t n
     const bool was_visible = live_session_visible(l) != NULL;
     l->shown = shown;
     l->is_suspended = false;
-    live_session_forget_overrides(l);
+    occupation_end_overrides(u, l);
     if (l != u->published)
         (void)occupation_compose(u, l);
     l->changed_ms = im_worker_now_ms(u->worker);
@@ -306,14 +305,8 @@ void availability_suspend(struct user *u, struct live_session *l, bool is_suspen
     presentity_changed(u->worker, l->bare);
 }
 
-/* A call or meeting has begun, changed or ended. */
-static void availability_recompose(struct user *u)
+void availability_recompose(struct user *u)
 {
-    u->occupied_ms = im_worker_now_ms(u->worker);
-    if (u->is_occupied) {
-        presence_unref(u->occupation);
-        u->occupation = presence_ref(u->published->shown);
-    }
     for (struct live_session *l = u->live_sessions; l; l = l->next) {
         if (occupation_compose(u, l) && !l->is_hidden && !l->is_suspended)
             availability_broadcast(u, l, 0, live_session_visible(l));
@@ -325,27 +318,12 @@ static void availability_recompose(struct user *u)
         room_status_refresh(s, SPAN_NONE);
 }
 
-void availability_publish(struct user *u, struct span body, bool is_occupied)
+void availability_publish(struct user *u, struct span body)
 {
-    const bool was_occupied = u->is_occupied;
-    if (u->published ? span_equal(u->published->shown->body, body) : span_is_none(body))
-        return;
-    if (!u->published) {
-        u->published = mem_zeroed(1, sizeof(*u->published));
-        live_session_set_address(u->published, user_name(u), SPAN(PRESENTITY_RESOURCE));
-    }
     struct live_session *l = u->published;
     const struct presence fields = {.kind = PRESENCE_AVAILABLE, .priority = -1, .body = body};
-    u->is_occupied = is_occupied;
     availability_show(
         u, l, 0, span_is_none(body) ? NULL : availability_made(l, &fields, SPAN_NONE), NULL);
-    if (is_occupied || was_occupied)
-        availability_recompose(u);
-    if (span_is_none(body)) {
-        live_session_done(l);
-        free(STEAL(u->published));
-        user_release(u);
-    }
 }
 
 void availability_receive(struct session *s)
@@ -427,7 +405,10 @@ struct packet *availability_direct(struct session *s, uint64_t n, struct presenc
     live_session_direct(&s->live, to, is_available);
     if (remote_presence_is_queued(s->worker, to)) {
         live_send_directed(s, 0, p);
-        return remote_presence_packet(p);
+        struct presence *seen = occupation_direct(s->user, &s->live, p);
+        struct packet *queued = remote_presence_packet(seen);
+        presence_unref(seen);
+        return queued;
     }
     struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PRESENCE);
     actor_msg_add_user(msg, im_bare(to));
@@ -459,10 +440,9 @@ void availability_copied(struct user *u, struct live_session *l, struct presence
 void availability_copied_directed(struct user *u, struct live_session *l, struct presence *p)
 {
     live_session_direct(l, p->to, p->kind == PRESENCE_AVAILABLE);
-    if (remote_presence_is_queued(u->worker, p->to))
-        return;
     struct presence *seen = occupation_direct(u, l, p);
-    availability_send(u, l, p->to, seen, 0, true);
+    if (!remote_presence_is_queued(u->worker, p->to))
+        availability_send(u, l, p->to, seen, 0, true);
     presence_unref(seen);
 }
 
@@ -475,6 +455,8 @@ void availability_received(struct im_worker *w, struct span user, struct presenc
     const struct span bare = im_bare(p->from);
     if (is_directed)
         hub_contact_received(w, user, p);
+    if (u && is_directed && p->kind != PRESENCE_PROBE && !presence_is_subscription(p))
+        occupation_note_answer(u, p->from, p->to, p->kind == PRESENCE_AVAILABLE);
     if (!u || !u->sessions || user_blocks(u, READ_PRIVACY_PRESENCE_IN, p->from))
         return;
     /* Unavailable presence needs no subscription: it follows the removal of one. */
@@ -582,13 +564,17 @@ void availability_restore(struct user *u, const struct live_session *l, struct s
 
 void availability_revoked(struct user *u, struct span contact, uint64_t index)
 {
+    for (struct live_session *l = u->live_sessions; l; l = l->next)
+        presence_unref(hashmap_remove(&l->overrides, contact));
     for (const struct live_session *l = availability_resources(u); l; l = l->next)
         if (live_session_visible(l))
             availability_send(u, l, contact, NULL, index, true);
 }
 
-void availability_withdraw(struct user *u, const struct live_session *l, struct span to,
+void availability_withdraw(struct user *u, struct live_session *l, struct span to,
                            uint64_t index)
 {
+    if (!user_has_subscriber(u, im_bare(to))) /* a call must not show it again */
+        presence_unref(hashmap_remove(&l->overrides, to));
     availability_send(u, l, to, NULL, index, true);
 }

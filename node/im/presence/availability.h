@@ -26,9 +26,10 @@ void availability_show_again(struct session *s, struct span body);
 /* Returns NULL; or, for a federated full JID, the packet that the caller sends instead. */
 struct packet *availability_direct(struct session *s, uint64_t n, struct presence *p);
 
-/* Shows the user's publications as a resource (presentity.h). SPAN_NONE: there are none.
- * is_occupied: the sessions show them too (occupation.h). */
-void availability_publish(struct user *u, struct span body, bool is_occupied);
+/* For occupation.h. Sets the presence of the resource u->published; SPAN_NONE: unavailable. */
+void availability_publish(struct user *u, struct span body);
+/* Sends the presence of the user's sessions again, after their occupation has changed. */
+void availability_recompose(struct user *u);
 
 /* Shows a lost node's session as offline, or as it was before. */
 void availability_suspend(struct user *u, struct live_session *l, bool is_suspended);
@@ -67,5 +68,5 @@ void availability_revoked(struct user *u, struct span contact, uint64_t index);
 void availability_restore(struct user *u, const struct live_session *l, struct span to,
                           uint64_t index);
 /* Sends unavailable presence of one session to a recipient of its presence. */
-void availability_withdraw(struct user *u, const struct live_session *l, struct span to,
+void availability_withdraw(struct user *u, struct live_session *l, struct span to,
                            uint64_t index);

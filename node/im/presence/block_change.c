@@ -10,6 +10,7 @@
 #include "node/im/presence/last_items.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/im/remote/remote_peer.h"
+#include "node/im/room/room_status.h"
 #include "node/im/stream/session_output.h"
 
 struct block_change {
@@ -77,7 +78,7 @@ static void block_change_add(struct block_change *change)
                           change->index);
     for (size_t at = 0; hashmap_next(&u->seen_remote, &at, &address, NULL);)
         block_change_hide_remote(address, change);
-    for (const struct live_session *l = u->live_sessions; l; l = l->next)
+    for (struct live_session *l = u->live_sessions; l; l = l->next)
         for (size_t at = 0; hashmap_next(&l->directed, &at, &address, NULL);)
             if ((span_equal(change->entry, address) ||
                  block_change_covers(change->entry, im_bare(address))) &&
@@ -103,7 +104,7 @@ static void block_change_answer(struct user *u, struct span blocker)
              block_change_is_directed(l, blocker)) &&
             !user_hides_from(u, l, blocker, true))
             block_change_send(u->worker, ACTOR_MSG_HIDDEN, span_text(l->address), blocker, 0);
-    if (is_subscriber && u->published && !user_hides_from(u, NULL, blocker, true))
+    if (is_subscriber && u->published && !user_hides_from(u, u->published, blocker, true))
         block_change_send(u->worker, ACTOR_MSG_HIDDEN, span_text(u->published->address),
                           blocker, 0);
 }
@@ -267,7 +268,7 @@ static void block_change_diff_directed(struct block_change_diff *d,
 {
     struct user *u = d->user;
     struct span address;
-    for (const struct live_session *l = u->live_sessions; l; l = l->next)
+    for (struct live_session *l = u->live_sessions; l; l = l->next)
         for (size_t at = 0; hashmap_next(&l->directed, &at, &address, NULL);)
             if ((!d->former_item || span_equal(im_bare(address), d->contact)) &&
                 block_change_flip(d, l, READ_PRIVACY_PRESENCE_OUT, address) > 0)
@@ -301,6 +302,8 @@ static void block_change_take_privacy(struct user *u, const Store__FeedRow *row,
         user_each_contact(u, block_change_diff_contact, &d);
     }
     block_change_diff_directed(&d, lists);
+    for (struct session *s = u->sessions; s && u->is_occupied; s = s->next)
+        room_status_refresh(s, SPAN_NONE);
     for (size_t at = 0; hashmap_next(&u->seen_remote, &at, &address, NULL);)
         block_change_diff_remote(address, &d);
     for (const struct live_session *l = u->live_sessions; d.has_hidden && l; l = l->next)

@@ -99,6 +99,15 @@ static const struct composition_part *composition_override(const struct composit
     return NULL;
 }
 
+static bool composition_is_out_of_office(const struct composition_part *parts, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (parts[i].input->origin == COMPOSITION_CALENDAR &&
+            (parts[i].activities & PRESENCE_STATE_AWAY))
+            return true;
+    return false;
+}
+
 static uint32_t composition_person(const struct composition_part *parts, size_t count)
 {
     const struct composition_part *override = composition_override(parts, count);
@@ -111,7 +120,21 @@ static uint32_t composition_person(const struct composition_part *parts, size_t 
             (parts[i].activities & COMPOSITION_ABSENT) < absent)
             absent = parts[i].activities & COMPOSITION_ABSENT;
     }
+    if (composition_is_out_of_office(parts, count))
+        activities |= PRESENCE_STATE_AWAY;
     return absent == UINT32_MAX ? activities : activities | absent;
+}
+
+/* parts: the publications. */
+static enum composition_occupation composition_occupation(const struct composition_part *parts,
+                                                          size_t count)
+{
+    if (presence_state_summary(composition_person(parts, count)) >= PRESENCE_STATE_BUSY)
+        return COMPOSITION_BELOW_DND;
+    if (composition_override(parts, count))
+        return COMPOSITION_ABOVE_DND;
+    return composition_is_out_of_office(parts, count) ? COMPOSITION_BELOW_DND
+                                                      : COMPOSITION_UNOCCUPIED;
 }
 
 /* The id with a suffix, for the nth use of it. */
@@ -260,20 +283,20 @@ struct composition composition_merge(const struct composition_input *inputs, siz
         result.is_client_dnd = override->activities & PRESENCE_STATE_DND;
     result.is_client_dnd = result.is_client_dnd && result.is_signed_in;
     composition_clear_phone_dnd(parts, count);
-    bool is_open = result.is_signed_in, has_news = override != NULL;
+    bool is_open = result.is_signed_in, has_client = false;
     size_t published_count = 0;
     for (size_t i = 0; i < count && parts[i].input->origin != COMPOSITION_SESSION; i++) {
-        const uint32_t news = COMPOSITION_OCCUPIED & ~(uint32_t)PRESENCE_STATE_ALERTING;
         is_open = is_open || (is_always_shown && parts[i].shown &&
                               parts[i].input->origin != COMPOSITION_OVERRIDE);
-        has_news = has_news || (parts[i].activities & news) ||
-                   (parts[i].shown && composition_is_client(&parts[i]));
+        has_client = has_client || (parts[i].shown && composition_is_client(&parts[i]));
         published_count++;
     }
     composition_calls(parts, count, &arena, &calls);
     result.state = is_open ? composition_state(parts, count, &calls, &arena)
                            : composition_offline(parts, count, &calls);
-    if (is_open && has_news)
+    if (is_open)
+        result.occupation = composition_occupation(parts, published_count);
+    if (has_client || result.occupation)
         result.published = published_count == count
                                ? presence_state_ref(result.state)
                                : composition_state(parts, published_count, &calls, &arena);

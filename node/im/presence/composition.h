@@ -11,6 +11,7 @@
  * - Phones and calendars count only while the user is signed in, unless is_always_shown.
  * - The person is as reachable as the most reachable client (available before away), but DND,
  *   a call, a meeting or "busy" from any source is kept.
+ * - A calendar's "away" makes the person at least away.
  * - A registration counts as a client, but only while no session or client has a tuple.
  * - An override alone decides the person's activities; of several, the latest does. It counts
  *   only while the user is signed in.
@@ -44,6 +45,12 @@ struct composition {
     /* The publications alone; also the caller's reference. NULL if they carry no information,
      * like an idle phone. */
     struct presence_state *published;
+    /* `published` applies to all sessions (occupation.h). */
+    enum composition_occupation {
+        COMPOSITION_UNOCCUPIED,
+        COMPOSITION_BELOW_DND, /* a session's own DND stays */
+        COMPOSITION_ABOVE_DND, /* an override has made the user available or away */
+    } occupation;
     bool is_signed_in;  /* a session or client is open */
     bool is_client_dnd; /* and one of them has set DND */
 };

@@ -3,15 +3,56 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
 #include "node/im/core/user.h"
+#include "node/im/presence/availability.h"
+#include "node/im/presence/composition.h"
+#include "node/im/presence/presentity.h"
 #include "proto/presence/stanza_payload.h"
 
 enum {
     OCCUPATION_ECHO_MS = 5000, /* after its end, a client's copy may still be on its way */
     OCCUPATION_OVERRIDE_SIZE = 4096, /* a larger directed payload is not repeated */
 };
+
+void occupation_publish(struct user *u, const struct composition *c)
+{
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+    const bool was_occupied = u->is_occupied, was_overridden = u->is_overridden;
+    if (!c->published && !u->published)
+        return;
+    if (c->published)
+        stanza_payload_write_published(c->published, &body);
+    u->is_occupied = c->occupation != COMPOSITION_UNOCCUPIED;
+    u->is_overridden = c->occupation == COMPOSITION_ABOVE_DND;
+    /* Those who never saw the resource must not see it go. */
+    const bool is_revealed = c->published && user_release_lists(u);
+    if (!u->published) {
+        u->published = mem_zeroed(1, sizeof(*u->published));
+        live_session_set_address(u->published, user_name(u), SPAN(PRESENTITY_RESOURCE));
+    } else if (span_equal(u->published->shown->body, strbuf_span(&body)) && !is_revealed &&
+               u->is_occupied == was_occupied && u->is_overridden == was_overridden) {
+        return;
+    }
+    availability_publish(u, c->published ? strbuf_span(&body) : SPAN_NONE);
+    if (u->is_occupied) {
+        presence_unref(u->occupation);
+        u->occupation = presence_ref(u->published->shown);
+    }
+    if (u->is_occupied || was_occupied) {
+        u->occupied_ms = im_worker_now_ms(u->worker);
+        availability_recompose(u);
+    }
+    if (!c->published) {
+        live_session_done(u->published);
+        free(STEAL(u->published));
+        hashmap_done(&u->ended_lists);
+        u->ended_lists = (struct hashmap){0};
+        user_release(u);
+    }
+}
 
 /* The occupation's payload without its note. */
 static struct span occupation_public(const struct user *u, struct strbuf *out)
@@ -24,10 +65,12 @@ static struct span occupation_public(const struct user *u, struct strbuf *out)
     return strbuf_span(out);
 }
 
-bool occupation_apply(const struct user *u, struct span body, struct strbuf *out)
+bool occupation_apply(struct user *u, const struct live_session *l, struct span room,
+                      struct span body, struct strbuf *out)
 {
     CLEANUP(strbuf_done) struct strbuf state = {0};
-    return u->is_occupied && stanza_payload_compose(body, occupation_public(u, &state), out);
+    return u->is_occupied && !user_hides_from(u, l, room, true) &&
+           stanza_payload_compose(body, occupation_public(u, &state), u->is_overridden, out);
 }
 
 bool occupation_strip(const struct user *u, struct span body, struct span former,
@@ -40,15 +83,18 @@ bool occupation_strip(const struct user *u, struct span body, struct span former
 }
 
 /* A new reference, or NULL if the presence stays as it is. */
-static struct presence *occupation_composed(const struct user *u, const struct presence *p)
+static struct presence *occupation_composed(const struct user *u, const struct presence *p,
+                                            bool has_note)
 {
-    CLEANUP(strbuf_done) struct strbuf body = {0};
+    CLEANUP(strbuf_done) struct strbuf body = {0}, state = {0};
     if (!p || p->kind != PRESENCE_AVAILABLE || !u->is_occupied ||
-        !stanza_payload_compose(p->body, u->occupation->body, &body))
+        !stanza_payload_compose(p->body,
+                                has_note ? u->occupation->body : occupation_public(u, &state),
+                                u->is_overridden, &body))
         return NULL;
     struct presence fields = *p;
     fields.body = strbuf_span(&body);
-    fields.id = SPAN_NONE;
+    fields.id = span_is_none(p->to) ? SPAN_NONE : p->id;
     fields.stamp_us = wallclock_us(); /* peers drop presence whose stamp they have seen */
     return presence_new(&fields);
 }
@@ -57,20 +103,54 @@ bool occupation_compose(const struct user *u, struct live_session *l)
 {
     const bool had_one = l->composed != NULL;
     presence_unref(l->composed);
-    l->composed = occupation_composed(u, l->shown);
+    l->composed = occupation_composed(u, l->shown, true);
     return had_one || l->composed;
 }
 
 struct presence *occupation_direct(struct user *u, struct live_session *l, struct presence *p)
 {
-    if (!user_has_subscriber(u, im_bare(p->to)))
-        return presence_ref(p);
-    presence_unref(hashmap_remove(&l->overrides, p->to));
-    if (p->body.size <= OCCUPATION_OVERRIDE_SIZE &&
-        hashmap_count(&l->overrides) < LIVE_SESSION_DIRECTED_MAX)
-        (void)hashmap_set(&l->overrides, p->to, presence_new(p));
-    struct presence *composed = occupation_composed(u, p);
+    CLEANUP(strbuf_done) struct strbuf stripped = {0}, repeated = {0};
+    const bool is_subscriber = user_has_subscriber(u, im_bare(p->to));
+    struct presence *former = hashmap_remove(&l->overrides, p->to);
+    struct presence own = *p;
+    if (occupation_strip(u, p->body, former ? former->body : SPAN(""), &stripped))
+        own.body = strbuf_span(&stripped);
+    presence_unref(former);
+    const bool is_kept = (is_subscriber || p->kind == PRESENCE_AVAILABLE) &&
+                         p->body.size <= OCCUPATION_OVERRIDE_SIZE &&
+                         hashmap_count(&l->overrides) < LIVE_SESSION_DIRECTED_MAX;
+    if (is_kept) {
+        stanza_payload_without_join(own.body, &repeated);
+        own.body = strbuf_span(&repeated);
+        own.id = SPAN_NONE;
+        (void)hashmap_set(&l->overrides, p->to, presence_new(&own));
+    }
+    struct presence *composed =
+        is_kept || is_subscriber ? occupation_composed(u, p, is_subscriber) : NULL;
     return composed ? composed : presence_ref(p);
+}
+
+void occupation_end_overrides(struct user *u, struct live_session *l)
+{
+    struct hashmap kept = {0};
+    struct span to;
+    void *p = NULL;
+    for (size_t at = 0; l->shown && hashmap_next(&l->overrides, &at, &to, &p);)
+        if (hashmap_find(&l->directed, to) && !user_has_subscriber(u, im_bare(to)))
+            (void)hashmap_set(&kept, to, presence_ref(p));
+    live_session_forget_overrides(l);
+    l->overrides = kept;
+}
+
+/* The session's own copy of the presence has a `reason` while it must not be repeated. */
+void occupation_note_answer(struct user *u, struct span from, struct span to, bool is_available)
+{
+    for (const struct live_session *l = u->live_sessions; l; l = l->next) {
+        struct presence *sent = hashmap_find(&l->overrides, from);
+        if (sent && span_is(to, l->address) && !im_is_local(u->worker->im, from) &&
+            !user_has_subscriber(u, im_bare(from)))
+            sent->reason = is_available ? NULL : "gone";
+    }
 }
 
 struct presence *occupation_next_override(struct user *u, const struct live_session *l,
@@ -80,11 +160,13 @@ struct presence *occupation_next_override(struct user *u, const struct live_sess
     while (!l->is_hidden && !l->is_suspended &&
            hashmap_next(&l->overrides, position, NULL, &value)) {
         struct presence *p = value;
+        const bool is_subscriber = user_has_subscriber(u, im_bare(p->to));
         /* The broadcast skips only bare JIDs. */
-        if ((p->kind != PRESENCE_AVAILABLE && span_is_none(im_resource(p->to))) ||
-            !user_has_subscriber(u, im_bare(p->to)) || user_hides_from(u, l, p->to, true))
+        if ((p->kind != PRESENCE_AVAILABLE && span_is_none(im_resource(p->to))) || p->reason ||
+            (!is_subscriber && !hashmap_find(&l->directed, p->to)) ||
+            user_hides_from(u, l, p->to, true))
             continue;
-        struct presence *composed = occupation_composed(u, p);
+        struct presence *composed = occupation_composed(u, p, is_subscriber);
         return composed ? composed : presence_ref(p);
     }
     return NULL;

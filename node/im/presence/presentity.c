@@ -9,9 +9,12 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
 #include "node/im/core/user.h"
+#include "node/im/hub/hub_contact.h"
 #include "node/im/hub/hub_link.h"
-#include "node/im/presence/availability.h"
+#include "node/im/presence/lamp_policy.h"
+#include "node/im/presence/occupation.h"
 #include "node/im/presence/temporary_presence.h"
+#include "proto/presence/peer_state.h"
 #include "proto/presence/stanza_payload.h"
 #include "replication/read/read.h"
 
@@ -45,13 +48,15 @@ enum watcher_permission presentity_permission(const struct im *im, struct span p
 
 enum watcher_permission presentity_remote_permission(const struct im *im,
                                                      struct span presentity,
-                                                     struct span subscriber)
+                                                     struct span subscriber, bool is_approved)
 {
     READ_OWNED Store__RosterRow *row = NULL;
     if (!user_is_enabled(im, subscriber) || !im_peer_of(im, presentity))
         return WATCHER_NO_USER;
     if (read_privacy_blocks(im_view(im), subscriber, READ_PRIVACY_PRESENCE_IN, presentity) != 0)
         return WATCHER_BLOCKED;
+    if (is_approved)
+        return WATCHER_ACTIVE;
     /* NOLINTNEXTLINE(readability-suspicious-call-argument): the subscriber's roster */
     if (read_roster_item(im_view(im), subscriber, presentity, &row) < 1)
         return WATCHER_REJECTED;
@@ -61,24 +66,42 @@ enum watcher_permission presentity_remote_permission(const struct im *im,
     return is_pending ? WATCHER_PENDING : WATCHER_REJECTED;
 }
 
+/* It comes from a resource that no session has, so no client sees a peer's answer. */
+static void presentity_probe(struct im_worker *w, struct span subscriber,
+                             struct presence fields)
+{
+    CLEANUP(strbuf_done) struct strbuf from = {0};
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PROBE);
+    strbuf_add(&from, subscriber);
+    strbuf_add(&from, SPAN("/" PRESENTITY_RESOURCE));
+    fields.kind = PRESENCE_PROBE;
+    fields.from = strbuf_span(&from);
+    actor_msg_add_user(n, fields.to);
+    n->presence = presence_new(&fields);
+    actor_msg_send(w, n);
+}
+
 /* A probe without a subscription would be answered with `unsubscribed`, which also denies a
- * pending request. It comes from a resource that no session has, so no client sees a peer's
- * answer. */
+ * pending request. */
 bool presentity_probe_remote(struct im_worker *w, struct span subscriber,
                              struct span presentity)
 {
-    CLEANUP(strbuf_done) struct strbuf from = {0};
     if (!w->is_open || w->is_closing ||
-        presentity_remote_permission(w->im, presentity, subscriber) != WATCHER_ACTIVE)
+        presentity_remote_permission(w->im, presentity, subscriber, false) != WATCHER_ACTIVE)
         return false;
-    strbuf_add(&from, subscriber);
-    strbuf_add(&from, SPAN("/" PRESENTITY_RESOURCE));
-    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PROBE);
-    actor_msg_add_user(n, presentity);
-    n->presence = presence_new(
-        &(struct presence){.kind = PRESENCE_AVAILABLE, .from = strbuf_span(&from)});
-    actor_msg_send(w, n);
+    presentity_probe(w, subscriber, (struct presence){.to = presentity});
     return true;
+}
+
+void presentity_lease_remote(struct im_worker *w, struct span subscriber,
+                             struct span presentity, bool has_lamp)
+{
+    if (w->is_open && !w->is_closing && user_is_enabled(w->im, subscriber))
+        presentity_probe(
+            w, subscriber,
+            (struct presence){.temporary = PRESENCE_TEMPORARY,
+                              .to = presentity,
+                              .id = has_lamp ? SPAN(PRESENTITY_LAMP_ID) : SPAN_NONE});
 }
 
 /* A temporary watcher sends no subscription request, so a pre-approval counts as it is. So does
@@ -165,20 +188,79 @@ static void presentity_send_list(struct im_worker *w, struct span user, struct s
                     watchers);
 }
 
+static bool presentity_is_hub(struct span watcher)
+{
+    return span_is(im_resource(watcher), PRESENTITY_RESOURCE);
+}
+
+/* Answers a peer's hub, and returns its access. watcher: NUL-terminated. A blocked watcher gets
+ * the answer for a user who is offline. */
+static uint32_t presentity_send_state(struct im_worker *w, struct span user,
+                                      struct span watcher, const struct presence_state *state)
+{
+    static const struct presence_state offline;
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+    const struct statedb_view *view = im_view(w->im);
+    const struct span subscriber = im_bare(watcher);
+    const enum watcher_permission permission =
+        presentity_permission(w->im, user, subscriber, false);
+    uint32_t access = 0;
+
+    if (!im_is_local(w->im, user)) /* the user has moved */
+        return 0;
+    if (permission != WATCHER_NO_USER)
+        access = (permission == WATCHER_ACTIVE ? PEER_STATE_CONTACT : 0U) |
+                 (w->settings.has_auto_accept ? PEER_STATE_PRESENCE : 0U) |
+                 (w->settings.has_blf_pickup ? PEER_STATE_PICKUP : 0U) |
+                 (lamp_policy_approves(view, w->settings.blf_watchers, user, subscriber)
+                      ? PEER_STATE_LAMP
+                      : 0U);
+    if (permission == WATCHER_BLOCKED)
+        state = &offline;
+    if (state->dialog_count && lamp_policy_line_blocks(view, user, SPAN_NONE, subscriber))
+        access |= PEER_STATE_LINE_BLOCKED;
+    peer_state_write(state, access, &body);
+    presentity_send(w,
+                    (struct presence){.kind = PRESENCE_UNAVAILABLE,
+                                      .temporary = PRESENCE_TEMPORARY_END,
+                                      .from = user,
+                                      .body = strbuf_span(&body)},
+                    span_of(watcher.ptr, watcher.size + 1));
+    return access;
+}
+
+static struct composition presentity_merge(struct im_worker *w, struct span user,
+                                           bool needs_state);
+
+/* hubs: NUL-terminated full JIDs. Returns the access of the last. */
+static uint32_t presentity_send_states(struct im_worker *w, struct span user, struct span hubs)
+{
+    const struct composition c = presentity_merge(w, user, true);
+    uint32_t access = 0;
+    for (size_t at = 0; at < hubs.size; at += strlen(hubs.ptr + at) + 1)
+        access = presentity_send_state(w, user, span_text(hubs.ptr + at), c.state);
+    presence_state_unref(c.state);
+    presence_state_unref(c.published);
+    return access;
+}
+
 static void presentity_notify_temporary(struct im_worker *w, struct span user)
 {
-    CLEANUP(strbuf_done) struct strbuf all = {0};
+    CLEANUP(strbuf_done) struct strbuf all = {0}, hubs = {0};
     const struct presentity_watchers *watchers = hashmap_find(&w->leases.users, user);
     struct span watcher;
 
     for (int i = 0; watchers && i < 2; i++)
         for (size_t at = 0;
              hashmap_next(i ? &watchers->old : &watchers->fresh, &at, &watcher, NULL);) {
-            strbuf_add(&all, watcher);
-            strbuf_add_byte(&all, '\0');
+            struct strbuf *list = presentity_is_hub(watcher) ? &hubs : &all;
+            strbuf_add(list, watcher);
+            strbuf_add_byte(list, '\0');
         }
     if (all.size)
         presentity_send_list(w, user, strbuf_span(&all));
+    if (hubs.size)
+        (void)presentity_send_states(w, user, strbuf_span(&hubs));
 }
 
 /* Ends the leases that were not renewed, or all. */
@@ -238,7 +320,10 @@ void presentity_take_temporary(struct im_worker *w, struct presence *p)
     if (w->is_closing)
         return;
     if (p->kind != PRESENCE_PROBE) {
-        temporary_presence_receive(w, p);
+        if (presentity_is_hub(p->to))
+            hub_contact_received(w, user, p);
+        else
+            temporary_presence_receive(w, p);
         return;
     }
     struct presentity_watchers *watchers = hashmap_find(&w->leases.users, user);
@@ -247,10 +332,17 @@ void presentity_take_temporary(struct im_worker *w, struct presence *p)
         w->leases.count--;
     if (p->temporary == PRESENCE_TEMPORARY_END)
         return;
-    if (w->settings.has_temporary && w->leases.count < PRESENTITY_LEASES_MAX &&
+    const bool is_hub = presentity_is_hub(p->from);
+    const struct span watcher = span_of(p->from.ptr, p->from.size + 1);
+    if ((is_hub || w->settings.has_temporary) && w->leases.count < PRESENTITY_LEASES_MAX &&
         user_is_enabled(w->im, user))
         presentity_lease(w, user, p->from);
-    presentity_send_list(w, user, span_of(p->from.ptr, p->from.size + 1));
+    if (!is_hub)
+        presentity_send_list(w, user, watcher);
+    else if ((presentity_send_states(w, user, watcher) &
+              (PEER_STATE_LAMP | PEER_STATE_CONTACT)) &&
+             span_is(p->id, PRESENTITY_LAMP_ID))
+        hub_link_lamp_leased(w, user);
 }
 
 void presentity_close(struct im_worker *w)
@@ -319,26 +411,26 @@ struct presence_state *presentity_compose_remote(struct presence *const *resourc
     return c.state;
 }
 
-static void presentity_compose(struct im_worker *w, struct span user)
+/* Without needs_state, the payloads of the sessions are not read. */
+static struct composition presentity_merge(struct im_worker *w, struct span user,
+                                           bool needs_state)
 {
     struct composition_input inputs[COMPOSITION_INPUTS_MAX];
     struct presentity_session sessions[PRESENTITY_SESSIONS_MAX];
     CLEANUP(arena_done) struct arena arena = {0};
-    CLEANUP(strbuf_done) struct strbuf payload = {0};
+    size_t count = publication_inputs(w, user, inputs);
+    count += presentity_read_sessions(user_find(w, user), needs_state ? &arena : NULL, sessions,
+                                      inputs + count);
+    return composition_merge(inputs, count, w->settings.shows_offline_phone);
+}
+
+static void presentity_compose(struct im_worker *w, struct span user)
+{
     struct user *u = user_find(w, user);
     const bool is_wanted = hub_link_wants(w, user);
-    size_t count = publication_inputs(w, user, inputs);
-    count += presentity_read_sessions(u, is_wanted ? &arena : NULL, sessions, inputs + count);
-    const struct composition c =
-        composition_merge(inputs, count, w->settings.shows_offline_phone);
-    if (c.published) {
-        const bool is_occupied =
-            presence_state_summary(c.published->activities) >= PRESENCE_STATE_BUSY;
-        stanza_payload_write_published(c.published, &payload);
-        availability_publish(u ? u : user_made(w, user), strbuf_span(&payload), is_occupied);
-    } else if (u) {
-        availability_publish(u, SPAN_NONE, false);
-    }
+    const struct composition c = presentity_merge(w, user, is_wanted);
+    if (u || c.published)
+        occupation_publish(u ? u : user_made(w, user), &c);
     if (is_wanted)
         hub_link_composed(w, user, &c);
     presence_state_unref(c.state);
@@ -367,11 +459,16 @@ static void presentity_turn_discard(struct message *m)
     strbuf_done(&q->users);
 }
 
+static bool presentity_is_composed(const struct im_worker *w, struct span user)
+{
+    return hashmap_find(&w->publications.users, user) || hub_link_wants(w, user) ||
+           hashmap_find(&w->leases.users, user);
+}
+
 void presentity_changed(struct im_worker *w, struct span user)
 {
     struct presentity_queue *q = &w->presentities;
-    if (w->is_closing || (!hashmap_find(&w->publications.users, user) &&
-                          !hub_link_wants(w, user) && !hashmap_find(&w->leases.users, user)))
+    if (w->is_closing || !presentity_is_composed(w, user))
         return;
     if (q->users.size == 0) {
         q->turn =
@@ -391,6 +488,9 @@ void presentity_all_changed(struct im_worker *w)
     for (size_t position = 0; hashmap_next(&w->publications.users, &position, &user, NULL);)
         if (!user_find(w, user))
             presentity_changed(w, user);
+    for (size_t position = 0; hashmap_next(&w->leases.users, &position, &user, NULL);)
+        if (!user_find(w, user))
+            presentity_changed(w, user);
     temporary_presence_refresh(w, SPAN_NONE);
 }
 
@@ -400,17 +500,17 @@ void presentity_feed_row(struct im_worker *w, const Store__FeedRow *row)
     const bool is_account = row->kind == STORE__FEED_ROW__KIND__USER_CHANGED ||
                             row->kind == STORE__FEED_ROW__KIND__USER_REMOVED;
     /* An active privacy list ends with its session. */
-    const bool is_block = row->kind == STORE__FEED_ROW__KIND__BLOCK ||
-                          ((row->kind == STORE__FEED_ROW__KIND__SESSION_ENDED ||
-                            row->kind == STORE__FEED_ROW__KIND__SESSION_REPLACED) &&
-                           (hub_link_wants(w, user) || hashmap_find(&w->leases.users, user)) &&
-                           read_privacy_is_stored(im_view(w->im), user));
+    const bool is_block =
+        row->kind == STORE__FEED_ROW__KIND__BLOCK ||
+        ((row->kind == STORE__FEED_ROW__KIND__SESSION_ENDED ||
+          row->kind == STORE__FEED_ROW__KIND__SESSION_REPLACED) &&
+         presentity_is_composed(w, user) && read_privacy_is_stored(im_view(w->im), user));
     if (is_account)
         publication_check_user(w, user);
     if (row->kind == STORE__FEED_ROW__KIND__BLOCK)
         temporary_presence_refresh(w, user);
-    if ((is_account || is_block || row->kind == STORE__FEED_ROW__KIND__ROSTER) &&
-        hashmap_find(&w->leases.users, user))
+    if (is_block || ((is_account || row->kind == STORE__FEED_ROW__KIND__ROSTER) &&
+                     hashmap_find(&w->leases.users, user)))
         presentity_changed(w, user);
     if (is_account || is_block) {
         hub_link_reauthorize(w, user, SPAN_NONE);

@@ -6,7 +6,9 @@
  *
  * A temporary watcher (temporary_presence.h) holds a lease, which its probes renew. It gets the
  * list of all available resources after each probe and each change; the list is empty unless
- * presentity_permission() admits it.
+ * presentity_permission() admits it. A peer's hub (hub_contact.h) holds such a lease from the
+ * resource PRESENTITY_RESOURCE, and gets the composed state (peer_state.h) in place of the
+ * list.
  *
  * Every node composes for its own watchers. A user without publications and watchers costs one
  * lookup.
@@ -30,6 +32,8 @@ struct im_worker;
 struct presence;
 
 #define PRESENTITY_RESOURCE "published" /* no session can bind it */
+
+#define PRESENTITY_LAMP_ID "lamp" /* of a hub's probe for a busy lamp */
 
 /* A worker's users to compose at the end of the loop iteration. Zeroed is ready. */
 struct presentity_queue {
@@ -55,14 +59,18 @@ enum watcher_permission presentity_permission(const struct im *im, struct span p
                                               struct span subscriber, bool is_approved);
 
 /* The same for a presentity at a peer cluster or a federated domain, by the subscriber's own
- * roster. Any thread. */
+ * roster, unless its home has approved. Any thread. */
 enum watcher_permission presentity_remote_permission(const struct im *im,
                                                      struct span presentity,
-                                                     struct span subscriber);
+                                                     struct span subscriber, bool is_approved);
 
 /* Probes a remote presentity for a subscriber of this worker, if that is permitted. */
 bool presentity_probe_remote(struct im_worker *w, struct span subscriber,
                              struct span presentity);
+
+/* Takes or renews a hub's lease at the home of a peer's user. */
+void presentity_lease_remote(struct im_worker *w, struct span subscriber,
+                             struct span presentity, bool has_lamp);
 
 /* Composes the available resources of a remote presentity, oldest first. Returns a reference.
  */

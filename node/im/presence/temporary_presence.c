@@ -9,6 +9,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/hub/hub_contact.h"
 #include "node/im/stream/session_output.h"
 
 /* Without an answer for this long, a user is shown as unavailable. */
@@ -233,6 +234,7 @@ void temporary_presence_peer_changed(struct im_worker *w, uint64_t peer, bool is
     struct span id, presentity;
     void *watch = NULL;
 
+    hub_contact_peer_changed(w, peer, is_lost);
     for (size_t position = 0; hashmap_next(&w->temporary.timers, &position, &id, NULL);) {
         struct session *s = hashmap_find(&w->sessions, id);
         for (size_t at = 0; s && hashmap_next(&s->live.watched, &at, &presentity, &watch);) {

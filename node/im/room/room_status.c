@@ -16,13 +16,18 @@
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_input.h"
 #include "node/im/stream/session_output.h"
+#include "proto/presence/stanza_payload.h"
 #include "replication/commit_interest.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_cursor.h"
+#include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
 
-enum { ROOM_STATUS_RETRY_MS = 1000 };
+enum {
+    ROOM_STATUS_RETRY_MS = 1000,
+    ROOM_STATUS_SAVED_MAX = 8 * ROOM_STATUS_SIZE_MAX, /* with the own state, which is escaped */
+};
 
 static struct span room_status_bytes(ProtobufCBinaryData bytes)
 {
@@ -159,7 +164,8 @@ static void room_status_stored(int rc, const Store__Result *result, void *arg)
 
 /* The entry's event causes another refresh, which corrects one that was applied late. */
 static void room_status_store(struct session *s, struct span room,
-                              const Store__RoomOccupantRow *row, struct span body)
+                              const Store__RoomOccupantRow *row, struct span body,
+                              bool is_mirror)
 {
     struct im_worker *w = s->worker;
     Store__RoomEnter enter = STORE__ROOM_ENTER__INIT;
@@ -171,6 +177,10 @@ static void room_status_store(struct session *s, struct span room,
     enter.status_of = &of;
     enter.room = UNCONST(room.ptr);
     enter.body = (ProtobufCBinaryData){body.size, UNCONST(body.ptr)};
+    if (is_mirror) {
+        enter.is_conditional = true;
+        enter.former_body = row->body;
+    }
     im_commit(w, STORE_COMMAND(ROOM_ENTER, room_enter, &enter), room_status_stored, w);
 }
 
@@ -205,7 +215,8 @@ static bool room_status_show(struct session *s, uint64_t n, struct span room,
 
     if (n && occupation_strip(s->user, sent, own, &stripped))
         e.own = stripped.size ? strbuf_span(&stripped) : SPAN("");
-    e.body = e.own.size <= ROOM_STATUS_SIZE_MAX && occupation_apply(s->user, e.own, &composed)
+    e.body = e.own.size <= ROOM_STATUS_SIZE_MAX &&
+                     occupation_apply(s->user, &s->live, room, e.own, &composed)
                  ? strbuf_span(&composed)
                  : e.own;
     if (span_equal(e.own, own) && span_equal(e.body, former ? former->body : own) &&
@@ -221,6 +232,29 @@ static bool room_status_show(struct session *s, uint64_t n, struct span room,
     return room_status_keep(w, session_info_id(s), e);
 }
 
+/* The host of a peer's room has the status, so the client's own state is saved inside it. */
+static void room_status_refresh_mirror(struct session *s, struct span room, uint64_t host)
+{
+    CLEANUP(strbuf_done) struct strbuf restored = {0}, composed = {0};
+    CLEANUP(arena_done) struct arena arena = {0};
+    READ_OWNED Store__RoomOccupantRow *row = NULL;
+    const struct statedb_view *view = im_view(s->worker->im);
+
+    if (read_room_occupant(view, room, session_info_id(s), &row) < 1)
+        return;
+    const struct span shown = room_status_bytes(row->body);
+    struct span body =
+        stanza_payload_restore(shown, &restored) ? strbuf_span(&restored) : shown;
+    if (body.size <= ROOM_STATUS_SIZE_MAX &&
+        occupation_apply(s->user, &s->live, room, body, &composed)) {
+        stanza_payload_save(body, &composed);
+        body = strbuf_span(&composed);
+    }
+    if (!span_equal(body, shown) && shown.size <= ROOM_STATUS_SAVED_MAX &&
+        read_peer_has_features(read_peer(view, host, &arena)))
+        room_status_store(s, room, row, body, true);
+}
+
 static void room_status_refresh_one(struct session *s, const struct occupancy *at)
 {
     READ_OWNED Store__RoomOccupantRow *row = NULL;
@@ -228,6 +262,10 @@ static void room_status_refresh_one(struct session *s, const struct occupancy *a
     struct im_worker *w = s->worker;
     const struct span room = span_text(at->room->name), id = session_info_id(s);
 
+    if (at->room->row && at->room->row->host_peer) {
+        room_status_refresh_mirror(s, room, at->room->row->host_peer);
+        return;
+    }
     if ((!s->user->is_occupied && !room_table_first(&w->statuses, id)) ||
         read_room(im_view(w->im), room, &stored) < 1 || stored->host_peer ||
         read_room_occupant(im_view(w->im), room, id, &row) < 1)
@@ -235,7 +273,7 @@ static void room_status_refresh_one(struct session *s, const struct occupancy *a
     (void)room_status_show(s, 0, room, row, SPAN_NONE);
     const struct room_table_entry *e = room_table_find(&w->statuses, room, row);
     if (e && stored->n_mirrors > 0 && !span_equal(e->body, room_status_bytes(row->body)))
-        room_status_store(s, room, row, e->body);
+        room_status_store(s, room, row, e->body, false);
 }
 
 void room_status_refresh(struct session *s, struct span room)

@@ -10,6 +10,8 @@
  *
  * The queues to peers and other servers are in the log. A room with remote occupants therefore
  * commits both, and when the first one enters, each session stores the status that it shows.
+ * In a peer's room, a session asks the host to replace its status if that is still the one in
+ * the mirror. So a call never undoes a later status, nick change or leave.
  *
  * Threads: the session's worker. */
 #pragma once

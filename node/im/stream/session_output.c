@@ -9,6 +9,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/message/receipt_relay.h"
+#include "node/im/presence/occupation.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/im/session/session_teardown.h"
 #include "replication/read/read.h"
@@ -38,6 +39,8 @@ static void session_output_add(struct session *s, struct outbound_queue_item *it
 void session_output_packet(struct session *s, struct packet *p, enum packet_wrap wrap,
                            bool is_delayed, bool is_row)
 {
+    if (p->kind >= PACKET_AVAILABLE)
+        occupation_note_answer(s->user, p->from, p->to, p->kind == PACKET_AVAILABLE);
     if (is_row && early_delivery_stored(s, p))
         return;
     struct outbound_queue_item *item = outbound_queue_item_new();

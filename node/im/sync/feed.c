@@ -59,6 +59,8 @@ void feed_load_settings(struct im_worker *w)
     if (config->load_settings)
         config->load_settings(&w->settings, config->arg);
     if (w->settings.shows_offline_phone != former.shows_offline_phone ||
+        w->settings.has_blf_pickup != former.has_blf_pickup ||
+        w->settings.blf_watchers != former.blf_watchers ||
         w->settings.has_temporary != former.has_temporary ||
         w->settings.has_auto_accept != former.has_auto_accept)
         presentity_all_changed(w);

@@ -224,8 +224,9 @@ static void gateway_users_observe(struct gateway_users *g)
     struct sip_notifier *notifier = g->context->notifier;
     const struct record *record = NULL;
 
-    im_hub_observe(g->context->hub, &(struct im_hub_observer){gateway_user_changed,
-                                                              gateway_users_nodes_changed, g});
+    im_hub_observe(g->context->hub,
+                   &(struct im_hub_observer){gateway_user_changed, gateway_users_nodes_changed,
+                                             gateway_user_watched, g});
     notifier->lamp_watches = gateway_user_watched;
     notifier->lamp_arg = g;
     for (size_t at = 0; (record = record_table_next(notifier->table, &at));)

@@ -3,55 +3,21 @@
 
 #include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
-#include "cluster/services/telephony/phone/phone_line.h"
-#include "cluster/services/telephony/phone/phone_users.h"
 #include "node/im/core/user.h"
+#include "node/im/presence/lamp_policy.h"
 #include "node/sip/presence/sip_subscription.h"
-#include "proto/auth/address.h"
-#include "proto/sip/sip_address.h"
+#include "proto/presence/peer_state.h"
 #include "replication/read/read.h"
-#include "replication/read/read_privacy.h"
-#include "replication/read/read_team.h"
 #include "replication/replica.h"
-
-enum sip_target_kind sip_lamp_find(struct sip_incoming *request, const struct sip_msg_uri *uri,
-                                   struct span *ret_address, struct span *ret_line)
-{
-    struct span number = SPAN_NONE;
-    const enum sip_target_kind kind =
-        sip_target_find_line(request, uri, false, ret_address, &number);
-    *ret_line = SPAN("");
-    if (kind == SIP_TARGET_INVALID || (kind == SIP_TARGET_USER && number.size == 0) ||
-        !sip_target_is_own_host(request, address_domain_of(*ret_address)) ||
-        sip_address_unescape(uri->user, &request->arena, &number) < 0)
-        return kind;
-    const struct phone_users_number line = phone_users_of_number(
-        request->context->users, request->is_gateway ? request->trunk.ptr : NULL, number,
-        &request->arena);
-    if (line.count == 0)
-        return kind;
-    *ret_address = span_text(line.addresses[0]);
-    *ret_line = span_text(line.number);
-    return SIP_TARGET_USER;
-}
 
 bool sip_lamp_is_approved(const struct sip_context *context, struct span subscriber,
                           struct span presentity)
 {
     const uint32_t policy = context->settings->sip_blf_watchers;
-    CLEANUP(hashmap_done) struct hashmap teams = {0};
-    if (policy == CLUSTER_SETTINGS_BLF_CONTACTS || subscriber.size == 0 ||
-        presentity.size == 0 || !user_is_enabled(context->im, subscriber) ||
-        !user_is_enabled(context->im, presentity))
-        return false;
-    if (policy == CLUSTER_SETTINGS_BLF_EVERYONE)
-        return true;
-    READ_EACH (read_team_of, it, replica_view(context->replica), subscriber, NULL)
-        (void)hashmap_set(&teams, it.team, &teams);
-    READ_EACH (read_team_of, it, replica_view(context->replica), presentity, NULL)
-        if (hashmap_find(&teams, it.team))
-            return true;
-    return false;
+    return policy != CLUSTER_SETTINGS_BLF_CONTACTS && subscriber.size && presentity.size &&
+           user_is_enabled(context->im, subscriber) &&
+           user_is_enabled(context->im, presentity) &&
+           lamp_policy_approves(replica_view(context->replica), policy, presentity, subscriber);
 }
 
 void sip_lamp_authorize(const struct sip_context *context, struct watcher *watcher)
@@ -68,34 +34,22 @@ void sip_lamp_authorize(const struct sip_context *context, struct watcher *watch
     watcher_start(context->hub, watcher, strbuf_span(&presentity));
 }
 
-/* Whether the presentity, or a user who shares its line of this number, blocks the watcher. */
-static bool lamp_is_blocked(const struct statedb_view *view, const struct watcher *watcher,
-                            struct span number)
-{
-    CLEANUP(arena_done) struct arena arena = {0};
-    const struct span user = watcher_presentity(watcher);
-    const struct phone_line_list lines = phone_line_by_user(view, user, &arena);
-    for (size_t i = 0; i < lines.count; i++) {
-        const Admin__Line *line = lines.at[i];
-        for (size_t k = 0; span_is(number, line->number) && k < line->n_users; k++)
-            if (read_privacy_blocks(view, span_text(line->users[k]), READ_PRIVACY_PRESENCE_OUT,
-                                    watcher->subscriber) == 1)
-                return true;
-    }
-    return read_privacy_blocks(view, user, READ_PRIVACY_PRESENCE_OUT, watcher->subscriber) == 1;
-}
-
 struct dialog_info_view sip_lamp_view(const struct sip_context *context,
                                       const struct watcher *watcher, struct span line)
 {
     const struct presence_state *state = watcher_state(watcher);
-    const bool is_blocked = state->dialog_count > 0 && line.size > 0 &&
-                            watcher->subscriber.size > 0 &&
-                            lamp_is_blocked(replica_view(context->replica), watcher, line);
+    const uint32_t access = watcher_access(watcher);
+    const bool is_blocked =
+        state->dialog_count > 0 && line.size > 0 && watcher->subscriber.size > 0 &&
+        (access
+             ? access & PEER_STATE_LINE_BLOCKED
+             : lamp_policy_line_blocks(replica_view(context->replica),
+                                       watcher_presentity(watcher), line, watcher->subscriber));
     return (struct dialog_info_view){.dialogs = state->dialogs,
                                      .count = is_blocked ? 0 : state->dialog_count,
                                      .line = line,
-                                     .has_details = context->settings->sip_has_blf_pickup};
+                                     .has_details = context->settings->sip_has_blf_pickup &&
+                                                    (!access || (access & PEER_STATE_PICKUP))};
 }
 
 struct lamp_report {

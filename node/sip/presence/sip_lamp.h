@@ -3,17 +3,12 @@
  *
  * A lamp names a user, or a number and so only the calls of that line. sip.blf_watchers lets
  * users watch each other without a roster entry; block lists still apply. sip.blf_pickup adds
- * what a phone needs to pick up a call. */
+ * what a phone needs to pick up a call. For a peer's user, the home's settings decide. */
 #pragma once
 
 #include "node/im/hub/watcher.h"
-#include "node/sip/core/sip_target.h"
+#include "node/sip/core/sip_incoming.h"
 #include "proto/sip/body/dialog_info.h"
-
-/* Like sip_target_find(), but the URI may also be a number; of a shared line it gives the first
- * user. ret_line: that number, else empty. */
-enum sip_target_kind sip_lamp_find(struct sip_incoming *request, const struct sip_msg_uri *uri,
-                                   struct span *ret_address, struct span *ret_line);
 
 /* Whether the policy admits the subscriber without a roster entry. */
 bool sip_lamp_is_approved(const struct sip_context *context, struct span subscriber,

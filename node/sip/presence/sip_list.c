@@ -5,9 +5,9 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "node/sip/core/sip_target.h"
 #include "node/sip/presence/sip_lamp.h"
 #include "node/sip/presence/sip_notify.h"
+#include "node/sip/presence/sip_presentity.h"
 #include "proto/sip/body/resource_lists.h"
 #include "proto/sip/body/rlmi.h"
 #include "proto/sip/sip_address.h"
@@ -59,6 +59,7 @@ static void list_add_member(struct sip_subscription *s, struct span uri, struct 
     member->watcher = (struct watcher){.subscriber = s->watcher.subscriber,
                                        .changed = list_member_changed,
                                        .is_resumed = is_resumed,
+                                       .is_lamp = s->package->is_lamp,
                                        .permission = WATCHER_NO_USER};
     member->watcher.is_approved =
         s->package->is_lamp &&
@@ -152,7 +153,6 @@ int sip_list_read(struct sip_incoming *request, struct span *ret_members)
 {
     CLEANUP(strbuf_done) struct strbuf members = {0};
     struct resource_lists lists;
-    const bool is_lamp = span_is(request->message->event, "dialog");
     const int rc = resource_lists_parse(request->context->xml, request->message->body,
                                         &request->arena, &lists);
     if (rc < 0) {
@@ -161,15 +161,12 @@ int sip_list_read(struct sip_incoming *request, struct span *ret_members)
     }
     for (size_t i = 0; i < lists.count; i++) {
         struct sip_msg_uri uri;
-        struct span address, line = SPAN("");
-        if (sip_msg_uri_parse(lists.entries[i].uri, &request->arena, &uri) < 0 ||
-            (is_lamp ? sip_lamp_find(request, &uri, &address, &line) != SIP_TARGET_USER
-                     : sip_target_find(request, &uri, &address) != SIP_TARGET_USER &&
-                           !watcher_is_remote(request->context->hub, address)))
-            address = SPAN("");
+        struct sip_presentity found = {.address = SPAN(""), .line = SPAN("")};
+        if (sip_msg_uri_parse(lists.entries[i].uri, &request->arena, &uri) >= 0)
+            found = sip_presentity_find(request, &uri);
         list_add_uri(&members, lists.entries[i].uri);
-        strbuf_printf(&members, " %.*s%s%.*s\n", SPAN_ARG(address), line.size ? " " : "",
-                      SPAN_ARG(line));
+        strbuf_printf(&members, " %.*s%s%.*s\n", SPAN_ARG(found.address),
+                      found.line.size ? " " : "", SPAN_ARG(found.line));
     }
     if (members.size > LIST_MEMBERS_SIZE_MAX) {
         sip_incoming_reply_status(request, 413, "The list is too large");

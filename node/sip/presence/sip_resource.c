@@ -3,8 +3,8 @@
 
 #include "cluster/services/config/cluster_settings.h"
 #include "node/sip/core/sip_target.h"
-#include "node/sip/presence/sip_lamp.h"
 #include "node/sip/presence/sip_list.h"
+#include "node/sip/presence/sip_presentity.h"
 #include "proto/sip/body/dialog_info.h"
 #include "proto/sip/body/pidf.h"
 #include "proto/sip/body/watcherinfo.h"
@@ -44,19 +44,23 @@ static bool resource_find(struct sip_incoming *request, struct sip_dialog *dialo
         dialog->presentity = own;
         return true;
     }
-    const enum sip_target_kind kind =
-        is_lamp ? sip_lamp_find(request, uri, &dialog->presentity, &dialog->members)
-                : sip_target_find(request, uri, &dialog->presentity);
-    if (kind != SIP_TARGET_USER && (is_presence || is_lamp) &&
-        resource_is_own_roster(request)) {
+    const struct sip_presentity found = sip_presentity_find(request, uri);
+    dialog->presentity = found.address;
+    dialog->members = found.line;
+    if (!found.is_local && (is_presence || is_lamp) && resource_is_own_roster(request)) {
         dialog->package = is_lamp ? SIP_DIALOG_LAMP_ROSTER : SIP_DIALOG_ROSTER;
         dialog->presentity = own;
         return true;
     }
-    if (kind != SIP_TARGET_USER &&
-        !(is_presence && own.size &&
-          watcher_is_remote(request->context->hub, dialog->presentity)))
-        return resource_refuse(request, 404, "No such user");
+    if (!found.is_local &&
+        (found.address.size == 0 || own.size == 0 || !(is_presence || is_lamp)))
+        return resource_refuse(request, 404,
+                               found.home.peer
+                                   ? directory_home_text(&found.home, &request->arena)
+                                   : "No such user");
+    /* A lamp would show an idle line. Presence shows the user as offline. */
+    if (is_lamp && found.home.peer && !found.home.is_reachable)
+        return resource_refuse(request, 503, directory_home_text(&found.home, &request->arena));
     if (is_presence || is_lamp) {
         dialog->package = is_presence ? SIP_DIALOG_PRESENCE : SIP_DIALOG_LINE;
         return true;

@@ -86,8 +86,9 @@ struct sip_subscription *sip_subscription_new(struct sip_notifier *notifier, str
                                   .changed = subscription_watched,
                                   .is_resumed = is_resumed,
                                   .wants_roster = s->package->wants_roster};
+    s->watcher.is_lamp = s->package->is_lamp && !s->package->is_list;
     s->watcher.is_approved =
-        s->package->is_lamp && !s->package->is_list &&
+        s->watcher.is_lamp &&
         sip_lamp_is_approved(notifier->context, dialog->subscriber, dialog->presentity);
     sip_subscription_set_load(s, 1);
     if (dialog->presentity.size > 0)

@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "node/im/hub/hub_publish.h"
+#include "node/im/presence/presentity.h"
 #include "node/sip/presence/sip_lamp.h"
 #include "node/sip/presence/sip_package.h"
 #include "node/sip/registrar/sip_bindings.h"
@@ -55,6 +56,9 @@ static bool listing_is_active(const struct sip_context *context,
         read_privacy_blocks(view, dialog->presentity, READ_PRIVACY_PRESENCE_OUT,
                             dialog->subscriber) != 0)
         return true;
+    if (watcher_is_remote(context->hub, dialog->presentity))
+        return presentity_remote_permission(context->im, dialog->presentity, dialog->subscriber,
+                                            false) != WATCHER_PENDING;
     if (read_roster_item(view, dialog->presentity, dialog->subscriber, &row) < 1)
         return false;
     return row->is_from;

@@ -437,6 +437,10 @@ static void occupant_store_status(struct apply *a, const Store__RoomEnter *c)
     Store__RoomOccupantRow *row = NULL;
     struct apply_room_row room;
 
+    if (session && session->epoch == of->epoch && c->is_conditional) {
+        apply_room_mirror_status(a, session, c);
+        return;
+    }
     if (session && session->epoch == of->epoch &&
         apply_room_row_find(a, span_text(c->room), &room) && !room.row->host_peer)
         row = apply_room_row_occupant(a, room.name, of->session_id);

@@ -68,6 +68,24 @@ static void room_host_enter(struct apply *a, const Peering__RoomRequest *request
     apply_occupant_enter(a, &enter);
 }
 
+static void room_host_replace_status(struct apply *a, const Peering__RoomRequest *request)
+{
+    const struct span name = span_text(request->room);
+    Store__RoomOccupantRow *row = apply_room_row_occupant(a, name, request->session_id);
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+    struct apply_room_row room;
+
+    if (!row || !apply_room_row_find(a, name, &room))
+        return;
+    const struct span body = span_of(row->body.data, row->body.len);
+    if (!span_equal(body, span_of(request->former_body.data, request->former_body.len)) ||
+        span_equal(body, span_of(request->body.data, request->body.len)))
+        return;
+    event.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
+    row->body = request->body;
+    apply_occupant_change(a, &room, row, row->affiliation, row->role, &event);
+}
+
 static void room_host_send(struct apply *a, const Peering__RoomRequest *request,
                            const Store__PeerLimits *limits, enum refusal refusal)
 {
@@ -159,6 +177,8 @@ void apply_room_host_request(struct apply *a, const Peering__RoomRequest *reques
         room_host_send(a, request, limits, refusal);
     else if (refusal)
         apply_refuse(a, refusal);
+    else if (request->is_conditional)
+        room_host_replace_status(a, request);
     else if (request->kind != PEERING__ROOM_REQUEST__KIND__ENTER)
         apply_occupant_leave(a, &leave);
     else if ((request->is_joining || !known) && room_host_is_queue_full(a))

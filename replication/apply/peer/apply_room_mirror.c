@@ -16,6 +16,7 @@
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/level.h"
+#include "replication/read/read_peer.h"
 #include "replication/read/read_peer_room.h"
 
 enum { MIRROR_EXPIRY_STEP = 4096 }; /* entries */
@@ -146,6 +147,20 @@ bool apply_room_mirror_enter(struct apply *a, const Store__RoomEnter *c)
     else if (is_entry)
         apply_room_entry_asked(a, host, &request, apply_outbox_queue(a, host)->last);
     return true;
+}
+
+void apply_room_mirror_status(struct apply *a, const Store__SessionRow *session,
+                              const Store__RoomEnter *c)
+{
+    const uint64_t host = mirror_host(a, span_text(c->room));
+    Peering__RoomRequest request =
+        mirror_request(a, PEERING__ROOM_REQUEST__KIND__ENTER, span_text(c->room), session);
+
+    request.body = c->body;
+    request.is_conditional = true;
+    request.former_body = c->former_body;
+    if (host && read_peer_has_features(apply_outbox_peer(a, host)))
+        (void)apply_outbox_add(a, host, &request);
 }
 
 /* A request to leave for a session that may have ended. */

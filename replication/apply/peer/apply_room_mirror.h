@@ -9,6 +9,10 @@
 
 #include "replication/apply/apply.h"
 
+/* Asks the host for the conditional change of a session's status. */
+void apply_room_mirror_status(struct apply *a, const Store__SessionRow *session,
+                              const Store__RoomEnter *c);
+
 /* Each returns false if the room is not a peer's; otherwise the request is queued or refused.
  */
 bool apply_room_mirror_enter(struct apply *a, const Store__RoomEnter *c);

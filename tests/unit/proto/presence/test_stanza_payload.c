@@ -80,8 +80,8 @@ static void a_call_replaces_only_show_and_status(void **state)
     };
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         CLEANUP(strbuf_done) struct strbuf out = {0};
-        const bool is_changed =
-            stanza_payload_compose(span_text(rows[i].own), span_text(rows[i].state), &out);
+        const bool is_changed = stanza_payload_compose(span_text(rows[i].own),
+                                                       span_text(rows[i].state), false, &out);
         if (is_changed != (rows[i].composed != NULL) ||
             !span_is(strbuf_span(&out), is_changed ? rows[i].composed : ""))
             fail_msg("%s: %s", rows[i].name, strbuf_span(&out).ptr);
