@@ -11,6 +11,7 @@ import secrets
 import shutil
 import sys
 import tempfile
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
@@ -18,13 +19,14 @@ from cases import case, expect
 from kamailio import Kamailio
 from server import DOMAIN, Server
 from sip import Agent, Message, pidf, uri
-from sip_site import add_gateway, sip_users
+from sip_site import add_gateway, setting, sip_users
 
 # The header Phone stands in for the location table.
 PBX = """
 alias="{domain}"
 modparam("pua", "db_url", "text://{tables}")
 modparam("pua", "outbound_proxy", "sip:{node}:5060")
+modparam("pua", "update_period", 6)
 modparam("pua_dialoginfo", "include_tags", 1)
 request_route {{
     if (!mf_process_maxfwd_header("10")) {{ sl_send_reply("483", "Too Many Hops"); exit; }}
@@ -159,6 +161,17 @@ def answered_call():
     call.send("BYE")
     alice.shows()
     bob.shows()
+
+
+@case
+def a_call_outlasts_a_short_lifetime():
+    alice, bob = phones(2)
+    with setting(node(), "sip.call_expires_max", "10s"):
+        call = answered(alice, bob)
+        time.sleep(22)  # two lifetimes must pass
+        Phone(bob.agent.user).shows("confirmed")
+        call.send("BYE")
+        bob.shows()
 
 
 @case

@@ -14,13 +14,13 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import epas
 import pws
-import requests
 import tokens
 import zeep
 from cases import case, expect, wait_for
 from lxml import etree
 from provisioning import add_app_user, ctl_json, findings
 from pws import LIMIT_S, Endpoint, Session, contact_list
+from pws_soap import Soap
 from server import DOMAIN, PASSWORD, Cluster
 from sip_site import metric
 from wire import CLIENT, signed_in
@@ -416,40 +416,6 @@ def curl(node, key, method, path, body=""):
         capture_output=True,
         text=True,
     ).stdout
-
-
-class Soap:
-    """A strict zeep client, made from the node's WSDL."""
-
-    def __init__(self, node, port, url=None):
-        transport = zeep.Transport(session=tokens.trust(requests.Session(), node))
-        self.service = zeep.Client(
-            (url or pws.base_url(node)) + "/soap?wsdl",
-            transport=transport,
-            port_name=port,
-            settings=zeep.Settings(strict=True),
-        ).service
-
-    def __call__(self, key, operation, **arguments):
-        return self.service[operation](_soapheaders={"session-key": key}, **arguments)
-
-    def login(self, name, **secret):
-        return self.service.login(username=name, **secret)["session-key"]
-
-    def fetcher(self, key):
-        return lambda number: {
-            c.contactURI: c.presenceStatus
-            for c in getattr(
-                self(
-                    key,
-                    "getSubscribedPresence",
-                    subscriptionID=number,
-                    presenceType="BASIC_PRESENCE",
-                ).basicPresenceList,
-                "contact",
-                [],
-            )
-        }
 
 
 @case

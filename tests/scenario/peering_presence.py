@@ -15,6 +15,7 @@ import pws
 from cases import case, expect, wait_for
 from occupations import CALL, Occupations, online, set_invisible
 from peers import peer, subscribe, wait_drained, wait_state
+from phone_peer import PhonePeer
 from remote_watchers import shows, web_user
 from server import DOMAIN, Server
 from sip import DIALOG, Agent, call
@@ -64,6 +65,24 @@ def lamps_follow_the_policy_of_the_home():
                 pbx.publish(call(grace, "confirmed"), etag, headers=DIALOG)
                 lamps[1].until(shows(">confirmed<", "caller@pstn"))
         lamps[1].until(lambda notify: notify.state == "pending")
+
+
+@case
+def a_lamp_makes_the_home_follow_a_logged_out_user():
+    east, west, erin, grace, _ = colleagues()
+    with (
+        PhonePeer() as pbx,
+        Agent(east, erin) as phone,
+        setting(west, "sip.blf_watchers", "everyone"),
+    ):
+        west.ctl("acl", "add", pbx.address)
+        where = ("--address", pbx.address, "--transport=udp", "--mirror-dnd=false")
+        west.ctl("gateway", "add", "lamps", *where, "--event=dialog")
+        wait_for("a probe", lambda: "Up" in west.ctl("gateway", "list").stdout)
+        lamp = phone.subscribe(grace, "dialog")
+        pbx.notify(pbx.wait("SUBSCRIBE", grace), call(grace, "confirmed"), DIALOG)
+        lamp.until(shows(">confirmed<"))
+        west.ctl("gateway", "remove", "lamps", "--yes")
 
 
 @case
