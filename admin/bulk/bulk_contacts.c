@@ -7,6 +7,7 @@
 #include "base/util/hashmap.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_user.h"
 #include "proto/auth/address.h"
 #include "replication/raft/command.h"
@@ -84,10 +85,12 @@ static char *contacts_resolve(struct job_run *run, const char *id, const char *d
     struct arena *arena = &run->scratch;
     struct address address;
     const char *local = id[0] ? directory_user_fold_id(span_text(id), arena) : "";
-    *ret_is_user =
-        !domain[0] && directory_user_find(run->view, span_text(id), arena, &user) == 1;
-    if (*ret_is_user)
-        return user->address;
+    struct directory_home home = {0};
+    if (!domain[0])
+        (void)directory_home_find(run->view, span_text(id), arena, &home);
+    *ret_is_user = home.user != NULL;
+    if (home.address)
+        return home.user ? home.user->address : UNCONST(home.address);
     if (!local || (!domain[0] && !strchr(id, '@')))
         return NULL;
     strbuf_printf(&text, "%s%s%s", domain[0] ? local : id, id[0] && domain[0] ? "@" : "",
@@ -99,6 +102,17 @@ static char *contacts_resolve(struct job_run *run, const char *id, const char *d
         (id[0] && directory_user_find(run->view, span_text(id), arena, &user) == 1 &&
          span_equal(address_domain_of(span_text(user->address)), address.domain));
     return *ret_is_user ? user->address : arena_text(arena, address_bare(&address));
+}
+
+static void contacts_report_missing(struct job_run *run, struct job_item line, const char *name)
+{
+    struct directory_home home;
+    if (directory_home_find(run->view, span_text(name), &run->scratch, &home) ==
+        DIRECTORY_HOME_PEER)
+        job_run_report(run, line, "error", "%s: %s", name,
+                       directory_home_text(&home, &run->scratch));
+    else
+        job_run_report(run, line, "error", "there is no user %s", name);
 }
 
 static struct contacts_item *contacts_load(struct job_run *run, struct contacts_step *step,
@@ -358,7 +372,7 @@ static void contacts_row(struct job_run *run, const Admin__JobChunk *chunk,
     if (contacts_has_left(run, user) || contacts_has_left(run, contact))
         job_run_report(run, line, "skip", READ_ADDRESS_OTHER_HOLDER);
     else if (!is_user)
-        job_run_report(run, line, "error", "there is no user %s", user ? user : line.subject);
+        contacts_report_missing(run, line, user ? user : line.subject);
     else if (!contact)
         job_run_report(run, line, "error", "the contact \"%s\" is not a user or an IM address",
                        id);

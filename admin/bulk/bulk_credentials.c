@@ -3,7 +3,7 @@
 
 #include "admin/bulk/bulk_rows.h"
 #include "base/util/cleanup.h"
-#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/jobs/job_api.h"
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/object_rules.h"
@@ -25,8 +25,7 @@ static void sip_password_row(struct job_run *run, const Admin__JobChunk *chunk,
     struct object_error error;
 
     (void)arg;
-    if (directory_user_resolve(run->view, span_text(name), &run->scratch, &former, &error) !=
-        1) {
+    if (directory_home_local(run->view, span_text(name), &run->scratch, &former, &error) != 1) {
         job_run_report(run, item, "error", "%s", error.text);
     } else if (!digests[0] || strcmp(former->sip_digests, digests) == 0) {
         const bool was_updated = run->is_repeat && job_run_wrote(run, former->version);
@@ -57,8 +56,8 @@ static bool sip_password_stage(struct object_edit *edit, const Admin__BulkRowsRe
         row->cells[bulk_rows_column(request->columns, request->n_columns, "name")];
     Admin__EndUser *former = NULL;
 
-    if (!is_new && directory_user_resolve(edit->view, span_text(name), edit->arena, &former,
-                                          &edit->error) != 1)
+    if (!is_new && directory_home_local(edit->view, span_text(name), edit->arena, &former,
+                                        &edit->error) != 1)
         return false;
     edit->former = former;
     edit->object = former ? object_value_clone(former, edit->arena)

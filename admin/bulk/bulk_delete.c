@@ -2,11 +2,10 @@
 #include "admin/bulk/bulk_delete.h"
 
 #include "admin/bulk/bulk_rows.h"
-#include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_grant.h"
-#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
@@ -19,8 +18,8 @@ static void delete_row(struct job_run *run, const Admin__JobChunk *chunk,
     struct object_error error;
     (void)chunk;
     (void)arg;
-    if (directory_user_resolve(run->view, span_text(item.subject), &run->scratch, &user,
-                               &error) != 1) {
+    if (directory_home_local(run->view, span_text(item.subject), &run->scratch, &user,
+                             &error) != 1) {
         if (run->is_repeat && !run->job->dry_run && error.status == RPC_STATUS_NOT_FOUND)
             run->job->deleted++;
         else
@@ -35,8 +34,7 @@ static void delete_row(struct job_run *run, const Admin__JobChunk *chunk,
         run->job->deleted++;
         return;
     }
-    if (run->services->node->kind == NODE_CONFIG_TELEPHONY)
-        directory_grant_stage_departure(run->view, &run->batch, user);
+    directory_grant_stage_removal(run->services, &run->batch, user);
     Store__UserRemove body = directory_user_rpc_removal(run->view, user->address, false);
     job_run_send(run, item, STORE_COMMAND(USER_REMOVE, user_remove, &body));
     job_run_set_cursor(run, user->address);

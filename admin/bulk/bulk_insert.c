@@ -13,8 +13,8 @@
 #include "cluster/services/core/password_hash.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_address.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_password.h"
-#include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "cluster/services/jobs/job_api.h"
 #include "cluster/services/object/object_rpc.h"
@@ -186,8 +186,8 @@ static void insert_update_row(struct job_run *run, const Admin__JobChunk *chunk,
                                .password = insert_password(row, &run->scratch)};
     Admin__EndUser *former = NULL;
     (void)arg;
-    if (directory_user_resolve(run->view, span_text(item.subject), &run->scratch, &former,
-                               &edit.error) != 1) {
+    if (directory_home_local(run->view, span_text(item.subject), &run->scratch, &former,
+                             &edit.error) != 1) {
         job_run_report(run, item, "error", "%s", edit.error.text);
         return;
     }

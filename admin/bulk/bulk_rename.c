@@ -7,6 +7,7 @@
 #include "base/util/err.h"
 #include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/jobs/job_api.h"
 #include "cluster/services/object/object_rpc.h"
 #include "proto/auth/address.h"
@@ -30,8 +31,7 @@ static Admin__EndUser *renaming_done(struct job_run *run, const char *name, cons
     struct read_address_periods own;
     struct object_error error;
 
-    if (directory_user_resolve(run->view, span_text(address), &run->scratch, &user, &error) !=
-        1)
+    if (directory_home_local(run->view, span_text(address), &run->scratch, &user, &error) != 1)
         return NULL;
     const char *whole = directory_user_fold_address(span_text(name), &run->scratch);
     const char *local = directory_user_fold_id(span_text(name), &run->scratch);
@@ -59,7 +59,7 @@ static void renaming_row(struct job_run *run, const Admin__JobChunk *chunk,
         return;
     }
     const bool is_found =
-        directory_user_resolve(run->view, span_text(name), &run->scratch, &former, &error) == 1;
+        directory_home_local(run->view, span_text(name), &run->scratch, &former, &error) == 1;
     const Admin__EndUser *done = renaming_done(run, name, address);
     const char *folded = directory_user_fold_address(span_text(address), &run->scratch);
     if (is_found && folded && strcmp(folded, former->address) == 0)

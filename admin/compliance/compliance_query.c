@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/object/object_rpc.h"
 #include "proto/auth/address.h"
@@ -133,11 +134,12 @@ static bool query_add_people(struct compliance_query *q, char **names, size_t co
                              struct compliance_people *all, struct object_error *ret_error)
 {
     for (size_t i = 0; i < count; i++) {
-        Admin__EndUser *user = NULL;
-        if (directory_user_resolve(q->view, span_text(names[i]), &q->arena, &user, ret_error) ==
-            1) {
-            q->addresses[q->address_count++] = user->address;
-            if (!query_was_read(query_add_holder(q, user->address, all), ret_error))
+        struct directory_home home;
+        if (directory_home_resolve(q->view, span_text(names[i]), &q->arena, &home, ret_error) >
+            0) {
+            const char *address = home.user ? home.user->address : home.address;
+            q->addresses[q->address_count++] = address;
+            if (!query_was_read(query_add_holder(q, address, all), ret_error))
                 return false;
         } else if (ret_error->status != RPC_STATUS_NOT_FOUND ||
                    !query_add_address(q, names[i], all, ret_error)) {

@@ -8,7 +8,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
-#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/calendar.rpc.h"
@@ -138,8 +138,8 @@ static void calendar_admin_ask_user(struct rpc_call *call,
 
     if (!services_context_has_directory(call))
         return;
-    if (directory_user_resolve(replica_view(services->replica), span_text(name), &call->arena,
-                               &user, &error) != 1)
+    if (directory_home_local(replica_view(services->replica), span_text(name), &call->arena,
+                             &user, &error) != 1)
         object_rpc_fail(call, &error);
     else if (!user->calendar_presence)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,

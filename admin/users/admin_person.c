@@ -96,6 +96,7 @@ static void person_release(struct rpc_call *call)
         admin_logins_merge(call, p->history, &q->telephony.logins, PERSON_EVENTS_MAX);
     const struct login_verdict_facts facts = {
         .directory = q->directory,
+        .elsewhere = directory_account_elsewhere(call, p->entry->address),
         .has_sso = OBJECT_READ(services_context_view(call), kinds_sso_settings,
                                SPAN(OBJECT_SINGLETON_NAME), &call->arena, &sso) == 1 &&
                    sso->provider[0],

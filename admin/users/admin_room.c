@@ -364,7 +364,7 @@ static void admin_room_create(struct rpc_call *call, const Admin__CreateRoomRequ
     change.room = admin_room_address(call, request->room);
     if (!change.room)
         return;
-    owner.address = UNCONST(directory_account_existing(call, request->owner));
+    owner.address = UNCONST(directory_account_colleague(call, request->owner));
     if (!owner.address)
         return;
     const int rc = read_room_defaults(services_context_view(call), &call->arena, &config);
@@ -465,7 +465,7 @@ static void admin_room_affiliate(struct rpc_call *call, const Admin__AffiliateRe
     change.room = admin_room_address(call, request->room);
     if (!change.room)
         return;
-    step.address = UNCONST(directory_account_existing(call, request->user));
+    step.address = UNCONST(directory_account_colleague(call, request->user));
     if (!step.address)
         return;
     step.affiliation = (Store__RoomAffiliation)affiliation;

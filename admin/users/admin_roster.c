@@ -8,7 +8,6 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
-#include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
 /* ---- Link ----------------------------------------------------------------------------- */
@@ -74,11 +73,8 @@ static void admin_roster_link(struct rpc_call *call, const Admin__LinkRosterRequ
     const char *user = directory_account_existing(call, request->user);
     if (!user)
         return;
-    const char *contact = directory_account_jid(call, request->contact);
-    const bool is_remote =
-        contact &&
-        read_peer_home(replica_view(services_context_of(call)->replica), span_text(contact));
-    if (!contact || (!is_remote && !directory_account_existing(call, request->contact)))
+    const char *contact = directory_account_colleague(call, request->contact);
+    if (!contact)
         return;
     if (span_is(span_text(user), contact)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "name two users",
@@ -90,7 +86,7 @@ static void admin_roster_link(struct rpc_call *call, const Admin__LinkRosterRequ
     struct roster_link *link = arena_zeroed(&call->arena, sizeof(*link));
     link->user = user;
     link->contact = contact;
-    link->is_remote = is_remote;
+    link->is_remote = directory_account_elsewhere(call, contact)[0] != '\0';
     link->items_max = settings.roster_max;
     call->user = link;
     roster_link_next(call);

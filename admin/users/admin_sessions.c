@@ -197,6 +197,8 @@ static void sessions_answer(struct rpc_call *call, const struct session_ask *sel
         object_value_new(&admin__list_sessions_response__descriptor, &call->arena);
     bool has_others = false;
 
+    if (ask->user)
+        page->warning = directory_account_warning(call, ask->user);
     page->sessions = arena_zeroed(&call->arena, (ask->row_count + 1) * sizeof(void *));
     for (size_t i = 0; i < ask->row_count; i++) {
         Admin__Session *session = session_describe(call, &ask->rows[i]);
@@ -293,6 +295,7 @@ static void session_end_next(struct rpc_call *call)
     if (ending->next == ending->left_count) {
         Admin__EndSessionsResponse answer = ADMIN__END_SESSIONS_RESPONSE__INIT;
         answer.ended = ending->ended;
+        answer.warning = directory_account_warning(call, ending->user);
         rpc_call_finish(call, &answer.base);
         return;
     }

@@ -165,8 +165,12 @@ Admin__LoginStatus *login_verdict_of(const Admin__PersonDetails *p,
     const enum login_reason blocker = login_reason_of_entry(p->entry);
     struct verdict v = {.person = p, .facts = facts};
 
-    if (blocker != LOGIN_REASON_IM_DISABLED || !facts.is_telephony)
+    if (facts.elsewhere && facts.elsewhere[0]) {
+        v.state = login_reason_row(blocker ? blocker : LOGIN_REASON_NOT_HOME)->code;
+        strbuf_printf(&v.text, "Cannot log in here: %s.", facts.elsewhere);
+    } else if (blocker != LOGIN_REASON_IM_DISABLED || !facts.is_telephony) {
         verdict_block(&v, blocker);
+    }
     verdict_check_throttles(&v);
     if (!v.state)
         verdict_find_way(&v);

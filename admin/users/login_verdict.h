@@ -8,6 +8,7 @@
 
 struct login_verdict_facts {
     enum ldap_auth_result directory; /* its answer just now; NOT_CONFIGURED: it was not asked */
+    const char *elsewhere; /* directory_home_text() of a peer's user; else "" or NULL */
     bool has_sso;
     bool has_learned_clusters; /* telephony clusters that cannot be asked */
     bool is_telephony;         /* this cluster; its users need no IM */

@@ -84,6 +84,21 @@ static bool bearer_is_for_uds(struct auth_check *check)
            telephony_token_is_offered(view, SPAN_NONE);
 }
 
+/* Whom the login is for: the name that came with the token, or else a genuine token's user. */
+static struct span bearer_claimed_name(const struct auth_check *check)
+{
+    const struct jwt_claims *claims = &check->token.claims;
+    if (check->request.name.size > 0)
+        return check->request.name;
+    if (check->has_account)
+        return span_text(check->token.account.name);
+    if (check->token.cause != LOGIN_REASON_UNKNOWN_SUBJECT)
+        return SPAN("");
+    if (claims->directory_uri[0])
+        return span_text(claims->directory_uri);
+    return span_text(claims->user_id[0] ? claims->user_id : claims->subject);
+}
+
 static void bearer_spent(bool is_first, void *arg)
 {
     auth_service_finish(arg, is_first ? AUTH_ACCEPTED : AUTH_REFUSED,
@@ -106,7 +121,11 @@ static void bearer_verify(struct wheel_timer *timer, void *arg)
         return;
     if (verdict == AUTH_REFUSED && bearer_is_for_uds(check)) {
         auth_uds_begin(check);
-    } else if (verdict == AUTH_ACCEPTED && !bearer_matches_name(check)) {
+        return;
+    }
+    if (auth_service_refer_home(check, bearer_claimed_name(check)))
+        return;
+    if (verdict == AUTH_ACCEPTED && !bearer_matches_name(check)) {
         auth_service_finish(check, AUTH_REFUSED, LOGIN_REASON_TOKEN_INVALID,
                             "The token belongs to another user");
     } else if (verdict == AUTH_ACCEPTED && is_one_time) {

@@ -186,7 +186,10 @@ void auth_password_begin_with(struct auth_check *check,
     struct loop *loop = check->service->loop;
     uint64_t delay_ms = 0;
     check->timer.expired = verify;
-    if (auth_password_find_account(check) < 0)
+    const int rc = auth_password_find_account(check);
+    if (rc >= 0 && auth_service_refer_home(check, check->request.name))
+        return;
+    if (rc < 0)
         auth_service_finish(check, AUTH_UNAVAILABLE, LOGIN_REASON_UNAVAILABLE,
                             "The store cannot be read");
     else if (check->request.peer && password_throttle(check, &delay_ms) < 0)

@@ -9,6 +9,7 @@
 #include "node/auth/auth_state.h"
 #include "node/auth/single_use.h"
 #include "proto/http/http_params.h"
+#include "replication/replica.h"
 
 enum { AUTH_CACHE_ENTRIES_MAX = 10000, AUTH_NAME_MAX = 2048 };
 
@@ -144,12 +145,36 @@ void auth_service_finish(struct auth_check *check, enum auth_verdict verdict,
         reason = account->blocker ? account->blocker : LOGIN_REASON_DISABLED;
     check->result.event =
         auth_check_event(check, reason, is_token ? check->result.reason : NULL);
+    if (check->home.peer) {
+        check->result.home = &check->home;
+        check->result.event.account = check->home.address;
+    }
     /* A request without credentials only asks for the challenge. */
     if (reason ? check->request.secret.size || check->request.name.size
                : !check->request.defers_success)
         login_event_report(&check->result.event);
     check->is_pinned = true;
     loop_later(check->service->loop, &check->answer);
+}
+
+bool auth_service_refer_home(struct auth_check *check, struct span name)
+{
+    const struct auth_account *account = &check->token.account;
+    const struct statedb_view *view = replica_view(check->service->shared->replica);
+    const enum auth_method method = check->request.method;
+    /* An account without IM may use UDS and OAuth, if its credentials can be checked here. */
+    const bool is_usable =
+        !check->request.needs_im &&
+        (method != AUTH_PASSWORD || account->uses_ldap || account->verifier_kinds);
+
+    if (method == AUTH_APPLICATION || method == AUTH_CLIENT || check->request.is_console_code ||
+        (check->has_account && (account->is_im_enabled || is_usable)) ||
+        directory_home_find(view, name, &check->arena, &check->home) != DIRECTORY_HOME_PEER)
+        return false;
+    auth_service_finish(check, check->home.is_reachable ? AUTH_REFUSED : AUTH_UNAVAILABLE,
+                        LOGIN_REASON_NOT_HOME,
+                        directory_home_text(&check->home, &check->arena));
+    return true;
 }
 
 static struct auth_check *auth_check_new(struct auth_service *s,

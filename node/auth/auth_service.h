@@ -26,6 +26,7 @@ struct auth_check;
 struct auth_keyring;
 struct auth_service;
 struct credentials;
+struct directory_home;
 struct jwt_claims;
 struct ldap_auth;
 struct loop;
@@ -71,13 +72,17 @@ enum auth_verdict {
 
 struct auth_result { /* borrowed for the callback */
     enum auth_verdict verdict;
-    const char *reason; /* a constant sentence that may be shown to the client; never NULL */
+    const char
+        *reason; /* may be shown to the client; never NULL, and constant without `home` */
     /* If accepted: the end user's bare IM address, or the application user's name. */
     const char *user;
     uint64_t credentials_index;         /* of an end user; changes with the password */
     const struct auth_account *account; /* if accepted (auth_account.h) */
     const struct jwt_claims *claims;    /* of an accepted token, else NULL */
-    struct login_event event;           /* with the reason that the client must not learn */
+    /* Set if the user must log in at a peer. The verdict is then AUTH_REFUSED, or
+     * AUTH_UNAVAILABLE while that peer is unreachable. */
+    const struct directory_home *home;
+    struct login_event event; /* with the reason that the client must not learn */
 };
 
 typedef void (*auth_service_done_fn)(const struct auth_result *result, void *arg);

@@ -5,6 +5,7 @@
 #include "base/event/mailbox.h"
 #include "base/event/wheel.h"
 #include "base/util/hashmap.h"
+#include "cluster/services/directory/directory_home.h"
 #include "node/auth/auth_token.h"
 #include "proto/auth/plain_cache.h"
 
@@ -45,6 +46,7 @@ struct auth_check {
     struct wheel_timer timer;
     struct auth_token token; /* token.account is the account of a password check too */
     bool has_account;
+    struct directory_home home;
     struct span key;      /* of the account, for the throttle and the caches */
     uint64_t cache_index; /* auth_password_cache_index() when the check began */
     struct ldap_auth_request *bind;
@@ -74,3 +76,7 @@ void auth_uds_begin(struct auth_check *check);
 /* Finds the account and applies the throttle; then calls verify, unless the check has ended. */
 void auth_password_begin_with(struct auth_check *check,
                               void (*verify)(struct wheel_timer *timer, void *check));
+
+/* After the account was looked up: finishes the check if the name is that of a peer's user who
+ * cannot log in here. It costs nothing for a local user. */
+bool auth_service_refer_home(struct auth_check *check, struct span name);

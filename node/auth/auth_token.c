@@ -169,6 +169,7 @@ static int token_check_grant(const struct token_check *check)
         .issued_ms = claims->issued_ms ? claims->issued_ms : claims->issued_s * 1000,
         .ids = {claims->id, claims->parent_id, claims->origin_id},
         .client = claims->client_id,
+        .issuer = claims->source_cluster,
         .is_local_client = token_is_local_oauth(check)};
     if (grant.issued_ms < claims->login_ms)
         grant.issued_ms = claims->login_ms;
@@ -212,20 +213,26 @@ static bool token_skip_earlier_holders(const struct token_check *check)
     return true;
 }
 
-/* Adds the revocations of the LDAP entry, which outlast its accounts. Returns like
+/* Adds the revocations of the LDAP entry, which outlast its accounts, and those of leavers
+ * for a token that finds its account by name. Returns like
  * token_check_grant(). */
 static int token_check_holder(const struct token_check *check)
 {
     const struct jwt_claims *claims = &check->token->claims;
-    const char *ldap_id = check->token->account.directory.ldap_id;
+    const struct auth_account *account = &check->token->account;
+    const char *ldap_id = account->directory.ldap_id;
     const uint64_t login_ms = claims->login_ms;
     int state = token_check_grant(check);
     if (state == GRANT_REVOKED && token_skip_earlier_holders(check))
         state = token_check_grant(check);
-    if (state != GRANT_VALID || !check->is_foreign || !ldap_id[0])
+    if (state != GRANT_VALID || !check->is_foreign)
         return state;
-    const int rc =
-        grant_revocation_applies_to_entry(check->view, ldap_id, claims->client_id, login_ms);
+    int rc = ldap_id[0] ? grant_revocation_applies_to_entry(check->view, ldap_id,
+                                                            claims->client_id, login_ms)
+                        : 0;
+    if (rc == 0 && (!ldap_id[0] || strcmp(claims->ldap_id, ldap_id) != 0))
+        rc = grant_revocation_applies_to_names(check->view, account->directory.user_id,
+                                               account->directory_uri, login_ms);
     return rc == 1 ? GRANT_REVOKED : rc < 0 ? rc : GRANT_VALID;
 }
 

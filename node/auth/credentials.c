@@ -11,6 +11,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "node/auth/auth_penalty.h"
@@ -154,10 +155,11 @@ static void credentials_resolve(struct span name, struct span domain, struct str
     const char *default_domain = directory_domain_default(view, &arena);
     const bool is_default = default_domain && span_is(domain, default_domain);
     const struct span names[] = {name, has_domain ? short_name : strbuf_span(&long_name)};
+    struct directory_home home;
     for (size_t i = 0; i < (is_default ? 1U : 2U); i++)
-        if (directory_user_find(view, names[i], &arena, &user) == 1 &&
-            (is_default || span_equal(address_domain_of(span_text(user->address)), domain))) {
-            strbuf_add_text(out, user->address);
+        if (directory_home_find(view, names[i], &arena, &home) > 0 &&
+            (is_default || span_equal(address_domain_of(span_text(home.address)), domain))) {
+            strbuf_add_text(out, home.address);
             return;
         }
     address = is_default ? directory_user_fold_address(short_name, &arena) : NULL;
@@ -216,14 +218,17 @@ static void check_authenticated(const struct auth_result *result, void *arg)
     };
     struct credentials_check *check = arg;
     struct sasl_exchange *x = check->exchange;
-    const enum sasl_exchange_verdict verdict = verdicts[result->verdict];
+    /* For a peer's user, the exchange ends at once, and the caller names the home. */
+    const enum sasl_exchange_verdict verdict =
+        verdicts[result->home ? AUTH_UNAVAILABLE : result->verdict];
+    const char *reason = result->home ? "This is not the user's home cluster" : result->reason;
     const enum sasl_exchange_action next =
         check->need == SASL_EXCHANGE_NEED_BEARER
             ? sasl_exchange_bearer(x, check->request_id, verdict, span_text(result->user),
-                                   result->reason)
+                                   reason)
             : sasl_exchange_verdict(x, check->request_id, verdict);
     if (next == SASL_EXCHANGE_FAILURE && !x->why && result->verdict >= AUTH_DISABLED)
-        x->why = result->reason;
+        x->why = reason;
     struct credentials_context *context = check->context;
     check->auth = NULL;
     context->refusal = result->event.reason ? &result->event : NULL;

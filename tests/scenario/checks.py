@@ -201,6 +201,19 @@ def a_login_names_the_step_that_fails():
     says(login(*direct, password=""), USAGE, "no password")
 
 
+@case
+def a_login_fails_if_a_server_in_dns_does_not_know_the_user():
+    n1, t1, _ = site()
+    t1.add_users("carol")
+    zone = [f"{node.name}.{DOMAIN}. 60 IN A {node.address}" for node in (n1, t1)]
+    zone += [f"_cisco-uds._tcp.{DOMAIN}. 60 IN SRV 10 10 8443 {name}.{DOMAIN}."
+             for name in ("n1", "t1")]
+    with Dnsmasq(zone) as dns:
+        done = login(*usual()[:2], "--dns-server", dns.server, "--domain", DOMAIN, user="carol")
+    t1.ctl("user", "remove", "carol", "--yes")
+    says(done, REFUSED, "step home cluster", f"asks n1.{DOMAIN}", "remotecluster add")
+
+
 def newest_backup(node):
     text = web_session(node).get(f"https://{node.address}:{ADMIN_PORT}/metrics", timeout=60).text
     return next(float(line.split()[1]) for line in text.splitlines()

@@ -58,6 +58,8 @@ static int oauth_run_revoke(struct cli_command *command)
     CLEANUP(cli_command_release)
     Admin__RevokeOauthTokensResponse *answer =
         CLI_CALL(command, OauthService_RevokeTokens, &request, &exit_code);
+    if (answer && answer->warning[0])
+        cli_output_error(NULL, "warning: %s", answer->warning);
     if (answer && !cli_command_print(command, answer))
         (void)printf("tokens of %s revoked\n", answer->user);
     return exit_code;

@@ -51,6 +51,10 @@ struct walk {
     const char *user, *password, *token; /* token NULL: the password is used */
     const char *authorization;           /* the header line for UDS */
     struct walk_servers uds, im, xmpp;
+    struct dns_lookup_services records; /* of the first servers in uds */
+    size_t asked_count;                 /* of uds */
+    const char *uninformed;             /* a server of DNS that does not know the user */
+    bool is_redirected;
     const char *home, *user_url, *soap_server, *session_key, *xmpp_server;
     const char *address; /* the IM address; may be empty */
     struct client_xmpp login;
@@ -233,13 +237,12 @@ static const char *walk_domain(const struct cli_command *command)
 static bool walk_discover(struct walk *w)
 {
     const char *domain = walk_domain(w->command);
-    struct dns_lookup_services found = {0};
-    const int rc =
-        domain ? dns_lookup_service(w->conn.dns_servers, UDS_SRV_CHECK_SERVICE, domain, &found)
-               : 0;
+    const int rc = domain ? dns_lookup_service(w->conn.dns_servers, UDS_SRV_CHECK_SERVICE,
+                                               domain, &w->records)
+                          : 0;
 
-    for (size_t i = 0; i < found.count; i++) {
-        const struct dns_lookup_srv *r = &found.records[i];
+    for (size_t i = 0; i < w->records.count; i++) {
+        const struct dns_lookup_srv *r = &w->records.records[i];
         walk_add_server(&w->uds, walk_text(w, "%s:%u", r->target, r->port));
         (void)walk_report(w, "ok",
                           walk_text(w, UDS_SRV_CHECK_SERVICE ".%s -> %s port %u", domain,
@@ -264,6 +267,7 @@ static enum walk_outcome walk_ask_home(struct walk *w, const char *server)
         walk_text(w, "/cucm-uds/clusterUser?%s=%s", strchr(w->user, '@') ? "email" : "username",
                   walk_encode(w, http_params_encode, w->user));
     const enum walk_outcome outcome = walk_request(w, walk_url(w, server, path), "", NULL);
+    const bool is_from_dns = w->asked_count++ < w->records.count;
     struct url_place place;
 
     if (outcome != WALK_DONE)
@@ -273,8 +277,12 @@ static enum walk_outcome walk_ask_home(struct walk *w, const char *server)
         !url_place_parse(xml_node_attr(result, "uri"), 0, &place)) {
         (void)walk_report(w, "warning", walk_text(w, "%s does not know %s", server, w->user));
         w->conn.error[0] = '\0';
+        if (is_from_dns)
+            w->uninformed = server;
         return WALK_SILENT;
     }
+    if (w->home)
+        return WALK_DONE;
     w->user_url = arena_text(&w->arena, xml_node_attr(result, "uri"));
     w->home = arena_text(&w->arena, place.authority);
     (void)walk_report(
@@ -283,9 +291,24 @@ static enum walk_outcome walk_ask_home(struct walk *w, const char *server)
     return WALK_DONE;
 }
 
+/* A client takes any server of the best priority that answers, and believes its "not found". */
 static bool walk_find_home(struct walk *w)
 {
-    return walk_try(w, &w->uds, walk_ask_home, NULL);
+    const struct dns_lookup_srv *records = w->records.records;
+    if (!walk_try(w, &w->uds, walk_ask_home, NULL))
+        return false;
+    if (w->asked_count > w->records.count)
+        return true;
+    for (size_t i = w->asked_count; i < MIN(w->records.count, w->uds.count) &&
+                                    records[i].priority == records[i - 1].priority;
+         i++)
+        (void)walk_ask_home(w, w->uds.hosts[i]);
+    return !w->uninformed ||
+           walk_report(w, "failed",
+                       walk_text(w,
+                                 "a client that asks %s finds no home; join the clusters by "
+                                 "ILS, or run presencectl remotecluster add there",
+                                 w->uninformed));
 }
 
 static char *walk_random(struct walk *w)
@@ -401,6 +424,26 @@ static const char *walk_property(struct walk *w, const char *name)
     return walk_content(w, walk_search(w->xml, "property", name));
 }
 
+/* Follows the first redirect in a login's failure: its servers replace those after this one. */
+static bool walk_follow(struct walk *w, const char *server)
+{
+    const struct xml_node *failure = walk_find(w->xml, "failure");
+    if (!failure || w->is_redirected || xml_node_attr(failure, "server.primary").size == 0)
+        return false;
+    w->is_redirected = true;
+    w->conn.error[0] = '\0';
+    while (w->im.hosts[w->im.count - 1] != server)
+        w->im.count--;
+    walk_add_server(&w->im, arena_text(&w->arena, xml_node_attr(failure, "server.primary")));
+    const struct span backup = xml_node_attr(failure, "server.backup");
+    if (backup.size > 0)
+        walk_add_server(&w->im, arena_text(&w->arena, backup));
+    return walk_report(
+        w, "warning",
+        walk_text(w, "%s redirects, because %s; the service profile should name its nodes",
+                  server, walk_content(w, walk_find(failure, "reason"))));
+}
+
 static enum walk_outcome walk_soap_at(struct walk *w, const char *server)
 {
     w->session_key = NULL;
@@ -415,6 +458,8 @@ static enum walk_outcome walk_soap_at(struct walk *w, const char *server)
     if (outcome != WALK_DONE)
         return outcome;
     const struct xml_node *key = walk_find(walk_find(w->xml, "success"), "session-key");
+    if (!key && walk_follow(w, server))
+        return WALK_SILENT;
     if (!key) {
         (void)client_conn_fail(&w->conn, "the login is refused: %s",
                                walk_content(w, walk_find(w->xml, "reason")));

@@ -11,6 +11,8 @@
 static void session_add_rows(struct cli_table *table, const void *page)
 {
     const Admin__ListSessionsResponse *answer = page;
+    if (answer->warning[0])
+        cli_output_error(NULL, "warning: %s", answer->warning);
     for (size_t i = 0; i < answer->n_sessions; i++) {
         const Admin__Session *session = answer->sessions[i];
         char buffers[3][CLI_OUTPUT_CELL];
@@ -70,6 +72,8 @@ static int cli_session_end(struct cli_command *command)
     CLEANUP(cli_command_release)
     Admin__EndSessionsResponse *answer =
         CLI_CALL(command, SessionService_End, &request, &exit_code);
+    if (answer && answer->warning[0])
+        cli_output_error(NULL, "warning: %s", answer->warning);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("%llu sessions ended\n", (unsigned long long)answer->ended);

@@ -38,6 +38,8 @@ static int user_change(struct cli_command *command, const struct rpc_signature *
     Admin__User *user = CLI_CALL_AS(Admin__User, command, method,
                                     is_new ? &create.base : &set.base, &exit_code);
     explicit_bzero(password, sizeof(password));
+    if (user && user->warning[0])
+        cli_output_error(NULL, "warning: %s", user->warning);
     if (!user || cli_command_print(command, user))
         return exit_code;
     (void)printf(is_new ? "user %s added\n" : "password of %s changed\n", user->user);

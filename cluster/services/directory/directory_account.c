@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/directory/directory_account.h"
 
+#include "base/util/cleanup.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_name.h"
-#include "cluster/services/directory/directory_user.h"
 #include "cluster/services/object/object_rpc.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
@@ -74,15 +75,15 @@ const char *directory_account_new(const struct statedb_view *view, struct arena 
 
 const char *directory_account_jid(struct rpc_call *call, const char *text)
 {
-    Admin__EndUser *entry = NULL;
+    struct directory_home home;
     struct object_error error;
     const char *user = NULL;
 
     if (!services_context_has_directory(call))
         return NULL;
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    if (directory_user_resolve(view, span_text(text), &call->arena, &entry, &error) == 1)
-        user = entry->address;
+    if (directory_home_resolve(view, span_text(text), &call->arena, &home, &error) > 0)
+        user = home.user ? home.user->address : home.address;
     else if (error.status == RPC_STATUS_NOT_FOUND)
         user = account_spelled(view, &call->arena, text, &error);
     if (user)
@@ -104,6 +105,45 @@ char **directory_account_jids(struct rpc_call *call, char *const *texts, size_t 
     return users;
 }
 
+char *directory_account_elsewhere(struct rpc_call *call, const char *address)
+{
+    struct directory_home home;
+    const int place = directory_home_of_address(services_context_view(call), span_text(address),
+                                                &call->arena, &home);
+    return UNCONST(place == DIRECTORY_HOME_PEER ? directory_home_text(&home, &call->arena)
+                                                : "");
+}
+
+char *directory_account_warning(struct rpc_call *call, const char *address)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const char *home = directory_account_elsewhere(call, address);
+
+    if (home[0])
+        strbuf_printf(&text, "%s; run the command there", home);
+    return arena_text(&call->arena, strbuf_span(&text));
+}
+
+void directory_account_fail_missing(struct rpc_call *call, const char *address,
+                                    const char *hint)
+{
+    const char *home = directory_account_elsewhere(call, address);
+
+    if (home[0])
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "run the command there", "%s: %s", address,
+                      home);
+    else
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, hint, "there is no user %s", address);
+}
+
+const char *directory_account_colleague(struct rpc_call *call, const char *text)
+{
+    const char *address = directory_account_jid(call, text);
+    return !address || directory_account_elsewhere(call, address)[0]
+               ? address
+               : directory_account_existing(call, text);
+}
+
 const char *directory_account_existing(struct rpc_call *call, const char *text)
 {
     const char *name = directory_account_jid(call, text);
@@ -114,7 +154,9 @@ const char *directory_account_existing(struct rpc_call *call, const char *text)
         read_user(replica_view(services_context_of(call)->replica), span_text(name), &row);
     if (found == 1)
         return name;
-    rpc_call_fail(call, found < 0 ? rpc_status_of_err(found) : RPC_STATUS_NOT_FOUND,
-                  "presencectl user list", "there is no user %s", name);
+    if (found < 0)
+        rpc_call_fail(call, rpc_status_of_err(found), NULL, "the store cannot be read");
+    else
+        directory_account_fail_missing(call, name, "presencectl user list");
     return NULL;
 }

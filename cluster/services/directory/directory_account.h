@@ -12,7 +12,7 @@ struct statedb_view;
 /* Copies the cluster's domain into the call's arena. NULL before `cluster init`. */
 const char *directory_account_domain(struct rpc_call *call);
 
-/* The address of the user whom a name means (directory_user_resolve()), or else the address
+/* The address of the user whom a name means (directory_home_resolve()), or else the address
  * that it spells, in the call's arena. Notes it for the audit record. On error, fails the call
  * and returns NULL. */
 const char *directory_account_jid(struct rpc_call *call, const char *text);
@@ -20,8 +20,20 @@ const char *directory_account_jid(struct rpc_call *call, const char *text);
 /* The same for several users, in order. */
 char **directory_account_jids(struct rpc_call *call, char *const *texts, size_t count);
 
-/* Like directory_account_jid(), but also fails the call if the user does not exist. */
+/* Like directory_account_jid(), but also fails the call if the user has no account here. */
 const char *directory_account_existing(struct rpc_call *call, const char *text);
+
+/* The same, but a peer's user is accepted too. */
+const char *directory_account_colleague(struct rpc_call *call, const char *text);
+
+/* For the address of a peer's user: directory_home_text(), and the warning of a command that
+ * has acted only in this cluster. Otherwise "". */
+char *directory_account_elsewhere(struct rpc_call *call, const char *address);
+char *directory_account_warning(struct rpc_call *call, const char *address);
+
+/* Fails the call with NOT_FOUND. The error names the home of a peer's user, or has the hint. */
+void directory_account_fail_missing(struct rpc_call *call, const char *address,
+                                    const char *hint);
 
 /* The address for an account that is to be created as NAME or NAME@DOMAIN; one with that
  * address may exist already. NULL if the text is invalid, or is another name of some user. */

@@ -3,10 +3,14 @@
 
 #include "base/sys/entropy.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
 #include "cluster/services/core/password_hash.h"
+#include "cluster/services/core/services_context.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "replication/read/read.h"
+#include "replication/read/read_peer.h"
+#include "replication/replica.h"
 
 /* Random verifiers, which match no password. The account keeps its iteration count, so that
  * SCRAM does not reveal the change. */
@@ -43,14 +47,38 @@ void directory_grant_prepare(struct object_edit *edit)
         edit->password = grant_void_password(edit, former->address);
 }
 
-void directory_grant_stage_departure(const struct statedb_view *view,
-                                     struct object_batch *batch, const Admin__EndUser *user)
+/* For a user who gives up a name: revokes the OAuth tokens that this cluster has issued, also
+ * at the clusters that sync keys from it. */
+static void grant_stage_departure(const struct statedb_view *view, struct object_batch *batch,
+                                  const Admin__EndUser *user)
 {
     struct cluster_settings settings;
 
     cluster_settings_get(&settings, view);
     if (settings.oauth_enabled && !user->disabled)
         grant_revocation_stage_tokens(batch, user, "");
+}
+
+void directory_grant_stage_removal(const struct services_context *services,
+                                   struct object_batch *batch, const Admin__EndUser *user)
+{
+    const struct statedb_view *view = replica_view(services->replica);
+
+    if (services->node->kind == NODE_CONFIG_TELEPHONY)
+        grant_stage_departure(view, batch, user);
+    else if (object_store_version(view, &kinds_telephony_cluster) != 0 &&
+             !read_peer_home(view, span_text(user->address)))
+        grant_revocation_stage_leaver(batch, user);
+}
+
+void directory_grant_stage_password(const struct statedb_view *view, struct object_batch *batch,
+                                    const Admin__EndUser *user)
+{
+    struct cluster_settings settings;
+
+    cluster_settings_get(&settings, view);
+    if (settings.oauth_enabled && object_store_is_writable(view))
+        grant_revocation_stage_export(batch, user, "");
 }
 
 void directory_grant_stage(struct object_edit *edit)
@@ -65,9 +93,12 @@ void directory_grant_stage(struct object_edit *edit)
     } else if (is_renamed && object_store_version(edit->view, &kinds_telephony_cluster) != 0) {
         grant_revocation_stage_user(edit->batch, GRANT_TOKEN, user->address, "");
         grant_revocation_stage_entry(edit->batch, user->ldap_id, "");
+        grant_revocation_stage_leaver(edit->batch, former);
+    } else if (edit->password) {
+        directory_grant_stage_password(edit->view, edit->batch, former);
     }
     if (is_renamed && !former->ldap_id[0]) /* its tokens know the user only by name */
-        directory_grant_stage_departure(edit->view, edit->batch, former);
+        grant_stage_departure(edit->view, edit->batch, former);
     if (!is_renamed && former->sip_digests[0] &&
         strcmp(former->sip_digests, user->sip_digests) != 0)
         grant_revocation_stage_user(edit->batch, GRANT_SIP, user->address, "");

@@ -3,7 +3,8 @@
  * index ends. Tokens of telephony clusters carry no such index.
  *
  *     disabled                      tokens, also at the clusters that sync keys from this one
- *     a new address                 tokens of telephony clusters
+ *     a new password                tokens at those clusters
+ *     a new address, or removal     tokens of telephony clusters, also for a namesake
  *     the SIP password changes      SIP bindings, dialogs and publications
  *     taken over by an LDAP sync    both passwords, and so everything obtained with them
  *
@@ -13,13 +14,16 @@
 #include "cluster/services/object/object_edit.h"
 #include "presenced/admin/v1/directory.pb-c.h"
 
+struct services_context;
+
 /* For the stage hook of users, before the SIP password is staged. May set edit->password. */
 void directory_grant_prepare(struct object_edit *edit);
 
-/* For a user who gives up a name: revokes the OAuth tokens that this cluster has issued, also
- * at the clusters that sync keys from it. */
-void directory_grant_stage_departure(const struct statedb_view *view,
-                                     struct object_batch *batch, const Admin__EndUser *user);
+/* For a removal, and for a password that is replaced without the stage hook. */
+void directory_grant_stage_removal(const struct services_context *services,
+                                   struct object_batch *batch, const Admin__EndUser *user);
+void directory_grant_stage_password(const struct statedb_view *view, struct object_batch *batch,
+                                    const Admin__EndUser *user);
 
 /* Adds the revocations after the user's own operation. */
 void directory_grant_stage(struct object_edit *edit);

@@ -139,6 +139,20 @@ int directory_home_resolve(const struct statedb_view *view, struct span name,
     return home_decide(&s, found, name);
 }
 
+int directory_home_local(const struct statedb_view *view, struct span name, struct arena *arena,
+                         Admin__EndUser **ret_user, struct object_error *ret_error)
+{
+    struct directory_home home;
+    const int rc = directory_home_resolve(view, name, arena, &home, ret_error);
+
+    if (home.user)
+        *ret_user = home.user;
+    else if (home.peer)
+        (void)object_value_fail(ret_error, RPC_STATUS_NOT_FOUND, "run the command there",
+                                "%.200s: %s", home.address, directory_home_text(&home, arena));
+    return rc < 0 ? rc : home.user != NULL;
+}
+
 struct span directory_home_digits(struct span text, struct arena *arena)
 {
     char *digits = arena_zeroed(arena, text.size + 1);

@@ -44,6 +44,11 @@ int directory_home_resolve(const struct statedb_view *view, struct span name,
                            struct arena *arena, struct directory_home *ret_home,
                            struct object_error *ret_error);
 
+/* For commands that need a local account. Returns like directory_user_resolve(), and its error
+ * names the home of a peer's user. */
+int directory_home_local(const struct statedb_view *view, struct span name, struct arena *arena,
+                         Admin__EndUser **ret_user, struct object_error *ret_error);
+
 /* The only user of any peer who has this telephone or directory number. Local numbers depend on
  * the gateway, so ask phone_users_of_number() first. */
 int directory_home_of_number(const struct statedb_view *view, struct span number,

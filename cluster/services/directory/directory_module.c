@@ -4,9 +4,9 @@
 #include "cluster/services/directory/directory_appuser.h"
 #include "cluster/services/directory/directory_change.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_name.h"
 #include "cluster/services/directory/directory_search_rpc.h"
-#include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "cluster/services/object/object_edit.h"
 
@@ -15,7 +15,7 @@ static int directory_read_user(const struct statedb_view *view, struct span name
 {
     Admin__EndUser *user = NULL;
     struct object_error unused;
-    const int rc = directory_user_resolve(view, name, arena, &user, &unused);
+    const int rc = directory_home_local(view, name, arena, &user, &unused);
     memcpy(ret_object, &user, sizeof(void *));
     return rc;
 }
@@ -24,7 +24,7 @@ static void directory_explain_user(const struct statedb_view *view, struct span 
                                    struct arena *arena, struct object_error *ret_error)
 {
     Admin__EndUser *user = NULL;
-    (void)directory_user_resolve(view, name, arena, &user, ret_error);
+    (void)directory_home_local(view, name, arena, &user, ret_error);
 }
 
 static void directory_remove_user(struct rpc_call *call, const void *object)

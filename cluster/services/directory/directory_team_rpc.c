@@ -143,8 +143,10 @@ static bool team_may_lose_users(struct rpc_call *call, const char *name)
 static void team_changed(struct rpc_call *call, const Store__Result *result)
 {
     if (result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND) {
+        const char *home = directory_account_elsewhere(call, result->reason);
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl user list",
-                      "there is no user %s; nothing was changed", result->reason);
+                      "%s%s%s%s; nothing was changed", home[0] ? "" : "there is no user ",
+                      result->reason, home[0] ? ": " : "", home);
     } else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl user show USER",
                       "a user is already in the maximum number of teams; nothing was changed");

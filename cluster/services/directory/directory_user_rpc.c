@@ -6,7 +6,6 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/services/config/cluster_settings.h"
-#include "cluster/services/config/node_config.h"
 #include "cluster/services/core/password_hash.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
@@ -78,8 +77,10 @@ Admin__User *directory_user_rpc_read(struct rpc_call *call, const char *name)
     READ_OWNED Store__UserRow *row = NULL;
     const int found = read_user(view, span_text(name), &row);
     if (found != 1) {
-        rpc_call_fail(call, found < 0 ? rpc_status_of_err(found) : RPC_STATUS_NOT_FOUND,
-                      "presencectl user list", "there is no user %s", name);
+        if (found < 0)
+            rpc_call_fail(call, rpc_status_of_err(found), NULL, "the store cannot be read");
+        else
+            directory_account_fail_missing(call, name, "presencectl user list");
         return NULL;
     }
     Admin__User *user = user_make(call, span_text(name), row, directory_login_policy(view));
@@ -181,6 +182,7 @@ static const char *user_to_create(struct rpc_call *call, const char *text)
 struct user_change {
     Store__UserPut__Mode mode;
     const char *name;
+    const Admin__EndUser *entry; /* whose password is replaced, or NULL */
     struct password_hash password;
     bool was_admin;
 };
@@ -256,6 +258,8 @@ static void user_answer(struct rpc_call *call, const struct user_change *change)
     if (!user)
         return;
     user->warning = user_last_admin_warning(call, user->user, change->was_admin);
+    if (!user->warning[0])
+        user->warning = directory_account_warning(call, user->user);
     rpc_call_finish(call, &user->base);
 }
 
@@ -269,8 +273,7 @@ static void user_changed(struct rpc_call *call, const Store__Result *result)
                       change->name);
         return;
     case STORE__RESULT__OUTCOME__NOT_FOUND:
-        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl user add", "there is no user %s",
-                      change->name);
+        directory_account_fail_missing(call, change->name, "presencectl user add");
         return;
     case STORE__RESULT__OUTCOME__REFUSED:
         if (refusal_of(result) == REFUSAL_TEAM_ROLE)
@@ -288,6 +291,25 @@ static void user_changed(struct rpc_call *call, const Store__Result *result)
     default:
         user_answer(call, change);
     }
+}
+
+static void user_password_announced(struct rpc_call *call, const Store__Result *result)
+{
+    (void)result;
+    user_answer(call, call->user);
+}
+
+static void user_password_stored(struct rpc_call *call, const Store__Result *result)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    const struct user_change *change = call->user;
+
+    if (result->outcome == STORE__RESULT__OUTCOME__DONE && change->entry)
+        directory_grant_stage_password(services_context_view(call), &batch, change->entry);
+    if (batch.count > 0)
+        services_propose(call, object_batch_command(&batch), user_password_announced);
+    else
+        user_changed(call, result);
 }
 
 static void user_derived(int rc, void *arg)
@@ -308,7 +330,7 @@ static void user_derived(int rc, void *arg)
     const Store__Command *command = STORE_COMMAND(
         USER_PUT, user_put,
         directory_user_rpc_row(&call->arena, change->mode, change->name, &change->password));
-    services_propose(call, command, user_changed);
+    services_propose(call, command, user_password_stored);
 }
 
 static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
@@ -336,6 +358,7 @@ static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
     }
     struct user_change *change = arena_zeroed(&call->arena, sizeof(*change));
     change->mode = mode;
+    change->entry = entry;
     change->name = name;
     /* Borrowed from the request, which lives as long as the call. */
     change->password.password = span_text(password);
@@ -487,15 +510,14 @@ static void user_removed(struct rpc_call *call, const Store__Result *result)
         return;
     }
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
-        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl user list",
-                      "there is no user %s", removal->name);
+        directory_account_fail_missing(call, removal->name, "presencectl user list");
         return;
     }
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     directory_address_update_objects(replica_view(services_context_of(call)->replica), &batch,
                                      removal->name, NULL);
-    if (removal->entry && services_context_of(call)->node->kind == NODE_CONFIG_TELEPHONY)
-        directory_grant_stage_departure(services_context_view(call), &batch, removal->entry);
+    if (removal->entry)
+        directory_grant_stage_removal(services_context_of(call), &batch, removal->entry);
     if (batch.count > 0)
         services_propose(call, object_batch_command(&batch), user_removal_finish);
     else

@@ -45,6 +45,7 @@ struct grant {
     uint64_t issued_ms;
     const char *ids[3];   /* of a token: its own ID, and those of the tokens it was made from */
     const char *client;   /* a token's OAuth client, or a SIP binding's resource */
+    const char *issuer;   /* the uuid of the telephony cluster that the token comes from */
     bool is_local_client; /* the OAuth client is registered in this cluster */
 };
 

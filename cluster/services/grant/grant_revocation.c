@@ -17,8 +17,13 @@
  *     SCOPE ADDRESS [CLIENT]      a user's grants of one kind (revocation_scopes)
  *     entry LDAP_ID [CLIENT]      the telephony clusters' tokens for a synced user
  *     client CLIENT               an OAuth client's tokens
+ *     issuer UUID CLIENT          the same for a telephony cluster's client
+ *     name NAME                   the telephony clusters' tokens that name a leaver by this
+ *                                 user ID or directory URI
  *     recent TIME ...             a copy for key sync
- *     sip                         rewritten with each "sip ADDRESS", for polling */
+ *     sip                         rewritten with each "sip ADDRESS", for polling
+ *
+ * apply_shared_object.h copies the scopes "user" and "entry" to the peers. */
 #define REVOCATION_RECENT "recent "
 #define REVOCATION_SIP    "sip"
 #define REVOCATION_ENTRY  "entry"
@@ -111,12 +116,28 @@ void grant_revocation_stage_entry(struct object_batch *batch, const char *ldap_i
         (void)revocation_stage_now(batch, REVOCATION_ENTRY, ldap_id, client_id, 0);
 }
 
+void grant_revocation_stage_leaver(struct object_batch *batch, const Admin__EndUser *user)
+{
+    grant_revocation_stage_user(batch, GRANT_TOKEN, user->address, "");
+    (void)revocation_stage_now(batch, "name", "", user->name, 0);
+    if (user->directory_uri[0])
+        (void)revocation_stage_now(batch, "name", "", user->directory_uri, 0);
+}
+
 void grant_revocation_stage_tokens(struct object_batch *batch, const Admin__EndUser *user,
                                    const char *client_id)
 {
-    Admin__TokenRevocation recent = ADMIN__TOKEN_REVOCATION__INIT;
     grant_revocation_stage_user(batch, GRANT_TOKEN, user->address, client_id);
     grant_revocation_stage_entry(batch, user->ldap_id, client_id);
+    grant_revocation_stage_export(batch, user, client_id);
+}
+
+void grant_revocation_stage_export(struct object_batch *batch, const Admin__EndUser *user,
+                                   const char *client_id)
+{
+    static const Admin__EndUser anybody = ADMIN__END_USER__INIT;
+    Admin__TokenRevocation recent = ADMIN__TOKEN_REVOCATION__INIT;
+    user = user ? user : &anybody;
     recent.address = user->address;
     recent.user_id = user->name;
     recent.directory_uri = user->directory_uri;
@@ -213,6 +234,13 @@ void grant_revocation_stage_copy(const struct statedb_view *view, struct object_
     revocation_stage_unknown(view, batch, REVOCATION_ENTRY, copy->ldap_id, copy);
 }
 
+void grant_revocation_stage_client_copy(const struct statedb_view *view,
+                                        struct object_batch *batch, const char *issuer,
+                                        const Admin__TokenRevocation *copy)
+{
+    revocation_stage_unknown(view, batch, "issuer", issuer, copy);
+}
+
 void grant_revocation_poll(const struct statedb_view *view, uint64_t *seen_index,
                            void (*each)(struct span user, void *arg), void *arg)
 {
@@ -247,7 +275,18 @@ int grant_revocation_applies(const struct statedb_view *view, const struct grant
         rc = revocation_find(view, scope, grant->user, grant->client, login_ms);
     if (rc == 0 && has_client && grant->is_local_client)
         rc = revocation_find(view, "client", SPAN_NONE, grant->client, login_ms);
+    if (rc == 0 && has_client && grant->issuer && grant->issuer[0])
+        rc = revocation_find(view, "issuer", span_text(grant->issuer), grant->client, login_ms);
     return rc;
+}
+
+int grant_revocation_applies_to_names(const struct statedb_view *view, const char *user_id,
+                                      const char *directory_uri, uint64_t login_ms)
+{
+    const int rc = revocation_find(view, "name", SPAN_NONE, user_id, login_ms);
+    return rc == 0 && directory_uri[0]
+               ? revocation_find(view, "name", SPAN_NONE, directory_uri, login_ms)
+               : rc;
 }
 
 int grant_revocation_applies_to_entry(const struct statedb_view *view, const char *ldap_id,

@@ -24,6 +24,15 @@ void grant_revocation_stage_id(struct object_batch *batch, const char *id, uint6
 void grant_revocation_stage_tokens(struct object_batch *batch, const Admin__EndUser *user,
                                    const char *client_id);
 
+/* The same only for the clusters that sync keys from this one. user NULL: all of the client's
+ * tokens. */
+void grant_revocation_stage_export(struct object_batch *batch, const Admin__EndUser *user,
+                                   const char *client_id);
+
+/* Revokes the tokens so far for every later account that they find by the user's address, user
+ * ID or directory URI. */
+void grant_revocation_stage_leaver(struct object_batch *batch, const Admin__EndUser *user);
+
 /* Revokes the telephony clusters' tokens so far for every account of this LDAP entry, also a
  * later one with another address. Does nothing for "". */
 void grant_revocation_stage_entry(struct object_batch *batch, const char *ldap_id,
@@ -58,8 +67,13 @@ void grant_revocation_stage_use(struct object_batch *batch, const char *id, uint
 void grant_revocation_stage_copy(const struct statedb_view *view, struct object_batch *batch,
                                  const Admin__TokenRevocation *copy);
 
-/* The TokenRevocations of users and grants from the last day, newest first. Returns 0 or a
- * store error. */
+/* The same for all tokens of copy->client_id. issuer: as in struct grant. */
+void grant_revocation_stage_client_copy(const struct statedb_view *view,
+                                        struct object_batch *batch, const char *issuer,
+                                        const Admin__TokenRevocation *copy);
+
+/* The TokenRevocations of users, clients and grants from the last day, newest first. Returns 0
+ * or a store error. */
 int grant_revocation_list_recent(const struct statedb_view *view, object_store_fn each,
                                  void *arg);
 
@@ -72,6 +86,8 @@ void grant_revocation_poll(const struct statedb_view *view, uint64_t *seen_index
 int grant_revocation_applies(const struct statedb_view *view, const struct grant *grant);
 int grant_revocation_applies_to_entry(const struct statedb_view *view, const char *ldap_id,
                                       const char *client_id, uint64_t login_ms);
+int grant_revocation_applies_to_names(const struct statedb_view *view, const char *user_id,
+                                      const char *directory_uri, uint64_t login_ms);
 int grant_revocation_is_used(const struct statedb_view *view, const char *id);
 
 /* Whether the first operation of such a batch succeeded. */

@@ -43,6 +43,8 @@ static bool oauth_client_stage(struct object_edit *edit)
     /* Tokens name their client, so a client must not inherit those issued to its name. */
     if (client && (!former || strcasecmp(former->name, client->name) != 0))
         grant_revocation_stage_client(edit->batch, client->name);
+    if (former && (!client || strcasecmp(former->name, client->name) != 0))
+        grant_revocation_stage_export(edit->batch, NULL, former->name);
     return true;
 }
 
@@ -52,6 +54,7 @@ static void oauth_tokens_revoked(struct rpc_call *call, const Store__Result *res
 {
     Admin__RevokeOauthTokensResponse answer = ADMIN__REVOKE_OAUTH_TOKENS_RESPONSE__INIT;
     answer.user = call->user;
+    answer.warning = directory_account_warning(call, answer.user);
     if (grant_revocation_is_done(result))
         rpc_call_finish(call, &answer.base);
     else

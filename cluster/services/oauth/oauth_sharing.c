@@ -92,6 +92,8 @@ static bool sharing_export_one(const void *object, void *arg)
         entry = json_pack("{s:I,s:s,s:s,s:s*,s:s}", "at", at, "uid", row->user_id, "uri",
                           row->directory_uri, "lid", row->ldap_id[0] ? row->ldap_id : NULL,
                           "ccid", row->client_id);
+    else if (!row->address[0])
+        entry = json_pack("{s:I,s:s}", "at", at, "ccid", row->client_id);
     else if (directory_user_by_address(export->view, span_text(row->address), &arena, &user) ==
              1) /* stored by 0.2.0 */
         entry = json_pack("{s:I,s:s,s:s,s:s}", "at", at, "uid", user->name, "uri",
@@ -114,8 +116,8 @@ int oauth_sharing_export(const struct statedb_view *view, struct strbuf *out)
     return rc;
 }
 
-static void sharing_import_one(const struct statedb_view *view, json_t *entry,
-                               struct object_batch *batch)
+static void sharing_import_one(const struct statedb_view *view, struct span cluster,
+                               json_t *entry, struct object_batch *batch)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     Admin__EndUser *user = NULL;
@@ -134,6 +136,11 @@ static void sharing_import_one(const struct statedb_view *view, json_t *entry,
     copy.revoked_ms = (uint64_t)at;
     copy.token_id = UNCONST(id);
     copy.client_id = UNCONST(client_id);
+    if (client_id[0] && !id[0] && !named.user_id[0] && !named.directory_uri[0] &&
+        !named.ldap_id[0]) {
+        grant_revocation_stage_client_copy(view, batch, arena_text(&arena, cluster), &copy);
+        return;
+    }
     copy.ldap_id = UNCONST(named.ldap_id); /* the user may be synced later */
     if (!id[0] && oauth_sharing_find_user(view, &named, &arena, &user) == 1) {
         copy.address = user->address;
@@ -143,8 +150,8 @@ static void sharing_import_one(const struct statedb_view *view, json_t *entry,
     grant_revocation_stage_copy(view, batch, &copy);
 }
 
-void oauth_sharing_stage_import(const struct statedb_view *view, struct span document,
-                                struct object_batch *batch)
+void oauth_sharing_stage_import(const struct statedb_view *view, struct span cluster,
+                                struct span document, struct object_batch *batch)
 {
     json_t *json = json_loadb(document.ptr, document.size, JSON_REJECT_DUPLICATES, NULL);
     const json_t *entries = json_object_get(json, "revocations");
@@ -152,6 +159,6 @@ void oauth_sharing_stage_import(const struct statedb_view *view, struct span doc
     /* Oldest first, so that a user's latest revocation wins. */
     for (size_t i = MIN(count, OAUTH_SHARING_REVOCATIONS_MAX);
          i > 0 && batch->count < OBJECT_BATCH_OPS_FULL; i--)
-        sharing_import_one(view, json_array_get(entries, i - 1), batch);
+        sharing_import_one(view, cluster, json_array_get(entries, i - 1), batch);
     json_decref(json);
 }

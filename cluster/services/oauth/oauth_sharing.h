@@ -2,7 +2,7 @@
 /* What a central cluster needs to honour a telephony cluster's tokens besides the keys: its
  * users mapped to local ones, and its recent revocations. Those travel in the key document:
  *
- *     "revocations": [{"at": MS, "tid": ID},
+ *     "revocations": [{"at": MS, "tid": ID}, {"at": MS, "ccid": CLIENT},
  *                     {"at": MS, "uid": ID, "uri": URI, "lid": LDAP-ID, "ccid": CLIENT}]
  *
  * Threads: any, with a view of that thread. */
@@ -41,6 +41,7 @@ int oauth_sharing_export(const struct statedb_view *view, struct strbuf *out);
 
 /* Stages the revocations of a key document that are new here. Skips malformed entries, and
  * those for an unknown user without an LDAP ID. Stops at OBJECT_BATCH_OPS_FULL operations; a
- * call after the commit stages the rest. */
-void oauth_sharing_stage_import(const struct statedb_view *view, struct span document,
-                                struct object_batch *batch);
+ * call after the commit stages the rest. cluster: the uuid of the document's telephony cluster.
+ */
+void oauth_sharing_stage_import(const struct statedb_view *view, struct span cluster,
+                                struct span document, struct object_batch *batch);

@@ -4,7 +4,6 @@
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "base/util/hashmap.h"
 #include "cluster/pki/cluster_ca.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/host_port.h"
@@ -295,21 +294,6 @@ char *peer_info_name(const struct statedb_view *view, const Peering__ClusterInfo
     if (is_taken)
         strbuf_printf(&name, "-%04x", (unsigned)(id >> 48));
     return arena_text(arena, strbuf_span(&name));
-}
-
-const Peering__Endpoint *peer_info_login(const struct statedb_view *view, uint64_t peer,
-                                         struct span user, struct arena *arena)
-{
-    const Store__PeerRow *row = peer ? read_peer(view, peer, arena) : NULL;
-    const size_t count = row ? row->cluster->n_endpoints : 0;
-    const size_t first = count ? hashmap_hash(user) % count : 0;
-
-    for (size_t i = 0; i < count; i++) {
-        const Peering__Endpoint *at = row->cluster->endpoints[(first + i) % count];
-        if (at->client_host[0])
-            return at;
-    }
-    return NULL;
 }
 
 Store__Command peer_info_command(Store__PeerChange *change)

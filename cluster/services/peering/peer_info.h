@@ -68,9 +68,5 @@ bool peer_info_is_name(const char *name);
 char *peer_info_name(const struct statedb_view *view, const Peering__ClusterInfo *info,
                      struct arena *arena);
 
-/* A node of the peer for a user's client, or NULL. */
-const Peering__Endpoint *peer_info_login(const struct statedb_view *view, uint64_t peer,
-                                         struct span user, struct arena *arena);
-
 /* A command that borrows the change. */
 Store__Command peer_info_command(Store__PeerChange *change);

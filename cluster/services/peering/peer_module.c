@@ -159,24 +159,9 @@ static void peer_answer_move(struct rpc_call *call, const char *user)
     rpc_call_finish(call, &answer->base);
 }
 
-/* Once the account has left, only the peer's directory has the user's names. Fails the call,
- * and returns NULL, if the name cannot be an address. */
-static const char *peer_moving_user(struct rpc_call *call, const char *name)
-{
-    Admin__EndUser *found = NULL;
-
-    if (!services_context_has_directory(call))
-        return NULL;
-    const struct statedb_view *view = services_context_view(call);
-    const bool is_found =
-        directory_user_find(view, span_text(name), &call->arena, &found) == 1 ||
-        peer_user_find(view, span_text(name), &call->arena, &found);
-    return is_found ? found->address : directory_account_jid(call, name);
-}
-
 static void peer_handle_get_move(struct rpc_call *call, const Admin__MoveUserRequest *request)
 {
-    const char *user = peer_moving_user(call, request->user);
+    const char *user = directory_account_jid(call, request->user);
 
     if (user)
         peer_answer_move(call, user);
@@ -218,7 +203,7 @@ static void peer_move_cancelled(struct rpc_call *call, const Store__Result *resu
 static void peer_handle_cancel_move(struct rpc_call *call,
                                     const Admin__CancelMoveRequest *request)
 {
-    const char *user = peer_moving_user(call, request->user);
+    const char *user = directory_account_jid(call, request->user);
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
     const Store__Command command = peer_info_command(&change);
 

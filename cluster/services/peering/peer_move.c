@@ -5,6 +5,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/peering/peer_home.h"
 #include "cluster/services/peering/peer_mesh.h"
 #include "replication/apply/refusal.h"
 #include "replication/read/read_move.h"
@@ -123,6 +124,8 @@ struct moves_names {
 struct moves_check {
     const struct statedb_view *view;
     struct moves_names lost, unlisted, stuck, running;
+    struct read_peer_list peers;
+    bool has_moved[READ_PEER_COUNT_MAX]; /* a user from here is at home at that peer */
 };
 
 static bool moves_note(struct span user, const Store__PeerMoveRow *row, void *arg)
@@ -134,6 +137,9 @@ static bool moves_note(struct span user, const Store__PeerMoveRow *row, void *ar
                                      ? read_peer(check->view, row->peer_id, &arena)
                                      : NULL;
 
+    for (size_t i = 0; !row->is_incoming && i < check->peers.count; i++)
+        if (!check->has_moved[i] && check->peers.rows[i]->id == row->peer_id)
+            check->has_moved[i] = read_peer_home(check->view, user) == row->peer_id;
     if (!peer)
         return true;
     const bool is_stuck = !peer_mesh_is_up(peer) ||
@@ -151,14 +157,40 @@ static bool moves_note(struct span user, const Store__PeerMoveRow *row, void *ar
     return true;
 }
 
+static void moves_check_home(struct check_report *c, const Store__PeerRow *peer,
+                             struct arena *arena)
+{
+    const struct statedb_view *view = replica_view(c->services->replica);
+    const char *clusters = peer_home_missing_clusters(view, peer, arena);
+    const char *gateways = peer_home_missing_gateways(view, peer, "", arena);
+
+    if (clusters[0])
+        check_report_add(
+            c, "peers.telephony", CHECK_REPORT_WARN,
+            "run presencectl telephony add there, and give the moved users a service profile "
+            "with its nodes",
+            "users have moved to %s, which refuses the tokens of these telephony clusters: %s",
+            peer->name, clusters);
+    if (gateways[0])
+        check_report_add(
+            c, "peers.gateways", CHECK_REPORT_WARN, "add the gateway and its trunk there",
+            "users have moved to %s, which shows no calls of these presence gateways: %s",
+            peer->name, gateways);
+}
+
 void peer_move_check(struct check_report *c)
 {
     static const char remedy[] =
         "presencectl peer moves lists all; user cancel-move creates the account here again, "
         "once no other user has its address; with --forget it drops the record";
     struct moves_check check = {.view = replica_view(c->services->replica)};
+    CLEANUP(arena_done) struct arena arena = {0};
 
+    check.peers = read_peer_all(check.view, &arena);
     read_move_all(check.view, SPAN(""), moves_note, &check);
+    for (size_t i = 0; i < check.peers.count; i++)
+        if (check.has_moved[i])
+            moves_check_home(c, check.peers.rows[i], &arena);
     if (check.lost.count > 0)
         check_report_add(c, "peers.lost", CHECK_REPORT_FAIL, remedy,
                          "no cluster has these moved users any more: %s", check.lost.text.data);

@@ -165,42 +165,6 @@ Admin__EndUser *peer_user_of_entry(const Peering__DirectoryEntry *entry, struct 
     return user;
 }
 
-struct peer_user_match {
-    struct arena *arena;
-    Admin__EndUser **user;
-    uint64_t peer;
-    bool is_ambiguous;
-};
-
-static bool peer_user_matched(uint64_t peer, const Peering__DirectoryEntry *entry, void *arg)
-{
-    struct peer_user_match *match = arg;
-    if (match->peer) {
-        match->is_ambiguous = strcmp((*match->user)->address, entry->address) != 0;
-        return !match->is_ambiguous;
-    }
-    *match->user = peer_user_of_entry(entry, match->arena);
-    match->peer = peer;
-    return true;
-}
-
-uint64_t peer_user_find(const struct statedb_view *view, struct span name, struct arena *arena,
-                        Admin__EndUser **ret_user)
-{
-    struct peer_user_match match = {.arena = arena, .user = ret_user};
-    const struct span key = span_text(shared_key(name, arena));
-    const uint64_t home = read_peer_home(view, key);
-    const Peering__DirectoryEntry *entry =
-        home ? read_peer_entry(view, home, PEERING__DIRECTORY_ENTRY__KIND__USER, key, arena)
-             : NULL;
-
-    if (entry)
-        (void)peer_user_matched(home, entry, &match);
-    else
-        read_peer_search(view, key, peer_user_matched, &match);
-    return match.is_ambiguous ? 0 : match.peer;
-}
-
 struct peer_user_rival {
     uint64_t peer;
     const char *address;

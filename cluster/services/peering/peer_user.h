@@ -13,11 +13,6 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
 
 Admin__EndUser *peer_user_of_entry(const Peering__DirectoryEntry *entry, struct arena *arena);
 
-/* By IM address, user ID, directory URI, UPN or mail address. Returns the user's peer, or 0,
- * also if the name is not an IM address and several users have it. */
-uint64_t peer_user_find(const struct statedb_view *view, struct span name, struct arena *arena,
-                        Admin__EndUser **ret_user);
-
 /* The settings that decide how peers find our users. Each entry that is sent follows them. */
 enum peer_user_policy {
     PEER_USER_HIDDEN = 1 << 0,          /* search.allowed is not `all` */

@@ -74,6 +74,13 @@ static int search_read(const struct statedb_view *view, struct span address,
         ret_user->person =
             directory_profile_person(view, ret_user->entry, ret_user->person, arena);
     }
+    /* Clients find a peer's user whom this cluster lists without IM like any other of them. */
+    struct directory_index_user remote;
+    if (rc == 1 && account->is_im_disabled &&
+        search_read_remote(view, address, arena, &remote) == 1) {
+        ret_user->flags &= ~(unsigned)DIRECTORY_INDEX_NO_IM;
+        ret_user->person = remote.person ? remote.person : ret_user->person;
+    }
     return rc;
 }
 

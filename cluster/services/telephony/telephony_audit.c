@@ -12,8 +12,9 @@
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "cluster/services/core/services_context.h"
-#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/topology.h"
+#include "cluster/services/peering/peer_home.h"
 #include "cluster/services/telephony/telephony_check.h"
 #include "cluster/services/telephony/telephony_remote.h"
 #include "cluster/services/telephony/telephony_sync.h"
@@ -31,10 +32,11 @@ struct audit {
     struct arena arena;
     Admin__TelephonyCluster *cluster;
     uint64_t deadline_ms;
-    bool has_default_profile;
+    bool has_default_profile, lacks_service;
     size_t listed_count, home_count;
+    size_t here_count, peer_count; /* its home users with IM here, and at a peer */
     struct telephony_check_tally enabled_there, missing_here, not_enabled_here, other_uri,
-        no_profile;
+        no_profile, peer_lacks;
 };
 
 static const struct statedb_view *audit_view(const struct audit *a)
@@ -45,6 +47,12 @@ static const struct statedb_view *audit_view(const struct audit *a)
 static void audit_end(struct audit *a)
 {
     struct check_report *check = a->check;
+    if (a->lacks_service && (a->peer_count == 0 || a->here_count > 0))
+        check_report_add(
+            check, "telephony.service", CHECK_REPORT_WARN,
+            "on the telephony cluster: presencectl ucservice add NAME --host NODE, "
+            "and name it in a service profile",
+            "%s: no UC service points to a node of this central cluster", a->cluster->name);
     arena_wipe(&a->arena);
     free(a);
     check_report_release(check);
@@ -77,6 +85,24 @@ static bool audit_flag(const struct xml_node *record, const char *tag)
 
 /* ---- Users ------------------------------------------------------------------------------ */
 
+/* Counts the user if a peer is the home. */
+static bool audit_is_at_peer(struct audit *a, const char *id, const char *uri,
+                             struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+    struct directory_home home;
+    if (directory_home_find(audit_view(a), span_text(uri), arena, &home) ==
+        DIRECTORY_HOME_NOBODY)
+        (void)directory_home_find(audit_view(a), span_text(id), arena, &home);
+    if (!home.peer)
+        return false;
+    a->peer_count++;
+    strbuf_printf(&name, "%s (%s)", utf8_printable(id, arena), home.peer->name);
+    if (peer_home_lacks_cluster(home.peer, a->cluster))
+        telephony_check_count(&a->peer_lacks, name.data);
+    return true;
+}
+
 static void audit_compare_user(struct audit *a, const struct xml_node *record,
                                struct arena *arena)
 {
@@ -92,9 +118,14 @@ static void audit_compare_user(struct audit *a, const struct xml_node *record,
         telephony_check_count(&a->enabled_there, name);
     if (!a->has_default_profile && !telephony_remote_text(record, "serviceProfile")[0])
         telephony_check_count(&a->no_profile, name);
-    if (directory_user_by_id(audit_view(a), span_text(id), arena, &ours) != 1 &&
-        (!uri[0] || directory_user_by_field(audit_view(a), "directory_uri", span_text(uri),
-                                            arena, &ours) != 1))
+    if (directory_user_by_id(audit_view(a), span_text(id), arena, &ours) != 1 && uri[0])
+        (void)directory_user_by_field(audit_view(a), "directory_uri", span_text(uri), arena,
+                                      &ours);
+    if (ours && directory_user_has_im(ours))
+        a->here_count++;
+    else if (audit_is_at_peer(a, id, uri, arena))
+        return;
+    if (!ours)
         telephony_check_count(&a->missing_here, name);
     else if (!directory_user_has_im(ours))
         telephony_check_count(&a->not_enabled_here, name);
@@ -113,6 +144,9 @@ static void audit_report_users(struct audit *a)
          "on the telephony cluster: presencectl user update USER --im-enabled false"},
         {"telephony.missing", &a->missing_here, "missing on this central cluster",
          "sync both clusters from the same LDAP directory, or presencectl user add USER"},
+        {"telephony.peer", &a->peer_lacks,
+         "at home at a peer that lacks this telephony cluster",
+         "on that peer: presencectl telephony add"},
         {"telephony.not_enabled", &a->not_enabled_here,
          "not enabled for IM on this central cluster",
          "presencectl user update USER --home-cluster true --im-enabled true --disabled "
@@ -130,8 +164,9 @@ static void audit_report_users(struct audit *a)
                                         rows[i].problem, rows[i].fix);
     if (wrong == 0)
         check_report_add(a->check, "telephony.users", CHECK_REPORT_PASS, NULL,
-                         "%s: all %zu home users are enabled for IM here and not there",
-                         a->cluster->name, a->home_count);
+                         "%s: all %zu home users are enabled for IM here%s and not there",
+                         a->cluster->name, a->home_count,
+                         a->peer_count ? " or at a peer," : "");
     audit_end(a);
 }
 
@@ -224,12 +259,7 @@ static void audit_check_services(struct audit *a, const struct xml_node *service
                 .port = (uint16_t)port,
                 .fix = "start the server, or correct the UC service on the telephony cluster"});
     }
-    if (!has_ours)
-        check_report_add(
-            a->check, "telephony.service", CHECK_REPORT_WARN,
-            "on the telephony cluster: presencectl ucservice add NAME --host NODE, "
-            "and name it in a service profile",
-            "%s: no UC service points to a node of this central cluster", a->cluster->name);
+    a->lacks_service = !has_ours;
 }
 
 /* The first request also shows whether the stored status is current. */

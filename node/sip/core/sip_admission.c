@@ -18,6 +18,7 @@
 #include "cluster/services/telephony/phone/phone_users.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/credentials.h"
+#include "node/sip/core/sip_home.h"
 #include "node/sip/core/sip_random.h"
 #include "node/sip/core/sip_target.h"
 #include "node/sip/transport/sip_connection.h"
@@ -363,10 +364,13 @@ static bool admission_take_user(struct sip_admission *a, struct sip_incoming *re
                                 const struct sockaddr_storage *peer)
 {
     struct span from;
+    const struct sip_msg_uri *uri = &request->message->from.uri;
+    const bool is_local = sip_target_find(request, uri, &from) == SIP_TARGET_USER;
+    if (!is_local && sip_home_redirect(request, uri))
+        return false;
     if (!admission_by_certificate(request, ssl, peer) && !admission_by_digest(a, request, peer))
         return false;
-    if (sip_target_find(request, &request->message->from.uri, &from) != SIP_TARGET_USER ||
-        !span_equal(from, request->sender))
+    if (!is_local || !span_equal(from, request->sender))
         return admission_refuse(request, 403, "From is not the authenticated user");
     request->admitted = SIP_ADMIT_USER;
     return true;

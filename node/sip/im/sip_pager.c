@@ -11,6 +11,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "node/im/core/im.h"
 #include "node/im/hub/hub_send.h"
+#include "node/sip/core/sip_home.h"
 #include "node/sip/core/sip_target.h"
 #include "node/sip/im/sip_delivery.h"
 #include "proto/sip/body/message_body.h"
@@ -107,6 +108,11 @@ static void sip_pager_handle(struct sip_incoming *request, void *state)
     struct span to = SPAN_NONE;
     const char *cause = NULL;
     enum sip_target_kind kind = sip_target_find(request, &request->message->uri, &to);
+    struct directory_home home;
+    if (kind != SIP_TARGET_USER && sip_home_find(request, &request->message->uri, &home)) {
+        to = span_text(home.address);
+        kind = SIP_TARGET_USER;
+    }
     if (kind == SIP_TARGET_UNKNOWN && /* it may be the former address of a renamed user */
         read_address_forward(replica_view(request->context->replica), to, monoclock_wall_us(),
                              &request->arena, &to) == 1)

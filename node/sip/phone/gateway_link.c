@@ -7,9 +7,9 @@
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/telephony/phone/phone_state.h"
 #include "cluster/services/telephony/phone/phone_status.h"
-#include "cluster/services/telephony/phone/phone_users.h"
 #include "node/sip/core/sip_sources.h"
 #include "node/sip/phone/gateway_backend.h"
 #include "node/sip/phone/phone_document.h"
@@ -59,7 +59,7 @@ static void link_add_targets(const struct gateway_link *link,
         link_add_number(link, span_text(line->number), targets);
         count++;
     }
-    const struct span digits = phone_users_digits(span_text(user->telephone_number), &arena);
+    const struct span digits = directory_home_digits(span_text(user->telephone_number), &arena);
     if (count == 0 && digits.size > 0)
         link_add_number(link, digits, targets);
 }

@@ -7,6 +7,7 @@
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "node/sip/core/sip_home.h"
 #include "node/sip/core/sip_target.h"
 #include "node/sip/registrar/sip_bindings.h"
 #include "node/sip/registrar/sip_contact.h"
@@ -201,6 +202,8 @@ static void registrar_register(struct sip_incoming *request, void *state)
     r->registrar = state;
     r->request = request;
     const unsigned status = registrar_judge(r, &why);
+    if (status == 404 && sip_home_redirect(request, &request->message->to.uri))
+        return;
     if (status) {
         sip_incoming_reply_status(request, status, why);
         return;

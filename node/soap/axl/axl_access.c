@@ -4,7 +4,7 @@
 #include <strings.h>
 
 #include "cluster/services/directory/directory_appuser.h"
-#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/directory_home.h"
 #include "node/soap/axl/axl_object.h"
 #include "node/soap/axl/axl_record.h"
 #include "node/soap/axl/axl_schema.h"
@@ -301,8 +301,8 @@ static bool access_read_members(struct axl_call *call, const char *tag, bool is_
             continue;
         if (at < update->count)
             update->is_member[at] = is_member;
-        else if (group->role || directory_user_resolve(axl_call_view(call), span_text(name),
-                                                       call->arena, &user, &error) != 1)
+        else if (group->role || directory_home_local(axl_call_view(call), span_text(name),
+                                                     call->arena, &user, &error) != 1)
             return axl_call_fail(call, AXL_NOT_FOUND,
                                  "Item not valid: the %s user %.100s was not found",
                                  group->role ? "application" : "end", name);

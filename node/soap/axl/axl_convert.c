@@ -5,7 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
-#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/directory_home.h"
 #include "node/soap/axl/axl_record.h"
 #include "proto/http/http_params.h"
 #include "proto/rpc/object/kinds_ldap.h"
@@ -36,8 +36,8 @@ bool axl_convert_read_directory(struct axl_input *in, const struct axl_tag *tag,
         text = axl_call_uuid(call->arena, uuid.ptr);
     if (!text[0] || boolean == 1)
         return axl_entity_set(in, tag->name, "convert_to_local", "true");
-    if (directory_user_resolve(axl_call_view(call), span_text(axl_call_target(call, "userid")),
-                               call->arena, &user, &error) != 1)
+    if (directory_home_local(axl_call_view(call), span_text(axl_call_target(call, "userid")),
+                             call->arena, &user, &error) != 1)
         return true; /* the update reports it */
     if (OBJECT_READ(axl_call_view(call), kinds_ldap_directory, span_text(text), call->arena,
                     &directory) == 1)

@@ -3,7 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/directory_home.h"
 #include "proto/auth/address.h"
 #include "replication/apply/refusal.h"
 #include "replication/commit_send.h"
@@ -104,14 +104,14 @@ const char *epas_call_attribute(struct epas_call *call, const struct xml_node *e
 const char *epas_call_address(struct epas_call *call, const char *name, const char *domain)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
-    Admin__EndUser *user = NULL;
+    struct directory_home home;
     struct address address;
     if (strncmp(name, "sip:", strlen("sip:")) == 0)
         name += strlen("sip:");
     const bool is_address = strchr(name, '@') != NULL;
     if (!is_address && !domain[0] &&
-        directory_user_find(call->view, span_text(name), call->arena, &user) == 1)
-        return user->address;
+        directory_home_find(call->view, span_text(name), call->arena, &home) > 0)
+        return home.address;
     strbuf_add_text(&text, name);
     if (!is_address)
         strbuf_printf(&text, "@%s", domain[0] ? domain : strchr(call->user, '@') + 1);
@@ -124,8 +124,8 @@ const char *epas_call_address(struct epas_call *call, const char *name, const ch
     if (spelled &&
         read_roster_item(call->view, span_text(call->user), span_text(spelled), &row) == 1)
         store__roster_row__free_unpacked(row, NULL);
-    else if (directory_user_find(call->view, strbuf_span(&text), call->arena, &user) == 1)
-        return user->address;
+    else if (directory_home_find(call->view, strbuf_span(&text), call->arena, &home) > 0)
+        return home.address;
     return spelled;
 }
 

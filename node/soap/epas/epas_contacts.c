@@ -6,13 +6,11 @@
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "cluster/services/directory/directory_domain.h"
-#include "cluster/services/directory/directory_user.h"
-#include "cluster/services/peering/peer_user.h"
+#include "cluster/services/directory/directory_home.h"
 #include "node/soap/epas/epas_list.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
 #include "replication/read/read_cursor.h"
-#include "replication/read/read_peer.h"
 
 /* Limit on group renames and deletions per request; each reads the whole roster. */
 enum { CONTACTS_GROUP_CHANGES_MAX = 50 };
@@ -112,7 +110,7 @@ static void contacts_describe(struct epas_call *call, const struct epas_entry *e
 static void contacts_plan_add(struct epas_call *call, struct epas_entry *entry)
 {
     READ_OWNED Store__RosterRow *row = NULL;
-    Admin__EndUser *user = NULL;
+    struct directory_home home;
     if (!contacts_read(call, entry, &row))
         return;
     const struct span address = span_text(entry->address);
@@ -122,8 +120,7 @@ static void contacts_plan_add(struct epas_call *call, struct epas_entry *entry)
             (struct epas_status){EPAS_REFUSED, "A user cannot list their own address"};
         return;
     }
-    if (is_local && directory_user_by_address(call->view, address, call->arena, &user) != 1 &&
-        !read_peer_home(call->view, address)) {
+    if (is_local && directory_home_of_address(call->view, address, call->arena, &home) <= 0) {
         entry->status = (struct epas_status){EPAS_NOT_FOUND, "There is no such user"};
         return;
     }
@@ -172,12 +169,11 @@ static void contacts_plan_nickname(struct epas_call *call, struct epas_entry *en
 
 static void contacts_plan_lookup(struct epas_call *call, struct epas_entry *entry)
 {
-    Admin__EndUser *user = NULL;
+    struct directory_home home;
     const struct span name = span_text(contacts_name_of(call, entry));
-    if ((directory_user_find(call->view, name, call->arena, &user) == 1 &&
-         directory_user_has_im(user)) ||
-        peer_user_find(call->view, name, call->arena, &user))
-        entry->address = user->address;
+    if (directory_home_find(call->view, name, call->arena, &home) > 0 &&
+        (home.peer || directory_user_has_im(home.user)))
+        entry->address = home.address;
     else
         entry->status = (struct epas_status){EPAS_NOT_FOUND, "There is no such user"};
 }

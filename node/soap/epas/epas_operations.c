@@ -75,7 +75,8 @@ const struct epas_type epas_operations_types[] = {
     {"Session", SEQUENCE(OPTIONAL("session-key", STRING)
                          OPTIONAL("service-versions", "epas:Versions"))},
     {"Versions", SEQUENCE(MANY("version", STRING))},
-    {"Failure", SEQUENCE(OPTIONAL("reason", STRING))},
+    {"Failure", SEQUENCE(OPTIONAL("reason", STRING))
+                ATTRIBUTE("server.primary", STRING) ATTRIBUTE("server.backup", STRING)},
     {"LogoutResult", RESULT("epas:Empty") ATTRIBUTE("ret-code", "xs:int")},
     {"PasswordResult", RESULT("epas:Password")},
     {"Password", SEQUENCE(OPTIONAL("password", STRING))},

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/epas/epas_session.h"
 
+#include "base/net/uds_srv_check.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/config/host_port.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "node/auth/single_use.h"
 #include "proto/http/http_params.h"
@@ -57,6 +60,23 @@ static void session_fail(struct epas_call *call, const char *reason)
 
 /* ---- login ------------------------------------------------------------------------------ */
 
+/* The attributes of the failure are the redirect. A host has its port unless that is 8443. */
+static void session_refer_home(struct epas_call *call, const struct directory_home *home)
+{
+    const struct directory_home_servers servers =
+        directory_home_servers(home, DIRECTORY_HOME_SERVICES);
+    xml_builder_open(&call->out, "epas:failure");
+    for (size_t i = 0; home->is_reachable && i < servers.count; i++) {
+        const struct directory_home_server *at = &servers.at[i];
+        xml_builder_attr(&call->out, i ? "server.backup" : "server.primary",
+                         span_text(at->port == UDS_SRV_CHECK_PORT
+                                       ? at->host
+                                       : host_port_format(at->host, at->port, call->arena)));
+    }
+    xml_builder_leaf(&call->out, "epas:reason", directory_home_text(home, call->arena));
+    epas_call_reply(call);
+}
+
 /* parent: the token or application session that the login was made with, or NULL. Revoking it
  * also ends this session. */
 static void session_start(struct epas_call *call, enum jwt_token_type type,
@@ -86,6 +106,8 @@ static void session_user_checked(const struct auth_result *result, void *arg)
 {
     if (result->verdict == AUTH_ACCEPTED)
         session_start(arg, JWT_TOKEN_SESSION, result->account, result->claims);
+    else if (result->home)
+        session_refer_home(arg, result->home);
     else
         session_fail(arg, result->reason);
 }
@@ -117,6 +139,14 @@ static void session_login_by_application(struct epas_call *call, struct span nam
         return;
     }
     const int rc = auth_account_find(call->view, AUTH_ACCOUNT_LOGIN, name, call->arena, &user);
+    struct directory_home home;
+    if ((rc == 0 || !user.is_im_enabled) &&
+        directory_home_find(call->view, name, call->arena, &home) == DIRECTORY_HOME_PEER) {
+        event.account = home.address;
+        login_event_report_as(&event, LOGIN_REASON_NOT_HOME);
+        session_refer_home(call, &home);
+        return;
+    }
     auth_account_report_delegated(&event, rc == 1 ? &user : NULL);
     if (rc != 1)
         session_fail(call, "There is no such user");

@@ -7,6 +7,7 @@
 #include "admin/admin_local_call.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "node/web/oauth/oauth_call.h"
 #include "node/web/web_audit.h"
@@ -98,8 +99,15 @@ static void revoke_user_checked(const struct auth_result *result, void *arg)
                         "Give user_id, and optionally client_id, once each");
     } else if (auth_account_find(call->view, AUTH_ACCOUNT_LOGIN, user_id, call->arena, user) !=
                1) {
-        revoke_user_audit(call, RPC_STATUS_NOT_FOUND, "there is no such user");
-        oauth_call_fail(call, 404, "invalid_request", "There is no such user");
+        struct directory_home home;
+        const char *elsewhere =
+            directory_home_find(call->view, user_id, call->arena, &home) == DIRECTORY_HOME_PEER
+                ? directory_home_text(&home, call->arena)
+                : NULL;
+        revoke_user_audit(call, RPC_STATUS_NOT_FOUND,
+                          elsewhere ? elsewhere : "there is no such user");
+        oauth_call_fail(call, 404, "invalid_request",
+                        elsewhere ? elsewhere : "There is no such user");
     } else {
         log_info("oauth: revoking tokens", LOG_STR("user", user->name),
                  LOG_STR("client", client_id), LOG_STR("by", result->user));

@@ -9,6 +9,7 @@
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/hex.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/sso/sso_check.h"
@@ -194,6 +195,17 @@ void sso_login_accept(struct sso_login *login)
 {
     struct sso_claims *claims = &login->claims;
     const int rc = sso_find_account(login);
+    struct directory_home home = {0};
+    if (rc == 0)
+        (void)directory_home_find(login->call->view, span_text(claims->user),
+                                  login->call->arena, &home);
+    if (home.peer) {
+        login->reason = LOGIN_REASON_NOT_HOME;
+        sso_claims_refuse(claims, "Cannot log in here: %s",
+                          directory_home_text(&home, login->call->arena));
+        sso_login_refuse(login, home.is_reachable ? 403 : 503, claims->refusal);
+        return;
+    }
     if (rc < 0)
         sso_claims_refuse(claims, "The store cannot be read");
     else if (rc == 0)

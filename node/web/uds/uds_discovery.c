@@ -5,10 +5,10 @@
 #include "cluster/cluster.h"
 #include "cluster/ha/observed_state.h"
 #include "cluster/services/config/node_config.h"
-#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/config/public_url.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/topology.h"
 #include "cluster/services/ils/ils_directory.h"
-#include "cluster/services/peering/peer_info.h"
 #include "cluster/services/peering/peer_user.h"
 #include "node/web/uds/uds_remote.h"
 #include "proto/http/http_params.h"
@@ -63,35 +63,53 @@ static void uds_write_home_cluster(struct uds_call *call, const Admin__EndUser *
     xml_builder_leaf_bool(out, "adminProvisionMode", false);
 }
 
-static void uds_answer_with_node(struct uds_call *call, const Admin__EndUser *user,
-                                 const Peering__Endpoint *node)
+static void uds_begin_found_at(struct uds_call *call, const char *host, uint16_t port)
 {
     CLEANUP(strbuf_done) struct strbuf base = {0};
 
     uds_call_begin(call, "clusterUser");
-    http_params_origin(&base, "https", node->client_host, (uint16_t)node->services_port);
+    http_params_origin(&base, "https", host, port);
     strbuf_add_text(&base, UDS_CALL_ROOT);
     call->base = arena_text(call->arena, strbuf_span(&base));
     xml_builder_open(&call->out, "result");
     xml_builder_attr(&call->out, "found", SPAN("true"));
-    uds_write_home_cluster(call, user, node->client_host);
+}
+
+/* Our own attributes, for the web client. */
+static void uds_write_peer(struct uds_call *call, const struct directory_home *home)
+{
+    const Peering__HomeInfo *info = directory_home_info(home->peer);
+    const char *url = info ? public_url_clean(info->public_url, call->arena) : "";
+    const struct directory_home_servers web = directory_home_servers(home, DIRECTORY_HOME_WEB);
+    CLEANUP(strbuf_done) struct strbuf origin = {0};
+
+    if (!home->is_reachable)
+        xml_builder_attr(&call->out, "unreachable", span_text(home->peer->name));
+    if (url[0])
+        xml_builder_attr(&call->out, "publicUrl", span_text(url));
+    if (!info || web.count == 0)
+        return;
+    http_params_origin(&origin, "https", web.at[0].host, web.at[0].port);
+    xml_builder_attr(&call->out, "webUrl", strbuf_span(&origin));
+}
+
+static void uds_answer_with_peer(struct uds_call *call, const struct directory_home *home)
+{
+    const struct directory_home_servers servers =
+        directory_home_servers(home, DIRECTORY_HOME_SERVICES);
+
+    if (servers.count == 0) {
+        uds_call_fail(call, 503, directory_home_text(home, call->arena));
+        return;
+    }
+    uds_begin_found_at(call, servers.at[0].host, servers.at[0].port);
+    uds_write_peer(call, home);
+    uds_write_home_cluster(call, peer_user_of_entry(home->entry, call->arena),
+                           servers.at[0].host);
     uds_call_finish(call);
 }
 
-/* Answers with the peer cluster that hosts the user, if there is one. */
-static bool uds_answer_with_peer(struct uds_call *call, struct span name)
-{
-    Admin__EndUser *user = NULL;
-    const uint64_t peer = peer_user_find(call->view, name, call->arena, &user);
-    const Peering__Endpoint *node = peer_info_login(call->view, peer, name, call->arena);
-
-    if (!node || !node->services_port)
-        return false;
-    uds_answer_with_node(call, user, node);
-    return true;
-}
-
-/* The same for a cluster of the ILS network. */
+/* Answers if the user is at home in a cluster of the ILS network. */
 static bool uds_answer_with_ils(struct uds_call *call, unsigned keys, struct span name)
 {
     Admin__EndUser user = ADMIN__END_USER__INIT;
@@ -100,7 +118,9 @@ static bool uds_answer_with_ils(struct uds_call *call, unsigned keys, struct spa
     if (!ils_directory_find(call->view, keys, name, call->arena, &home))
         return false;
     user.name = arena_text(call->arena, span_text(home.user_id));
-    uds_answer_with_node(call, &user, home.node);
+    uds_begin_found_at(call, home.node->client_host, (uint16_t)home.node->services_port);
+    uds_write_home_cluster(call, &user, home.node->client_host);
+    uds_call_finish(call);
     return true;
 }
 
@@ -120,7 +140,7 @@ void uds_discovery_cluster_user(struct uds_call *call)
     } lookups[] = {{"username", ILS_DIRECTORY_USER_ID},
                    {"email", ILS_DIRECTORY_MAIL},
                    {"useridentifier", ILS_DIRECTORY_USER_ID | ILS_DIRECTORY_MAIL}};
-    Admin__EndUser *user = NULL;
+    struct directory_home home = {0};
     struct topology topology;
     struct span name = SPAN_NONE;
     size_t given = 0;
@@ -133,20 +153,23 @@ void uds_discovery_cluster_user(struct uds_call *call)
             continue;
         name = value;
         given = i;
-        rc = directory_user_find(call->view, value, call->arena, &user);
+        rc = directory_home_find(call->view, value, call->arena, &home);
     }
     if (span_is_none(name)) {
         uds_call_fail(call, 400, "give username, email or useridentifier, once and in UTF-8");
         return;
     }
-    const bool is_found = rc == 1 && uds_call_is_home(user);
+    if (rc == DIRECTORY_HOME_PEER) {
+        uds_answer_with_peer(call, &home);
+        return;
+    }
+    const Admin__EndUser *user = home.user;
+    const bool is_found = user && uds_call_is_home(user);
     const bool is_central = call->context->node->kind == NODE_CONFIG_CENTRAL;
     if (rc < 0 || (is_found && topology_read(call->view, call->arena, &topology) < 0)) {
         uds_call_fail_store(call);
         return;
     }
-    if (is_central && (!is_found || !user->im_enabled) && uds_answer_with_peer(call, name))
-        return;
     if (!is_central && !is_found &&
         (uds_answer_with_ils(call, lookups[given].ils_keys, name) ||
          uds_remote_ask(call, lookups[given].parameter, name)))

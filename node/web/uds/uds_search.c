@@ -6,6 +6,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/decimal.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/peering/peer_user.h"
@@ -83,10 +84,10 @@ static void uds_look_up_users(struct pool_job *job)
         CLEANUP(arena_done) struct arena arena = {0};
         const struct xml_node *inner = xml_node_child(entry, NULL, NULL);
         const struct span name = xml_node_text(inner ? inner : entry, &arena);
-        Admin__EndUser *user = NULL;
-        q->rc = name.size > 0 ? directory_user_find(q->call->view, name, &arena, &user) : 0;
-        if (q->rc == 1 || (q->rc == 0 && peer_user_find(q->call->view, name, &arena, &user)))
-            uds_add_user(q, user);
+        struct directory_home home;
+        q->rc = directory_home_find(q->call->view, name, &arena, &home);
+        if (q->rc > 0)
+            uds_add_user(q, home.user ? home.user : peer_user_of_entry(home.entry, &arena));
     }
     q->total = q->returned;
 }

@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/ldap/ldap_auth.h"
 #include "cluster/services/telephony/service_profile.h"
@@ -50,8 +51,9 @@ static Admin__EndUser *uds_path_user(struct uds_call *call, struct span *ret_sub
     const struct span path = span_from(call->request->rest, sizeof("user/") - 1);
     const size_t slash = span_index(path, '/');
     const struct span id = http_params_decode(span_first(path, slash), call->arena);
-    Admin__EndUser *user = NULL;
-    int rc = id.size > 0 ? directory_user_find(call->view, id, call->arena, &user) : 0;
+    struct directory_home home;
+    int rc = directory_home_find(call->view, id, call->arena, &home);
+    Admin__EndUser *user = home.user;
     if (rc == 0 && id.size > 0)
         rc = uds_caller_by_uuid(call, id, &user);
     /* Whether a uuid is somebody else's is not worth a lookup. */
@@ -61,7 +63,7 @@ static Admin__EndUser *uds_path_user(struct uds_call *call, struct span *ret_sub
         uds_call_fail_store(call);
     else if (rc == 0 && !is_uuid)
         uds_call_fail(call, 404, "there is no such user");
-    else if (rc == 0 || strcmp(user->address, call->login) != 0)
+    else if (rc == 0 || !user || strcmp(user->address, call->login) != 0)
         uds_call_fail(call, 403, "users can access only their own data");
     else
         return user;

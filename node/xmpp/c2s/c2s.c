@@ -11,6 +11,7 @@
 #include "base/util/mem.h"
 #include "cluster/ha/admission.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "node/auth/fast_token.h"
 #include "node/im/core/im.h"
@@ -315,17 +316,28 @@ static void c2s_refused(void *arg, enum sasl_condition condition, const char *te
                         bool is_exhausted)
 {
     struct c2s *c = arg;
-    CLEANUP(strbuf_done) struct strbuf out = {0}, user = {0}, home = {0};
-    c2s_sasl_account(c->sign_in, &user);
-    const enum xmpp_stream_action action =
-        c2s_redirect_to_peer(c, strbuf_span(&user), &home)
-            ? xmpp_stream_redirect(c->xmpp, strbuf_span(&home), &out)
-            : xmpp_stream_refused(c->xmpp, condition, text, is_exhausted, &out);
-    c2s_continue(c, action, &out);
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    c2s_continue(c, xmpp_stream_refused(c->xmpp, condition, text, is_exhausted, &out), &out);
 }
 
-static const struct c2s_sasl_events c2s_sign_in_events = {
-    .challenged = c2s_challenged, .succeeded = c2s_succeeded, .refused = c2s_refused};
+static void c2s_referred(void *arg, const struct directory_home *home, bool is_exhausted)
+{
+    struct c2s *c = arg;
+    CLEANUP(strbuf_done) struct strbuf out = {0}, host = {0};
+    CLEANUP(arena_done) struct arena arena = {0};
+    if (home->is_reachable && c2s_redirect_to_peer(c, home, &host))
+        c2s_continue(c, xmpp_stream_redirect(c->xmpp, strbuf_span(&host), &out), &out);
+    else
+        c2s_refused(c,
+                    home->is_reachable ? SASL_CONDITION_NOT_AUTHORIZED
+                                       : SASL_CONDITION_TEMPORARY_AUTH_FAILURE,
+                    directory_home_text(home, &arena), is_exhausted);
+}
+
+static const struct c2s_sasl_events c2s_sign_in_events = {.challenged = c2s_challenged,
+                                                          .succeeded = c2s_succeeded,
+                                                          .refused = c2s_refused,
+                                                          .referred = c2s_referred};
 
 /* Passes on the additional parameters of a SASL2 <authenticate/>, if any. */
 void c2s_start_sign_in(struct c2s *c)

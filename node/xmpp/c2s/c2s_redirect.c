@@ -7,14 +7,16 @@
 #include "cluster/ha/admission.h"
 #include "cluster/ha/redirect.h"
 #include "cluster/services/config/host_port.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/edge/edge_policy.h"
-#include "cluster/services/peering/peer_info.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/c2s/redirect_guard.h"
 #include "node/xmpp/web/c2s_web.h"
 #include "node/xmpp/web/web_discovery.h"
 #include "proto/auth/address.h"
+#include "replication/read/read_peer.h"
+#include "replication/read/routing.h"
 
 /* A client of the edge proxy or of the public URL may reach nothing else, so it is never
  * redirected to a node. */
@@ -49,20 +51,40 @@ void c2s_redirect_homes(const struct c2s *c, struct xmpp_stream_offer *offer)
         offer->homes[i] = homes[i]->address;
 }
 
-bool c2s_redirect_to_peer(const struct c2s *c, struct span user, struct strbuf *ret_host)
+bool c2s_redirect_to_peer(const struct c2s *c, const struct directory_home *home,
+                          struct strbuf *ret_host)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct directory_home_servers servers = directory_home_servers(
+        home, c->is_direct_tls ? DIRECTORY_HOME_XMPPS : DIRECTORY_HOME_XMPP);
+
+    if (servers.count == 0 || c->listener_kind >= C2S_LISTENER_WEB ||
+        edge_policy_has(&c->peer, EDGE_OUTSIDE))
+        return false;
+    strbuf_add_text(ret_host, host_port_format(servers.at[0].host, servers.at[0].port, &arena));
+    return true;
+}
+
+/* By the stream header. Any address in a domain that only a peer serves goes there. For another
+ * user of an unreachable peer, the SASL failure names that peer. */
+static bool c2s_redirect_by_header(const struct c2s *c, struct span user,
+                                   struct strbuf *ret_host)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct im *im = c->service->config.im;
-    const Peering__Endpoint *node =
-        user.size && c->listener_kind < C2S_LISTENER_WEB &&
-                !edge_policy_has(&c->peer, EDGE_OUTSIDE)
-            ? peer_info_login(im_view(im), im_peer_of(im, user), user, &arena)
-            : NULL;
-    const uint32_t port = !node ? 0 : c->is_direct_tls ? node->xmpps_port : node->xmpp_port;
+    const uint64_t peer = user.size ? im_peer_of(im, user) : 0;
+    struct directory_home home;
 
-    if (port)
-        strbuf_add_text(ret_host, host_port_format(node->client_host, port, &arena));
-    return port != 0;
+    if (peer <= ROUTING_FEDERATION)
+        return false;
+    if (im_peer_of(im, address_domain_of(user)))
+        home = (struct directory_home){.address = arena_text(&arena, user),
+                                       .peer = read_peer(im_view(im), peer, &arena)};
+    else if (directory_home_of_address(im_view(im), user, &arena, &home) !=
+                 DIRECTORY_HOME_PEER ||
+             !home.is_reachable)
+        return false;
+    return c2s_redirect_to_peer(c, &home, ret_host);
 }
 
 static bool c2s_redirect_is_drained(const struct c2s_config *config)
@@ -77,7 +99,7 @@ bool c2s_redirect_choose(struct c2s *c, struct strbuf *ret_host)
     const struct c2s_config *config = &c->service->config;
     struct address_text storage;
     if (bytestream_tls_version(c->stream) &&
-        c2s_redirect_to_peer(c, hints_claimed(c, &storage), ret_host))
+        c2s_redirect_by_header(c, hints_claimed(c, &storage), ret_host))
         return true;
     const bool is_unfit = config->admission->is_unfit;
     /* A login that began before a drain closed the port may finish, and is then drained. */

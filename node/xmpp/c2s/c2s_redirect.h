@@ -12,6 +12,7 @@
 #include "proto/xmpp/stream/xmpp_stream.h"
 
 struct c2s;
+struct directory_home;
 
 /* Adds the home and backup nodes of the user that the client claims to be. */
 void c2s_redirect_homes(const struct c2s *c, struct xmpp_stream_offer *offer);
@@ -19,9 +20,10 @@ void c2s_redirect_homes(const struct c2s *c, struct xmpp_stream_offer *offer);
 /* Whether to redirect the client; if so, appends the target. Checked once per connection. */
 bool c2s_redirect_choose(struct c2s *c, struct strbuf *ret_host);
 
-/* Whether a peer cluster is home to the user; if so, appends one of its nodes. Only for TCP
- * clients: the peer's URLs for browsers are not known. */
-bool c2s_redirect_to_peer(const struct c2s *c, struct span user, struct strbuf *ret_host);
+/* Appends a node of a peer's user's home. Returns false if there is none, and for clients that
+ * cannot follow: those from outside, and those of WebSocket and BOSH. */
+bool c2s_redirect_to_peer(const struct c2s *c, const struct directory_home *home,
+                          struct strbuf *ret_host);
 
 /* Appends the failover target to use if this node fails. */
 void c2s_redirect_failover_target(const struct c2s *c, struct span user,

@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "node/auth/auth_account.h"
 #include "node/auth/auth_penalty.h"
@@ -51,6 +52,7 @@ struct c2s_sasl {
 
     /* Parameters of the latest attempt. */
     struct strbuf agent;
+    struct strbuf referred; /* the peer's user whom the authentication service has found */
     enum hashed_token_kind wanted; /* kind of token requested; 0: none */
     uint64_t count;
     bool is_invalidated;
@@ -90,6 +92,7 @@ static void c2s_sasl_release(struct c2s_sasl *s)
 {
     sasl_exchange_done(&s->exchange);
     strbuf_done(&s->agent);
+    strbuf_done(&s->referred);
     OPENSSL_cleanse(&s->grant, sizeof(s->grant));
     X509_free(s->certificate);
     arena_done(&s->identity_arena);
@@ -175,7 +178,8 @@ void c2s_sasl_offer(struct c2s_sasl *s, struct xmpp_stream_offer *ret_offer)
 
 /* ---- Credential checks ------------------------------------------------------------------- */
 
-void c2s_sasl_account(const struct c2s_sasl *s, struct strbuf *out)
+/* Appends the bare JID that the client named in the exchange. It is not yet verified. */
+static void c2s_sasl_account(const struct c2s_sasl *s, struct strbuf *out)
 {
     strbuf_add(out, s->exchange.user);
     strbuf_add_byte(out, '@');
@@ -316,6 +320,8 @@ static void c2s_sasl_answered(enum sasl_exchange_action action, void *arg)
     const struct login_event *refusal = credentials_refusal(s->service->credentials);
     s->check = NULL;
     s->is_sso = credentials_is_sso(s->service->credentials);
+    if (refusal && refusal->reason == LOGIN_REASON_NOT_HOME && refusal->account)
+        strbuf_add_text(&s->referred, refusal->account);
     if (refusal) /* now, because a client may leave before OAUTHBEARER's last step */
         c2s_sasl_report(s, refusal->reason, refusal->account, refusal->why);
     c2s_sasl_follow(s, action);
@@ -327,14 +333,24 @@ static void c2s_sasl_refuse(struct c2s_sasl *s)
 {
     const struct sasl_exchange *x = &s->exchange;
     CLEANUP(strbuf_done) struct strbuf account = {0};
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct directory_home home;
 
     c2s_sasl_account(s, &account);
-    if (x->is_guess)
+    /* The answer for a peer's user does not depend on the secret, so it is no guess. */
+    if (directory_home_of_address(replica_view(s->service->replica),
+                                  strbuf_span(s->referred.size ? &s->referred : &account),
+                                  &arena, &home) == DIRECTORY_HOME_PEER)
+        c2s_sasl_report(s, LOGIN_REASON_NOT_HOME, home.address, NULL);
+    else if (x->is_guess)
         auth_penalty_failed(s->service->penalty, strbuf_span(&account), &s->peer,
                             loop_now_ms(s->service->loop));
     metric_add(s->service->metrics->refused, 1);
     c2s_sasl_report_failure(s, LOGIN_REASON_NONE);
-    s->events->refused(s->arg, x->condition, x->why, x->is_exhausted);
+    if (home.peer)
+        s->events->referred(s->arg, &home, x->is_exhausted);
+    else
+        s->events->refused(s->arg, x->condition, x->why, x->is_exhausted);
 }
 
 static void c2s_sasl_succeed(struct c2s_sasl *s)
@@ -453,6 +469,7 @@ void c2s_sasl_start(struct c2s_sasl *s, struct span mechanism, struct span paylo
     static const struct c2s_sasl_options none = {0};
     const struct c2s_sasl_options *w = options ? options : &none;
 
+    strbuf_clear(&s->referred);
     strbuf_clear(&s->agent);
     strbuf_add(&s->agent, span_first(w->agent, USER_AGENT_ID_MAX));
     s->wanted = c2s_sasl_wanted(s, w->request);

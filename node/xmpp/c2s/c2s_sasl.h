@@ -21,6 +21,7 @@ struct credentials_context;
 struct auth_penalty;
 struct loop;
 struct c2s_sasl;
+struct directory_home;
 struct fast_token;
 struct fast_token_grant;
 struct replica;
@@ -47,6 +48,8 @@ struct c2s_sasl_events {
     /* text may be NULL. is_exhausted: no attempts are left. */
     void (*refused)(void *arg, enum sasl_condition condition, const char *text,
                     bool is_exhausted);
+    /* Instead of `refused`, if the user's home is a peer cluster. */
+    void (*referred)(void *arg, const struct directory_home *home, bool is_exhausted);
 };
 
 /* stream is queried for its TLS state on demand and must outlive this object. domain:
@@ -77,9 +80,6 @@ struct c2s_sasl_options {
 void c2s_sasl_start(struct c2s_sasl *s, struct span mechanism, struct span payload,
                     const struct c2s_sasl_options *options);
 void c2s_sasl_next(struct c2s_sasl *s, struct span payload);
-
-/* Appends the bare JID that the client named in the exchange. It is not yet verified. */
-void c2s_sasl_account(const struct c2s_sasl *s, struct strbuf *out);
 
 /* The client aborted the exchange. No event follows. */
 void c2s_sasl_abort(struct c2s_sasl *s);

@@ -6,7 +6,7 @@
 
 #include "base/util/cleanup.h"
 #include "cluster/services/config/node_config.h"
-#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/telephony/phone/phone_state.h"
 
 enum { LINE_MAC_DIGITS = 12 };
@@ -147,8 +147,8 @@ static bool line_resolve_users(struct object_edit *edit, Admin__Line *line)
     for (size_t i = 0; i < line->n_users; i++) {
         Admin__EndUser *user = NULL;
         struct object_error error;
-        if (directory_user_resolve(edit->view, span_text(line->users[i]), edit->arena, &user,
-                                   &error) != 1)
+        if (directory_home_local(edit->view, span_text(line->users[i]), edit->arena, &user,
+                                 &error) != 1)
             return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION, error.hint,
                                      "%s", error.text);
         line->users[i] = user->address;

@@ -8,6 +8,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/telephony/phone/phone_line.h"
 #include "proto/auth/address.h"
@@ -178,25 +179,11 @@ struct spelling {
     struct span text;
 };
 
-struct span phone_users_digits(struct span text, struct arena *arena)
-{
-    char *digits = arena_zeroed(arena, text.size + 1);
-    size_t size = 0;
-
-    for (size_t i = 0; i < text.size && text.ptr[i] != ';'; i++) {
-        if (!text.ptr[i] || !strchr("0123456789+*#-.()/ ", text.ptr[i]))
-            return SPAN("");
-        if (!strchr("-.()/ ", text.ptr[i]))
-            digits[size++] = text.ptr[i];
-    }
-    return span_of(digits, size);
-}
-
 static void spelling_add(struct phone_users *users, const Admin__EndUser *user)
 {
     const struct span text = span_text(user->telephone_number);
     const struct span digits =
-        text.size ? phone_users_digits(text, &users->spelling_arena) : text;
+        text.size ? directory_home_digits(text, &users->spelling_arena) : text;
 
     if (digits.size == 0 || digits.size == text.size)
         return;
@@ -267,7 +254,7 @@ struct phone_users_number phone_users_of_number(struct phone_users *users, const
                                                 struct span number, struct arena *arena)
 {
     const struct statedb_view *view = replica_view(users->replica);
-    const struct span digits = phone_users_digits(number, arena);
+    const struct span digits = directory_home_digits(number, arena);
     struct number_search search = {.gateway = gateway,
                                    .arena = arena,
                                    .found.addresses =

@@ -43,6 +43,3 @@ struct phone_users_number {
  * arena. */
 struct phone_users_number phone_users_of_number(struct phone_users *users, const char *gateway,
                                                 struct span number, struct arena *arena);
-
-/* A telephone number without its separators and parameters; empty if the text is not one. */
-struct span phone_users_digits(struct span text, struct arena *arena);

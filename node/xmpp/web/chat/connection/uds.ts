@@ -35,6 +35,10 @@ interface Lookup {
   home: URL;
   isHome: boolean;
   imAddress: string | null;
+  /** Of a peer's user: the peer's name while it is unreachable, and the origins of its web client. */
+  unreachable: string | null;
+  publicUrl: string | null;
+  webUrl: string | null;
 }
 
 interface Answer {
@@ -65,6 +69,9 @@ async function lookUp(bases: string[], name: string): Promise<Lookup | undefined
     home,
     isHome: home.origin === new URL(reply.getAttribute("uri") ?? "").origin,
     imAddress: result.getAttribute("imAddress"),
+    unreachable: result.getAttribute("unreachable"),
+    publicUrl: result.getAttribute("publicUrl"),
+    webUrl: result.getAttribute("webUrl"),
   };
 }
 
@@ -127,6 +134,21 @@ async function findIssuer(
   }
 }
 
+/** The web client of a peer's user. From outside or at a public URL, the peer's nodes are out of reach. */
+function peerChatUrl({ home, unreachable, publicUrl, webUrl }: Lookup): string {
+  if (unreachable)
+    throw new Refused(t("Your home cluster {0} is unreachable. Try again later.", unreachable));
+  const node = webUrl ?? `https://${home.hostname}:${site.webPort}`;
+  const origin = site.isPublic || isOutside ? publicUrl : node;
+  if (!origin || origin === location.origin)
+    throw new Refused(
+      t(
+        "Your account is on another cluster. Ask your administrator for the address of its chat.",
+      ),
+    );
+  return `${origin}/chat/`;
+}
+
 /** A name that no cluster knows is taken as the IM address. */
 export async function discover(name: string): Promise<Discovery> {
   const [telephony, { found, ...own }] = await Promise.all([
@@ -143,13 +165,6 @@ export async function discover(name: string): Promise<Discovery> {
     telephony.found ? [...site.telephony, ...site.edge] : site.nodes,
     silent,
   );
-  const isAtPeer = found && !central && !isOutside;
-  if (isAtPeer && site.isPublic)
-    throw new Refused(
-      t(
-        "Your account is on another cluster. Ask your administrator for the address of its chat.",
-      ),
-    );
   return {
     jid:
       found?.imAddress ?? (name.includes("@") ? name : `${name}@${site.domain}`).toLowerCase(),
@@ -157,7 +172,7 @@ export async function discover(name: string): Promise<Discovery> {
     central,
     issuer,
     unreachable: silent.length > 0 ? new Unreachable(silent) : undefined,
-    peerUrl: isAtPeer ? `https://${found.home.hostname}:${site.webPort}/chat/` : undefined,
+    peerUrl: found && !central ? peerChatUrl(found) : undefined,
   };
 }
 
