@@ -384,8 +384,9 @@ and *update*.
 *peer sync* _PEER_ *--wait*
 	Compare all that is shared with a peer, and print what was corrected.
 
-*user move* _USER_ _PEER_
+*user move* _USER_ _PEER_ [--dry-run]
 	Move a user, with roster and archive, to a peer cluster. After --timeout the move continues.
+	With --dry-run, only say what the peer lacks for the user.
 
 *peer moves*, *user cancel-move* _USER_ [--force|--forget]
 	List the pending moves and the moved users that no cluster has; cancel such a move, or

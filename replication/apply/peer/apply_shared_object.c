@@ -82,7 +82,8 @@ void apply_shared_object_send(struct apply *a, uint64_t peer, char *user)
     shared_add_subject(a, &item, SHARED_USER, user);
     if (ldap_id)
         shared_add_subject(a, &item, SHARED_ENTRY, ldap_id);
-    if (item.n_entries > 0) /* no comparison would repair a loss */
+    /* They take no room from messages. No comparison would repair their loss. */
+    if (item.n_entries > 0 && !apply_outbox_add_bulk(a, peer, &item))
         apply_outbox_add_unlimited(a, peer, &item);
 }
 
