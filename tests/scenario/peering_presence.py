@@ -51,6 +51,10 @@ def lamps_follow_the_policy_of_the_home():
     wait_drained(west)
     with Agent(east, erin) as phone, trunk(west, grace) as pbx:
         phone.subscribe("4713", "dialog", status=404)
+        with trunk(east, "1000@pbx.test", is_gateway=True) as gateway:
+            gateway.subscribe(grace, "dialog", status=302)
+            answer = gateway.publish(call(grace, "early"), user=grace, headers=DIALOG, status=404)
+            expect("west" in answer["Warning"], answer)
         lamps = [phone.subscribe(name, "dialog") for name in (grace, "4712")]
         etag = pbx.publish(call(grace, "early"), headers=DIALOG)["SIP-ETag"]
         expect(all(lamp.next().state == "pending" for lamp in lamps))
@@ -161,7 +165,7 @@ def a_login_leads_home_and_an_outage_names_it():
                 web.send("GET", f"presence/basic/contacts/{address}"),
             ):
                 expect(answer.status_code == 503 and "west" in answer.text, answer.text)
-            expect("west" in phone.subscribe(grace, "dialog", status=503).response["Warning"])
+            expect("west" in phone.subscribe(grace, "dialog", status=480).response["Warning"])
         west.start()
         pbx.publish(call(grace, "early"), headers=DIALOG)
         lamp.until(shows(">early<"), 60)

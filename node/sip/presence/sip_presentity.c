@@ -3,6 +3,7 @@
 
 #include "cluster/services/telephony/phone/phone_users.h"
 #include "node/im/hub/watcher.h"
+#include "node/sip/core/sip_home.h"
 #include "node/sip/core/sip_target.h"
 #include "proto/auth/address.h"
 #include "proto/sip/sip_address.h"
@@ -13,6 +14,7 @@ static bool sip_presentity_find_number(struct sip_incoming *request,
                                        struct sip_presentity *found)
 {
     struct arena *arena = &request->arena;
+    struct directory_home home;
     struct span number;
     if (!sip_target_is_own_host(request, address_domain_of(found->address)) ||
         sip_address_unescape(uri->user, arena, &number) < 0)
@@ -24,9 +26,10 @@ static bool sip_presentity_find_number(struct sip_incoming *request,
         *found = (struct sip_presentity){.address = span_text(line.addresses[0]),
                                          .line = span_text(line.number),
                                          .is_local = true};
-    } else if (!found->home.peer &&
+    } else if ((!found->home.peer || request->is_gateway) &&
                directory_home_of_number(replica_view(request->context->replica), number, arena,
-                                        &found->home) == DIRECTORY_HOME_PEER) {
+                                        &home) == DIRECTORY_HOME_PEER) {
+        found->home = home;
         found->address = span_text(found->home.address);
         found->line = directory_home_digits(number, arena);
     }
@@ -46,8 +49,7 @@ struct sip_presentity sip_presentity_find(struct sip_incoming *request,
         return nobody;
     found.is_local = kind == SIP_TARGET_USER;
     if (!found.is_local)
-        (void)directory_home_find(replica_view(request->context->replica), found.address,
-                                  &request->arena, &found.home);
+        (void)sip_home_find(request, uri, &found.home);
     if (is_lamp && (!found.is_local || number.size) &&
         sip_presentity_find_number(request, uri, &found))
         return found;

@@ -8,6 +8,7 @@
 #include "cluster/services/telephony/phone/phone_users.h"
 #include "node/im/hub/hub_publish.h"
 #include "node/sip/core/sip_grant.h"
+#include "node/sip/core/sip_home.h"
 #include "node/sip/core/sip_sources.h"
 #include "node/sip/core/sip_target.h"
 #include "node/sip/registrar/sip_device.h"
@@ -85,8 +86,11 @@ static bool sip_publish_find_user(struct publish_wait *wait)
     if (number.size)
         wait->line = phone_users_of_number(request->context->users, request->trunk.ptr, number,
                                            &request->arena);
+    struct directory_home home;
     if (request->admitted == SIP_ADMIT_USER && !span_equal(*user, request->sender))
         sip_incoming_reply_status(request, 403, "A user may not publish for another");
+    else if (kind != SIP_TARGET_USER && sip_home_find(request, &request->message->uri, &home))
+        sip_incoming_reply_status(request, 404, directory_home_text(&home, &request->arena));
     else if (kind != SIP_TARGET_USER)
         sip_incoming_reply_status(
             request, 404,

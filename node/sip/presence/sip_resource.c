@@ -2,6 +2,7 @@
 #include "node/sip/presence/sip_resource.h"
 
 #include "cluster/services/config/cluster_settings.h"
+#include "node/sip/core/sip_home.h"
 #include "node/sip/core/sip_target.h"
 #include "node/sip/presence/sip_list.h"
 #include "node/sip/presence/sip_presentity.h"
@@ -52,15 +53,22 @@ static bool resource_find(struct sip_incoming *request, struct sip_dialog *dialo
         dialog->presentity = own;
         return true;
     }
-    if (!found.is_local &&
-        (found.address.size == 0 || own.size == 0 || !(is_presence || is_lamp)))
-        return resource_refuse(request, 404,
-                               found.home.peer
-                                   ? directory_home_text(&found.home, &request->arena)
-                                   : "No such user");
+    /* Only a local user can watch a remote one from here. */
+    const bool is_served =
+        found.is_local || (found.address.size && own.size && (is_presence || is_lamp));
+    if (!is_served && sip_home_redirect(request, uri))
+        return false;
+    if (!is_served)
+        return resource_refuse(request, 404, "No such user");
     /* A lamp would show an idle line. Presence shows the user as offline. */
-    if (is_lamp && found.home.peer && !found.home.is_reachable)
-        return resource_refuse(request, 503, directory_home_text(&found.home, &request->arena));
+    if (is_lamp && found.home.peer && !found.home.is_reachable) {
+        sip_incoming_reply(request,
+                           &(struct sip_incoming_response){
+                               .status = 480,
+                               .warning = directory_home_text(&found.home, &request->arena),
+                               .headers = SPAN("Retry-After: 30\r\n")});
+        return false;
+    }
     if (is_presence || is_lamp) {
         dialog->package = is_presence ? SIP_DIALOG_PRESENCE : SIP_DIALOG_LINE;
         return true;
