@@ -473,7 +473,7 @@ def a_moved_user_keeps_roster_archive_and_subscriptions():
 
     expect("not the user's home" in refusal(west, "user", "move", name_of(alice), "east"))
     east.ctl("user", "move", name_of(alice), "west")
-    expect("no user" in refusal(east, "user", "show", name_of(alice)))
+    expect("home cluster is west" in refusal(east, "user", "show", name_of(alice)))
     moved = arriving(west, name_of(alice))
     moved.wait_message("waiting")
     presence_of(bob, moved.jid)

@@ -14,8 +14,8 @@
 #define GRACE "g.hopper" AT
 
 /* With a line for the last four digits. East lists its entries without IM. */
-static void add_entry(struct cluster *c, const char *id, const char *address, const char *mail,
-                      const char *number)
+static void add_person(struct cluster *c, const char *id, const char *address, const char *mail,
+                       const char *number)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     Admin__EndUser *user = OBJECT_NEW(kinds_directory_user, &c->s.arena);
@@ -52,12 +52,12 @@ static int set_up(void **state)
         add_peer(c);
     }
     add_user(&east, STORE_ALICE);
-    add_entry(&east, "lena", "lena" AT, "", "2001");
-    add_entry(&east, "guest", "guest" AT, "", "2002");
+    add_person(&east, "lena", "lena" AT, "", "2001");
+    add_person(&east, "guest", "guest" AT, "", "2002");
     exchange_all();
-    add_entry(&west, "grace", GRACE, "gh@mail.test", "+1 (555) 1001");
-    add_entry(&west, "o'neil", "lena" AT, "", "555-1002");
-    add_entry(&west, "alice", "a.other" AT, "", "555-1002");
+    add_person(&west, "grace", GRACE, "gh@mail.test", "+1 (555) 1001");
+    add_person(&west, "o'neil", "lena" AT, "", "555-1002");
+    add_person(&west, "alice", "a.other" AT, "", "555-1002");
     READ_EACH (read_peer_outbox, it, view(&west), PEER, 0, &west.s.arena, NULL) {
         peer_user_describe(view(&west), it.row->item->directory->entries[0], &west.s.arena);
         (void)store_peer_receive(&east.s, PEER, it.row->item, 0);
