@@ -22,7 +22,7 @@ struct sni_set {
 };
 
 static pthread_once_t sni_once = PTHREAD_ONCE_INIT;
-static int sni_index; /* written once, before its first use */
+static int sni_index, sni_preferred_index; /* written once, before their first use */
 
 static void sni_set_free(struct sni_set **set)
 {
@@ -44,25 +44,26 @@ static void sni_released(void *parent, void *ptr, CRYPTO_EX_DATA *data, int inde
 static void sni_register(void)
 {
     sni_index = SSL_CTX_get_ex_new_index(0, NULL, NULL, NULL, sni_released);
-    if (sni_index < 0)
+    sni_preferred_index = SSL_get_ex_new_index(0, NULL, NULL, NULL, NULL);
+    if (sni_index < 0 || sni_preferred_index < 0)
         abort();
 }
 
-static SSL_CTX *sni_find(const struct sni_set *set, const char *host)
+/* NULL: the main certificate. */
+static SSL_CTX *sni_find(const SSL *ssl, const struct sni_set *set, const char *host)
 {
+    if (X509_check_host(SSL_get_certificate(ssl), host, 0, 0, NULL) == 1)
+        return NULL;
     for (size_t i = 0; i < set->count; i++)
         if (X509_check_host(SSL_CTX_get0_certificate(set->holders[i]), host, 0, 0, NULL) == 1)
             return set->holders[i];
     return NULL;
 }
 
-static int sni_use(SSL *ssl, const struct sni_set *set, const char *host)
+static int sni_use(SSL *ssl, SSL_CTX *holder)
 {
     STACK_OF(X509) *chain = NULL;
 
-    if (!host || X509_check_host(SSL_get_certificate(ssl), host, 0, 0, NULL) == 1)
-        return 1;
-    SSL_CTX *holder = sni_find(set, host);
     if (!holder)
         return 1;
     (void)SSL_CTX_get0_chain_certs(holder, &chain);
@@ -74,17 +75,26 @@ static int sni_use(SSL *ssl, const struct sni_set *set, const char *host)
 /* Callback for SSL_CTX_set_cert_cb(3): 1 continues the handshake, 0 aborts it. */
 static int sni_choose(SSL *ssl, void *arg)
 {
-    return sni_use(ssl, arg, SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name));
+    const char *host = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
+
+    return sni_use(ssl,
+                   host ? sni_find(ssl, arg, host) : SSL_get_ex_data(ssl, sni_preferred_index));
 }
 
-void tls_sni_present(SSL *ssl, const char *host)
+void tls_sni_prefer(SSL *ssl, const char *host)
 {
     (void)pthread_once(&sni_once, sni_register);
     const struct sni_set *set = SSL_CTX_get_ex_data(SSL_get_SSL_CTX(ssl), sni_index);
 
-    SSL_set_cert_cb(ssl, NULL, NULL);
     if (set)
-        (void)sni_use(ssl, set, host);
+        (void)SSL_set_ex_data(ssl, sni_preferred_index, sni_find(ssl, set, host));
+}
+
+void tls_sni_present(SSL *ssl, const char *host)
+{
+    tls_sni_prefer(ssl, host);
+    SSL_set_cert_cb(ssl, NULL, NULL);
+    (void)sni_use(ssl, SSL_get_ex_data(ssl, sni_preferred_index));
 }
 
 static int sni_is_certificate(const struct dirent *entry)

@@ -3,7 +3,8 @@
  *
  * They come from a directory in which each NAME.pem (leaf first, then the chain) has a
  * NAME.key. A client gets the main certificate when that covers the name, when it sends no
- * name, or when no other certificate covers it. Used by tls_context.c. Threads: any. */
+ * name and none is assumed, or when no other certificate covers it. Used by tls_context.c.
+ * Threads: any. */
 #pragma once
 
 #include <openssl/ssl.h>
@@ -17,6 +18,9 @@ enum { TLS_SNI_CERTIFICATES_MAX = 256 };
 /* Loads the directory into a context, which owns the certificates from then on. Returns 0, or
  * ERR_TLS and an error message that names the file. */
 int tls_sni_load(const char *directory, SSL_CTX *ctx, struct strbuf *ret_why);
+
+/* Before a server's handshake: the name to assume if the client sends none. */
+void tls_sni_prefer(SSL *ssl, const char *host);
 
 /* For a client connection: presents the certificate that covers our own host name. */
 void tls_sni_present(SSL *ssl, const char *host);

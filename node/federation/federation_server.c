@@ -40,7 +40,7 @@ struct federation_peer {
     struct federation_server *server;
     LIST_ENTRY(federation_peer) entry;
     struct arena arena;
-    struct span from; /* from the stream header; empty if absent */
+    struct span from, to; /* from the stream header; empty if absent */
     char id[2 * INCOMING_ID_SIZE];
     struct incoming_claim claims[FEDERATION_SERVER_DOMAINS_MAX];
     size_t claim_count, request_count;
@@ -218,6 +218,7 @@ static void incoming_opened(struct federation_stream *s, const struct server_str
     unsigned features = SERVER_STREAM_HAS_DIALBACK;
 
     p->from = arena_copy(&p->arena, h->from.size ? h->from : SPAN(""));
+    p->to = arena_copy(&p->arena, h->to.size ? h->to : SPAN(""));
     entropy_fill(id, sizeof(id));
     federation_stream_send_header(
         s, &(struct server_stream_element){
@@ -295,7 +296,7 @@ static void incoming_element(struct federation_stream *s, const struct server_st
     } else if (!is_secure && e->kind == SERVER_STREAM_STARTTLS) {
         federation_stream_write(s, SPAN("<proceed xmlns='" XMPP_NS_TLS "'/>"));
         federation_stream_restart(s);
-        federation_tls_accept(&s->context->tls, s->socket);
+        federation_tls_accept(&s->context->tls, s->socket, p->to);
     } else if (!is_secure) {
         incoming_refuse(p, STREAM_ERROR_POLICY_VIOLATION, "TLS is required");
     } else if (e->kind == SERVER_STREAM_AUTH && !p->is_authenticated) {
@@ -365,7 +366,7 @@ static void incoming_accepted(int fd, const struct sockaddr_storage *address, vo
     LIST_INSERT_HEAD(&server->peers, p, entry);
     server->count++;
     if (port->is_direct_tls)
-        federation_tls_accept(&server->context->tls, p->stream.socket);
+        federation_tls_accept(&server->context->tls, p->stream.socket, SPAN_NONE);
 }
 
 static void incoming_listen(struct federation_server *server,

@@ -92,9 +92,16 @@ static SSL *federation_tls_start(struct tls_context *context, struct bytestream 
     return ssl;
 }
 
-void federation_tls_accept(const struct federation_tls *t, struct bytestream *socket)
+void federation_tls_accept(const struct federation_tls *t, struct bytestream *socket,
+                           struct span local)
 {
-    (void)federation_tls_start(t->server, socket);
+    CLEANUP(strbuf_done) struct strbuf own = {0};
+    SSL *ssl = federation_tls_start(t->server, socket);
+
+    if (!ssl || local.size == 0)
+        return;
+    address_add_ascii_domain(&own, local);
+    tls_sni_prefer(ssl, strbuf_span(&own).ptr);
 }
 
 void federation_tls_connect(const struct federation_tls *t, struct bytestream *socket,

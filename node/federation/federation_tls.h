@@ -29,7 +29,9 @@ bool federation_tls_refresh(struct federation_tls *t, const struct node_config *
                             const char *ca_file);
 void federation_tls_done(struct federation_tls *t);
 
-void federation_tls_accept(const struct federation_tls *t, struct bytestream *socket);
+/* local: the domain in the stream header, or empty. It stands in for a missing SNI. */
+void federation_tls_accept(const struct federation_tls *t, struct bytestream *socket,
+                           struct span local);
 void federation_tls_connect(const struct federation_tls *t, struct bytestream *socket,
                             struct span local, struct span remote);
 

@@ -19,6 +19,7 @@ import clusterwork
 import epas
 from cases import case, expect, wait_for
 from clusterwork import OK, REFUSED, USAGE, says, sees
+from federated import Presenced
 from server import DOMAIN, PASSWORD, Server, make_certificate, openssl
 from tokens import attempt, bound, opened, vtg
 from wire import CLIENT, SASL, Wire, can_sign_in, signed_in, stream_error
@@ -293,10 +294,22 @@ def a_long_language_tag_breaks_nobody():
     bob.leave()
 
 
-def certificate_names(node, port, host):
+def certificate_names(node, port, host, stream_to=None):
+    plain = node.connect(port, 10)
+    if stream_to:
+        space = "jabber:server" if port == 5269 else "jabber:client"
+        header = (f"<stream:stream xmlns='{space}' to='{stream_to}' version='1.0' "
+                  "xmlns:stream='http://etherx.jabber.org/streams'>")
+        starttls = "<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>"
+        for request, end in ((header, b"</stream:features>"), (starttls, b"/>")):
+            plain.sendall(request.encode())
+            answer = b""
+            while not answer.endswith(end):
+                expect(byte := plain.recv(1), answer)
+                answer += byte
     context = ssl.create_default_context(cafile=node.pki / "ca.pem")
     context.check_hostname = False
-    with context.wrap_socket(node.connect(port, 10), server_hostname=host) as tls:
+    with context.wrap_socket(plain, server_hostname=host) as tls:
         return [name for _, name in tls.getpeercert()["subjectAltName"]]
 
 
@@ -321,6 +334,13 @@ def certificates_by_server_name():
         wire = Wire(node, domain=CORP)
         wire.start_tls()  # verifies the name
         wire.cut()
+        node.ctl("setting", "set", "federation.enabled", "true")
+        wait_for("federation ports", lambda: Presenced.accepts_servers(node), 30)
+        for port in (5222, 5269):
+            for host, stream_to in ((None, CORP), (None, DOMAIN), (DOMAIN, CORP)):
+                names = certificate_names(node, port, host, stream_to)
+                expect((host or stream_to) in names, port, host, stream_to, names)
+        node.ctl("setting", "set", "federation.enabled", "false")
         expect("no certificate covers" not in node.ctl("check", "certs", may_fail=True).stdout)
 
         # A key of another algorithm is refused, and the former pair stays in force.

@@ -4,11 +4,15 @@
 #include "base/event/pool.h"
 #include "base/net/bytestream.h"
 #include "base/net/cidr.h"
+#include "base/net/tls_sni.h"
 #include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/hashmap.h"
 #include "node/xmpp/c2s/c2s_channel.h"
 #include "node/xmpp/c2s/c2s_state.h"
+#include "proto/auth/address.h"
+#include "proto/xmpp/stream/xmpp_stream.h"
 
 enum {
     TURN_CHAT_MS = 3000, /* how long a message counts as recent */
@@ -24,6 +28,18 @@ static uint64_t turn_address(const struct c2s *c)
     return hashmap_hash(span_of(address, sizeof(address)));
 }
 
+/* RFC 6120, 5.4.3.1: without SNI, the stream header's domain chooses the certificate. */
+static void turn_prefer_domain(const struct c2s *c)
+{
+    CLEANUP(strbuf_done) struct strbuf host = {0};
+    const struct span domain = c->xmpp ? xmpp_stream_domain(c->xmpp) : SPAN_NONE;
+
+    if (domain.size == 0)
+        return;
+    address_add_ascii_domain(&host, domain);
+    tls_sni_prefer(bytestream_tls(c->stream), strbuf_span(&host).ptr);
+}
+
 static void turn_go(struct c2s *c, enum login_limit_step step)
 {
     if (!c->stream || bytestream_is_closing(c->stream))
@@ -34,6 +50,8 @@ static void turn_go(struct c2s *c, enum login_limit_step step)
     }
     if (bytestream_start_tls(c->stream, c->service->config.tls[c->listener_kind]) < 0)
         bytestream_abort(c->stream);
+    else
+        turn_prefer_domain(c);
 }
 
 /* ---- Service timer ----------------------------------------------------------------------- */
