@@ -11,6 +11,8 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/read/read_peer.h"
+#include "replication/read/read_peer_room.h"
+#include "replication/read/read_room.h"
 #include "replication/replica.h"
 
 enum {
@@ -253,7 +255,8 @@ struct outbound_filling {
     Peering__Frame *frame;
     struct arena *arena;
     size_t size;
-    bool is_current; /* read_peer_is_current() */
+    bool is_current;   /* read_peer_is_current() */
+    bool has_features; /* read_peer_has_features() */
 };
 
 static bool outbound_has_space(const struct outbound_filling *f)
@@ -288,6 +291,21 @@ static void outbound_add_addressee(struct outbound_filling *f, const Store__Peer
     f->frame->addressees[f->frame->n_addressees++] = to;
 }
 
+/* The state machine does not know the setting archive.enabled. */
+static void outbound_add_archiving(const struct peering_context *c, Peering__RoomUpdate *update)
+{
+    READ_OWNED Store__RoomRow *row = NULL;
+
+    if (!read_peer_room_states_archiving(update) ||
+        read_room(c->view, span_text(update->room), &row) != 1)
+        return;
+    Store__RoomRow room = *row;
+    room.config = update->config ? update->config : row->config;
+    update->is_archiving_inverted =
+        read_room_archives(&room, !im_worker_settings(c->worker)->has_archive) ==
+        (room.config->is_passing != 0);
+}
+
 /* Returns false to stop. */
 static bool outbound_take_durable(struct outbound_filling *f, const Store__PeerOutboxRow *row,
                                   size_t size)
@@ -300,6 +318,8 @@ static bool outbound_take_durable(struct outbound_filling *f, const Store__PeerO
     const Peering__DirectoryPage *page = peering_item_directory(item);
     for (size_t i = 0; page && i < page->n_entries; i++)
         peer_user_describe(f->outbound->context->view, page->entries[i], f->arena);
+    if (f->has_features && item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE)
+        outbound_add_archiving(f->outbound->context, item->room_update);
     if (!f->is_current && !peering_item_downgrade(item))
         item->body_case = PEERING__ITEM__BODY__NOT_SET; /* the peer skips its position */
     if (row->is_bulk ||
@@ -327,6 +347,7 @@ void peering_outbound_fill(struct peering_outbound *o, Peering__Frame *frame,
     frame->items = arena_zeroed(arena, OUTBOUND_FRAME_ITEMS * sizeof(void *));
     const Store__PeerRow *peer =
         has_durable ? read_peer(o->context->view, o->peer, arena) : NULL;
+    f.has_features = read_peer_has_features(peer);
     f.is_current = peer && read_peer_is_current(peer);
     if (has_durable)
         READ_EACH (read_peer_outbox, it, o->context->view, o->peer, o->sent, arena, NULL)

@@ -61,3 +61,10 @@ Store__PeerRoomEntryRow *read_peer_room_unanswered(const struct statedb_view *vi
     (void)statedb_scan_close(scan);
     return found;
 }
+
+bool read_peer_room_states_archiving(const Peering__RoomUpdate *update)
+{
+    return update->kind == PEERING__ROOM_UPDATE__KIND__CONFIGURED ||
+           (update->kind == PEERING__ROOM_UPDATE__KIND__OCCUPANT && update->event &&
+            update->event->cause == STORE__ROOM_EVENT__CAUSE__ENTERED);
+}

@@ -18,3 +18,7 @@ bool read_peer_room_has_entries(const struct statedb_view *view, uint64_t peer);
 Store__PeerRoomEntryRow *read_peer_room_unanswered(const struct statedb_view *view,
                                                    uint64_t peer, struct span room,
                                                    struct span address, struct arena *arena);
+
+/* Whether an update has RoomUpdate.is_archiving_inverted: those that occupants get with status
+ * 170. */
+bool read_peer_room_states_archiving(const Peering__RoomUpdate *update);

@@ -75,11 +75,12 @@ static struct span muc_secret(const Store__RoomRow *row)
 
 /* ---- Occupants -------------------------------------------------------------------------- */
 
-/* A peer's room follows the setting of that cluster. */
+/* A peer's room follows the setting and the holds of that cluster. */
 static bool muc_is_logged(const struct packet *p, const Store__RoomRow *row)
 {
-    return row ? read_room_archives(row, p->is_archive_off && !row->host_peer)
-               : !p->is_archive_off;
+    if (row && row->host_peer)
+        return !row->config->is_passing == !row->is_archiving_inverted;
+    return row ? read_room_archives(row, p->is_archive_off) : !p->is_archive_off;
 }
 
 /* Status codes of an occupant's presence: the reason for leaving, and additional codes in the
@@ -279,6 +280,10 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
     if (p->kind == PACKET_ROOM && !p->event)
         unpacked = store__feed_row__unpack(NULL, p->body.size, (const uint8_t *)p->body.ptr);
     const Store__FeedRow *feed = p->event ? p->event : unpacked;
+    /* The worker's copy of a mirror's row lacks what came with this entry. */
+    if (feed && p->is_own && row && row->host_peer && !own &&
+        read_room(im_view(f->im), p->room, &own) == 1)
+        row = own;
     n = feed ? muc_render_event(arena, p, feed, row)
              : muc_render_stored(arena, p, muc_secret(row));
     /* No presence tells who a hidden occupant is. */

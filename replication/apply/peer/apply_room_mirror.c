@@ -386,6 +386,8 @@ static void mirror_occupant(struct apply *a, struct apply_room_row *room,
 static void mirror_event(struct apply *a, struct apply_room_row *room,
                          const Peering__RoomUpdate *update)
 {
+    if (read_peer_room_states_archiving(update))
+        room->row->is_archiving_inverted = update->is_archiving_inverted;
     if (update->kind == PEERING__ROOM_UPDATE__KIND__PRESENT ||
         update->kind == PEERING__ROOM_UPDATE__KIND__OCCUPANT) {
         mirror_occupant(a, room, update);
