@@ -7,6 +7,7 @@
 #include "replication/read/read_address.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
 
 enum {
@@ -93,10 +94,9 @@ static bool copy_is_recorded(uint64_t position, const Store__ComplianceRow *row,
 
 /* A peer's room sends its history again when it is reopened, and a user who moves back brings
  * the archive along. The record may have these messages from when they were sent. */
-static int copy_find_by_time(const struct statedb_view *view, uint64_t position,
+static int copy_find_by_time(const struct statedb_view *view, uint64_t position, uint64_t us,
                              struct copy_search *s)
 {
-    const uint64_t us = s->m->stamp_us;
     struct read_compliance_range range = {.max = SIZE_MAX};
     int rc = read_compliance_find(view, us + COPY_DELAY_US, &range.last);
 
@@ -142,9 +142,13 @@ int compliance_copy_is_shown(const struct statedb_view *view, uint64_t position,
 
     if (rc != 1)
         return rc;
-    /* A private message to a colleague was recorded on its way to a peer's room. */
-    if (m->is_past || (read_room_is_private(m) && m->room->host_index))
-        rc = copy_find_by_time(view, position, &search);
+    /* A local user's message was recorded on its way to a peer's room. */
+    const bool is_echo = m->room && m->room->host_index &&
+                         !read_peer_home(view, address_bare_of(span_text(m->from)));
+    if (m->is_past || is_echo || (read_room_is_private(m) && m->room->host_index))
+        rc = copy_find_by_time(view, position, m->stamp_us, &search);
+    if (rc >= 0 && !search.is_found && is_echo && m->sent_us)
+        rc = copy_find_by_time(view, position, m->sent_us, &search);
     if (rc >= 0 && !search.is_found && m->is_past && !m->room && !span_equal(owner, other))
         rc = copy_find_in_archive(view, owner, other, &search);
     return rc < 0 ? rc : !search.is_found;

@@ -6,11 +6,14 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/compliance/apply_kept_file.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
 
 enum { RECORD_ADDRESS_MAX = 64 }; /* bytes of an IP address as text */
@@ -62,9 +65,8 @@ static int record_compare(const void *left, const void *right)
     return strcmp(*(char *const *)left, *(char *const *)right);
 }
 
-static void record_put(struct record *r)
+static void record_sort_users(struct record *r)
 {
-    struct apply *a = r->apply;
     char **users = r->row.users;
     size_t count = 0;
 
@@ -74,6 +76,13 @@ static void record_put(struct record *r)
         if (count == 0 || strcmp(users[count - 1], users[i]) != 0)
             users[count++] = users[i];
     r->row.n_users = count;
+}
+
+static void record_put(struct record *r)
+{
+    struct apply *a = r->apply;
+
+    record_sort_users(r);
     keyspace_number(&a->key, a->group, a->index);
     apply_put_new(a, KEYSPACE_COMPLIANCE, &r->row.base);
     if (r->state.first_index)
@@ -259,6 +268,55 @@ static void record_add_occupants(struct record *r, Store__RoomRole only_role)
         r->row.to = found.addresses[0];
 }
 
+/* A copy of a message to all occupants whose ID includes the row's parties. The echo so matches
+ * the recorded request only if the same users get it; otherwise it is recorded too. */
+static Store__MessagePut record_with_parties(struct record *r, const Store__MessagePut *c)
+{
+    CLEANUP(strbuf_done) struct strbuf parties = {0}, id = {0};
+    Store__MessagePut copy = *c;
+
+    record_sort_users(r);
+    strbuf_add_text(&parties, c->from);
+    for (size_t i = 0; i < r->row.n_users; i++)
+        strbuf_printf(&parties, "\n%s", r->row.users[i]);
+    strbuf_add_number(&id, read_peer_hash(strbuf_span(&parties)));
+    strbuf_printf(&id, " %s", c->id);
+    copy.id = apply_text(r->apply, strbuf_span(&id));
+    return copy;
+}
+
+static void record_count_request(struct apply *a, const Store__MessagePut *c, struct span room)
+{
+    record_request_key(a, c, room, RECORD_REQUEST_DAYS);
+    apply_put_number(a, KEYSPACE_ORIGIN_IDS, apply_get_number(a, KEYSPACE_ORIGIN_IDS) + 1);
+}
+
+/* Records a message to all occupants of a peer's room, unless the host is going to refuse it.
+ */
+static void record_request_to_all(struct record *r, const Store__MessagePut *c,
+                                  struct span room)
+{
+    struct apply *a = r->apply;
+    const Store__RoomOccupantRow *sender =
+        apply_room_row_occupant(a, room, a->session->session_id);
+    const Store__PeerRoomEntryRow *entry =
+        sender ? NULL
+               : read_peer_room_unanswered(a->view, apply_peer_of(a, room), room,
+                                           span_text(c->from), a->arena);
+    const bool may_speak = entry || (sender && sender->role != STORE__ROOM_ROLE__ROLE_VISITOR);
+
+    if (!may_speak || !apply_has_level(a, LEVEL_PEER_FEATURES))
+        return;
+    record_add_occupants(r, c->only_role);
+    if (!r->is_wanted)
+        return;
+    if (entry)
+        r->row.nick = entry->occupant->nick;
+    const Store__MessagePut request = record_with_parties(r, c);
+    record_put_message(r);
+    record_count_request(a, &request, room);
+}
+
 void apply_compliance_room_message(struct apply *a, const Store__MessagePut *c,
                                    struct span room, const Store__RoomMessage *about)
 {
@@ -274,6 +332,9 @@ void apply_compliance_room_message(struct apply *a, const Store__MessagePut *c,
     if (about->only_user[0]) { /* in a mirror, the nickname may have changed since */
         r.row.to = about->only_user;
         record_add_user(&r, about->only_user);
+    } else if (r.is_wanted && a->peer && apply_is_local(a, span_text(c->from))) {
+        const Store__MessagePut request = record_with_parties(&r, c);
+        r.is_wanted = !record_take_request(a, &request, room);
     }
     record_put_message(&r);
 }
@@ -284,9 +345,13 @@ void apply_compliance_room_request(struct apply *a, const Store__MessagePut *c)
     const bool is_private = span_equal(apply_bare(to), room);
     struct record r;
 
-    if (span_equal(to, room) || !record_begin_message(a, c, &r))
+    if (!record_begin_message(a, c, &r))
         return;
     record_set_room(&r, room);
+    if (span_equal(to, room)) {
+        record_request_to_all(&r, c, room);
+        return;
+    }
     keyspace_room_occupant(&a->key, a->group, room,
                            span_of(a->session->session_id.data, a->session->session_id.len));
     /* The host refuses a private message from outside, unless the sender's join is on its way.
@@ -298,10 +363,8 @@ void apply_compliance_room_request(struct apply *a, const Store__MessagePut *c)
     else if (has_recipient)
         record_add_occupants(&r, c->only_role);
     record_put_message(&r);
-    if (!r.is_wanted || !has_recipient)
-        return;
-    record_request_key(a, c, room, RECORD_REQUEST_DAYS);
-    apply_put_number(a, KEYSPACE_ORIGIN_IDS, apply_get_number(a, KEYSPACE_ORIGIN_IDS) + 1);
+    if (r.is_wanted && has_recipient)
+        record_count_request(a, c, room);
 }
 
 /* ---- Files ------------------------------------------------------------------------------ */

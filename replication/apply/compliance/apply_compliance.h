@@ -16,9 +16,9 @@ void apply_compliance_message(struct apply *a, const Store__MessagePut *c);
 void apply_compliance_room_message(struct apply *a, const Store__MessagePut *c,
                                    struct span room, const Store__RoomMessage *about);
 
-/* A local session's message to the peer cluster that hosts its room. A message to all occupants
- * is recorded when it comes back. A private message or an invitation may not come back, so it
- * is recorded now, and not again if it does. */
+/* A local session's message to the peer cluster that hosts its room. It may not come back, so
+ * it is recorded now, and not again if it does. Below level 4, a message to all occupants is
+ * recorded only when it comes back. */
 void apply_compliance_room_request(struct apply *a, const Store__MessagePut *c);
 
 /* A message from another server's record, which is recorded in any case. */
