@@ -2,8 +2,10 @@
 #include "node/peering/peering_bulk.h"
 
 #include "base/event/loop.h"
+#include "node/im/core/im.h"
 #include "replication/read/read_move.h"
 #include "replication/read/read_peer.h"
+#include "replication/read/read_upload.h"
 
 enum { BULK_REPEAT_MS = 10000, BULK_IDLE_MS = 50 };
 
@@ -12,6 +14,7 @@ struct bulk_choice {
     const struct statedb_view *view;
     const Store__PeerRow *peer;
     const Store__PeerQueueRow *queue;
+    struct span domain; /* the default one */
     uint64_t now_ms;
     struct arena *arena;
     Store__PeerChange *change;
@@ -21,6 +24,15 @@ static bool bulk_next_scan(struct bulk_choice *c)
 {
     c->change->step = STORE__PEER_CHANGE__STEP__SCAN;
     return read_peer_can_scan(c->view, c->peer);
+}
+
+static bool bulk_next_erasure(struct bulk_choice *c)
+{
+    c->change->step = STORE__PEER_CHANGE__STEP__SCAN;
+    c->change->is_erasure_scan = true;
+    return read_peer_has_features(c->peer) && read_peer_serves(c->peer, c->domain) &&
+           read_peer_comparison(c->view, c->peer->id, c->arena)->erased !=
+               read_upload_erasure(c->view);
 }
 
 /* A restore of the peer may have lost a part that it had acknowledged, or the whole move. */
@@ -65,6 +77,7 @@ static bool bulk_next_move(struct bulk_choice *c)
 static bool (*const bulk_sources[])(struct bulk_choice *c) = {
     bulk_next_scan,
     bulk_next_move,
+    bulk_next_erasure,
 };
 
 bool peering_bulk_next(struct peering_bulk *b, const struct peering_context *context,
@@ -74,6 +87,7 @@ bool peering_bulk_next(struct peering_bulk *b, const struct peering_context *con
                             .view = context->view,
                             .peer = read_peer(context->view, peer, arena),
                             .queue = read_peer_queue(context->view, peer, arena),
+                            .domain = im_domain(context->im),
                             .now_ms = loop_now_ms(context->loop),
                             .arena = arena,
                             .change = change};

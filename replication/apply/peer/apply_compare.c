@@ -108,7 +108,8 @@ static void compare_begin(Store__PeerComparisonRow *c, uint64_t run)
     c->step = COMPARE_STEP(DIGEST);
     c->kind = COMPARE_KIND(USERS);
     c->after.len = c->n_wanted = c->shortened = 0;
-    c->fault = UNCONST("");
+    c->fault = c->erasing_after = UNCONST("");
+    c->erased = 0;
 }
 
 static bool compare_has_findings(const Peering__ComparisonReport *report)

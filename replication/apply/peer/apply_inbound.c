@@ -5,6 +5,7 @@
 #include "replication/apply/compliance/apply_transient.h"
 #include "replication/apply/peer/apply_compare.h"
 #include "replication/apply/peer/apply_compare_state.h"
+#include "replication/apply/peer/apply_erasure.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_move_row.h"
@@ -167,6 +168,9 @@ static void inbound_item(struct apply *a, const Peering__Item *item,
         break;
     case PEERING__ITEM__BODY_DIRECTORY:
         apply_peer_users_receive(a, item->directory);
+        break;
+    case PEERING__ITEM__BODY_ERASURE:
+        apply_erasure_receive(a, item->erasure);
         break;
     case PEERING__ITEM__BODY_ROOM_REQUEST:
         inbound_room_request(a, item->room_request, limits);

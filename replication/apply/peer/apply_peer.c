@@ -2,6 +2,7 @@
 #include "replication/apply/peer/apply_peer.h"
 
 #include "replication/apply/peer/apply_compare.h"
+#include "replication/apply/peer/apply_erasure.h"
 #include "replication/apply/peer/apply_federation.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_inbound.h"
@@ -335,6 +336,10 @@ static void peer_step_known(struct apply *a, const Store__PeerChange *c)
         peer_step_sync(a, row, c);
         break;
     case STORE__PEER_CHANGE__STEP__SCAN:
+        if (c->is_erasure_scan) {
+            apply_erasure_scan(a, row->id, c->bulk_size);
+            break;
+        }
         if (read_peer_is_current(row) && !row->is_scanning) {
             apply_compare_step(a, row, c->bulk_size);
             break;

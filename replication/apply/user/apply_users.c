@@ -9,6 +9,7 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/peer/apply_erasure.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/user/apply_account.h"
@@ -361,7 +362,10 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
     if (is_everywhere) {
         apply_roster_forget(a, user);
         apply_block_forget(a, user);
-        apply_upload_revoke(a, apply_address_account(a, user), !removal->keeps_history);
+        if (removal->keeps_history)
+            apply_upload_revoke(a, apply_address_account(a, user), false);
+        else
+            apply_erasure_account(a, user, apply_address_account(a, user));
         directory_erase_messages(a, user, removal);
     } else {
         apply_roster_forget_own(a, user);
@@ -426,7 +430,7 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c)
     if (!former) {
         const Store__AddressRow *row = apply_address_row(a, user);
         for (size_t i = 0; !c->keeps_history && i < row->n_former; i++)
-            apply_upload_revoke(a, row->former[i]->account, true);
+            apply_erasure_account(a, user, row->former[i]->account);
         if (c->keeps_history || !apply_purge_erase_removed(a, user, c->rows_max))
             apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;

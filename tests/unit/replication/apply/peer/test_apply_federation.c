@@ -221,9 +221,80 @@ static void privacy_lists_tell_room_presence_from_messages(void **state)
     }
 }
 
+enum { HOME = 77 };
+
+/* A chat message of the remote user, relayed or not. position: in the stream from HOME. */
+static Store__Result receive_for(const char *to, bool is_relayed, uint64_t position)
+{
+    Store__PeerChange c =
+        position ? STORE_PEER_STEP(RECEIVE, HOME) : STORE_PEER_STEP(FEDERATION_RECEIVE, HOME);
+    Store__PeerLimits limits = STORE__PEER_LIMITS__INIT;
+    Store__PeerRelay relay = STORE__PEER_RELAY__INIT;
+    Peering__Relayed relayed = PEERING__RELAYED__INIT;
+    Peering__Stanza stanza = PEERING__STANZA__INIT;
+    Peering__Item item = PEERING__ITEM__INIT;
+
+    stanza.from = store_text(&s, REMOTE "/laptop");
+    stanza.to = store_text(&s, to);
+    relayed.stanza = item.stanza = &stanza;
+    relayed.is_message = true;
+    item.body_case = is_relayed ? PEERING__ITEM__BODY_RELAYED : PEERING__ITEM__BODY_STANZA;
+    if (is_relayed)
+        item.relayed = &relayed;
+    limits.inbox_max = 100;
+    limits.relay = position ? &relay : NULL;
+    c.item = &item;
+    c.limits = &limits;
+    c.position = position;
+    return store_peer_apply(&s, c);
+}
+
+static uint32_t waiting_for_home(void)
+{
+    return read_peer_queue(store_view(&s), HOME, &s.arena)->count;
+}
+
+static void a_relayed_message_waits_and_then_bounces(void **state)
+{
+    Store__PeerChange trim = STORE_PEER_STEP(TRIM, HOME);
+    (void)state;
+
+    (void)store_peer_add(&s, HOME, "eu");
+    (void)receive_for("grace@demo.example", true, 0);
+    assert_int_equal(waiting_for_home(), 1);
+    assert_int_equal(queue()->count, 0);
+    trim.expire_before_us = s.stamp_us + STORE_SECOND_US;
+    (void)store_peer_apply(&s, trim);
+    assert_int_equal(waiting_for_home(), 0);
+    const Peering__Item *error =
+        read_peer_next_item(store_view(&s), ROUTING_FEDERATION, 0, &s.arena);
+    assert_string_equal(error->bounce->reason, "remote-server-timeout");
+    assert_string_equal(error->bounce->stanza->from, REMOTE "/laptop");
+}
+
+static void the_home_takes_a_message_once_and_passes_none_on(void **state)
+{
+    (void)state;
+    (void)store_peer_add(&s, HOME, "hq");
+    assert_int_equal(receive_for(STORE_ALICE, false, 5).outcome, STORE__RESULT__OUTCOME__DONE);
+    assert_int_equal(receive_for(STORE_ALICE, false, 5).outcome,
+                     STORE__RESULT__OUTCOME__DUPLICATE);
+    const char *waiting = store_inbox(&s, STORE_ALICE);
+    assert_true(waiting[0] && !strchr(waiting, ' '));
+    assert_int_equal(receive_for("grace@demo.example", true, 6).outcome,
+                     STORE__RESULT__OUTCOME__REFUSED);
+    assert_int_equal(receive_for("yan@third.example", false, 7).outcome,
+                     STORE__RESULT__OUTCOME__REFUSED);
+    assert_int_equal(waiting_for_home(), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_relayed_message_waits_and_then_bounces, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(the_home_takes_a_message_once_and_passes_none_on,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_remote_domains_are_federated, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_resent_message_is_stored_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(addressed_stanzas_end_with_their_session, set_up,
