@@ -29,6 +29,7 @@
 #include "node/federation/federation_relay.h"
 #include "node/federation/federation_service.h"
 #include "node/im/core/im.h"
+#include "node/im/core/im_worker.h"
 #include "node/im/im_lifecycle.h"
 #include "node/im/session/drain.h"
 #include "node/peering/peering_service.h"
@@ -321,6 +322,13 @@ static int worker_listen(struct worker *w, struct worker_port *port,
     return rc;
 }
 
+static void worker_call_peer(struct message *call, void *owner)
+{
+    const struct worker *w = owner;
+    peering_service_call(w ? w->peering : NULL,
+                         CONTAINER_OF(call, struct remote_call, message));
+}
+
 static void worker_opened(void *arg)
 {
     struct worker *w = arg;
@@ -375,6 +383,8 @@ static void worker_opened(void *arg)
         w->push = push_service_open(w->config.im, w->config.index);
         w->peering = peering_service_open(w->config.im, w->config.index, node,
                                           w->config.uploads, federation_relay_convert);
+        w->config.im->workers[w->config.index]->peer_calls = (struct remote_call_route){
+            peering_service_listener_loop(w->config.im), worker_call_peer};
         w->federation = federation_service_open(w->config.im, w->config.index, node, &settings);
     }
     const struct node_config_listener *const wheres[C2S_LISTENER_COUNT + 1] = {

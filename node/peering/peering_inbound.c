@@ -256,7 +256,7 @@ static void inbound_complete(struct peering_inbound *s)
     s->count--;
     if (op->state == INBOUND_DEFERRED && s->call) {
         s->deferred[op->slot]--;
-        if (inbound_is_own(s, op))
+        if (inbound_is_own(s, op) || peering_item_is_list_event(op->item))
             inbound_dispatch_transient(s, op);
         else
             inbound_refuse(s, INBOUND_NOT_HOME);

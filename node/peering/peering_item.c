@@ -17,6 +17,7 @@
 #include "replication/raft/command_level.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_conversation.h"
 #include "replication/read/routing.h"
 
 enum { ITEM_REPORT_MAX = 16 << 10 }; /* bytes */
@@ -229,6 +230,13 @@ const char *peering_item_sender(const Peering__Item *item)
     default:
         return "";
     }
+}
+
+bool peering_item_is_list_event(const Peering__Item *item)
+{
+    return item->body_case == PEERING__ITEM__BODY_EVENT &&
+           strcmp(item->event->node, READ_CONVERSATION_ROOMS) == 0 && item->event->n_to == 1 &&
+           strcmp(item->event->from, item->event->to[0]) == 0 && item->event->payload.len == 0;
 }
 
 bool peering_item_needs_level(Peering__Item *item, uint32_t level)

@@ -24,6 +24,10 @@ const char *peering_item_message_fault(ProtobufCMessage *message);
 /* Whether a command with the item needs at least this level. */
 bool peering_item_needs_level(Peering__Item *item, uint32_t level);
 
+/* Whether it tells a user of the receiver that a room has entered or left the conversation
+ * list. Such an event is in the user's own name, and has no payload. */
+bool peering_item_is_list_event(const Peering__Item *item);
+
 /* The directory page that an item carries, or NULL. */
 Peering__DirectoryPage *peering_item_directory(const Peering__Item *item);
 

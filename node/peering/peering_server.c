@@ -14,8 +14,10 @@
 #include "cluster/services/restore/restore_record.h"
 #include "node/im/core/im.h"
 #include "node/im/remote/remote_peer.h"
+#include "node/peering/peering_conversations.h"
 #include "node/peering/peering_inbound.h"
 #include "node/peering/peering_uploads.h"
+#include "node/xmpp/iq/conversation_peer.h"
 #include "presenced/peering/v1/files.pb-c.h"
 #include "presenced/peering/v1/link_state.pb-c.h"
 #include "replication/apply/refusal.h"
@@ -206,7 +208,19 @@ static void peering_handle_upload(struct rpc_call *call, const ProtobufCMessage 
         rpc_call_fail(call, RPC_STATUS_UNIMPLEMENTED, NULL, "that node has no file upload");
 }
 
+static void peering_handle_list_rooms(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    if (peering_is_from_peer(call))
+        peering_conversations_list(peering_context_of(call), call);
+}
+
 static const struct rpc_method peering_methods[] = {
+    {.path = CONVERSATION_PEER_LIST_ROOMS,
+     .in = &peering__list_rooms_request__descriptor,
+     .out = &peering__listed_rooms__descriptor,
+     .role = RPC_ROLE_ANYONE,
+     .handle = peering_handle_list_rooms},
     {.path = PEERING_UPLOADS_READ,
      .in = &link__file_request__descriptor,
      .out = &link__file_piece__descriptor,

@@ -17,8 +17,11 @@
 #include "cluster/services/peering/peer_mesh.h"
 #include "cluster/services/peering/peer_report.h"
 #include "cluster/services/peering/peer_status.h"
+#include "cluster/services/restore/restore_record.h"
 #include "node/im/core/im_worker.h"
+#include "node/im/remote/remote_call.h"
 #include "node/im/remote/remote_peer.h"
+#include "node/peering/peering_item.h"
 #include "node/peering/peering_link.h"
 #include "node/peering/peering_rooms.h"
 #include "node/peering/peering_server.h"
@@ -34,6 +37,7 @@ enum { SERVICE_TICK_MS = 200, SERVICE_SLOW_TICKS = 5, SERVICE_AUTHORITY_TICKS = 
 struct peering_service {
     struct peering_context context;
     struct peering_server *server;
+    struct peering_calls calls;
     struct peering_uploads uploads;
     struct {
         uint64_t peer;
@@ -370,8 +374,9 @@ struct peering_service *peering_service_open(struct im *im, unsigned worker_inde
         .holds = 1};
     peer_report_register();
     s->is_listener = s->context.loop == peering_service_listener_loop(im);
+    s->calls.context = &s->context;
     if (s->is_listener && uploads) {
-        peering_uploads_init(&s->uploads, &s->context, uploads);
+        peering_uploads_init(&s->uploads, &s->calls, uploads);
         s->context.uploads = &s->uploads;
     }
     s->tick = (struct wheel_timer){.expired = service_ticked, .arg = s};
@@ -392,6 +397,35 @@ void peering_service_ask(struct peering_service *s, struct upload_peers_ask *ask
         upload_peers_answer(ask, ERR_NOT_FOUND);
 }
 
+static void service_called(const struct node_call_answer *answer, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct remote_call *call = arg;
+    ProtobufCMessage *message = NULL;
+    const struct span body = answer->body.size ? answer->body : SPAN("");
+    CLEANUP(strbuf_done) struct strbuf valid = {0};
+
+    if (answer->status != RPC_STATUS_OK ||
+        rpc_message_unpack_large(call->answer_type, body, PEERING_CONTEXT_FRAME_MAX, &arena,
+                                 &message) < 0 ||
+        peering_item_message_fault(message)) {
+        remote_call_end(call, SPAN_NONE);
+        return;
+    }
+    rpc_message_pack(message, &valid);
+    remote_call_end(call, strbuf_span(&valid));
+}
+
+void peering_service_call(struct peering_service *s, struct remote_call *call)
+{
+    if (s && !s->context.is_closing &&
+        !restore_record_peer_refusal(s->context.view, call->peer))
+        peering_calls_start(&s->calls, call->peer, call->path, call->request, call->deadline_ms,
+                            service_called, call);
+    else
+        remote_call_end(call, SPAN_NONE);
+}
+
 void peering_service_close(struct peering_service *s, void (*closed)(void *arg), void *arg)
 {
     s->context.is_closing = true;
@@ -400,7 +434,7 @@ void peering_service_close(struct peering_service *s, void (*closed)(void *arg),
     wheel_cancel(loop_wheel(s->context.loop), &s->tick);
     service_run_links(s, &(struct read_peer_list){.count = 0});
     peering_server_close(s->server);
-    peering_calls_close(&s->uploads.calls);
+    peering_calls_close(&s->calls);
     peering_context_release(&s->context);
 }
 

@@ -17,6 +17,7 @@ struct im;
 struct loop;
 struct node_config;
 struct peering_service;
+struct remote_call;
 struct upload_config;
 struct upload_peers_ask;
 
@@ -30,6 +31,9 @@ struct peering_service *peering_service_open(struct im *im, unsigned worker_inde
 struct loop *peering_service_listener_loop(const struct im *im);
 /* Carries out a request of upload_peers.h; call it on that loop. s may be NULL. */
 void peering_service_ask(struct peering_service *s, struct upload_peers_ask *ask);
+
+/* The same for a call of remote_call.h. */
+void peering_service_call(struct peering_service *s, struct remote_call *call);
 
 /* Call before that part closes. closed() may be called synchronously. */
 void peering_service_close(struct peering_service *s, void (*closed)(void *arg), void *arg);

@@ -19,17 +19,17 @@ static void uploads_read_peer(struct file_pull_shared *shared, uint64_t peer,
                               const ProtobufCMessage *request, node_call_done_fn done,
                               void *arg)
 {
-    peering_calls_start(&CONTAINER_OF(shared, struct peering_uploads, pulls)->calls, peer,
+    peering_calls_start(CONTAINER_OF(shared, struct peering_uploads, pulls)->calls, peer,
                         PEERING_UPLOADS_READ, request, FILE_PULL_PIECE_MS, done, arg);
 }
 
-void peering_uploads_init(struct peering_uploads *uploads, struct peering_context *context,
+void peering_uploads_init(struct peering_uploads *uploads, struct peering_calls *calls,
                           const struct upload_config *place)
 {
-    *uploads = (struct peering_uploads){.pulls = {.loop = context->loop,
+    *uploads = (struct peering_uploads){.pulls = {.loop = calls->context->loop,
                                                   .read = uploads_read_peer,
                                                   .data_dir = place->data_dir},
-                                        .calls = {.context = context},
+                                        .calls = calls,
                                         .place = place};
 }
 
@@ -41,7 +41,7 @@ static void uploads_answer(int rc, void *arg)
     const struct peering_uploads *uploads = ask->service;
 
     upload_peers_answer(ask, rc);
-    peering_context_release(uploads->calls.context);
+    peering_context_release(uploads->calls->context);
 }
 
 static void uploads_check_next(struct upload_peers_ask *ask);
@@ -73,7 +73,7 @@ static void uploads_check_next(struct upload_peers_ask *ask)
     slot.size = ask->label.size;
     slot.type = (ProtobufCBinaryData){ask->type.size, UNCONST(ask->type.ptr)};
     slot.query = (ProtobufCBinaryData){ask->query.size, UNCONST(ask->query.ptr)};
-    peering_calls_start(&uploads->calls, ask->peers[ask->at], PEERING_UPLOADS_CHECK_SLOT,
+    peering_calls_start(uploads->calls, ask->peers[ask->at], PEERING_UPLOADS_CHECK_SLOT,
                         &slot.base, UPLOADS_CHECK_MS, uploads_checked, ask);
 }
 
@@ -89,19 +89,19 @@ void peering_uploads_ask(struct peering_uploads *uploads, struct upload_peers_as
 {
     char id[FILE_STORE_ID_SIZE + 1] = "";
 
-    if (uploads->calls.context->is_closing) {
+    if (uploads->calls->context->is_closing) {
         upload_peers_answer(ask, ERR_CLOSED);
         return;
     }
     memcpy(id, ask->id, sizeof(ask->id));
     ask->service = uploads;
     ask->rc = ERR_NOT_FOUND;
-    peering_context_hold(uploads->calls.context);
+    peering_context_hold(uploads->calls->context);
     if (ask->op == UPLOAD_PEERS_CHECK_SLOT) {
         uploads_check_next(ask);
     } else if (ask->op == UPLOAD_PEERS_COPY) {
         const Link__FileLabel label = file_service_pack_label(id, &ask->label);
-        peering_calls_start(&uploads->calls, ask->peers[ask->at], PEERING_UPLOADS_COPY,
+        peering_calls_start(uploads->calls, ask->peers[ask->at], PEERING_UPLOADS_COPY,
                             &label.base, FILE_SERVICE_COPY_MS, uploads_copied, ask);
     } else {
         const int rc = file_pull_start(&uploads->pulls, span_text(id), ask->peers, ask->count,
@@ -139,7 +139,7 @@ static void uploads_end(struct uploads_job *job, int rc)
 
     piece.label = &label;
     piece.data = (ProtobufCBinaryData){job->piece.size, (uint8_t *)job->piece.data};
-    struct peering_context *context = job->uploads->calls.context;
+    struct peering_context *context = job->uploads->calls->context;
     job->uploads->job_count--;
     if (rc < 0)
         rpc_call_fail(job->call, rpc_status_of_err(rc), NULL, "the file is not available: %s",
@@ -289,7 +289,7 @@ void peering_uploads_handle(struct peering_uploads *uploads, struct rpc_call *ca
         (label && file_service_label(label, &job.wanted) < 0)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the file's id or label is invalid");
-    } else if (read_upload_state(uploads->calls.context->view, span_text(id)) ==
+    } else if (read_upload_state(uploads->calls->context->view, span_text(id)) ==
                READ_UPLOAD_ERASED) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "there is no such file");
     } else if (uploads->job_count == PEERING_UPLOADS_JOBS_MAX) {
@@ -300,7 +300,7 @@ void peering_uploads_handle(struct peering_uploads *uploads, struct rpc_call *ca
         job.offset = read ? read->offset : 0;
         *started = job;
         uploads->job_count++;
-        peering_context_hold(uploads->calls.context);
+        peering_context_hold(uploads->calls->context);
         uploads_fetched(0, started);
     }
 }

@@ -23,12 +23,12 @@ struct rpc_call;
 
 struct peering_uploads {
     struct file_pull_shared pulls;
-    struct peering_calls calls;
+    struct peering_calls *calls;
     const struct upload_config *place;
     size_t job_count;
 };
 
-void peering_uploads_init(struct peering_uploads *uploads, struct peering_context *context,
+void peering_uploads_init(struct peering_uploads *uploads, struct peering_calls *calls,
                           const struct upload_config *place);
 
 /* Carries out a request of this node, and answers it. */

@@ -279,7 +279,7 @@ def a_peer_has_the_contact_and_the_room():
         tell(ben, ann, "hello")
         expect(unread(ann) == {bare("ben"): 1, room: 2}, unread(ann))
         expect(entry(ann, room)["id"] == heard.find(SID).get("id"), entry(ann, room))
-        expect(entry(eve, room)["last"] is None, "the mirror shows a private room")
+        expect(entry(eve, room) == {}, "a bookmark shows a private room")
         inbox.read_up_to(ann, room, heard.find(SID).get("id"))
         inbox.set_options(ann, bare("ben"), "muted='true'")
         expect(unread(ann)[room] == 0, unread(ann))

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Shared rooms after restores and outages, entries without an answer, and the time of sending."""
+"""Shared rooms after restores and outages, entries without an answer, and the time of sending.
+Also their entries in the conversation list, their record, and the erasure of shared files."""
 
 import datetime
 import functools
@@ -11,9 +12,12 @@ import uuid
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import inbox
 import occupant
+import uploads
 from cases import case, expect, wait_for
 from occupant import codes, entered, hear, say, told
+from events import event, wish
 from peers import (
     LIMIT_S,
     RelayedServer,
@@ -26,6 +30,7 @@ from peers import (
     wait_state,
 )
 from people import bodies, condition, fence
+from provisioning import ctl_json
 from server import PASSWORD
 from wire import CLIENT, MAM, show, signed_in
 
@@ -370,6 +375,117 @@ def a_peers_occupant_gets_statuses_and_private_messages():
     for wire in (alice, grace):
         texts = [text for text, _ in archived(wire)]
         expect(texts == ["question", "answer"], texts)
+
+
+def private_room(owner, member):
+    room = occupant.create(owner, "Alice", roomname="Falcon", persistentroom=1, membersonly=1)
+    occupant.administrate(owner, room, f"affiliation='member' jid='{bare_of(member)}'")
+    return room
+
+
+@case
+def a_peers_room_is_listed_and_counted_without_a_join():
+    heal()
+    east, west = pair()
+    alice, grace = new_client(east), new_client(west)
+    wish(grace, inbox.ROOMS)
+    for _ in range(2):  # the server may ask for the capabilities before the first answer
+        expect(inbox.entries(grace) == [])
+    room = private_room(alice, grace)
+    event(grace, inbox.ROOMS, room)
+    say(alice, room, mention := f"{grace.jid.partition('@')[0]}, please read this")
+    first = hear(alice, room, mention)[0].find("{urn:xmpp:sid:0}stanza-id").get("id")
+    for number in range(69):
+        say(alice, room, f"line {number}")
+    hear(alice, room, "line 68")
+    [found] = inbox.entries(grace)
+    wanted = {"name": "Falcon", "unread": "70", "mentions": "1", "affiliation": "member"}
+    expect(wanted.items() <= found.items(), found)
+    expect(show(found["last"]) == show(inbox.entry(alice, room)["last"]), show(found["last"]))
+    inbox.read_up_to(grace, room, first)
+    for found in (inbox.entry(grace, room), *inbox.entries(grace)):
+        expect(found["unread"] == "69" and "mentions" not in found, found)
+    inbox.set_options(grace, room, f"hidden='{found['id']}'")
+    expect(inbox.entries(grace) == [] and inbox.entry(grace, room)["hidden"] == "true")
+    east.ctl("room", "remove", room, "--yes")
+    event(grace, inbox.ROOMS, room)
+    expect(inbox.entry(grace, room) == {})
+
+
+@case
+def the_list_names_a_host_that_does_not_answer():
+    alice, grace, bookmarked = shared_room()
+    east, west = pair()
+    inbox.bookmark(grace, bookmarked)
+    room = private_room(alice, grace)
+    wait_drained(east)
+    link(west, east).cut()
+    found, answer = inbox.ask(grace)
+    expect([one["jid"] for one in found] == [bookmarked], found)
+    expect(answer.find(f".//{{{inbox.NS}}}unreachable").get("cluster") == "east", show(answer))
+    heal()
+    wait_for("both rooms", lambda: set(inbox.unread(grace)) == {room, bookmarked}, LIMIT_S)
+
+
+@case
+def status_170_follows_the_hosts_setting_and_hold():
+    alice, grace, room = shared_room()
+    east, _ = pair()
+
+    def is_logged():
+        return 170 in codes(entered(grace, room, "Grace").me)
+
+    expect(is_logged())
+    east.ctl("setting", "set", "archive.enabled", "false")
+    try:
+        wait_for("no status 170", lambda: not is_logged(), LIMIT_S)
+    finally:
+        east.ctl("setting", "set", "archive.enabled", "--default")
+    expect(occupant.configure(alice, room, enablearchiving=0).get("type") == "result")
+    expect(not is_logged())
+    east.ctl("archive", "keep", "hold", room)
+    expect(is_logged())
+
+
+@case
+def a_message_to_a_peers_room_is_recorded_without_its_echo():
+    alice, grace, room = shared_room()
+    east, west = pair()
+    west.ctl("archive", "keep", "hold", bare_of(grace))
+
+    def found():
+        return ctl_json(west, "compliance", "search", "--room", room).get("messages", [])
+
+    link(east, west).cut()
+    say(grace, room, "on the record")
+    hear(alice, room, "on the record")
+    recorded = found()
+    expect([one["text"] for one in recorded] == ["on the record"], recorded)
+    link(east, west).heal()
+    hear(grace, room, "on the record", LIMIT_S)
+    expect(found() == recorded, found())
+
+
+@case
+def an_erasure_reaches_fetched_copies_and_a_former_home():
+    heal()
+    east, west = pair()
+    leaver, mover, other = new_client(east), new_client(west), new_client(east)
+    owners = ((east, leaver), (west, mover), (east, other))
+    *erased, kept = urls = [uploads.upload(node, wire, b"text") for node, wire in owners]
+    for node in (east, west):
+        uploads.expect_downloads(node, dict.fromkeys(urls, b"text"))
+    mover.leave()
+    west.ctl("user", "move", bare_of(mover), "east")
+    link(east, west).cut()
+    for wire in (leaver, mover):
+        east.ctl("user", "remove", bare_of(wire), "--erase", "--yes")
+    link(east, west).heal()
+    copies = [uploads.stored(node, url) for node in (east, west) for url in erased]
+    wait_for("deleted files", lambda: not any(path.exists() for path in copies), LIMIT_S)
+    for node in (east, west):
+        expect([uploads.transfer(node, "GET", url)[0] for url in erased] == [404, 404], node.name)
+        uploads.expect_downloads(node, {kept: b"text"})
 
 
 if __name__ == "__main__":

@@ -471,7 +471,9 @@ def a_peers_room_and_user_are_reached():
         with page_of("alice") as page:
             invitation = f"<x xmlns='{occupant.MUC}#user'><invite to='{ALICE}'/></x>"
             wendy.send(f"<message to='{room}'>{invitation}</message>")
-            page.press(".request", "Join")
+            page.see(chat.row(room), "")
+            page.reload()
+            chat.open_listed(page, room)
             chat.say(page, "joined")
             wendy.wait_message("joined", 60)
             chat.has_once(page, ["before", "joined"])

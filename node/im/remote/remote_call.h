@@ -25,7 +25,8 @@ struct remote_call {
     uint64_t peer;
     const char *path; /* static */
     const ProtobufCMessage *request;
-    uint32_t deadline_ms; /* for each node of the peer that is tried */
+    const ProtobufCMessageDescriptor *answer_type; /* an answer is validated like an item */
+    uint32_t deadline_ms;                          /* for each node of the peer that is tried */
     void (*done)(struct remote_call *call, struct span answer); /* SPAN_NONE: it failed */
 
     struct message message;

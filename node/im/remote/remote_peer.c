@@ -15,6 +15,7 @@
 #include "node/im/presence/temporary_presence.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/stream/session_output.h"
+#include "replication/read/read_peer.h"
 
 /* An available remote resource that a local user was shown. */
 struct remote_shown {
@@ -369,6 +370,15 @@ void remote_peer_spread(struct im_worker *w, uint64_t peer, struct span frame,
     if (w->peer_count > 0)
         live_send_note(w, 0, im_peer_key(peer, key), &note);
     remote_peer_spread_here(w, peer, frame, after_index);
+}
+
+bool remote_peer_lists_rooms(struct im_worker *w, struct span user)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const uint64_t peer = im_peer_of(w->im, user);
+
+    return peer > ROUTING_FEDERATION && im_worker_for(w->im, user) == w &&
+           read_peer_has_features(read_peer(im_view(w->im), peer, &arena));
 }
 
 bool remote_peer_is_silent(struct im_worker *w, uint64_t peer)

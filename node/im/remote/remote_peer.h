@@ -36,6 +36,10 @@ void remote_peer_spread_here(struct im_worker *w, uint64_t peer, struct span fra
 void remote_peer_each_shown(struct im_worker *w, uint64_t peer, struct span user,
                             void (*each)(struct span address, void *arg), void *arg);
 
+/* Whether the user's home is a peer that asks for its conversation list (conversations.proto),
+ * and this is the worker of that peer's link. */
+bool remote_peer_lists_rooms(struct im_worker *w, struct span user);
+
 /* Call several times a second. Withdraws the presence of peers that were silent for
  * outage_ms. */
 void remote_peer_watch(struct im_worker *w, uint64_t outage_ms);

@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
+#include "node/im/core/actor_msg.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
 #include "node/im/core/session_state.h"
@@ -21,6 +22,7 @@
 #include "node/im/presence/pep_notify.h"
 #include "node/im/presence/subscription_notify.h"
 #include "node/im/remote/remote_domain.h"
+#include "node/im/remote/remote_peer.h"
 #include "node/im/room/occupancy.h"
 #include "node/im/room/room_catchup.h"
 #include "node/im/session/session_teardown.h"
@@ -243,7 +245,8 @@ static struct packet *feed_walk_packet(struct feed_walk *walk, uint64_t index,
     return walk->packet;
 }
 
-/* A change of who belongs to a room, for the conversation lists of this worker's users. */
+/* A change of who belongs to a room, for the conversation lists of this worker's users and
+ * peers. */
 struct feed_membership {
     struct im_worker *worker;
     uint64_t index;
@@ -263,7 +266,11 @@ static void feed_notify_of_room(const struct feed_membership *m, struct span roo
     event.item = arena_text(&arena, room);
     event.item_number = m->index << APPLY_ITEM_NUMBER_SHIFT | (uint16_t)hashmap_hash(room);
     struct packet *p = item_event_new(&event, 0);
-    pep_notify_received(m->worker, m->user, p);
+    if (im_peer_of(m->worker->im, m->user))
+        remote_domain_take(m->worker, m->user,
+                           &(struct actor_msg){.kind = ACTOR_MSG_EVENT, .packet = p});
+    else
+        pep_notify_received(m->worker, m->user, p);
     packet_unref(p);
 }
 
@@ -284,13 +291,17 @@ static void feed_team_rooms(struct im_worker *w, uint64_t index, const Store__Fe
 
     for (size_t i = 0; i < row->n_added + row->n_removed; i++) {
         m.user = span_text(i < row->n_added ? row->added[i] : row->removed[i - row->n_added]);
-        if (user_find(w, m.user))
+        if (user_find(w, m.user) || remote_peer_lists_rooms(w, m.user))
             feed_notify_of_team(&m);
     }
     /* A notification may end a session, and so change the table. */
     for (size_t at = 0; !m.user.size && hashmap_next(&w->users, &at, NULL, &value);)
         if (((const struct user *)value)->sessions)
             strbuf_printf(&users, "%s%c", ((const struct user *)value)->name, '\0');
+    if (!m.user.size && hashmap_count(&w->peers) > 0)
+        READ_EACH (read_team_users, it, im_view(w->im), row->contact, SPAN_NONE, NULL)
+            if (remote_peer_lists_rooms(w, it.user))
+                strbuf_printf(&users, "%.*s%c", SPAN_ARG(it.user), '\0');
     for (size_t at = 0; at < users.size; at += m.user.size + 1) {
         m.user = span_text(users.data + at);
         READ_EACH (read_team_of, it, im_view(w->im), m.user, NULL)
@@ -306,7 +317,7 @@ static void feed_affiliation(struct im_worker *w, uint64_t index, const Store__F
 
     if ((cause == STORE__ROOM_EVENT__CAUSE__RIGHTS ||
          cause >= STORE__ROOM_EVENT__CAUSE__BANNED) &&
-        user_find(w, m.user))
+        (user_find(w, m.user) || remote_peer_lists_rooms(w, m.user)))
         feed_notify_of_room(&m, span_text(row->user));
 }
 

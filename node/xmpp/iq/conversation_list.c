@@ -77,10 +77,25 @@ static bool list_add_private(const struct read_archive_row *row, void *arg)
     return true;
 }
 
+static bool list_is_wanted_room(const struct list_builder *l, struct span room)
+{
+    return l->list->has_rooms && read_conversation_is_of_room(room) &&
+           span_is_none(im_resource(room)) &&
+           (!l->list->only.size || span_equal(room, l->list->only));
+}
+
+static struct conversation_scan_entry *list_room_entry(struct list_builder *l, struct span room)
+{
+    struct conversation_scan_entry *e = list_entry(l, room);
+
+    e->is_room = true;
+    return e;
+}
+
 static bool list_add_room(struct span room, void *arg)
 {
-    if (read_conversation_is_of_room(room) && span_is_none(im_resource(room)))
-        list_entry(arg, room)->is_room = true;
+    if (list_is_wanted_room(arg, room))
+        (void)list_room_entry(arg, room);
     return true;
 }
 
@@ -99,9 +114,32 @@ static void list_add_rooms(struct list_builder *l)
             break;
     }
     list_check(l, rc);
+    if (list->request)
+        return;
     READ_EACH (read_item_list, it, list->view, list->user, SPAN(BOOKMARKS_NODE), &rc)
         (void)list_add_room(span_text(it.row->id), l);
     list_check(l, rc);
+}
+
+/* The rooms that the hosts have listed, or that the user's home knows. */
+static void list_add_from_peers(struct list_builder *l)
+{
+    const struct conversation_list *list = l->list;
+
+    for (size_t i = 0; i < list->host_count; i++) {
+        const Peering__ListedRooms *answer = list->hosts[i].answer;
+        for (size_t k = 0; answer && k < answer->n_entries; k++) {
+            const struct span room = span_text(answer->entries[k]->room);
+            if (routing_peer(list->view, list->domain, room) == list->hosts[i].peer &&
+                list_is_wanted_room(l, room))
+                list_room_entry(l, room)->listed = answer->entries[k];
+        }
+    }
+    for (size_t i = 0; list->request && i < list->request->n_entries; i++) {
+        const Peering__KnownRoom *known = list->request->entries[i];
+        if (list_is_wanted_room(l, span_text(known->room)))
+            list_room_entry(l, span_text(known->room))->known = known;
+    }
 }
 
 static void list_find(struct list_builder *l)
@@ -114,6 +152,7 @@ static void list_find(struct list_builder *l)
         (void)list_add_room(only, l);
     else if (list->has_rooms)
         list_add_rooms(l);
+    list_add_from_peers(l);
     if (list->has_chats && !only.size)
         list_check(l, read_conversation_chats(list->view, list->user, list_add_chat, l));
     else if (list->has_chats && hashmap_count(&l->entries) == 0)
@@ -130,6 +169,10 @@ static bool list_is_occupant(struct list_builder *l, struct span room)
 {
     int rc = 0;
 
+    if (l->list->request)
+        READ_EACH (read_room_occupants, it, l->list->view, room, NULL)
+            if (span_equal(im_bare(span_text(it.row->address)), l->list->user))
+                return true;
     READ_EACH (read_sessions_of, it, l->list->view, l->list->user, &rc) {
         READ_OWNED Store__RoomOccupantRow *occupant = NULL;
         const struct span id = span_of(it.row->session_id.data, it.row->session_id.len);
@@ -146,6 +189,11 @@ static bool list_read_bookmark(struct list_builder *l, struct conversation_scan_
     struct arena *arena = &l->list->arena;
     READ_OWNED Store__ItemRow *row = NULL;
 
+    if (l->list->request) {
+        e->nick = e->known ? span_text(e->known->nick) : SPAN_NONE;
+        e->since_us = e->known ? e->known->bookmarked_us : 0;
+        return e->since_us > 0;
+    }
     if (list_check(l, read_item(l->list->view, l->list->user, SPAN(BOOKMARKS_NODE), e->address,
                                 &row)) != 1)
         return false;
@@ -189,6 +237,29 @@ static bool list_admits(struct list_builder *l, struct conversation_scan_entry *
                           e->affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_OUTCAST));
 }
 
+static bool list_has_answer(const struct conversation_list *list, uint64_t peer)
+{
+    for (size_t i = 0; i < list->host_count; i++)
+        if (list->hosts[i].peer == peer)
+            return list->hosts[i].answer != NULL;
+    return false;
+}
+
+static void list_describe_listed(struct conversation_scan_entry *e)
+{
+    const Peering__ListedRoom *listed = e->listed;
+
+    e->name = listed->name[0] ? span_text(listed->name) : e->name;
+    e->stamp_us = listed->stamp_us;
+    e->last = listed->last;
+    e->unread = listed->unread;
+    e->mentions = listed->mentions;
+    e->affiliation = listed->affiliation;
+    e->is_of_team = listed->is_of_team;
+    e->shows_addresses = listed->shows_addresses;
+    e->secret = span_of(listed->secret.data, listed->secret.len);
+}
+
 /* Returns whether the list has the room. */
 static bool list_describe_room(struct list_builder *l, struct conversation_scan_entry *e)
 {
@@ -196,10 +267,16 @@ static bool list_describe_room(struct list_builder *l, struct conversation_scan_
     const bool is_bookmarked = list_read_bookmark(l, e);
     READ_OWNED Store__RoomRow *row = NULL;
 
+    if (e->listed) {
+        list_describe_listed(e);
+        return true;
+    }
     list_check(l, read_room(list->view, e->address, &row));
-    e->is_unreadable = e->is_remote =
-        row ? row->host_peer != 0
-            : routing_peer(list->view, list->domain, e->address) > ROUTING_FEDERATION;
+    const uint64_t host =
+        row ? row->host_peer : routing_peer(list->view, list->domain, e->address);
+    e->is_unreadable = e->is_remote = host > ROUTING_FEDERATION;
+    if (e->is_remote && (list->request || list_has_answer(list, host)))
+        return false;
     const bool is_listed =
         e->is_remote ? is_bookmarked : row && list_admits(l, e, row, is_bookmarked);
     e->is_unknown = !e->is_unreadable || (is_listed && row && list_is_occupant(l, e->address));
@@ -220,8 +297,11 @@ static bool list_describe_room(struct list_builder *l, struct conversation_scan_
 static void list_read_state(struct list_builder *l, struct conversation_scan_entry *e,
                             unsigned wanted)
 {
-    list_check(l, read_conversation_state(l->list->view, l->list->user, l->list->tag,
-                                          e->address, wanted, &e->state));
+    if (l->list->request)
+        e->state.position = e->known ? e->known->position : 0;
+    else
+        list_check(l, read_conversation_state(l->list->view, l->list->user, l->list->tag,
+                                              e->address, wanted, &e->state));
 }
 
 /* Finds the entry's place in the order. Returns whether the list has it. */
@@ -259,8 +339,9 @@ static void list_take(struct list_builder *l, struct conversation_scan_entry *e)
 {
     struct conversation_list *list = l->list;
     const bool is_ahead = !list->after.size || list_compare(list->after_us, list->after, e) < 0;
-    const bool fits = is_ahead && list->count < list->max && l->byte_count < MAM_PAGE_BYTES;
-    const bool may_be_unread = e->last && !e->is_read;
+    const bool fits = is_ahead && list->count < list->max &&
+                      (list->request || l->byte_count < MAM_PAGE_BYTES);
+    const bool may_be_unread = e->last && !e->is_read && !e->listed;
 
     if (fits || may_be_unread)
         list_read_state(l, e, READ_CONVERSATION_POSITION);
@@ -277,7 +358,9 @@ static void list_take(struct list_builder *l, struct conversation_scan_entry *e)
     list->is_complete = fits;
     if (!fits)
         return;
-    if (e->last)
+    if (e->listed && e->listed->message && e->listed->message->room)
+        e->message = packet_of_row(e->listed->message, e->listed->message->room->host_index);
+    else if (e->last && !e->listed && l->byte_count < MAM_PAGE_BYTES)
         conversation_scan_last(&l->scan, e);
     l->byte_count += e->message ? e->message->body.size : 0;
     list->page[list->count++] = e;
@@ -294,9 +377,14 @@ int conversation_list_read(struct conversation_list *list)
 
     list->tag = read_archive_id_tag(list->view, list->user);
     list->is_complete = true;
-    l.scan.name = directory_profile_roster_name(
-        list->view, directory_profile_visibility(list->view), list->user, true, &list->arena);
-    l.has_blocks = list_check(&l, read_has_blocks(list->view, list->user)) == 1;
+    list->page = arena_zeroed(&list->arena, (list->max + 1) * sizeof(void *));
+    l.scan.name = list->request
+                      ? span_text(list->request->name)
+                      : directory_profile_roster_name(list->view,
+                                                      directory_profile_visibility(list->view),
+                                                      list->user, true, &list->arena);
+    l.has_blocks =
+        !list->request && list_check(&l, read_has_blocks(list->view, list->user)) == 1;
     list_find(&l);
     void **order = arena_zeroed(&list->arena, (hashmap_count(&l.entries) + 1) * sizeof(void *));
     for (size_t at = 0; hashmap_next(&l.entries, &at, NULL, &value);)

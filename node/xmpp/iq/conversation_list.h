@@ -19,19 +19,31 @@ enum {
     CONVERSATION_LIST_TOTALS_MAX = 20000,
 };
 
+/* A peer that hosts rooms (conversation_peer.h). Without its answer, the list has only those
+ * that the user has a bookmark for, with what their mirrors have. */
+struct conversation_list_host {
+    uint64_t peer;
+    const char *name;
+    Peering__ListRoomsRequest *request; /* NULL: it is unreachable */
+    const Peering__ListedRooms *answer; /* or NULL */
+};
+
 /* Fill in the first part; the spans are borrowed. */
 struct conversation_list {
     const struct statedb_view *view;
     struct span user, domain; /* the cluster's default domain */
     struct span only;         /* one conversation, even if it is hidden; or SPAN_NONE */
     bool has_chats, has_rooms, is_unread_only;
-    uint32_t max;      /* at most CONVERSATION_LIST_PAGE_MAX */
+    uint32_t max;      /* entries of the page */
     uint64_t after_us; /* with after: the page follows the entry of this time and address */
     struct span after;
+    struct conversation_list_host *hosts;
+    size_t host_count;
+    const Peering__ListRoomsRequest *request; /* of the peer that is the user's home, or NULL */
 
     struct arena arena;
     uint64_t tag; /* read_archive_id_tag() */
-    struct conversation_scan_entry *page[CONVERSATION_LIST_PAGE_MAX];
+    struct conversation_scan_entry **page;
     size_t count;
     bool is_complete;
     uint64_t total, unread_count;       /* conversations */

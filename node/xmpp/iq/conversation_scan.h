@@ -7,6 +7,7 @@
  * Threads: any one at a time. */
 #pragma once
 
+#include "presenced/peering/v1/conversations.pb-c.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_conversation.h"
 
@@ -34,6 +35,8 @@ struct conversation_scan_entry {
 
     /* Only for the computation. */
     bool is_unknown, is_read, is_unreadable, is_remote;
+    const Peering__ListedRoom *listed; /* by the peer that hosts the room */
+    const Peering__KnownRoom *known;   /* to the peer that is the user's home */
     struct span nick;
     uint64_t start_us; /* older rows are not read */
     uint64_t since_us; /* without a position, messages up to this time are read */

@@ -1,19 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/iq/iq_inbox.h"
 
+#include "base/event/loop.h"
 #include "base/event/pool.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/decimal.h"
+#include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
+#include "node/im/remote/remote_call.h"
 #include "node/xmpp/core/muc_render.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/iq/conversation_list.h"
+#include "node/xmpp/iq/conversation_peer.h"
 #include "node/xmpp/iq/mam_page.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/core/xmpp_time.h"
@@ -22,6 +27,7 @@
 #define INBOX_EXTENSION READ_CONVERSATION_OPTIONS
 
 enum { INBOX_QUEUE_MAX = 1024 }; /* for each worker */
+enum { INBOX_PEER_WAIT_MS = 3000 };
 
 struct inbox_request {
     struct pool_job job;
@@ -32,7 +38,16 @@ struct inbox_request {
     struct conversation_list list;
     bool has_messages;
     uint64_t took_us;
-    int rc;
+    int rc;                      /* above 0: the hosts of rooms have to be asked */
+    struct wheel_timer deadline; /* set while their answers are awaited */
+    size_t call_count;           /* a late call outlasts the response */
+    bool is_prepared, is_answered;
+};
+
+struct inbox_call {
+    struct remote_call call;
+    struct inbox_request *request;
+    struct conversation_list_host *host;
 };
 
 /* ---- The response ------------------------------------------------------------------------ */
@@ -124,6 +139,10 @@ static struct xml_node *inbox_fin(const struct conversation_list *list, struct a
     xml_node_set(arena, totals, "complete", span_text(list->is_complete ? "true" : "false"));
     xml_node_set_number(arena, totals, "mentions", MIN(list->mentions, most));
     xml_node_set_number(arena, totals, "unmuted", MIN(list->unmuted, most));
+    for (size_t i = 0; i < list->host_count; i++)
+        if (!list->hosts[i].answer)
+            xml_node_set(arena, xml_node_add_new(arena, fin, "unreachable", INBOX_EXTENSION),
+                         "cluster", span_text(list->hosts[i].name));
     return fin;
 }
 
@@ -146,7 +165,9 @@ static void inbox_answer(struct inbox_request *r)
         session_write(s, strbuf_span(&out));
     }
     if (s && r->rc < 0)
-        xmpp_iq_refuse(s, strbuf_span(&r->ticket), STANZA_ERROR_INTERNAL_SERVER_ERROR);
+        xmpp_iq_refuse(s, strbuf_span(&r->ticket),
+                       r->rc == ERR_FULL ? STANZA_ERROR_RESOURCE_CONSTRAINT
+                                         : STANZA_ERROR_INTERNAL_SERVER_ERROR);
     else if (s)
         xmpp_iq_accept(s, strbuf_span(&r->ticket), inbox_fin(&r->list, &r->list.arena));
 }
@@ -158,8 +179,11 @@ static void inbox_work(struct pool_job *job)
     struct inbox_request *r = CONTAINER_OF(job, struct inbox_request, job);
     const uint64_t began_us = monoclock_us();
 
-    r->rc = conversation_list_read(&r->list);
-    r->took_us = monoclock_us() - began_us;
+    r->rc = r->is_prepared ? 0 : conversation_peer_prepare(&r->list, r->has_messages);
+    r->is_prepared = true;
+    if (r->rc == 0)
+        r->rc = conversation_list_read(&r->list);
+    r->took_us += monoclock_us() - began_us;
 }
 
 static void inbox_free(struct message *message)
@@ -171,20 +195,83 @@ static void inbox_free(struct message *message)
     free(r);
 }
 
-static void inbox_worked(struct message *message, void *owner)
+static void inbox_finish(struct inbox_request *r)
 {
-    struct inbox_request *r = CONTAINER_OF(message, struct inbox_request, job.done);
     struct im_worker *w = r->worker;
-    (void)owner;
 
     inbox_answer(r);
     const struct session *s = inbox_session(r);
     struct xmpp_session *f = s && s->frontend ? s->arg : NULL;
     if (f && f->share.is_working)
         f->share.worked(f, r->took_us);
-    inbox_free(message);
+    r->is_answered = true;
+    if (r->call_count == 0)
+        inbox_free(&r->job.done);
     w->pending--;
     im_worker_settled(w);
+}
+
+/* All hosts have answered, or the time is up. */
+static void inbox_continue(struct wheel_timer *deadline, void *arg)
+{
+    struct inbox_request *r = arg;
+
+    wheel_cancel(loop_wheel(r->job.home), deadline);
+    r->rc = ERR_FULL;
+    if (!iq_inbox_submit(r->worker, &r->job, r->list.user))
+        inbox_finish(r);
+}
+
+static void inbox_called(struct remote_call *call, struct span answer)
+{
+    const struct inbox_call *c = CONTAINER_OF(call, struct inbox_call, call);
+    struct inbox_request *r = c->request;
+    const bool is_awaited = wheel_is_set(&r->deadline);
+    ProtobufCMessage *rooms = NULL;
+
+    if (is_awaited && !span_is_none(answer) &&
+        rpc_message_unpack_large(call->answer_type, answer, answer.size, &r->list.arena,
+                                 &rooms) == 0)
+        c->host->answer = (const Peering__ListedRooms *)rooms;
+    if (--r->call_count > 0)
+        return;
+    if (is_awaited)
+        inbox_continue(&r->deadline, r);
+    else if (r->is_answered)
+        inbox_free(&r->job.done);
+}
+
+static void inbox_ask_hosts(struct inbox_request *r)
+{
+    for (size_t i = 0; i < r->list.host_count; i++) {
+        struct conversation_list_host *host = &r->list.hosts[i];
+        if (!host->request)
+            continue;
+        struct inbox_call *c = arena_zeroed(&r->list.arena, sizeof(*c));
+        *c = (struct inbox_call){.call = {.peer = host->peer,
+                                          .path = CONVERSATION_PEER_LIST_ROOMS,
+                                          .request = &host->request->base,
+                                          .answer_type = &peering__listed_rooms__descriptor,
+                                          .deadline_ms = INBOX_PEER_WAIT_MS,
+                                          .done = inbox_called},
+                                 .request = r,
+                                 .host = host};
+        r->call_count++;
+        remote_call_start(r->worker, &c->call);
+    }
+    r->deadline = (struct wheel_timer){.expired = inbox_continue, .arg = r};
+    loop_timer_after(r->job.home, &r->deadline, INBOX_PEER_WAIT_MS);
+}
+
+static void inbox_worked(struct message *message, void *owner)
+{
+    struct inbox_request *r = CONTAINER_OF(message, struct inbox_request, job.done);
+
+    (void)owner;
+    if (r->rc > 0)
+        inbox_ask_hosts(r);
+    else
+        inbox_finish(r);
 }
 
 /* Returns false, with the error, if the request is refused. */
@@ -219,11 +306,10 @@ static bool inbox_parse(const struct xml_node *payload, struct conversation_list
     return decimal_u64(span_first(rsm.after, comma), &list->after_us) == 0 && list->after.size;
 }
 
-static bool inbox_submit(struct inbox_request *r)
+bool iq_inbox_submit(struct im_worker *w, struct pool_job *job, struct span user)
 {
-    struct im_worker *w = r->worker;
     return (w->lists || pool_new(1, INBOX_QUEUE_MAX, &w->lists) == 0) &&
-           pool_submit_for(w->lists, &r->job, hashmap_hash(r->list.user)) == 0;
+           pool_submit_for(w->lists, job, hashmap_hash(user)) == 0;
 }
 
 void iq_inbox_handle(struct xmpp_iq *iq, const struct xml_node *payload)
@@ -247,12 +333,14 @@ void iq_inbox_handle(struct xmpp_iq *iq, const struct xml_node *payload)
     r->list.has_rooms = im_worker_settings(iq->worker)->has_rooms;
     if (iq->stanza->type != STANZA_GET || !inbox_parse(payload, &r->list, &condition)) {
         xmpp_iq_fail(iq, condition);
-    } else if (r->list.only.size) {
+    } else if (r->list.only.size && !(read_conversation_is_of_room(r->list.only) &&
+                                      im_peer_of(iq->xmpp->im, r->list.only))) {
+        r->is_prepared = true;
         inbox_work(&r->job);
         inbox_answer(r);
         if (inbox_session(r))
             session_handled(s, iq->n);
-    } else if (inbox_submit(r)) {
+    } else if (iq_inbox_submit(r->worker, &r->job, r->list.user)) {
         iq->worker->pending++;
         iq->xmpp->share.is_working = true;
         session_handled(s, iq->n);

@@ -29,6 +29,8 @@ export const list = {
   problem: "",
   next: undefined as string | undefined,
   isLoadingMore: false,
+  /** How many answers have lacked the rooms of an unreachable peer. */
+  partialCount: 0,
 };
 
 /** The value says whether to ask even if the counts are clear by then. */
@@ -40,6 +42,13 @@ let onEntry: (conversation: Conversation, isPresent: boolean) => void = () => {}
 /** The listener gets each answer about a single conversation. */
 export function onRefreshed(listener: typeof onEntry): void {
   onEntry = listener;
+}
+
+let onPartial = () => {};
+
+/** The listener is called when an answer lacks the rooms of an unreachable peer. */
+export function onPeerUnreachable(listener: typeof onPartial): void {
+  onPartial = listener;
 }
 
 function receiveEntry(message: Element, hasMessages: boolean): Conversation {
@@ -91,9 +100,15 @@ async function ask({ max, after, only, isUnreadOnly = false, hasMessages = true 
   );
   const fin = child(answer, "fin");
   const isComplete = isTrue(attribute(child(fin, "totals"), "complete"));
+  const isPartial = child(fin, "unreachable", INBOX) !== undefined;
+  if (isPartial) {
+    list.partialCount++;
+    onPartial();
+  }
   changed();
   return {
     found,
+    isPartial,
     next: isComplete ? undefined : textOf(child(fin, "set"), "last") || undefined,
     unread: Number(attribute(fin, "unread")),
   };
@@ -154,13 +169,13 @@ export function loadNextPage(): void {
 
 /** Asks for one entry, and returns its conversation if the server has it. */
 export async function refresh(jid: string): Promise<Conversation | undefined> {
-  const [found] = (await ask({ max: 1, only: stx`<only xmlns="${INBOX}" jid="${jid}"/>` }))
-    .found;
+  const answer = await ask({ max: 1, only: stx`<only xmlns="${INBOX}" jid="${jid}"/>` });
+  const [found] = answer.found;
   const conversation = found ?? conversations.get(jid);
   if (!conversation) return undefined;
   if (!found && conversation.room) conversation.counter.settle();
   else if (!found) conversation.counter.setSnapshot(NOTHING);
-  onEntry(conversation, found !== undefined);
+  if (found || !answer.isPartial) onEntry(conversation, found !== undefined);
   return found;
 }
 

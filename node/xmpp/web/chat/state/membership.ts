@@ -17,7 +17,7 @@ import {
   sessionNumber,
 } from "./client";
 import { type Conversation, conversationOf, conversations } from "./conversation";
-import { listed, listRooms, refresh } from "./inbox";
+import { list, listed, listRooms, refresh } from "./inbox";
 import { flushOutbox } from "./outbox";
 import { ownName, person } from "./people";
 import { exit, join, readInfo, roomOf, SERVICE } from "./room";
@@ -122,6 +122,7 @@ export function followEntry(conversation: Conversation, isPresent: boolean): voi
 
 /** For a new session, and after a resumption. */
 export async function joinRooms(): Promise<void> {
+  const { partialCount } = list;
   // During an upgrade the node may have no list yet.
   const fromList = listRooms(false).catch((error: unknown) =>
     hasCondition(error, "service-unavailable") ? undefined : Promise.reject(error as Error),
@@ -138,7 +139,8 @@ export async function joinRooms(): Promise<void> {
       continue;
     found.push(Object.assign(conversationOf({ jid, kind: "room" }), { name, isListed: true }));
   }
-  for (const conversation of conversations.values())
+  // The rooms of an unreachable peer stay until it answers.
+  for (const conversation of list.partialCount === partialCount ? conversations.values() : [])
     if (conversation.room && !found.includes(conversation)) followEntry(conversation, false);
   const wanted = found
     .filter(

@@ -12,7 +12,7 @@ import { closeNotifications, updateAlerts } from "./alerts";
 import { beginSession, iq, me, quietly, sessionNumber, stream } from "./client";
 import { conversationOf, conversations } from "./conversation";
 import { uploads } from "./files";
-import { loadList, onRefreshed, refresh } from "./inbox";
+import { loadList, onPeerUnreachable, onRefreshed, refresh } from "./inbox";
 import { followEntry, joinRooms } from "./membership";
 import { flushOutbox, unsent } from "./outbox";
 import type { Address } from "./parse";
@@ -22,7 +22,7 @@ import { broadcast, forgetPresence, startSubscriptions, updateSubscriptions } fr
 import { receive } from "./receive";
 import { forgetOccupancy, sendStatusToRooms } from "./room";
 import { loadBlocked, loadRoster, requests } from "./roster";
-import { changed, onChange } from "./store";
+import { batched, changed, onChange } from "./store";
 import { closeConversation, loadOpen, readIfSeen, view } from "./view";
 
 const RETRY_MS = 10_000;
@@ -137,6 +137,7 @@ function hasUnsaved(): boolean {
 export function startSession(next: Stream): void {
   keepFresh(next.account);
   onRefreshed(followEntry);
+  onPeerUnreachable(batched(3 * RETRY_MS, () => quietly(joinRooms())));
   onPreferences(() => {
     if (announced !== undefined) announce();
     updateSubscriptions();
