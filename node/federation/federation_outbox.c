@@ -308,7 +308,7 @@ static void sender_report(struct federation_outbox *o, uint32_t queue_max, struc
     uint8_t secret[SENDER_SECRET_SIZE];
     void *value = NULL;
 
-    entropy_fill(secret, sizeof(secret)); /* only the first secret is stored */
+    entropy_fill(secret, sizeof(secret)); /* it is stored only if there is none */
     row.secret = (ProtobufCBinaryData){sizeof(secret), secret};
     row.routes = arena_zeroed(arena, FEDERATION_OUTBOX_REPORTED_MAX * sizeof(void *));
     for (size_t at = 0; row.n_routes < FEDERATION_OUTBOX_REPORTED_MAX &&
@@ -393,6 +393,8 @@ void federation_outbox_tick(struct federation_outbox *o, bool is_slow_tick)
         sender_sweep(o, false);
     if (is_slow_tick && o->remote)
         federation_liveness_tick(&o->liveness);
+    if (is_slow_tick && federation_context_secret(c, &arena).size == 0)
+        o->owner.has_changed = true;
     if (!o->is_reporting &&
         (stored_max != wanted_max || (o->remote && is_slow_tick && o->owner.has_changed)))
         sender_report(o, wanted_max, &arena);

@@ -12,7 +12,8 @@
 #include "replication/apply/peer/apply_outbox.h"
 
 enum {
-    RELAY_QUEUE_SHARE = 2, /* other servers may fill 1/n of a peer's queue */
+    RELAY_QUEUE_SHARE = 2,       /* other servers may fill 1/n of a peer's queue */
+    RELAY_ANSWER_MAX = 16 << 10, /* bytes of an answer that several peers get */
     RELAY_TRANSIENT_MAX = PEERING_CONTEXT_FRAME_MAX - (32 << 10), /* bytes */
 };
 
@@ -102,12 +103,15 @@ bool federation_relay_pass(struct federation_input *in, bool is_by_dialback)
 {
     const struct federation_context *c = in->context;
 
-    /* Any cluster may have sent the ping or push notification that this answers. */
+    /* Any cluster of the domain may have sent the ping or push notification that this answers.
+     */
     if (in->stanza.kind == STANZA_IQ && !stanza_may_answer(&in->stanza) &&
         span_is_none(in->to.local)) {
         const struct read_peer_list peers = federation_context_peers(c, in->arena);
         for (size_t i = 0; i < peers.count; i++)
-            relay_send(*in, peers.rows[i], is_by_dialback);
+            if (read_peer_serves(peers.rows[i], in->to.domain) &&
+                xml_writer_size(in->stanza.node, SPAN(XMPP_NS_CLIENT)) <= RELAY_ANSWER_MAX)
+                relay_send(*in, peers.rows[i], is_by_dialback);
         return false;
     }
     const uint64_t peer = c->settings.is_with_peers ? im_peer_of(c->im, in->stanza.to) : 0;
@@ -120,7 +124,7 @@ bool federation_relay_pass(struct federation_input *in, bool is_by_dialback)
 
 /* ---- At the home ------------------------------------------------------------------------ */
 
-/* Returns whether the stanza is valid, and this cluster's policy admits it. */
+/* Returns whether the stanza is valid, and from a permitted domain to one of ours. */
 static bool relay_admit(struct federation_input *in, const Peering__Relayed *relayed)
 {
     const struct federation_context *c = in->context;
@@ -134,8 +138,7 @@ static bool relay_admit(struct federation_input *in, const Peering__Relayed *rel
         return false;
     in->stanza.from = address_full(&in->from);
     in->stanza.to = address_full(&in->to);
-    return c->settings.is_with_peers && federation_context_permits(c, in->from.domain) &&
-           (!relayed->is_by_dialback || c->settings.accepts_dialback) &&
+    return federation_context_permits(c, in->from.domain) &&
            federation_context_serves(c, in->to.domain);
 }
 
@@ -153,7 +156,10 @@ federation_relay_convert(struct im_worker *w, const Peering__Item *item, struct 
     store__peer_relay__init(&result->origin);
     if (!relay_admit(&in, item->relayed))
         return result;
-    if (in.to.local.size && im_peer_of(im, in.stanza.to))
+    if (!context.settings.is_with_peers ||
+        (item->relayed->is_by_dialback && !context.settings.accepts_dialback))
+        federation_input_refuse(&in, STANZA_ERROR_POLICY_VIOLATION);
+    else if (in.to.local.size && im_peer_of(im, in.stanza.to))
         federation_input_explain(&in, STANZA_ERROR_RECIPIENT_UNAVAILABLE,
                                  "The recipient is moving to another cluster");
     else

@@ -2,6 +2,7 @@
 #include "node/peering/peering_conversations.h"
 
 #include "base/event/pool.h"
+#include "base/util/container_of.h"
 #include "base/util/macros.h"
 #include "node/im/core/im.h"
 #include "node/peering/peering_item.h"
@@ -10,7 +11,7 @@
 #include "proto/rpc/rpc_call.h"
 
 /* In the call's arena. The call keeps the service open. */
-struct listing_job {
+struct room_list_job {
     struct pool_job job;
     struct rpc_call *call;
     struct conversation_list list;
@@ -18,21 +19,21 @@ struct listing_job {
     int rc;
 };
 
-static void listing_work(struct pool_job *work)
+static void room_list_work(struct pool_job *work)
 {
-    struct listing_job *job = CONTAINER_OF(work, struct listing_job, job);
+    struct room_list_job *job = CONTAINER_OF(work, struct room_list_job, job);
 
     job->rc = conversation_peer_answer(&job->list, &job->answer);
 }
 
-static void listing_dropped(struct message *m)
+static void room_list_dropped(struct message *m)
 {
     (void)m; /* the loop stops only after the service has closed */
 }
 
-static void listing_done(struct message *m, void *owner)
+static void room_list_done(struct message *m, void *owner)
 {
-    struct listing_job job = *CONTAINER_OF(m, struct listing_job, job.done);
+    struct room_list_job job = *CONTAINER_OF(m, struct room_list_job, job.done);
 
     (void)owner;
     if (job.rc < 0)
@@ -48,11 +49,11 @@ void peering_conversations_list(struct peering_context *c, struct rpc_call *call
         RPC_CALL_REQUEST(call, Peering__ListRoomsRequest);
     const char *fault = peering_item_message_fault(UNCONST(&request->base));
     const struct span user = span_text(request->user);
-    struct listing_job *job = arena_zeroed(&call->arena, sizeof(*job));
+    struct room_list_job *job = arena_zeroed(&call->arena, sizeof(*job));
 
-    *job = (struct listing_job){
-        .job = {.done = {.deliver = listing_done, .discard = listing_dropped},
-                .work = listing_work,
+    *job = (struct room_list_job){
+        .job = {.done = {.deliver = room_list_done, .discard = room_list_dropped},
+                .work = room_list_work,
                 .home = c->loop},
         .call = call,
         .list = {.view = c->view,

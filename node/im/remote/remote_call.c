@@ -3,6 +3,7 @@
 
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/macros.h"
 #include "node/im/core/im_worker.h"
 

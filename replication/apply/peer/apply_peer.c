@@ -211,6 +211,18 @@ static void peer_step_add(struct apply *a, const Store__PeerChange *c)
     apply_homes_domains(a, row, former);
 }
 
+/* A removed peer may know it. The leader stores a new one. */
+static void peer_forget_dialback_secret(struct apply *a)
+{
+    read_peer_key(&a->key, KEYSPACE_PEER_FEDERATION, 0, SPAN_NONE);
+    Store__FederationRow *row = APPLY_GET(a, KEYSPACE_MENTIONS, store__federation_row);
+
+    if (!row || !apply_has_level(a, LEVEL_PEER_FEATURES))
+        return;
+    row->secret.len = 0;
+    apply_put(a, KEYSPACE_MENTIONS, &row->base);
+}
+
 static void peer_step_remove(struct apply *a, Store__PeerRow *row)
 {
     if (!row->is_removing) {
@@ -219,6 +231,7 @@ static void peer_step_remove(struct apply *a, Store__PeerRow *row)
         apply_homes_domains(a, row, NULL);
         apply_room_mirror_forget_peer(a, row->id);
         apply_move_forget_peer(a, row->id);
+        peer_forget_dialback_secret(a);
         peer_switch_authority(a);
     }
     a->result->has_more = !apply_outbox_drain(a, row->id) || !apply_homes_purge(a, row) ||

@@ -288,9 +288,21 @@ static void the_home_takes_a_message_once_and_passes_none_on(void **state)
     assert_int_equal(waiting_for_home(), 0);
 }
 
+static void removing_a_peer_replaces_the_dialback_secret(void **state)
+{
+    (void)state;
+    (void)store_peer_add(&s, HOME, "eu");
+    store_peer_remove(&s, HOME);
+    switch_to(2, "other");
+    assert_memory_equal(read_peer_federation(store_view(&s), &s.arena)->secret.data, "other",
+                        5);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(removing_a_peer_replaces_the_dialback_secret, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_relayed_message_waits_and_then_bounces, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(the_home_takes_a_message_once_and_passes_none_on,
