@@ -26,7 +26,7 @@ void availability_show_again(struct session *s, struct span body);
 /* Returns NULL; or, for a federated full JID, the packet that the caller sends instead. */
 struct packet *availability_direct(struct session *s, uint64_t n, struct presence *p);
 
-/* For occupation.h. Sets the presence of the resource u->published; SPAN_NONE: unavailable. */
+/* For presentity.h. Sets the presence of the resource u->published; SPAN_NONE: unavailable. */
 void availability_publish(struct user *u, struct span body);
 /* Sends the presence of the user's sessions again, after their occupation has changed. */
 void availability_recompose(struct user *u);

@@ -3,56 +3,15 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
 #include "node/im/core/user.h"
-#include "node/im/presence/availability.h"
-#include "node/im/presence/composition.h"
-#include "node/im/presence/presentity.h"
 #include "proto/presence/stanza_payload.h"
 
 enum {
     OCCUPATION_ECHO_MS = 5000, /* after its end, a client's copy may still be on its way */
     OCCUPATION_OVERRIDE_SIZE = 4096, /* a larger directed payload is not repeated */
 };
-
-void occupation_publish(struct user *u, const struct composition *c)
-{
-    CLEANUP(strbuf_done) struct strbuf body = {0};
-    const bool was_occupied = u->is_occupied, was_overridden = u->is_overridden;
-    if (!c->published && !u->published)
-        return;
-    if (c->published)
-        stanza_payload_write_published(c->published, &body);
-    u->is_occupied = c->occupation != COMPOSITION_UNOCCUPIED;
-    u->is_overridden = c->occupation == COMPOSITION_ABOVE_DND;
-    /* Those who never saw the resource must not see it go. */
-    const bool is_revealed = c->published && user_release_lists(u);
-    if (!u->published) {
-        u->published = mem_zeroed(1, sizeof(*u->published));
-        live_session_set_address(u->published, user_name(u), SPAN(PRESENTITY_RESOURCE));
-    } else if (span_equal(u->published->shown->body, strbuf_span(&body)) && !is_revealed &&
-               u->is_occupied == was_occupied && u->is_overridden == was_overridden) {
-        return;
-    }
-    availability_publish(u, c->published ? strbuf_span(&body) : SPAN_NONE);
-    if (u->is_occupied) {
-        presence_unref(u->occupation);
-        u->occupation = presence_ref(u->published->shown);
-    }
-    if (u->is_occupied || was_occupied) {
-        u->occupied_ms = im_worker_now_ms(u->worker);
-        availability_recompose(u);
-    }
-    if (!c->published) {
-        live_session_done(u->published);
-        free(STEAL(u->published));
-        hashmap_done(&u->ended_lists);
-        u->ended_lists = (struct hashmap){0};
-        user_release(u);
-    }
-}
 
 /* The occupation's payload without its note. */
 static struct span occupation_public(const struct user *u, struct strbuf *out)

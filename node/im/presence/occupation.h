@@ -15,14 +15,9 @@
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 
-struct composition;
 struct live_session;
 struct presence;
 struct user;
-
-/* Shows the user's publications as a resource (presentity.h), and their occupation in the
- * sessions. */
-void occupation_publish(struct user *u, const struct composition *c);
 
 /* Appends a client's payload for a room. Occupants need no subscription, so they get the
  * activity, but not a published note. False if the payload stays as it is, as it does if the

@@ -11,8 +11,8 @@
 #include "node/im/core/user.h"
 #include "node/im/hub/hub_contact.h"
 #include "node/im/hub/hub_link.h"
+#include "node/im/presence/availability.h"
 #include "node/im/presence/lamp_policy.h"
-#include "node/im/presence/occupation.h"
 #include "node/im/presence/temporary_presence.h"
 #include "proto/presence/peer_state.h"
 #include "proto/presence/stanza_payload.h"
@@ -424,13 +424,51 @@ static struct composition presentity_merge(struct im_worker *w, struct span user
     return composition_merge(inputs, count, w->settings.shows_offline_phone);
 }
 
+/* Shows the publications as a resource, and their occupation in the sessions. */
+static void presentity_publish(struct user *u, const struct composition *c)
+{
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+    const bool was_occupied = u->is_occupied, was_overridden = u->is_overridden;
+    if (!c->published && !u->published)
+        return;
+    if (c->published)
+        stanza_payload_write_published(c->published, &body);
+    u->is_occupied = c->occupation != COMPOSITION_UNOCCUPIED;
+    u->is_overridden = c->occupation == COMPOSITION_ABOVE_DND;
+    /* Those who never saw the resource must not see it go. */
+    const bool is_revealed = c->published && user_release_lists(u);
+    if (!u->published) {
+        u->published = mem_zeroed(1, sizeof(*u->published));
+        live_session_set_address(u->published, user_name(u), SPAN(PRESENTITY_RESOURCE));
+    } else if (span_equal(u->published->shown->body, strbuf_span(&body)) && !is_revealed &&
+               u->is_occupied == was_occupied && u->is_overridden == was_overridden) {
+        return;
+    }
+    availability_publish(u, c->published ? strbuf_span(&body) : SPAN_NONE);
+    if (u->is_occupied) {
+        presence_unref(u->occupation);
+        u->occupation = presence_ref(u->published->shown);
+    }
+    if (u->is_occupied || was_occupied) {
+        u->occupied_ms = im_worker_now_ms(u->worker);
+        availability_recompose(u);
+    }
+    if (!c->published) {
+        live_session_done(u->published);
+        free(STEAL(u->published));
+        hashmap_done(&u->ended_lists);
+        u->ended_lists = (struct hashmap){0};
+        user_release(u);
+    }
+}
+
 static void presentity_compose(struct im_worker *w, struct span user)
 {
     struct user *u = user_find(w, user);
     const bool is_wanted = hub_link_wants(w, user);
     const struct composition c = presentity_merge(w, user, is_wanted);
     if (u || c.published)
-        occupation_publish(u ? u : user_made(w, user), &c);
+        presentity_publish(u ? u : user_made(w, user), &c);
     if (is_wanted)
         hub_link_composed(w, user, &c);
     presence_state_unref(c.state);
