@@ -19,6 +19,8 @@ import epas
 import peers
 import sip
 import tokens
+import web_client
+from browser import Browser
 from cases import case, expect, wait_for
 from provisioning import Telephony, add_app_user, findings
 from server import DOMAIN, PASSWORD, Server
@@ -229,6 +231,17 @@ def changes_at_the_telephony_cluster_end_its_tokens() -> None:
 
 
 @case
+def the_web_client_opens_that_of_the_home() -> None:
+    hq, eu, _ = opened()
+    with (
+        contextlib.closing(Browser()) as browser,
+        browser.open_url(web_client.url(hq.address)) as page,
+    ):
+        web_client.log_in(page, "lena", PASSWORD.format("lena"))
+        expect(page.evaluate("location.hostname") == eu.address)
+
+
+@case
 def an_unreachable_home_is_a_temporary_error() -> None:
     hq, eu, _ = opened()
     eu.kill()
@@ -242,6 +255,12 @@ def an_unreachable_home_is_a_temporary_error() -> None:
     expect(uds.status_code == 503 and "eu, which is unreachable" in uds.text, uds.text)
     with sip.Agent(hq, "grace") as phone:
         expect(text in phone.register(status=480)["Warning"])
+    with (
+        contextlib.closing(Browser()) as browser,
+        browser.open_url(web_client.url(hq.address)) as page,
+    ):
+        page.enter("#address", "lena")
+        page.see("[role=alert]", "Your home cluster eu is unreachable")
 
 
 if __name__ == "__main__":
