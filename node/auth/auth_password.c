@@ -3,10 +3,12 @@
  * LDAP bind. An unknown name is checked against a fake verifier, so it takes the same time. */
 #include "base/event/loop.h"
 #include "base/event/pool.h"
+#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/grant/grant_revocation.h"
+#include "cluster/services/ils/ils_directory.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/fake_verifier.h"
@@ -30,12 +32,31 @@ static struct plain_cache *password_cache(const struct auth_check *check)
                                           : check->service->local_cache;
 }
 
+/* Finishes the check of an unknown name if ILS knows it at another telephony cluster. It has
+ * counted as a failure, which limits such questions as those to UDS are limited. */
+static bool password_refer_by_ils(struct auth_check *check)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    struct ils_home home;
+    if (check->request.method != AUTH_PASSWORD || check->request.is_address ||
+        !ils_directory_find(replica_view(check->service->shared->replica),
+                            ILS_DIRECTORY_USER_ID | ILS_DIRECTORY_MAIL, check->request.name,
+                            &check->arena, &home))
+        return false;
+    strbuf_printf(&text, "The user's home cluster is at %s", home.node->client_host);
+    auth_service_finish(check, AUTH_REFUSED, LOGIN_REASON_NOT_HOME,
+                        arena_text(&check->arena, strbuf_span(&text)));
+    return true;
+}
+
 static void password_finish(struct auth_check *check, bool is_right)
 {
     struct auth_service *s = check->service;
     if (check->request.peer)
         (is_right ? auth_penalty_succeeded : auth_penalty_failed)(
             s->shared->penalty, check->key, &check->peer, loop_now_ms(s->loop));
+    if (!check->has_account && password_refer_by_ils(check))
+        return;
     const struct auth_account *account = check->has_account ? &check->token.account : NULL;
     auth_service_finish(check, is_right ? AUTH_ACCEPTED : AUTH_REFUSED,
                         is_right ? LOGIN_REASON_NONE

@@ -72,8 +72,7 @@ enum auth_verdict {
 
 struct auth_result { /* borrowed for the callback */
     enum auth_verdict verdict;
-    const char
-        *reason; /* may be shown to the client; never NULL, and constant without `home` */
+    const char *reason; /* may be shown to the client; constant unless it names a home */
     /* If accepted: the end user's bare IM address, or the application user's name. */
     const char *user;
     uint64_t credentials_index;         /* of an end user; changes with the password */

@@ -330,7 +330,12 @@ def remote_clusters_without_ils():
     node.ctl("remotecluster", "add", "down", "--address", free_address())
     expect(home_of(s.hub1, username="kim") == (node.address, uds_url(node, "user/kim")))
     wait_home(node, s.spoke2, email="hank@mail.example")
+    answer = tokens.http(node, "GET", "/cucm-uds/clusterUser?username=nobody")
+    expect(answer.status_code == 503 and "down is unreachable" in answer.text, answer.text)
+    node.ctl("remotecluster", "remove", "down", "--yes")
     expect(home_of(node, username="nobody") is None)
+    answer = tokens.http(s.hub1, "GET", "/cucm-uds/user/hank", auth=("hank@mail.example", "any"))
+    expect(answer.status_code == 401 and s.spoke2.address in answer.text, answer.text)
     s.hub1.ctl("remotecluster", "update", "extra", "--uds=false")
     expect(home_of(s.hub1, username="kim") is None)
 

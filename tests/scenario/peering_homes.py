@@ -38,6 +38,8 @@ class Site(contextlib.ExitStack):
         self.eu = eu = self.start(Server(name="eu", pki=hq.pki, extra=extra))
         self.t1 = self.start(Telephony(pki=hq.pki))
         tokens.enable(self.t1)
+        chat = web_client.url(hq.address)
+        self.t1.ctl("oauthclient", "add", web_client.CLIENT_ID, "--redirect-uri", chat)
         add_app_user(self.t1, "axl", "axl")
         self.add_telephony(hq)
         add_user("erin", hq)
@@ -122,6 +124,30 @@ def a_login_by_any_name_leads_home() -> None:
         expect(contact.startswith(f"<sip:erin@{DOMAIN}:5071;maddr={eu.address};"), contact)
     with sip.Agent(hq, "nobody", password="") as phone:
         phone.register(status=401)
+
+
+@case
+def a_login_from_outside_leads_to_the_home_s_edge() -> None:
+    hq, eu, _ = opened()
+
+    def answer() -> str:
+        wire = Wire(hq)
+        wire.start_tls()
+        wire.open()
+        wire.features()
+        text = show(wire.plain("grace"))
+        wire.cut()
+        return text
+
+    edge = ("edge", "update", "--enabled", "--host", "edge.test", "--proxy-protocol", "none")
+    hq.ctl(*edge, "--proxy", "127.0.0.1", "--user-credentials")
+    eu.ctl(*edge, "--proxy", "127.0.0.1", "--xmpp-port", "5322")
+    wait_for("redirect", lambda: ">edge.test:5322<" in answer(), LIMIT_S)
+    eu.ctl("edge", "update", "--xmpp-port", "5222")
+    wait_for("refusal", lambda: AT_EU in answer(), LIMIT_S)
+    for node in (hq, eu):
+        node.ctl("edge", "update", "--enabled=false", "--proxy", "")
+    wait_for("redirect inside", lambda: eu.address in answer(), LIMIT_S)
 
 
 @case
@@ -237,8 +263,8 @@ def the_web_client_opens_that_of_the_home() -> None:
         contextlib.closing(Browser()) as browser,
         browser.open_url(web_client.url(hq.address)) as page,
     ):
-        web_client.log_in(page, "lena", PASSWORD.format("lena"))
-        expect(page.evaluate("location.hostname") == eu.address)
+        page.enter("#address", "lena")
+        wait_for("eu's page", lambda: eu.address in str(page.hosts()), LIMIT_S)
 
 
 @case

@@ -4,10 +4,12 @@
 #include <strings.h>
 
 #include "base/util/cleanup.h"
+#include "cluster/services/config/host_port.h"
 #include "cluster/services/config/public_url.h"
 #include "cluster/services/directory/directory_home.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_phone.h"
+#include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/object_rules.h"
 #include "replication/read/read_peer.h"
 
@@ -38,6 +40,30 @@ static bool home_has_host(const uint32_t *hashes, size_t count, const char *host
     return count >= HOME_HOSTS_MAX; /* the list is cut short */
 }
 
+/* NULL without remote access. */
+static const Admin__RemoteAccess *home_edge(const struct statedb_view *view,
+                                            struct arena *arena)
+{
+    const Admin__RemoteAccess *edge = NULL;
+    return OBJECT_READ(view, kinds_sso_edge, SPAN(OBJECT_SINGLETON_NAME), arena, &edge) == 1 &&
+                   edge->enabled
+               ? edge
+               : NULL;
+}
+
+const char *peer_home_edge(const struct statedb_view *view, const Store__PeerRow *peer,
+                           struct arena *arena)
+{
+    const Peering__HomeInfo *info = directory_home_info(peer);
+    const Admin__RemoteAccess *own = home_edge(view, arena);
+
+    if (!info || !own || !info->edge_host[0] || !host_port_is_host(info->edge_host) ||
+        info->edge_xmpp_port == 0 || info->edge_xmpp_port > UINT16_MAX ||
+        (strcasecmp(own->host, info->edge_host) == 0 && own->xmpp_port == info->edge_xmpp_port))
+        return NULL;
+    return host_port_format(info->edge_host, info->edge_xmpp_port, arena);
+}
+
 Peering__HomeInfo *peer_home_own(const struct statedb_view *view, struct arena *arena)
 {
     const Store__PeeringRow *identity = read_peer_identity(view, arena);
@@ -50,6 +76,11 @@ Peering__HomeInfo *peer_home_own(const struct statedb_view *view, struct arena *
         if (identity->endpoints[i - 1]->ports &&
             peering__home_info__get_packed_size(own) < HOME_NODES_SIZE_MAX)
             own->nodes[own->n_nodes++] = identity->endpoints[i - 1]->ports;
+    const Admin__RemoteAccess *edge = home_edge(view, arena);
+    if (edge) {
+        own->edge_host = edge->host;
+        own->edge_xmpp_port = edge->xmpp_port;
+    }
     own->public_url = public_url_read(view, arena);
     own->has_ldap = object_store_any(view, &kinds_ldap_directory) == 1;
     own->telephony_hosts = arena_zeroed(arena, HOME_HOSTS_MAX * sizeof(uint32_t));

@@ -13,6 +13,11 @@
 /* NULL before the first peering command. */
 Peering__HomeInfo *peer_home_own(const struct statedb_view *view, struct arena *arena);
 
+/* HOST:PORT for XMPP with STARTTLS at the peer's edge proxy. NULL if there is none, or if it is
+ * also this cluster's, so that a redirect would loop. */
+const char *peer_home_edge(const struct statedb_view *view, const Store__PeerRow *peer,
+                           struct arena *arena);
+
 bool peer_home_lacks_cluster(const Store__PeerRow *peer,
                              const Admin__TelephonyCluster *cluster);
 

@@ -26,6 +26,11 @@ struct uds_lookup {
     struct uds_remote *remote;
     struct uds_call *call; /* NULL: answered */
     size_t open_count;
+    struct uds_question {
+        struct uds_lookup *lookup;
+        const char *cluster; /* in the call's arena */
+    } questions[UDS_REMOTE_CLUSTERS_MAX];
+    const char *silent; /* a cluster that gave no answer, and so may be the home */
 };
 
 /* Answers the call if the remote cluster has found the user. */
@@ -56,15 +61,24 @@ static void uds_remote_pass_on(struct uds_lookup *lookup, struct span body)
 
 static void uds_remote_answered(const struct http_client_response *response, void *arg)
 {
-    struct uds_lookup *lookup = arg;
+    const struct uds_question *question = arg;
+    struct uds_lookup *lookup = question->lookup;
 
+    if (response->outcome != HTTP_CLIENT_ANSWERED || response->status == 429 ||
+        response->status >= 500)
+        lookup->silent = question->cluster;
     if (response->outcome != HTTP_CLIENT_ANSWERED)
         log_debug("uds: a remote cluster does not answer", LOG_STR("why", response->error));
     else if (lookup->call && response->status == 200)
         uds_remote_pass_on(lookup, response->body);
     if (--lookup->open_count > 0)
         return;
-    if (lookup->call) {
+    if (lookup->call && lookup->silent) {
+        CLEANUP(strbuf_done) struct strbuf text = {0};
+        strbuf_printf(&text, "the cluster %s is unreachable, and may be the user's home",
+                      lookup->silent);
+        uds_call_fail(lookup->call, 503, text.data);
+    } else if (lookup->call) {
         uds_call_begin(lookup->call, "clusterUser");
         xml_builder_open(&lookup->call->out, "result");
         xml_builder_attr(&lookup->call->out, "found", SPAN("false"));
@@ -93,8 +107,9 @@ static void uds_remote_send(struct uds_lookup *lookup, const Admin__RemoteCluste
                             : ils_store_config(call->view, call->arena)->ca_certificate),
         .timeout_ms = UDS_REMOTE_TIMEOUT_MS,
         .response_max = UDS_REMOTE_ANSWER_MAX};
-    lookup->open_count++;
-    http_client_send(lookup->remote->client, &request, uds_remote_answered, lookup);
+    struct uds_question *question = &lookup->questions[lookup->open_count++];
+    *question = (struct uds_question){lookup, cluster->name};
+    http_client_send(lookup->remote->client, &request, uds_remote_answered, question);
 }
 
 bool uds_remote_ask(struct uds_call *call, const char *parameter, struct span name)

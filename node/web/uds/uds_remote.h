@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* clusterUser at the remote clusters that an administrator has entered, for users that neither
  * this cluster nor ILS knows. All are asked at once, and the first that finds the user wins. A
- * request that came from another cluster is not passed on.
+ * request that came from another cluster is not passed on. If none finds the user and one is
+ * unreachable, the answer is 503.
  *
  * Threads: the services loop. */
 #pragma once

@@ -9,6 +9,7 @@
 #include "cluster/services/config/host_port.h"
 #include "cluster/services/directory/directory_home.h"
 #include "cluster/services/edge/edge_policy.h"
+#include "cluster/services/peering/peer_home.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/c2s/redirect_guard.h"
@@ -58,11 +59,16 @@ bool c2s_redirect_to_peer(const struct c2s *c, const struct directory_home *home
     const struct directory_home_servers servers = directory_home_servers(
         home, c->is_direct_tls ? DIRECTORY_HOME_XMPPS : DIRECTORY_HOME_XMPP);
 
-    if (servers.count == 0 || c->listener_kind >= C2S_LISTENER_WEB ||
-        edge_policy_has(&c->peer, EDGE_OUTSIDE))
+    const char *target = NULL;
+    if (servers.count == 0 || c->listener_kind >= C2S_LISTENER_WEB)
         return false;
-    strbuf_add_text(ret_host, host_port_format(servers.at[0].host, servers.at[0].port, &arena));
-    return true;
+    if (!edge_policy_has(&c->peer, EDGE_OUTSIDE))
+        target = host_port_format(servers.at[0].host, servers.at[0].port, &arena);
+    else if (!c->is_direct_tls)
+        target = peer_home_edge(im_view(c->service->config.im), home->peer, &arena);
+    if (target)
+        strbuf_add_text(ret_host, target);
+    return target != NULL;
 }
 
 /* By the stream header. Any address in a domain that only a peer serves goes there. For another

@@ -20,8 +20,8 @@ void c2s_redirect_homes(const struct c2s *c, struct xmpp_stream_offer *offer);
 /* Whether to redirect the client; if so, appends the target. Checked once per connection. */
 bool c2s_redirect_choose(struct c2s *c, struct strbuf *ret_host);
 
-/* Appends a node of a peer's user's home. Returns false if there is none, and for clients that
- * cannot follow: those from outside, and those of WebSocket and BOSH. */
+/* Appends a node of a peer's user's home, or for a client outside that cluster's edge proxy.
+ * Returns false if there is none, and for WebSocket and BOSH. */
 bool c2s_redirect_to_peer(const struct c2s *c, const struct directory_home *home,
                           struct strbuf *ret_host);
 
