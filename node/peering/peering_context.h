@@ -11,6 +11,7 @@
 #include "node/im/core/im_commit.h"
 #include "replication/apply/chat/apply_room.h"
 
+struct arena;
 struct im;
 struct loop;
 struct metric;

@@ -6,7 +6,6 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
-#include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/compliance/apply_kept_file.h"
 #include "replication/apply/user/apply_address.h"
@@ -297,8 +296,10 @@ static void record_request_to_all(struct record *r, const Store__MessagePut *c,
                                   struct span room)
 {
     struct apply *a = r->apply;
+    keyspace_room_occupant(&a->key, a->group, room,
+                           span_of(a->session->session_id.data, a->session->session_id.len));
     const Store__RoomOccupantRow *sender =
-        apply_room_row_occupant(a, room, a->session->session_id);
+        APPLY_GET(a, KEYSPACE_ROOMS, store__room_occupant_row);
     const Store__PeerRoomEntryRow *entry =
         sender ? NULL
                : read_peer_room_unanswered(a->view, apply_peer_of(a, room), room,
