@@ -10,6 +10,7 @@
 #include "cluster/services/telephony/telephony_token.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/single_use.h"
+#include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
 enum {
@@ -84,15 +85,20 @@ static bool bearer_is_for_uds(struct auth_check *check)
            telephony_token_is_offered(view, SPAN_NONE);
 }
 
-/* Whom the login is for: the name that came with the token, or else a genuine token's user. */
+/* Whom the login is for. Tokens are not throttled, so without a genuine one only an IM address
+ * counts, whose home any XMPP stream header reveals. */
 static struct span bearer_claimed_name(const struct auth_check *check)
 {
     const struct jwt_claims *claims = &check->token.claims;
-    if (check->request.name.size > 0)
+    const bool is_genuine =
+        check->has_account || check->token.cause == LOGIN_REASON_UNKNOWN_SUBJECT;
+    if (check->request.name.size > 0 &&
+        (is_genuine ||
+         read_peer_home(replica_view(check->service->shared->replica), check->request.name)))
         return check->request.name;
     if (check->has_account)
         return span_text(check->token.account.name);
-    if (check->token.cause != LOGIN_REASON_UNKNOWN_SUBJECT)
+    if (!is_genuine)
         return SPAN("");
     if (claims->directory_uri[0])
         return span_text(claims->directory_uri);

@@ -149,6 +149,8 @@ static void password_verify(struct wheel_timer *timer, void *arg)
     struct auth_service *s = check->service;
     const struct auth_account *account = &check->token.account;
     (void)timer;
+    if (auth_service_refer_home(check, check->request.name))
+        return;
     /* A local password can only change with its credentials index. */
     check->cache_index =
         account->uses_ldap ? auth_password_cache_index(check) : account->credentials_index;
@@ -207,10 +209,7 @@ void auth_password_begin_with(struct auth_check *check,
     struct loop *loop = check->service->loop;
     uint64_t delay_ms = 0;
     check->timer.expired = verify;
-    const int rc = auth_password_find_account(check);
-    if (rc >= 0 && auth_service_refer_home(check, check->request.name))
-        return;
-    if (rc < 0)
+    if (auth_password_find_account(check) < 0)
         auth_service_finish(check, AUTH_UNAVAILABLE, LOGIN_REASON_UNAVAILABLE,
                             "The store cannot be read");
     else if (check->request.peer && password_throttle(check, &delay_ms) < 0)

@@ -137,7 +137,8 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
     }
     shared_add_number(entry, user->telephone_number, arena);
     OBJECT_EACH_WITH (kinds_phone_line, line, view, "users", span_text(user->address), NULL)
-        shared_add_number(entry, line->number, arena);
+        if (strcmp(line->users[0], user->address) == 0) /* a shared line has one entry */
+            shared_add_number(entry, line->number, arena);
     if (version)
         shared_add(entry, APPLY_OWN_ENTRY_VERSION, version, arena);
     if (moved)

@@ -28,6 +28,7 @@
 #include "proto/sip/sip_address.h"
 #include "proto/sip/sip_text.h"
 #include "replication/read/read.h"
+#include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
 enum {
@@ -251,6 +252,8 @@ static bool admission_check_password(struct sip_admission *a, struct sip_incomin
         admission_report(request, digest, peer, user, LOGIN_REASON_THROTTLED);
         return admission_throttle(request);
     }
+    if (!user && sip_home_redirect(request, &request->message->from.uri))
+        return false;
     const char *ha1 = digest->algorithm == SIP_DIGEST_MD5 ? credential.md5 : credential.sha256;
     if (sip_digest_verify(digest, request->message->method_name, span_text(ha1)) && user) {
         auth_penalty_succeeded(throttle, account, peer, now_ms);
@@ -366,7 +369,9 @@ static bool admission_take_user(struct sip_admission *a, struct sip_incoming *re
     struct span from;
     const struct sip_msg_uri *uri = &request->message->from.uri;
     const bool is_local = sip_target_find(request, uri, &from) == SIP_TARGET_USER;
-    if (!is_local && sip_home_redirect(request, uri))
+    /* The home of an IM address is no secret. Other names wait for the digest's throttle. */
+    if (!is_local && from.size && read_peer_home(replica_view(a->context->replica), from) &&
+        sip_home_redirect(request, uri))
         return false;
     if (!admission_by_certificate(request, ssl, peer) && !admission_by_digest(a, request, peer))
         return false;
