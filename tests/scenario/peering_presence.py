@@ -107,6 +107,65 @@ def a_wallboard_needs_no_approval_if_both_clusters_accept():
 
 
 @case
+def a_team_of_the_home_admits_a_peers_user():
+    east, west, erin, grace, _ = colleagues()
+    west.ctl("user", "add", erin, "--im-enabled=false")
+    west.ctl("team", "join", f"team-{erin}", erin, grace)
+    with (
+        Agent(east, erin) as phone,
+        trunk(west, grace) as pbx,
+        setting(west, "sip.blf_watchers", "team"),
+    ):
+        lamp = phone.subscribe(grace, "dialog")
+        etag = pbx.publish(call(grace, "early"), headers=DIALOG)["SIP-ETag"]
+        lamp.until(shows(">early<"))
+        west.ctl("team", "leave", f"team-{erin}", erin)
+        pbx.publish(call(grace, "confirmed"), etag, headers=DIALOG)
+        expect(lamp.next().state == "terminated" and "confirmed" not in lamp.last.body, lamp.last)
+
+
+def follow_moves(is_contact):
+    east, west, erin, grace, address = colleagues()
+    if is_contact:
+        with setting(east, "roster.auto_accept", "false"):
+            subscribe(online(east, erin).wire, online(west, grace).wire)
+    policy = "contacts" if is_contact else "everyone"
+    desks = []
+    with (
+        setting(east, "sip.blf_watchers", policy),
+        setting(west, "sip.blf_watchers", policy),
+        setting(east, "roster.auto_accept", str(not is_contact).lower()),
+        setting(west, "roster.auto_accept", str(not is_contact).lower()),
+        pws.Endpoint() as endpoint,
+        Agent(east, erin) as phone,
+    ):
+        web, app = web_user(east, erin), pws.application(east, f"app-{erin}")
+        number = web.subscribe(app.register(endpoint.url), [address])
+        lamp = phone.subscribe(grace, "dialog")
+        expect(lamp.next().state == "active", lamp.last)
+        for former, home, name, show, state in (
+            (west, east, "east", "away", "early"),
+            (east, west, "west", "dnd", "confirmed"),
+        ):
+            former.ctl("user", "move", grace, name)
+            desks.append(online(home, grace, content=f"<show>{show}</show>"))
+            endpoint.follow(number, web.fetch, {address: show.upper()})
+            with trunk(home, grace) as pbx:
+                pbx.publish(call(grace, state), headers=DIALOG)
+                lamp.until(shows(f">{state}<"))
+
+
+@case
+def watchers_follow_a_colleague_who_moves():
+    follow_moves(is_contact=False)
+
+
+@case
+def watchers_follow_a_contact_who_moves():
+    follow_moves(is_contact=True)
+
+
+@case
 def a_call_shows_in_a_peers_room_unless_the_user_is_invisible():
     east, west, erin, grace, address = colleagues()
     owner, caller = online(east, erin), online(west, grace)

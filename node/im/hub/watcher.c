@@ -78,6 +78,26 @@ static void watcher_release_group(struct watcher_group *g)
     free(g);
 }
 
+/* Starts the watcher again if its presentity has moved to or from a peer. Returns the changes.
+ */
+static unsigned watcher_follow_move(struct watcher *w)
+{
+    const struct watcher_group *g = w->group; /* it is being iterated, and so stays */
+    const struct im *im = g->hub->im;
+    const struct span presentity = watcher_presentity(w);
+
+    if (w->permission != WATCHER_NO_USER || !w->subscriber.size ||
+        !user_is_enabled(im, w->subscriber))
+        return 0;
+    if (watcher_group_is_remote(g) ? !user_is_enabled(im, presentity)
+                                   : im_peer_of(im, presentity) <= ROUTING_FEDERATION)
+        return 0;
+    watcher_stop(w);
+    w->is_resumed = w->has_moved = true;
+    watcher_start(g->hub, w, presentity);
+    return WATCHER_CHANGED_PERMISSION | WATCHER_CHANGED_STATE;
+}
+
 /* Calls visit() for each watcher, and changed() if that returns changes. */
 static void watcher_each(struct im_hub *hub, struct span key,
                          unsigned (*visit)(struct watcher *w, const void *arg), const void *arg)
@@ -88,7 +108,8 @@ static void watcher_each(struct im_hub *hub, struct span key,
     g->is_iterated = true;
     for (struct watcher *w = LIST_FIRST(&g->watchers); w; w = hub->next_watcher) {
         hub->next_watcher = LIST_NEXT(w, entry);
-        const unsigned changes = visit(w, arg);
+        unsigned changes = visit(w, arg);
+        changes |= watcher_follow_move(w);
         if (changes)
             w->changed(w, changes);
     }
@@ -121,8 +142,11 @@ static unsigned watcher_authorize(struct watcher *w)
                                            w->awaits_home || (w->group->access & wanted))
             : presentity_permission(im, presentity, w->subscriber, w->is_approved);
     w->is_asking = w->is_asking && w->permission == WATCHER_REJECTED;
-    if (w->is_asking || (w->permission == WATCHER_REJECTED && wanted &&
-                         !(w->group->access & PEER_STATE_ANSWERED)))
+    /* A moved user's roster reaches the new home after the account. */
+    w->has_moved = w->has_moved && (w->permission == WATCHER_REJECTED || w->awaits_home);
+    const bool is_undecided =
+        w->is_asking || w->has_moved || (wanted && !(w->group->access & PEER_STATE_ANSWERED));
+    if (w->permission == WATCHER_REJECTED && is_undecided)
         w->permission = WATCHER_PENDING;
     const struct presence_state *state = watcher_state(w);
     return (w->permission != former ? WATCHER_CHANGED_PERMISSION : 0U) |

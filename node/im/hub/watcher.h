@@ -7,7 +7,8 @@
  * A remote presentity (hub_contact.h) needs a local subscriber, whose roster authorizes it.
  * A peer's policies can admit a lamp, or a watcher with is_approved, without that. Such a
  * watcher is active, with an unknown state, until the peer has answered or
- * HUB_CONTACT_ANSWER_MS have passed.
+ * HUB_CONTACT_ANSWER_MS have passed. A watcher follows a presentity that moves between
+ * clusters.
  *
  * Threads: the hub's loop. Callbacks are asynchronous, and may stop any watcher. */
 #pragma once
@@ -46,7 +47,7 @@ struct watcher {
     bool is_lamp;
 
     /* Private to the hub. */
-    bool is_asking, awaits_home;
+    bool is_asking, awaits_home, has_moved;
     enum watcher_permission permission; /* valid from watcher_start() on */
     struct watcher_group *group;
     LIST_ENTRY(watcher) entry;

@@ -148,6 +148,11 @@ void apply_move_in_account(struct apply *a, const Peering__MovePart *part)
         return;
     row->arrived_us = a->stamp_us;
     apply_user_put(a, user, row);
+    Store__FeedRow feed = STORE__FEED_ROW__INIT; /* for those who watch the user at the peer */
+    feed.kind = STORE__FEED_ROW__KIND__USER_CHANGED;
+    feed.user = part->user;
+    if (apply_has_level(a, LEVEL_PEER_FEATURES))
+        apply_feed(a, &feed);
 }
 
 static bool arrival_account(struct apply *a, Store__PeerMoveRow *row,
