@@ -94,7 +94,8 @@ static struct span bearer_claimed_name(const struct auth_check *check)
         check->has_account || check->token.cause == LOGIN_REASON_UNKNOWN_SUBJECT;
     if (check->request.name.size > 0 &&
         (is_genuine ||
-         read_peer_home(replica_view(check->service->shared->replica), check->request.name)))
+         (!check->request.hides_home &&
+          read_peer_home(replica_view(check->service->shared->replica), check->request.name))))
         return check->request.name;
     if (check->has_account)
         return span_text(check->token.account.name);

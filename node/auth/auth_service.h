@@ -54,6 +54,7 @@ struct auth_request { /* copied by auth_service_check() */
     const struct sockaddr_storage *peer; /* NULL: the caller does the throttling */
     bool needs_im;                       /* refuse users who are not enabled for IM */
     bool is_address; /* name is a prepared bare IM address; try no other interpretation */
+    bool hides_home; /* only a genuine token leads to the home of the name */
     /* With AUTH_ONE_TIME: secret is the code of a console login, and name its PKCE verifier. */
     bool is_console_code;
     bool is_oauth_login; /* the password was given to the authorization endpoint */

@@ -69,7 +69,7 @@ static void uds_ask(struct wheel_timer *timer, void *arg)
     const struct auth_account *account = &check->token.account;
     (void)timer;
 
-    if (auth_service_refer_home(check, check->request.name))
+    if (!check->request.hides_home && auth_service_refer_home(check, check->request.name))
         return;
     if (!check->has_account || !uds_is_token(check->request.secret)) {
         uds_refuse(check,

@@ -168,6 +168,25 @@ static void credentials_resolve(struct span name, struct span domain, struct str
     strbuf_add_text(out, address);
 }
 
+bool credentials_is_alias(const struct sasl_exchange *x)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf account = {0}, long_name = {0};
+    const struct span name = strbuf_span(&x->name);
+
+    if (name.size == 0 || x->user.size == 0)
+        return false;
+    strbuf_printf(&account, "%.*s@%.*s", SPAN_ARG(x->user), SPAN_ARG(x->user_domain));
+    strbuf_printf(&long_name, "%.*s@%.*s", SPAN_ARG(name), SPAN_ARG(x->offer.domain));
+    const struct span spellings[] = {name, strbuf_span(&long_name)};
+    for (size_t i = 0; i < COUNT_OF(spellings); i++) {
+        const char *address = directory_user_fold_address(spellings[i], &arena);
+        if (address && span_is(strbuf_span(&account), address))
+            return false;
+    }
+    return true;
+}
+
 void credentials_offer(const struct credentials_context *context,
                        struct sasl_exchange_offer *offer)
 {
@@ -260,6 +279,7 @@ static void check_secret(struct credentials_check *check)
     if (check->need == SASL_EXCHANGE_NEED_BEARER)
         request.method =
             x->is_vtg && !jwt_token_is_signed(request.secret) ? AUTH_ONE_TIME : AUTH_BEARER;
+    request.hides_home = request.method != AUTH_PASSWORD && credentials_is_alias(x);
     check->auth =
         auth_service_check(check->context->auth, &request, check_authenticated, check);
 }

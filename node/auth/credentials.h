@@ -68,3 +68,6 @@ struct credentials_check *credentials_serve(struct credentials_context *context,
 
 /* Cancels the check. Accepts NULL. */
 void credentials_cancel(struct credentials_check *check);
+
+/* Whether the client has named the user by something other than the IM address. */
+bool credentials_is_alias(const struct sasl_exchange *x);

@@ -11,6 +11,7 @@ import contextlib
 import functools
 import pathlib
 import sys
+import time
 from xml.etree import ElementTree
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
@@ -27,6 +28,7 @@ from server import DOMAIN, PASSWORD, Server
 from wire import SASL, Wire, show, signed_in, stream_error
 
 LIMIT_S = 60
+FREE_FAILURES = 20  # of a source address; the next one delays its logins by 2 s
 GRACE, LENA = f"g.hopper@{DOMAIN}", f"lena@{DOMAIN}"
 AT_EU = "the user's home cluster is eu"
 
@@ -90,6 +92,14 @@ def soap_failure(name: str, secret: str) -> tuple[str | None, str]:
     return failure.get("server.primary"), failure.findtext(epas.EPAS + "reason")
 
 
+def restart(hq: Server) -> None:
+    """Clears the throttle."""
+    hq.stop()
+    hq.start()
+    peers.wait_state(hq, "eu", "up")
+    peers.wait_state(site.eu, "hq", "up")
+
+
 def cluster_user(name: str) -> dict[str, str]:
     answer = tokens.http(site.hq, "GET", f"/cucm-uds/clusterUser?username={name}")
     return ElementTree.fromstring(answer.content).find("result").attrib
@@ -124,6 +134,41 @@ def a_login_by_any_name_leads_home() -> None:
         expect(contact.startswith(f"<sip:erin@{DOMAIN}:5071;maddr={eu.address};"), contact)
     with sip.Agent(hq, "nobody", password="") as phone:
         phone.register(status=401)
+
+
+@case
+def a_failure_that_is_not_throttled_reveals_no_name() -> None:
+    _, eu, t1 = opened()
+    for attempt in (
+        functools.partial(tokens.oauthbearer, "forged"),
+        functools.partial(tokens.vtg, "forged"),
+        lambda name: ("PLAIN", f"erin@{DOMAIN}\0{name}\0any"),
+    ):
+        unknown = xmpp_answer(*attempt("nobody@mail.test"))
+        for name in ("grace", "gh@mail.test"):
+            expect(xmpp_answer(*attempt(name)) == unknown, attempt(name))
+        expect(eu.address in xmpp_answer(*attempt(GRACE)), attempt(GRACE))
+    token = tokens.get_tokens(t1, "grace")["access_token"]
+    expect(eu.address in xmpp_answer(*tokens.oauthbearer(token, "gh@mail.test")))
+    with sip.Agent(site.hq, "grace", password="") as phone:
+        phone.register(status=401)
+
+
+@case
+def unknown_names_delay_the_answer_for_a_peers_user() -> None:
+    hq, eu, _ = opened()
+    for ask in (
+        lambda name: xmpp_answer("PLAIN", f"\0{name}\0any"),
+        lambda name: soap_failure(name, "any"),
+    ):
+        restart(hq)
+        for n in range(FREE_FAILURES):
+            ask(f"nobody{n}")
+        began = time.monotonic()
+        ask("nobody")
+        expect(eu.address in ask("gh@mail.test"))
+        expect(time.monotonic() - began >= 2, "no delay")
+    restart(hq)
 
 
 @case

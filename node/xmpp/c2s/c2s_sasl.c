@@ -329,16 +329,27 @@ static void c2s_sasl_answered(enum sasl_exchange_action action, void *arg)
 
 /* ---- Outcome of the exchange ------------------------------------------------------------- */
 
+/* Any stream header reveals the home of an IM address. Another name needs valid credentials, or
+ * a password attempt that has passed the throttle and would have counted for an unknown name.
+ */
+static bool c2s_sasl_may_name_home(const struct c2s_sasl *s)
+{
+    const struct sasl_exchange *x = &s->exchange;
+    return s->referred.size || x->is_guess || x->condition == SASL_CONDITION_ACCOUNT_DISABLED ||
+           !credentials_is_alias(x);
+}
+
 static void c2s_sasl_refuse(struct c2s_sasl *s)
 {
     const struct sasl_exchange *x = &s->exchange;
     CLEANUP(strbuf_done) struct strbuf account = {0};
     CLEANUP(arena_done) struct arena arena = {0};
-    struct directory_home home;
+    struct directory_home home = {0};
 
     c2s_sasl_account(s, &account);
     /* The answer for a peer's user does not depend on the secret, so it is no guess. */
-    if (directory_home_of_address(replica_view(s->service->replica),
+    if (c2s_sasl_may_name_home(s) &&
+        directory_home_of_address(replica_view(s->service->replica),
                                   strbuf_span(s->referred.size ? &s->referred : &account),
                                   &arena, &home) == DIRECTORY_HOME_PEER)
         c2s_sasl_report(s, LOGIN_REASON_NOT_HOME, home.address, NULL);
