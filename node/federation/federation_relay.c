@@ -154,8 +154,11 @@ federation_relay_convert(struct im_worker *w, const Peering__Item *item, struct 
     cluster_settings_get(&settings, context.view);
     context.settings = settings.federation;
     store__peer_relay__init(&result->origin);
-    if (!relay_admit(&in, item->relayed))
+    if (!relay_admit(&in, item->relayed)) {
+        if (item->position && item->relayed->is_message)
+            result->item = UNCONST(item);
         return result;
+    }
     if (!context.settings.is_with_peers ||
         (item->relayed->is_by_dialback && !context.settings.accepts_dialback))
         federation_input_refuse(&in, STANZA_ERROR_POLICY_VIOLATION);

@@ -29,7 +29,7 @@ enum {
 
 /* What this cluster makes of a stanza that a peer has relayed from another server. */
 struct peering_context_relayed {
-    Peering__Item *item; /* NULL: it was answered or dropped */
+    Peering__Item *item; /* NULL: answered or dropped; still a Relayed: to be bounced */
     Store__PeerRelay origin;
     bool is_durable, is_addressed;
 };

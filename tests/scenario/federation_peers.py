@@ -167,6 +167,27 @@ def stanzas_wait_for_an_unreachable_home():
 
 
 @case
+def a_queued_message_bounces_if_the_home_refuses_it():
+    hq, eu, other = shared()
+    hq.ctl("user", "add", "heidi", "--im-enabled=false")
+    dave, alice = Client(other, "dave"), Client(hq, "alice")
+    for name, value, former, user in (
+        ("deny", other.domain, "--default", "heidi"),
+        ("enabled", "false", "true", "ivan"),
+    ):
+        link(hq, eu).cut()
+        sent = dave.message(f"{user}@{DOMAIN}", "too late")
+        dave.message(alice.bare, text := word())
+        alice.expect_body(dave.jid, text)
+        eu.set(f"federation.{name}", value)
+        link(hq, eu).heal()
+        expect(condition(answer_to(dave, sent)) == "service-unavailable", name)
+        wait_check(hq, "WARN")
+        eu.set(f"federation.{name}", former)
+        wait_check(hq, "PASS")
+
+
+@case
 def prosody_dials_a_follower():
     with contextlib.ExitStack() as stack:
         reach_everything(*company(stack, Prosody, count=3))

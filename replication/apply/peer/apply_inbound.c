@@ -62,6 +62,13 @@ static void inbound_bounce(struct apply *a, const Peering__Bounce *bounce)
     if (!bounce->stanza)
         return;
     const Store__MessagePut put = apply_outbox_put(bounce->stanza);
+    if (apply_has_level(a, LEVEL_PEER_FEATURES) &&
+        apply_peer_of(a, span_text(put.from)) == ROUTING_FEDERATION &&
+        a->peer != ROUTING_FEDERATION && apply_peer_of(a, span_text(put.to)) == a->peer) {
+        /* The home has refused a relayed message. */
+        apply_outbox_bounce(a, ROUTING_FEDERATION, &put, bounce->reason);
+        return;
+    }
     /* The recipient may have left the peer since and have no home cluster, so only a bounce for
      * a local user is refused. A sender's former home passes on the errors that it gets. */
     if (apply_realm(a, span_text(put.to)) == ROUTING_OURS &&
@@ -223,6 +230,17 @@ static void inbound_relay(struct apply *a, uint64_t home, const Peering__Relayed
     }
 }
 
+/* This cluster may not write to the sender's server, so the peer passes the error on. */
+static void inbound_refuse_relayed(struct apply *a, uint64_t peer,
+                                   const Peering__Relayed *relayed)
+{
+    if (relayed->stanza) {
+        const Store__MessagePut put = apply_outbox_put(relayed->stanza);
+        apply_outbox_bounce(a, peer, &put, refusal_text(REFUSAL_SERVICE_UNAVAILABLE));
+    }
+    apply_refuse(a, REFUSAL_SERVICE_UNAVAILABLE);
+}
+
 void apply_inbound_federated(struct apply *a, const Store__PeerChange *c, uint64_t digest,
                              uint64_t arrival)
 {
@@ -231,10 +249,12 @@ void apply_inbound_federated(struct apply *a, const Store__PeerChange *c, uint64
     if (!c->item || (has_digest && inbound_is_resent(a, digest, arrival)))
         return;
     a->peer = ROUTING_FEDERATION;
-    if (c->item->body_case == PEERING__ITEM__BODY_RELAYED && !c->limits->relay)
-        inbound_relay(a, c->peer_id, c->item->relayed);
-    else
+    if (c->item->body_case != PEERING__ITEM__BODY_RELAYED)
         inbound_item(a, c->item, c->limits);
+    else if (c->limits->relay)
+        inbound_refuse_relayed(a, c->peer_id, c->item->relayed);
+    else
+        inbound_relay(a, c->peer_id, c->item->relayed);
     if (!has_digest || a->result->outcome != STORE__RESULT__OUTCOME__DONE)
         return;
     inbound_digest_key(a, digest, 0);

@@ -285,7 +285,10 @@ static void the_home_takes_a_message_once_and_passes_none_on(void **state)
                      STORE__RESULT__OUTCOME__REFUSED);
     assert_int_equal(receive_for("yan@third.example", false, 7).outcome,
                      STORE__RESULT__OUTCOME__REFUSED);
-    assert_int_equal(waiting_for_home(), 0);
+    assert_int_equal(waiting_for_home(), 1);
+    const Peering__Item *error = read_peer_next_item(store_view(&s), HOME, 0, &s.arena);
+    assert_int_equal(error->body_case, PEERING__ITEM__BODY_BOUNCE);
+    assert_string_equal(error->bounce->reason, "service-unavailable");
 }
 
 static void removing_a_peer_replaces_the_dialback_secret(void **state)
