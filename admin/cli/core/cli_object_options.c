@@ -98,6 +98,8 @@ static bool option_read_file(const char *path, bool is_one_line, struct strbuf *
     FILE *file = path ? fopen(path, "re") : stdin;
     int c = 0;
 
+    if (!path && is_one_line && isatty(STDIN_FILENO))
+        (void)fputs("Secret (not hidden): ", stderr);
     while (file && text->size <= OPTION_FILE_MAX && (c = getc(file)) != EOF &&
            !(is_one_line && c == '\n'))
         if (c != '\r')

@@ -53,8 +53,12 @@ static bool edit_resolve(struct object_edit *edit, const struct object_field *fi
     if (rc < 0)
         return object_value_fail(&edit->error, rpc_status_of_err(rc), NULL,
                                  "the store cannot be read: %s", err_name(rc));
-    (void)snprintf(hint, sizeof(hint), "create it first: presencectl %s add %.100s", kind->noun,
-                   *name);
+    if (strpbrk(*name, "()=")) /* its content, such as an LDAP filter, in place of its name */
+        (void)snprintf(hint, sizeof(hint),
+                       "give the name of one; see presencectl %s add --help", kind->noun);
+    else
+        (void)snprintf(hint, sizeof(hint), "create it first: presencectl %s add %.100s",
+                       kind->noun, *name);
     return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION, hint,
                              "there is no %s %.200s", kind->title, *name);
 }
@@ -102,7 +106,8 @@ bool object_edit_stage(struct object_edit *edit)
     const struct object_hooks *hooks = object_edit_hooks(edit->kind);
 
     if (edit->object &&
-        (!object_rules_check(edit->kind, edit->object, edit->arena, &edit->error) ||
+        ((hooks->prepare && !hooks->prepare(edit)) ||
+         !object_rules_check(edit->kind, edit->object, edit->arena, &edit->error) ||
          !edit_resolve_all(edit)))
         return false;
     return hooks->stage ? hooks->stage(edit) : object_edit_put(edit);

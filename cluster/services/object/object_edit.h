@@ -49,6 +49,9 @@ struct object_hooks {
     void (*explain)(const struct statedb_view *view, struct span name, struct arena *arena,
                     struct object_error *ret_error);
     const char *key_field; /* the list's sort key, if not "name"; audit records show it */
+    /* Runs before the field rules, except for a deletion. May fill in the object, or return
+     * false with edit->error set. */
+    bool (*prepare)(struct object_edit *edit);
     /* Runs after the field rules. Makes further checks, calls object_edit_put(), and may add
      * operations after that. Returns false with edit->error set and nothing added. */
     bool (*stage)(struct object_edit *edit);

@@ -34,6 +34,26 @@ static bool telephony_has_hub(const struct object_edit *edit,
            telephony_learned_hub(edit->view, cluster, edit->arena);
 }
 
+/* A change makes a learned entry an ordinary one, by default with the CA of its hub. */
+static bool telephony_prepare_cluster(struct object_edit *edit)
+{
+    Admin__TelephonyCluster *cluster = edit->object;
+    const Admin__TelephonyCluster *former = edit->former;
+
+    if (!former || !former->learned_from[0])
+        return true;
+    const Admin__TelephonyCluster *hub = telephony_learned_hub(edit->view, former, edit->arena);
+    if (hub && !cluster->ca_certificate[0])
+        cluster->ca_certificate = hub->ca_certificate;
+    return (cluster->axl_user[0] && cluster->axl_password[0]) ||
+           object_value_fail(
+               &edit->error, RPC_STATUS_INVALID_ARGUMENT,
+               "add --axl-user NAME --axl-password-stdin for an AXL account of that cluster",
+               "%s is required, because %s is only learned from the ILS hub %s",
+               cluster->axl_user[0] ? "axl_password" : "axl_user", former->name,
+               former->learned_from);
+}
+
 static bool telephony_stage_cluster(struct object_edit *edit)
 {
     Admin__TelephonyCluster *cluster = edit->object;
@@ -248,8 +268,8 @@ static const struct object_hooks telephony_hooks[] = {
     {&kinds_telephony_service, .stage = service_profile_stage_service},
     {&kinds_telephony_profile, .stage = service_profile_stage},
     {&kinds_telephony_jabber_config, .stage = service_profile_stage_jabber_config},
-    {&kinds_telephony_cluster, .stage = telephony_stage_cluster,
-     .committed = telephony_committed},
+    {&kinds_telephony_cluster, .prepare = telephony_prepare_cluster,
+     .stage = telephony_stage_cluster, .committed = telephony_committed},
 };
 
 static const struct check_report_family telephony_checks[] = {

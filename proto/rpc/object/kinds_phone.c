@@ -71,6 +71,8 @@ static const struct object_field subject_fields[] = {
     {"name", "The FQDN or IP address in the peer's certificate.", .format = OBJECT_FORMAT_HOST},
     {"ca_certificate", "The CA of that certificate, in PEM; by default the system's CAs.",
      .flags = OBJECT_FILE, .max = 65536},
+    {"follows_cluster", "Use the CA and all nodes of the telephony cluster with this address.",
+     .flags = OBJECT_COLUMN},
     {"description", "A note for administrators.", .flags = OBJECT_COLUMN},
 };
 

@@ -30,6 +30,7 @@ struct phone_admission {
     struct hashmap verdicts;
     Admin__PresenceGateway **gateways;
     Admin__TlsPeerSubject **subjects;
+    const Admin__TelephonyCluster **clusters; /* that each subject follows, or NULL */
     Admin__SipTrunk **trunks;
     size_t gateway_count, subject_count, trunk_count;
     /* Arrays of struct cidr: of all ACLs, of each gateway and of each trunk. */
@@ -79,6 +80,12 @@ static void admission_load(struct phone_admission *a, const struct statedb_view 
     (void)OBJECT_ALL(view, kinds_phone_gateway, arena, &a->gateways, &a->gateway_count);
     (void)OBJECT_ALL(view, kinds_phone_subject, arena, &a->subjects, &a->subject_count);
     (void)OBJECT_ALL(view, kinds_phone_trunk, arena, &a->trunks, &a->trunk_count);
+    a->clusters = arena_zeroed(arena, a->subject_count * sizeof(void *));
+    for (size_t i = 0; i < a->subject_count; i++) {
+        a->clusters[i] = phone_host_cluster(view, a->subjects[i], arena);
+        if (a->clusters[i])
+            a->subjects[i]->ca_certificate = a->clusters[i]->ca_certificate;
+    }
     for (size_t i = 0; i < acl_count; i++)
         phone_host_networks(view, acls[i]->address, &networks);
     a->acl_networks = admission_keep_networks(a, &networks);
@@ -101,8 +108,9 @@ static void admission_load(struct phone_admission *a, const struct statedb_view 
 static void admission_refresh(struct phone_admission *a)
 {
     static const struct object_kind *const kinds[] = {
-        &kinds_phone_acl,     &kinds_phone_gateway, &kinds_phone_subject,
-        &kinds_phone_context, &kinds_phone_trunk,   &kinds_phone_resolved_host};
+        &kinds_phone_acl,        &kinds_phone_gateway, &kinds_phone_subject,
+        &kinds_phone_context,    &kinds_phone_trunk,   &kinds_phone_resolved_host,
+        &kinds_telephony_cluster};
     const struct statedb_view *view = replica_view(a->replica);
     const uint64_t index = replica_applied(a->replica), now_ms = monoclock_ms();
     const bool is_spent = now_ms - a->loaded_ms > ADMISSION_VERDICT_MS ||
@@ -163,6 +171,22 @@ static bool admission_context_selects(struct phone_admission *a, const char *nam
     return false;
 }
 
+/* Whether the source has the address and the name of a node of the cluster, which may be NULL.
+ */
+static bool admission_is_node(const struct phone_admission *a,
+                              const Admin__TelephonyCluster *cluster,
+                              const struct phone_admission_source *source)
+{
+    CLEANUP(strbuf_done) struct strbuf networks = {0};
+    uint8_t address[CIDR_ADDRESS_SIZE];
+
+    for (size_t i = 0; cluster && i < cluster->n_servers; i++)
+        if (phone_certificate_names(source->certificate, cluster->servers[i]))
+            phone_host_networks(replica_view(a->replica), cluster->servers[i], &networks);
+    cidr_address(source->address, address);
+    return admission_match(strbuf_span(&networks), address) >= 0;
+}
+
 /* NULL when a context admits the certificate. Without *gateway, the subject may identify one.
  */
 static const char *admission_check_subject(struct phone_admission *a,
@@ -176,7 +200,8 @@ static const char *admission_check_subject(struct phone_admission *a,
     for (size_t i = 0; i < a->subject_count; i++) {
         const Admin__TlsPeerSubject *subject = a->subjects[i];
         const Admin__PresenceGateway *named = *gateway;
-        if (!phone_certificate_names(source->certificate, subject->name))
+        if (!phone_certificate_names(source->certificate, subject->name) &&
+            !admission_is_node(a, a->clusters[i], source))
             continue;
         for (size_t k = 0; !named && k < a->gateway_count; k++)
             if (strcasecmp(a->gateways[k]->address, subject->name) == 0)
@@ -243,6 +268,24 @@ admission_decide(struct phone_admission *a, const struct phone_admission_source 
                                             .gateway = gateway ? gateway->name : NULL};
 }
 
+/* A further node of a telephony cluster is admitted as if it had the cluster's address. */
+static struct phone_admission_verdict
+admission_decide_tls(struct phone_admission *a, const struct phone_admission_source *source,
+                     const uint8_t address[CIDR_ADDRESS_SIZE])
+{
+    struct phone_admission_verdict verdict = admission_decide(a, source, address);
+
+    for (size_t i = 0; i < a->subject_count && !verdict.is_trusted; i++) {
+        CLEANUP(strbuf_done) struct strbuf networks = {0};
+        if (admission_is_node(a, a->clusters[i], source))
+            phone_host_networks(replica_view(a->replica), a->subjects[i]->name, &networks);
+        const struct cidr *first = (const void *)networks.data;
+        if (networks.size > 0)
+            verdict = admission_decide(a, source, first->bytes);
+    }
+    return verdict;
+}
+
 struct phone_admission_verdict
 phone_admission_check(struct phone_admission *admission,
                       const struct phone_admission_source *source)
@@ -260,7 +303,7 @@ phone_admission_check(struct phone_admission *admission,
         hashmap_find(&admission->verdicts, span_of(&key, sizeof(key)));
     if (!verdict) {
         verdict = arena_zeroed(&admission->arena, sizeof(*verdict));
-        *verdict = admission_decide(admission, source, key.address);
+        *verdict = admission_decide_tls(admission, source, key.address);
         (void)hashmap_set(&admission->verdicts, span_of(&key, sizeof(key)), verdict);
     }
     return *verdict;

@@ -8,6 +8,8 @@
  * destinations of its SIP trunks are trusted too, by the trunk's transport and CA. Without
  * such objects nothing is admitted.
  *
+ * A subject that follows a telephony cluster has that entry's CA, and stands for all its nodes.
+ *
  * Host names are matched through the addresses that phone_resolver stores, so no lookup blocks.
  * Results follow the local replica at once; no quorum is needed. Single-threaded. */
 #pragma once

@@ -104,7 +104,7 @@ static void phone_check_status(struct check_report *c, Admin__PresenceGateway *g
     if (gateway->last_error[0])
         check_report_add(c, "phone.status", CHECK_REPORT_WARN,
                          strcmp(gateway->status, "Down") == 0
-                             ? "check that it runs, and its address, port and transport"
+                             ? "check that it runs, and its address, port, transport and CA"
                              : "check its username, password and event",
                          "presence gateway %s is %s: %s", gateway->name, gateway->status,
                          gateway->last_error);

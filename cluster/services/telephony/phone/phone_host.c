@@ -57,3 +57,16 @@ char *phone_host_split(const char *destination, struct arena *arena, uint16_t *r
     *ret_port = (uint16_t)port;
     return arena_text(arena, host);
 }
+
+const Admin__TelephonyCluster *phone_host_cluster(const struct statedb_view *view,
+                                                  const Admin__TlsPeerSubject *subject,
+                                                  struct arena *arena)
+{
+    const Admin__TelephonyCluster *cluster = NULL;
+
+    if (!subject->follows_cluster ||
+        OBJECT_FIND(view, kinds_telephony_cluster, "address", span_text(subject->name), arena,
+                    &cluster) != 1)
+        return NULL;
+    return cluster->learned_from[0] ? NULL : cluster; /* a learned entry has no CA */
+}

@@ -7,6 +7,7 @@
 #include "base/util/strbuf.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/rpc/object/kinds_phone.h"
+#include "proto/rpc/object/kinds_telephony.h"
 
 /* Whether the text is neither an IP address nor a network. */
 bool phone_host_is_name(const char *host);
@@ -26,3 +27,8 @@ void phone_host_networks(const struct statedb_view *view, const char *host,
 /* Splits HOST, HOST:PORT or [IPV6]:PORT; the port is 0 if there is none. Returns the host in
  * the arena, or NULL for a bad port. */
 char *phone_host_split(const char *destination, struct arena *arena, uint16_t *ret_port);
+
+/* The telephony cluster from which a subject takes its CA and further nodes, or NULL. */
+const Admin__TelephonyCluster *phone_host_cluster(const struct statedb_view *view,
+                                                  const Admin__TlsPeerSubject *subject,
+                                                  struct arena *arena);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Creates or updates, by AXL, a telephony cluster's publish trunk to the nodes of this cluster.
+/* Creates or updates, by AXL, a telephony cluster's publish trunk to the nodes of this cluster,
+ * and tests it. If a peer cluster has the publish trunk, this cluster gets a trunk of its own,
+ * which only admits its subscriptions.
  * Threads: the admin loop. */
 #pragma once
 

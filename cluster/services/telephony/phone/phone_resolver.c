@@ -64,6 +64,11 @@ struct phone_resolver_names phone_resolver_names(const struct statedb_view *view
                 host_names_add(&names, object_value_text(objects[i], places[p].field, k, arena),
                                arena);
     }
+    OBJECT_EACH (kinds_phone_subject, subject, view, NULL) {
+        const Admin__TelephonyCluster *cluster = phone_host_cluster(view, subject, arena);
+        for (size_t i = 0; cluster && i < cluster->n_servers; i++)
+            host_names_add(&names, cluster->servers[i], arena);
+    }
     return names;
 }
 

@@ -91,7 +91,12 @@ bool phone_rules_stage_acl(struct object_edit *edit)
 
 bool phone_rules_stage_subject(struct object_edit *edit)
 {
-    const Admin__TlsPeerSubject *subject = edit->object;
+    const Admin__TlsPeerSubject *former = edit->former;
+    Admin__TlsPeerSubject *subject = edit->object;
+
+    if (subject && former && former->follows_cluster &&
+        strcmp(subject->ca_certificate, former->ca_certificate) != 0)
+        subject->follows_cluster = false;
     return (!subject || phone_check_ca(edit, subject->ca_certificate)) && object_edit_put(edit);
 }
 

@@ -17,14 +17,14 @@
 
 enum { SETUP_STEPS_MAX = 4 };
 
-/* The cluster's gateway: one that refers to it or has its address. */
-static Admin__PresenceGateway *setup_gateway_of(const struct object_edit *edit,
-                                                const Admin__TelephonyCluster *cluster)
+Admin__PresenceGateway *phone_setup_gateway(const struct statedb_view *view,
+                                            const Admin__TelephonyCluster *cluster,
+                                            struct arena *arena)
 {
     Admin__PresenceGateway **all = NULL, *found = NULL;
     size_t count = 0;
 
-    (void)OBJECT_ALL(edit->view, kinds_phone_gateway, edit->arena, &all, &count);
+    (void)OBJECT_ALL(view, kinds_phone_gateway, arena, &all, &count);
     for (size_t i = 0; i < count; i++) {
         if (strcasecmp(all[i]->address, cluster->address) == 0)
             return all[i];
@@ -41,7 +41,8 @@ bool phone_setup_check_order(struct object_edit *edit)
 
     if (!former || (cluster && strcasecmp(cluster->address, former->address) == 0))
         return true;
-    const Admin__PresenceGateway *gateway = setup_gateway_of(edit, former);
+    const Admin__PresenceGateway *gateway =
+        phone_setup_gateway(edit->view, former, edit->arena);
     if (!gateway)
         return true;
     if (cluster)
@@ -144,10 +145,29 @@ static bool setup_replace_subject(struct object_edit *edit, const char *former, 
     return is_good;
 }
 
+/* A subject with a CA of its own keeps it. The stored CA serves nodes of earlier releases. */
+static bool setup_stage_subject(struct object_edit *edit)
+{
+    const Admin__TelephonyCluster *cluster = edit->object;
+    const Admin__TelephonyCluster *former = edit->former ? edit->former : cluster;
+    const Admin__TlsPeerSubject *stored =
+        setup_find(edit, &kinds_phone_subject, cluster->address);
+
+    if (stored && !stored->follows_cluster && stored->ca_certificate[0] &&
+        strcmp(stored->ca_certificate, former->ca_certificate) != 0)
+        return true;
+    Admin__TlsPeerSubject *subject =
+        stored ? object_value_clone(stored, edit->arena)
+               : setup_new(edit, &kinds_phone_subject, cluster->address);
+    subject->ca_certificate = cluster->ca_certificate;
+    subject->follows_cluster = true;
+    return setup_put(edit, &kinds_phone_subject, stored, subject);
+}
+
 bool phone_setup_stage(struct object_edit *edit)
 {
     const Admin__TelephonyCluster *cluster = edit->object;
-    Admin__PresenceGateway *gateway = setup_gateway_of(edit, cluster);
+    Admin__PresenceGateway *gateway = phone_setup_gateway(edit->view, cluster, edit->arena);
     bool is_good = true;
 
     if (!gateway) {
@@ -162,13 +182,8 @@ bool phone_setup_stage(struct object_edit *edit)
         acl->address = cluster->address;
         is_good = setup_put(edit, &kinds_phone_acl, NULL, acl);
     }
-    if (is_good && !setup_find(edit, &kinds_phone_subject, cluster->address)) {
-        Admin__TlsPeerSubject *subject =
-            setup_new(edit, &kinds_phone_subject, cluster->address);
-        subject->ca_certificate = cluster->ca_certificate;
-        is_good = setup_put(edit, &kinds_phone_subject, NULL, subject);
-    }
-    return is_good && setup_select_subject(edit, gateway->tls_context, NULL, cluster->address);
+    return is_good && setup_stage_subject(edit) &&
+           setup_select_subject(edit, gateway->tls_context, NULL, cluster->address);
 }
 
 bool phone_setup_stage_removal(struct object_edit *edit)
@@ -269,6 +284,7 @@ static bool readdress_move_subject(struct readdress *r)
         return true;
     Admin__TlsPeerSubject *subject = setup_new(edit, &kinds_phone_subject, r->address);
     subject->ca_certificate = stored->ca_certificate;
+    subject->follows_cluster = stored->follows_cluster;
     subject->description = stored->description;
     const bool is_good = (setup_find(edit, &kinds_phone_subject, r->address) ||
                           setup_put(edit, &kinds_phone_subject, NULL, subject)) &&

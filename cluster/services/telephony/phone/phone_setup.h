@@ -8,6 +8,11 @@
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/rpc_call.h"
 
+/* The cluster's gateway: one that refers to it or has its address. NULL if there is none. */
+Admin__PresenceGateway *phone_setup_gateway(const struct statedb_view *view,
+                                            const Admin__TelephonyCluster *cluster,
+                                            struct arena *arena);
+
 /* Refuses to remove a telephony cluster, or to change its address, while it has a gateway. */
 bool phone_setup_check_order(struct object_edit *edit);
 
