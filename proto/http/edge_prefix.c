@@ -26,20 +26,31 @@ static bool edge_prefix_is_target(const char *text)
     return port >= 1 && port <= 5 && !text[port];
 }
 
+static bool edge_prefix_decode(struct span segment, struct strbuf *target)
+{
+    CLEANUP(strbuf_done) struct strbuf padded = {0};
+    strbuf_add(&padded, segment);
+    while (padded.size % 4 != 0)
+        strbuf_add_byte(&padded, '=');
+    return base64_decode(target, strbuf_span(&padded)) == 0 &&
+           strlen(strbuf_span(target).ptr) == target->size &&
+           edge_prefix_is_target(strbuf_span(target).ptr);
+}
+
 struct span edge_prefix_find(struct span path)
 {
-    CLEANUP(strbuf_done) struct strbuf padded = {0}, target = {0};
+    CLEANUP(strbuf_done) struct strbuf target = {0};
     const struct span rest = span_from(path, 1);
     const struct span segment = span_first(rest, span_index(rest, '/'));
     if (segment.size == 0 || segment.size == rest.size || segment.size >= EDGE_PREFIX_SIZE_MAX)
         return SPAN("");
-    strbuf_add(&padded, segment);
-    while (padded.size % 4 != 0)
-        strbuf_add_byte(&padded, '=');
-    const bool is_prefix = base64_decode(&target, strbuf_span(&padded)) == 0 &&
-                           strlen(strbuf_span(&target).ptr) == target.size &&
-                           edge_prefix_is_target(strbuf_span(&target).ptr);
-    return is_prefix ? span_first(path, segment.size + 1) : SPAN("");
+    return edge_prefix_decode(segment, &target) ? span_first(path, segment.size + 1) : SPAN("");
+}
+
+bool edge_prefix_is_domain(struct span prefix, struct strbuf *ret_domain)
+{
+    return prefix.size > 0 && edge_prefix_decode(span_from(prefix, 1), ret_domain) &&
+           !strchr(ret_domain->data, '/');
 }
 
 void edge_prefix_write(struct strbuf *out, const char *domain, const char *host, unsigned port)

@@ -11,5 +11,8 @@ enum { EDGE_PREFIX_SIZE_MAX = 700 };
 /* The prefix of a path, with its leading '/', or an empty span. More of the path follows it. */
 struct span edge_prefix_find(struct span path);
 
+/* Whether a prefix names only a domain, and no server. ret_domain must be empty. */
+bool edge_prefix_is_domain(struct span prefix, struct strbuf *ret_domain);
+
 /* Appends the prefix for an HTTPS server. */
 void edge_prefix_write(struct strbuf *out, const char *domain, const char *host, unsigned port);

@@ -5,6 +5,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/edge/edge_policy.h"
+#include "cluster/services/ils/ils_store.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/sso/sso_site.h"
@@ -43,6 +44,25 @@ static bool edge_stage(struct object_edit *edit)
     return (!c || (edge_check_networks(edit, c->proxies, c->n_proxies) &&
                    edge_check_networks(edit, c->load_balancers, c->n_load_balancers))) &&
            object_edit_put(edit);
+}
+
+/* Returns the number of warnings. */
+static size_t edge_check_ils(struct check_report *check, struct arena *arena)
+{
+    const struct ils_network network =
+        ils_store_read(replica_view(check->services->replica), arena);
+    size_t count = 0;
+
+    for (size_t i = 0; i < network.count; i++) {
+        if (network.rows[i] == network.own || !network.rows[i]->member->lacks_remote_access)
+            continue;
+        check_report_add(check, "edge.ils", CHECK_REPORT_WARN,
+                         "run presencectl edge update there too, and add it to the proxy",
+                         "the users of the ILS cluster %s cannot log in from outside",
+                         network.rows[i]->member->cluster_id);
+        count++;
+    }
+    return count;
 }
 
 static void edge_check_run(struct check_report *check)
@@ -87,7 +107,7 @@ static void edge_check_run(struct check_report *check)
          "edge.host", "the edge proxy has no fully qualified name, which the SRV record needs",
          "presencectl edge update --host NAME"},
     };
-    size_t count = 0;
+    size_t count = c->enabled ? edge_check_ils(check, &arena) : 0;
     for (size_t i = 0; c->enabled && i < COUNT_OF(faults); i++) {
         if (faults[i].applies)
             check_report_add(check, faults[i].id, CHECK_REPORT_WARN, faults[i].fix, "%s",

@@ -50,7 +50,8 @@ static const char *ils_message_member_fault(Peering__IlsMember *member)
                            ils_store_is_same(member->hub, member->cluster_id)))
         return "a spoke's hub is malformed";
     if (!member->instance[0] || !ils_message_clean(member->instance) ||
-        !ils_message_clean(member->software) || strlen(member->keys) > ILS_MESSAGE_KEYS_MAX)
+        !ils_message_clean(member->software) || !ils_message_clean(member->issuer) ||
+        strlen(member->keys) > ILS_MESSAGE_KEYS_MAX)
         return "a text is missing or too long";
     if (strlen(member->public_url) >= CLUSTER_SETTINGS_ORIGIN_SIZE)
         return "the public URL is too long";

@@ -15,8 +15,10 @@
 #include "cluster/services/ils/ils_message.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/object/object_store.h"
+#include "proto/auth/jwt/jwt_key.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_oauth.h"
+#include "proto/rpc/object/kinds_sso.h"
 #include "replication/replica.h"
 
 enum {
@@ -137,10 +139,17 @@ static void ils_publisher_stage_own(const struct ils_publisher *p,
     const struct statedb_view *view = replica_view(p->services->replica);
     Peering__IlsCluster *row = ils_store_with_member(own, own->member, &batch->arena);
     Peering__IlsPages pages = PEERING__ILS_PAGES__INIT;
+    const Admin__RemoteAccess *edge = NULL;
+    struct oauth_key signing;
 
     ils_publisher_list_nodes(view, row->member, &batch->arena);
     row->member->software = arena_text(&batch->arena, span_text(p->services->version));
     row->member->public_url = public_url_read(view, &batch->arena);
+    if (OBJECT_READ(view, kinds_sso_edge, SPAN(OBJECT_SINGLETON_NAME), &batch->arena, &edge) >=
+        0)
+        row->member->lacks_remote_access = !edge || !edge->enabled;
+    if (oauth_keys_current(view, OAUTH_KEY_SIGNING, &batch->arena, &signing) == 1)
+        row->member->issuer = arena_text(&batch->arena, jwt_key_issuer(span_text(signing.id)));
     const bool has_keys =
         oauth_keys_export(view, &keys) >= 0 && keys.size <= ILS_MESSAGE_KEYS_MAX;
     if (has_keys)

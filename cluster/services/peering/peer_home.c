@@ -52,16 +52,18 @@ static const Admin__RemoteAccess *home_edge(const struct statedb_view *view,
 }
 
 const char *peer_home_edge(const struct statedb_view *view, const Store__PeerRow *peer,
-                           struct arena *arena)
+                           uint16_t direct_port, struct arena *arena)
 {
     const Peering__HomeInfo *info = directory_home_info(peer);
     const Admin__RemoteAccess *own = home_edge(view, arena);
 
     if (!info || !own || !info->edge_host[0] || !host_port_is_host(info->edge_host) ||
         info->edge_xmpp_port == 0 || info->edge_xmpp_port > UINT16_MAX ||
-        (strcasecmp(own->host, info->edge_host) == 0 && own->xmpp_port == info->edge_xmpp_port))
+        (strcasecmp(own->host, info->edge_host) == 0 &&
+         (direct_port || own->xmpp_port == info->edge_xmpp_port)))
         return NULL;
-    return host_port_format(info->edge_host, info->edge_xmpp_port, arena);
+    return host_port_format(info->edge_host, direct_port ? direct_port : info->edge_xmpp_port,
+                            arena);
 }
 
 Peering__HomeInfo *peer_home_own(const struct statedb_view *view, struct arena *arena)

@@ -13,10 +13,10 @@
 /* NULL before the first peering command. */
 Peering__HomeInfo *peer_home_own(const struct statedb_view *view, struct arena *arena);
 
-/* HOST:PORT for XMPP with STARTTLS at the peer's edge proxy. NULL if there is none, or if it is
- * also this cluster's, so that a redirect would loop. */
+/* HOST:PORT for XMPP at the peer's edge proxy. NULL if there is none, or if it is this
+ * cluster's too. direct_port: the peer's port for direct TLS, or 0 for STARTTLS. */
 const char *peer_home_edge(const struct statedb_view *view, const Store__PeerRow *peer,
-                           struct arena *arena);
+                           uint16_t direct_port, struct arena *arena);
 
 bool peer_home_lacks_cluster(const Store__PeerRow *peer,
                              const Admin__TelephonyCluster *cluster);

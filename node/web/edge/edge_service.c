@@ -13,6 +13,7 @@
 #include "cluster/services/directory/topology.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "cluster/services/oauth/oauth_keys.h"
+#include "node/web/edge/edge_home.h"
 #include "node/web/oauth/oauth_call.h"
 #include "proto/http/http_params.h"
 #include "proto/xml/xml_builder.h"
@@ -119,10 +120,12 @@ static bool edge_is_remote_call(struct httpd_request *request)
     return false;
 }
 
-static bool edge_allows_query(struct edge_service *service, const struct sockaddr_storage *peer)
+/* Answers with 429 if it returns false. */
+static bool edge_allows_query(struct httpd_request *request)
 {
+    struct edge_service *service = request->context;
     uint8_t address[CIDR_ADDRESS_SIZE];
-    cidr_address(peer, address);
+    cidr_address(&request->peer, address);
     cidr_client_network(address);
     struct token_bucket *bucket =
         &service->buckets[hashmap_hash(span_of(address, sizeof(address))) % EDGE_BUCKETS];
@@ -131,22 +134,22 @@ static bool edge_allows_query(struct edge_service *service, const struct sockadd
                             loop_now_ms(service->web->loop)) == 0)
         return true;
     bucket->left += EDGE_QUERY_COST; /* a refused request costs nothing */
+    httpd_add_header(request, "retry-after", SPAN("1"));
+    httpd_reply_text(request, 429, "Too many requests from this address");
     return false;
 }
 
-/* The answer is the same for every user, so it does not reveal which users exist. */
+/* The answer reveals no more than UDS clusterUser: the home of a user of another cluster. */
 static void edge_serve_sso(struct httpd_request *request)
 {
     struct edge_service *service = request->context;
     const struct statedb_view *view = replica_view(service->web->replica);
     CLEANUP(xml_builder_done) struct xml_builder b = {0};
-    if (!edge_is_remote_call(request))
+    if (!edge_is_remote_call(request) || !edge_allows_query(request))
         return;
-    if (!edge_allows_query(service, &request->peer)) {
-        httpd_add_header(request, "retry-after", SPAN("1"));
-        httpd_reply_text(request, 429, "Too many requests from this address");
-        return;
-    }
+    const char *home = edge_home_of_query(service->web, request);
+    if (home)
+        request->prefix = span_text(home);
     const Admin__RemoteAccess *config = edge_policy_read(view, &request->message.arena);
     const bool is_enabled = !edge_policy_has(&request->peer, EDGE_NO_TOKEN) &&
                             (!config->check_internal_authentication ||
@@ -254,12 +257,33 @@ static void edge_config_checked(const struct auth_result *result, void *arg)
     httpd_reply(request, 200, "application/xml", xml_builder_finish(&b));
 }
 
+/* A redirect lets the home see the client's address, which it needs to throttle failures. */
+static bool edge_redirects(const struct web_context *web, struct httpd_request *request)
+{
+    CLEANUP(strbuf_done) struct strbuf location = {0};
+    const struct http_msg *m = &request->message;
+    const char *home = edge_home_of_credentials(web, request);
+    if (!home)
+        return false;
+    request->prefix = span_text(home);
+    strbuf_add_text(&location, oauth_call_url(request, request->route->path));
+    if (m->query.size > 0)
+        strbuf_printf(&location, "?%.*s", SPAN_ARG(m->query));
+    httpd_add_header(request, "location", strbuf_span(&location));
+    httpd_reply_text(request, 307, "The user has another home cluster");
+    return true;
+}
+
 static void edge_serve_config(struct httpd_request *request)
 {
     const struct edge_service *service = request->context;
     const struct auth_request check = {
         .method = AUTH_PASSWORD, .peer = &request->peer, .protocol = LOGIN_EVENT_REMOTE_ACCESS};
-    if (edge_is_remote_call(request))
+    /* A redirect tells anybody that a name exists, so it has the rate of get_edge_sso. */
+    if (!edge_is_remote_call(request) ||
+        (edge_home_applies(service->web, request) && !edge_allows_query(request)))
+        return;
+    if (!edge_redirects(service->web, request))
         (void)auth_service_check_header(service->web->auth, &check,
                                         http_msg_find(&request->message, "authorization"),
                                         edge_config_checked, request);

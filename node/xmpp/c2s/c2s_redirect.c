@@ -64,8 +64,9 @@ bool c2s_redirect_to_peer(const struct c2s *c, const struct directory_home *home
         return false;
     if (!edge_policy_has(&c->peer, EDGE_OUTSIDE))
         target = host_port_format(servers.at[0].host, servers.at[0].port, &arena);
-    else if (!c->is_direct_tls)
-        target = peer_home_edge(im_view(c->service->config.im), home->peer, &arena);
+    else
+        target = peer_home_edge(im_view(c->service->config.im), home->peer,
+                                c->is_direct_tls ? servers.at[0].port : 0, &arena);
     if (target)
         strbuf_add_text(ret_host, target);
     return target != NULL;

@@ -36,10 +36,21 @@ static void a_prefix_is_written_without_padding(void **state)
     assert_string_equal(out.data, "/YS5iL2h0dHBzL2gvODQ0Mw");
 }
 
+static void a_domain_differs_from_a_server(void **state)
+{
+    CLEANUP(strbuf_done) struct strbuf domain = {0}, other = {0};
+    (void)state;
+    assert_true(edge_prefix_is_domain(SPAN("/YS5i"), &domain));
+    assert_string_equal(domain.data, "a.b");
+    assert_false(edge_prefix_is_domain(SPAN(""), &other));
+    assert_false(edge_prefix_is_domain(SPAN("/YS5iL2h0dHBzL2gvODQ0Mw"), &other));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(prefixes_are_found),
+        cmocka_unit_test(a_domain_differs_from_a_server),
         cmocka_unit_test(a_prefix_is_written_without_padding),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
