@@ -10,22 +10,27 @@ import contextlib
 import json
 import os
 import pathlib
+import statistics
 import subprocess
 import sys
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import accounts
 import cases
 import load_run
-from cases import case, expect
-from federated import Ejabberd, Presenced, certify, dns_of, records
+from cases import case, expect, wait_for
+from federated import Client, Ejabberd, Presenced, certify, dns_of, records
 from figures import FAULTS
 from machine import take_files
+from peers import peer
+from provisioning import findings
 from server import ROOT
 
 SECONDS = int(os.environ.get("PRESENCED_BENCH_SECONDS", "8"))
 DOMAINS = ("im.test", "other.test")
 CHATTERS, WINDOW, FACTOR = 400, 16, 3
+LATENCY_ROUNDS = 300
 OPTIONS = "log:\n  level: warn\nlimits:\n  connections_per_address_max: 0\n"
 MODULES = "mod_disco: {}, mod_ping: {}, mod_roster: {}, mod_stream_mgmt: {ack_timeout: 600}, "
 MODULES += "mod_offline: {}, mod_mam: {default: always}"
@@ -92,6 +97,40 @@ def federated_chat():
     (ROOT / "build/bench").mkdir(parents=True, exist_ok=True)
     (ROOT / "build/bench/federation.json").write_text(json.dumps(figures, indent=2) + "\n")
     expect(figures["factor"] >= FACTOR, "the target is", FACTOR)
+
+
+def latency_ms(sender, recipient, text):
+    start = time.perf_counter()
+    sender.send(f"<message to='{recipient.jid}' type='chat'><body>{text}</body></message>")
+    recipient.expect_body(sender.jid, text)
+    return (time.perf_counter() - start) * 1000
+
+
+@case
+def through_a_second_cluster():
+    """The partner dials hq. The three paths take turns, with one message at a time."""
+    with contextlib.ExitStack() as stack:
+        hq = stack.enter_context(contextlib.closing(Presenced(name="hq")))
+        eu, other = (
+            stack.enter_context(contextlib.closing(Presenced(domain, name=name, pki=hq.pki)))
+            for domain, name in zip(DOMAINS, ("eu", "other"), strict=True))
+        dns = dns_of(stack, records(hq), records(other))
+        users = {hq: "alice", eu: "grace", other: "bob"}
+        for node, name in users.items():
+            node.start().add_users(name)
+            node.federate(dns)
+        peer(hq, eu)
+        wait_for("eu's policy", lambda: "federation.peers" not in findings(hq, "federation"))
+        alice, grace, bob = (Client(node, name) for node, name in users.items())
+        paths = {"direct": (bob, alice), "relayed": (bob, grace), "peers": (alice, grace)}
+        samples = {name: [] for name in paths}
+        for number in range(LATENCY_ROUNDS):
+            for name, path in paths.items():
+                samples[name].append(latency_ms(*path, f"{name} {number}"))
+                time.sleep(0.02)  # for the acknowledgements between the servers
+    p50 = {name: round(statistics.median(values), 2) for name, values in samples.items()}
+    print(f"# median latency in ms: {p50}")
+    expect(p50["relayed"] - p50["direct"] <= p50["peers"], "the second cluster adds too much")
 
 
 if __name__ == "__main__":

@@ -233,15 +233,6 @@ def a_pair_without_a_witness_chats_on_one_node():
 
 
 @case
-def two_clusters_share_a_domain():
-    """DNS names both clusters, so a client may be redirected to its home."""
-    company_with("eu", "one-domain")
-    users = [online("slixmpp", name) for name in ("erin", "grace", "ivan", "pablo")]
-    share_presence(*users)
-    converse(*users)
-
-
-@case
 def a_browser_outside_needs_only_the_load_balancer():
     company = company_with("im3", "balancer")
     erin = company.people["erin"]

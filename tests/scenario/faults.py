@@ -168,9 +168,13 @@ def live_through(node_count, fault_count):
         print(f"# {sum(len(d.got) for d in diaries.values())} messages, "
               f"{sum(len(d.receipts) for d in diaries.values())} receipts, "
               f"{sum(len(d.refused) for d in diaries.values())} refused")
-        if broken or slow:
+        if slow:
             keep_stories(cluster, diaries)
         expect(not broken, len(broken), "promises broken:", *(f"\n{b}" for b in broken[:40]))
+    except BaseException:
+        if people:
+            keep_stories(cluster, {one.user: one.diary for one in (*people, *occupants)})
+        raise
     finally:
         for one in (*(people or ()), *occupants):
             one.is_leaving.set()

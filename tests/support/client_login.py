@@ -100,6 +100,8 @@ class Login:
             content = reply.read()
         finally:
             connection.close()
+        if reply.status == 307:
+            return self.request(reply.getheader("Location", ""), body, headers)
         if reply.status == 503:
             raise ConnectionError("HTTP 503")
         if reply.status >= 400:

@@ -23,7 +23,7 @@ from manual import adapted, blocks, commands, section, yaml_block
 from server import ROOT
 from stock_client import StockClient
 
-PARTS = {"witness", "im3", "ils", "eu", "one-domain", "edge", "balancer", "partner"}
+PARTS = {"witness", "im3", "ils", "eu", "edge", "balancer", "partner"}
 DOMAIN, STAFF_DOMAIN, EU_DOMAIN = "example.com", "corp.example.com", "eu.example.com"
 PARTNER_DOMAIN = "partner.example"
 ADMIN_PASSWORD = "long enough for an administrator"  # also of bob and the AXL account
@@ -44,9 +44,7 @@ class Company(contextlib.ExitStack):
         self.central = ["im1", "im2", "im3"] if "im3" in parts else ["im1", "im2"]
         self.telephony = ["t1", "t2", "t3"] if "ils" in parts else ["t1"]
         self.peers = ["eu1"] if "eu" in parts else []
-        self.eu_domain = STAFF_DOMAIN if "one-domain" in parts else EU_DOMAIN
-        self.people = company_staff.staff(
-            dict.fromkeys(self.telephony, STAFF_DOMAIN) | dict.fromkeys(self.peers, self.eu_domain))
+        self.people = company_staff.staff(self.domains_by_home())
         try:
             self.site = Site(self)
             self.directory = self.site.start_directory(self.people.values())
@@ -54,6 +52,9 @@ class Company(contextlib.ExitStack):
         except BaseException:
             self.close()
             raise
+
+    def domains_by_home(self):
+        return dict.fromkeys(self.telephony, STAFF_DOMAIN) | dict.fromkeys(self.peers, EU_DOMAIN)
 
     def __getitem__(self, name):
         """A machine. Clients run on "you", or on "outside"."""
@@ -154,18 +155,22 @@ class Company(contextlib.ExitStack):
         self.follow(hub)
         for name in self.telephony[1:]:
             self.follow(adapted(spoke, {"t2": name}))
+        self.wait_ils()
+
+    def wait_ils(self):
+        others = len(self.telephony) - 1
         for name in self.telephony:
             wait_for(f"the ILS network at {name}", lambda at=self[name]: at.ctl(
-                "ils", "status", may_fail=True).stdout.count("Up to Date") == 2, LIMIT_S)
+                "ils", "status", may_fail=True).stdout.count("Up to Date") == others, LIMIT_S)
 
     def add_peer(self):
-        self.certify("eu1", self.eu_domain, *self.names_for(partner=f"conference.{EU_DOMAIN}"),
+        self.certify("eu1", *self.names_for(partner=f"conference.{EU_DOMAIN}"),
                      domain=EU_DOMAIN)
         self.follow(adapted(
             commands(INSTALL + "3.") + commands(CENTRAL, 2) + commands(CENTRAL, 3)
             + commands("deploy/ldap.md#LDAP"),
             {"im1": "eu1", f"--domain {DOMAIN}": f"--domain {EU_DOMAIN}", "ou=people": "ou=eu",
-             STAFF_DOMAIN: self.eu_domain}), "eu1")
+             STAFF_DOMAIN: EU_DOMAIN}), "eu1")
         get_token, *rest = commands("deploy/peering.md#Connect two clusters")
         self.follow(adapted(rest, {"TOKEN": token_in(self.follow([get_token]))}))
         for name in ("im1", "eu1"):
@@ -183,10 +188,13 @@ class Company(contextlib.ExitStack):
             prosody.start(f"{ADDRESSES['dns']}:53", ["pat"])
 
     def example(self, file):
-        """A shipped HAProxy file, which lists im3 like im2 if there is one."""
+        """A shipped HAProxy file, which lists im3 like im2, and each telephony cluster like t1."""
         text = (EXAMPLES / file).read_text()
+        text = re.sub(r"(?m)^ *# Cluster t1\..*\n(.+\n)+\n", lambda found: "".join(
+            found[0].replace("t1", name).replace(ADDRESSES["t1"], ADDRESSES[name])
+            for name in self.telephony), text)
         if "im3" in self.parts:
-            text = re.sub(r"(?m)^ +(server|acl) .*im2.*\n", lambda line: line[0] + line[0].replace(
+            text = re.sub(r"(?m)^ +(server|acl|use_backend) .*im2.*\n", lambda line: line[0] + line[0].replace(
                 "im2", "im3").replace(ADDRESSES["im2"], ADDRESSES["im3"]), text)
         return text
 
@@ -216,9 +224,10 @@ class Company(contextlib.ExitStack):
         for name in ("im1", *self.telephony):
             self.follow(commands(page, 2), name)
         self.follow(commands(page, 3))
-        shutil.copy(make_bundle(self.site.pki, "edge", f"DNS:{edge}"),
+        shutil.copy(make_bundle(self.site.pki, "edge", f"DNS:{edge},DNS:edge-eu.{DOMAIN}"),
                     self["edge"].path("/etc/haproxy/edge.pem"))
-        self.site.start_haproxy("edge", self.example("haproxy.cfg"), PUBLIC_ADDRESS, 8443)
+        self.edge = self.site.start_haproxy(
+            "edge", self.example("haproxy.cfg"), PUBLIC_ADDRESS, 8443)
         self.site.publish([a_record(edge, PUBLIC_ADDRESS)])
         self.site.publish(
             [*(a_record(name, PUBLIC_ADDRESS) for name in (edge, f"upload.{DOMAIN}", STAFF_DOMAIN)),

@@ -58,7 +58,7 @@ class Machine:
             [*network.inside(address), "unshare", "--mount", "--uts", "--propagation", "slave",
              "sh", "-ec", f"""hostname {name}
              mount -t overlay overlay -o lowerdir=/etc,upperdir=etc,workdir=etc-work /etc
-             for program in presenced presencectl; do
+             for program in presenced presencectl presenced-saml; do
                  touch bin/$program
                  mount --bind -o ro "$0/$program" bin/$program
              done
@@ -108,8 +108,8 @@ class Machine:
                     process.wait(LIMIT_S)
                     break
                 self.on_output(output)
-                if secret and (prompt := re.search(r"([Pp]assword|Token).*: \Z", output)):
-                    if prompt[1] != "Token":  # turning the echo off discards earlier input
+                if secret and (prompt := re.search(r"([Pp]assword|Token|Secret).*: \Z", output)):
+                    if "word" in prompt[1]:  # turning the echo off discards earlier input
                         wait_for("hidden input", lambda: not has_echo(terminal), LIMIT_S)
                     os.write(terminal, f"{secret}\n".encode())
         finally:

@@ -18,9 +18,10 @@ from slapd import Slapd
 
 INSIDE, OUTSIDE = "192.0.2.", "203.0.113."
 PUBLIC_ADDRESS = f"{OUTSIDE}10"  # of the edge proxy and the load balancer
+EU_PUBLIC_ADDRESS = f"{OUTSIDE}11"
 ADDRESSES = {
     **{name: f"{INSIDE}{number}" for name, number in {
-        "edge": 5, "im1": 11, "im2": 12, "im3": 13, "t1": 21, "t2": 22, "t3": 24,
+        "edge": 5, "im1": 11, "im2": 12, "im3": 13, "t1": 21, "t2": 22, "t3": 24, "t4": 25,
         "eu1": 41, "ldap1": 50, "ldap2": 50, "dns": 53, "www": 80, "partner": 90, "you": 100,
     }.items()},
     "publicdns": f"{OUTSIDE}53", "outside": f"{OUTSIDE}100",
@@ -63,9 +64,10 @@ class Site:
                 ADDRESSES["dns" if is_inside else "publicdns"]))
             shutil.copy(self.ca, new.folder)
             if name == "edge":
-                new.run(f"ip address add {PUBLIC_ADDRESS}/24 dev eth0")
+                new.run(f"ip address add {PUBLIC_ADDRESS}/24 dev eth0\n"
+                        f"ip address add {EU_PUBLIC_ADDRESS}/24 dev eth0")
             elif is_inside:
-                new.run(f"ip route add {PUBLIC_ADDRESS} dev eth0")
+                new.run(f"ip route add {PUBLIC_ADDRESS}/31 dev eth0")
             if kind is Machine:  # a node gets its CAs from the manual's commands
                 new.trust(self.ca)
         return self.machines[name]

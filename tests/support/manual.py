@@ -21,7 +21,8 @@ def section(place, step=None):
 
 def blocks(place, step=None):
     """The indented code blocks, each a list of (the prompt's machine or "", command)."""
-    found = re.findall(r"(?m)(?:\A|^)\n((?: {4,}\S.*\n)+)", section(place, step))
+    found = re.findall(r"(?m)(?:\A|^)\n((?: {4,}\S.*\n)+)",
+                       re.sub(r"(?s)```.*?```", "", section(place, step)))
     expect(found, "no commands in", place, step or "")
     return [re.findall(r"(?m)^ +(?:(\w+)\$ )?((?:.*\\\n)*.*)", block) for block in found]
 
@@ -32,6 +33,10 @@ def commands(place, step=None):
 
 def yaml_block(place, step=None):
     return textwrap.dedent(re.search(r"(?s)```yaml\n(.*?) *```", section(place, step))[1])
+
+
+def haproxy_blocks(place):
+    return re.findall(r"(?s)```haproxy\n(.*?)```", section(place))
 
 
 def adapted(lines, values):

@@ -100,9 +100,9 @@ def key_of(text):
     return ElementTree.fromstring(text).findtext("sessionKey")
 
 
-def application(node, name):
+def application(node, name, password=None):
     session = Session(node, name)
-    body = f"<session><password>{PASSWORD.format(name)}</password></session>"
+    body = f"<session><password>{password or PASSWORD.format(name)}</password></session>"
     session.key = key_of(session.ask("POST", "sessions", body).text)
     return session
 

@@ -27,8 +27,9 @@ SIP_PASSWORD = "sip-{}"  # of user NAME
 HASHES = {"MD5": hashlib.md5, "SHA-256": hashlib.sha256}
 
 
-def set_password(node, user):
-    node.ctl("enduser", "update", user, "--sip-password-stdin", stdin=SIP_PASSWORD.format(user))
+def set_password(node, user, password=None):
+    node.ctl("enduser", "update", user, "--sip-password-stdin",
+             stdin=password or SIP_PASSWORD.format(user))
 
 
 def uri(name):
@@ -148,7 +149,7 @@ class Agent:
             if self.certificate:
                 context.load_cert_chain(node.pki / f"{self.certificate}.pem",
                                         node.pki / f"{self.certificate}.key")
-            stream = context.wrap_socket(stream, server_hostname=DOMAIN)
+            stream = context.wrap_socket(stream, server_hostname=getattr(node, "domain", DOMAIN))
         self.stream, self.streams[stream] = stream, b""
 
     def disconnect(self):
@@ -311,7 +312,7 @@ class Agent:
         return response
 
     def register(self, expires=600, headers=None, status=200):
-        return self.request("REGISTER", f"sip:{DOMAIN}", {
+        return self.request("REGISTER", f"sip:{getattr(self.node, 'domain', DOMAIN)}", {
             "To": f"<{uri(self.user)}>", "Contact": self.contact, "Expires": expires,
             **(headers or {})}, status=status)
 
