@@ -326,7 +326,7 @@ def an_unreachable_home_is_named():
 
     company()["eu1"].kill()
     for name in company().central:
-        wait_for("the outage", lambda at=company()[name]: " down" in at.ctl(
+        wait_for("the outage", lambda name=name: " down" in company()[name].ctl(
             "peer", "list", may_fail=True).stdout, LIMIT_S)
     check([(while_down, *row[1:]) for row in TABLE if row[0] is leads_home], ["hq"])
 

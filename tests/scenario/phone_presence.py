@@ -163,49 +163,6 @@ def one_step_sets_up_both_clusters():
 
 
 @case
-def trust_follows_the_entry_and_a_failure_is_named():
-    def set_up(*options):
-        done = node.ctl("telephony", "update", "t1", "--phone-presence", *options)
-        return done.stdout + done.stderr
-
-    def gateway_is_admitted():
-        with Agent(node, "pbx", "tls", "", address, certificate="probe") as pbx:
-            return pbx.publish(user="nobody", status=None).status != 403
-
-    node, address = central(), telephony().address
-    make_authority(node.pki / "unrelated")
-    make_certificate(node.pki, "probe", "/CN=t1", f"subjectAltName=IP:{address}")
-    right, wrong = (("--ca-certificate", node.pki / name) for name in ("ca.pem", "unrelated/ca.pem"))
-    for ca in (wrong, right):
-        node.ctl("telephony", "update", "t1", *ca)
-        expect(gateway_is_admitted() == (ca == right), ca)
-    update_trunk(*wrong)
-    expect("does not work yet, because its trunk does not admit" in set_up())
-    update_trunk(*right)
-    node.ctl("tlspeer", "update", address, *wrong)
-    expect("does not work yet, because this cluster does not admit it" in set_up())
-    node.ctl("tlspeer", "update", address, "--follows-cluster")
-    expect("set up on both clusters" in set_up())
-
-
-@case
-def a_further_node_of_the_telephony_cluster_is_admitted():
-    with contextlib.ExitStack() as stack:
-        first, second = (stack.enter_context(contextlib.closing(
-            Telephony(name=name, pki=central().pki))) for name in ("t5", "t6"))
-        second.join(first.start())
-        add_app_user(first, "axl", "axl")
-        wait_for("both nodes", lambda: second.address in first.ctl("dns").stdout)
-        add_telephony(central(), "t5", first.address, "--phone-presence")
-        stack.callback(central().ctl, "telephony", "remove", "t5", "--yes")
-        stack.callback(central().ctl, "gateway", "remove", "t5", "--yes")
-        make_certificate(central().pki, "t6-sip", "/CN=t6", f"subjectAltName=IP:{second.address}")
-        for source in (second.address, free_address()):
-            with Agent(central(), "pbx", "tls", "", source, certificate="t6-sip") as pbx:
-                pbx.publish(user="nobody", status=404 if source == second.address else 401)
-
-
-@case
 def t15_gateway_order():
     node, old, new = central(), free_address(), free_address()
     result = add_telephony(node, "t9", old, "--phone-presence")

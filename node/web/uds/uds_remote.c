@@ -26,10 +26,10 @@ struct uds_lookup {
     struct uds_remote *remote;
     struct uds_call *call; /* NULL: answered */
     size_t open_count;
-    struct uds_question {
+    struct uds_query {
         struct uds_lookup *lookup;
         const char *cluster; /* in the call's arena */
-    } questions[UDS_REMOTE_CLUSTERS_MAX];
+    } queries[UDS_REMOTE_CLUSTERS_MAX];
     const char *silent; /* a cluster that gave no answer, and so may be the home */
 };
 
@@ -61,12 +61,12 @@ static void uds_remote_pass_on(struct uds_lookup *lookup, struct span body)
 
 static void uds_remote_answered(const struct http_client_response *response, void *arg)
 {
-    const struct uds_question *question = arg;
-    struct uds_lookup *lookup = question->lookup;
+    const struct uds_query *query = arg;
+    struct uds_lookup *lookup = query->lookup;
 
     if (response->outcome != HTTP_CLIENT_ANSWERED || response->status == 429 ||
         response->status >= 500)
-        lookup->silent = question->cluster;
+        lookup->silent = query->cluster;
     if (response->outcome != HTTP_CLIENT_ANSWERED)
         log_debug("uds: a remote cluster does not answer", LOG_STR("why", response->error));
     else if (lookup->call && response->status == 200)
@@ -107,9 +107,9 @@ static void uds_remote_send(struct uds_lookup *lookup, const Admin__RemoteCluste
                             : ils_store_config(call->view, call->arena)->ca_certificate),
         .timeout_ms = UDS_REMOTE_TIMEOUT_MS,
         .response_max = UDS_REMOTE_ANSWER_MAX};
-    struct uds_question *question = &lookup->questions[lookup->open_count++];
-    *question = (struct uds_question){lookup, cluster->name};
-    http_client_send(lookup->remote->client, &request, uds_remote_answered, question);
+    struct uds_query *query = &lookup->queries[lookup->open_count++];
+    *query = (struct uds_query){lookup, cluster->name};
+    http_client_send(lookup->remote->client, &request, uds_remote_answered, query);
 }
 
 bool uds_remote_ask(struct uds_call *call, const char *parameter, struct span name)

@@ -63,7 +63,7 @@ static void probe_expired(struct wheel_timer *timer, void *arg)
 }
 
 /* OPTIONS is answered for everybody, so this fetches the state of a user who does not exist. */
-static void probe_opened(void *arg)
+static void probe_subscribe(void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf request = {0};
     struct phone_probe *p = arg;
@@ -110,7 +110,7 @@ static void probe_received(struct span bytes, void *arg)
 static void probe_dialled(int fd, void *arg)
 {
     static const struct bytestream_events events = {
-        .opened = probe_opened, .received = probe_received, .closed = probe_ended};
+        .opened = probe_subscribe, .received = probe_received, .closed = probe_ended};
     struct phone_probe *p = arg;
     socklen_t size = sizeof(p->address);
     const int rc = fd < 0 ? fd : bytestream_open(p->services->loop, fd, &events, p, &p->stream);
