@@ -26,7 +26,7 @@ struct uds_lookup {
     struct uds_remote *remote;
     struct uds_call *call; /* NULL: answered */
     size_t open_count;
-    struct uds_query {
+    struct uds_remote_query {
         struct uds_lookup *lookup;
         const char *cluster; /* in the call's arena */
     } queries[UDS_REMOTE_CLUSTERS_MAX];
@@ -61,7 +61,7 @@ static void uds_remote_pass_on(struct uds_lookup *lookup, struct span body)
 
 static void uds_remote_answered(const struct http_client_response *response, void *arg)
 {
-    const struct uds_query *query = arg;
+    const struct uds_remote_query *query = arg;
     struct uds_lookup *lookup = query->lookup;
 
     if (response->outcome != HTTP_CLIENT_ANSWERED || response->status == 429 ||
@@ -107,8 +107,8 @@ static void uds_remote_send(struct uds_lookup *lookup, const Admin__RemoteCluste
                             : ils_store_config(call->view, call->arena)->ca_certificate),
         .timeout_ms = UDS_REMOTE_TIMEOUT_MS,
         .response_max = UDS_REMOTE_ANSWER_MAX};
-    struct uds_query *query = &lookup->queries[lookup->open_count++];
-    *query = (struct uds_query){lookup, cluster->name};
+    struct uds_remote_query *query = &lookup->queries[lookup->open_count++];
+    *query = (struct uds_remote_query){lookup, cluster->name};
     http_client_send(lookup->remote->client, &request, uds_remote_answered, query);
 }
 
