@@ -29,7 +29,7 @@ static void fields_of_all_kinds(void **state)
               "\"node\":\"\",\"protocol\":\"\",\"address\":\"\",\"tls\":\"\",\"show\":\"\","
               "\"priority\":-5,\"sinceUs\":\"18446744073709551615\",\"isOnline\":true,"
               "\"unacked\":\"0\"}],\"hasMore\":false,\"nextPageToken\":\"\","
-              "\"total\":\"0\",\"silentNodes\":[]}");
+              "\"total\":\"0\",\"silentNodes\":[],\"warning\":\"\"}");
     free(text);
     json_decref(json);
 }
