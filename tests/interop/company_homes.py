@@ -17,6 +17,7 @@ import cases
 import epas
 import pws
 import sip
+import slapd
 import tokens
 import web_client as chat
 from browser import Browser
@@ -25,7 +26,7 @@ from company import ADMIN_PASSWORD, DOMAIN, STAFF_DOMAIN
 from company_clusters import EDGE, EU_EDGE, Endpoint, TwoClusters
 from company_machine import LIMIT_S
 from company_site import host
-from company_staff import Person
+from company_staff import SUFFIX, Person
 from provisioning import web_session
 from wire import SASL, Wire, show
 
@@ -295,6 +296,20 @@ def check(table, clusters):
 @case
 def every_interface_agrees_on_the_home():
     check(TABLE, NODES)
+
+
+@case
+def an_ldap_group_is_whole_in_both_clusters():
+    members = [client.person for client in company().online.values()]
+    with company()["ldap1"].entered():
+        company().directory.add(slapd.entry(
+            f"cn=Project,{SUFFIX}", objectClass="groupOfNames", cn="Project",
+            member=[person.dn for person in members]))
+    for node in NODES.values():
+        company()[node].ctl("ldap", "update", "corporate", "--sync-groups")
+        company()[node].ctl("ldap", "sync", "corporate")
+        team = company()[node].ctl("team", "show", "Project").stdout
+        expect(all(person.address in team for person in members), node, team)
 
 
 def cluster_of(page):

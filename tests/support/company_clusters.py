@@ -65,8 +65,7 @@ class TwoClusters(Company):
         self.certify("eu1", STAFF_DOMAIN, EU_EDGE, f"conference.{DOMAIN}")
         *install, connect = commands(PAGE + "Install and connect")
         self.follow(adapted([connect], {"TOKEN": token_in(self.follow(install))}))
-        own, others = blocks(PAGE + "Sync everybody")
-        self.follow(own + others + adapted(others, {"eu1": "im1", "ou=people": "ou=eu"}))
+        self.follow(commands(PAGE + "Sync everybody"))
 
     def install_t4(self):
         self.certify("t4")

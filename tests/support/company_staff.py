@@ -30,10 +30,14 @@ class Person:
     def password(self):
         return PASSWORD.format(self.name)
 
+    @property
+    def dn(self):
+        return f"uid={self.user_id},ou={'eu' if self.home == 'eu1' else 'people'},{SUFFIX}"
+
     def entry(self):
-        unit, first_name = "eu" if self.home == "eu1" else "people", self.name.capitalize()
+        first_name = self.name.capitalize()
         return slapd.person(
-            self.user_id, self.address, f"uid={self.user_id},ou={unit},{SUFFIX}",
+            self.user_id, self.address, self.dn,
             givenName=first_name, sn="Example", displayName=f"{first_name} Example",
             l=OFFICES[self.home], telephoneNumber=self.user_id[1:], userPassword=self.password)
 
