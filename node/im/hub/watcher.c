@@ -9,6 +9,7 @@
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
+#include "node/im/core/user.h"
 #include "node/im/hub/hub_contact.h"
 #include "node/im/hub/hub_send.h"
 #include "node/im/hub/im_hub_core.h"
