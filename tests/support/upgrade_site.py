@@ -80,7 +80,8 @@ def objects_of(node):
 
 # docs/operate/upgrade.md tells administrators of each.
 CHANGED_DEFAULTS = {"sip.forward_subscription_requests": ("true", "false")}
-CHANGED_HELP = ("rooms.occupants_max", "rooms.default_max_occupants", "upload.url")
+CHANGED_HELP = ("rooms.occupants_max", "rooms.default_max_occupants", "upload.url",
+                "sip.blf_watchers")
 
 
 def contents_of(node):
