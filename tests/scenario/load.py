@@ -55,11 +55,14 @@ def ended(process):
 
 def load(preset, scenario, *options):
     """The report of a run in which all went well."""
-    code, report, trouble = ended(started(preset, scenario, *options))
-    expect(code == 0, scenario, *options, "ended with", code, report, trouble)
+    for longer in ((), ("--seconds", 5)):  # on a busy machine, nothing may end in the short time
+        code, report, trouble = ended(started(preset, scenario, *options, *longer))
+        expect(code == 0, scenario, *options, "ended with", code, report, trouble)
+        for fault in ("failed", "lost", "doubled", "reordered"):
+            expect(report[fault] == 0, report)
+        if report["operations"] > 0:
+            break
     expect(report["operations"] > 0 and report["pss_after_kb"] > 0, report)
-    for fault in ("failed", "lost", "doubled", "reordered"):
-        expect(report[fault] == 0, report)
     return report
 
 
