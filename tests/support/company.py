@@ -194,7 +194,8 @@ class Company(contextlib.ExitStack):
             found[0].replace("t1", name).replace(ADDRESSES["t1"], ADDRESSES[name])
             for name in self.telephony), text)
         if "im3" in self.parts:
-            text = re.sub(r"(?m)^ +(server|acl|use_backend) .*im2.*\n", lambda line: line[0] + line[0].replace(
+            of_im2 = r"(?m)^ +(server|acl|use_backend) .*im2.*\n"
+            text = re.sub(of_im2, lambda line: line[0] + line[0].replace(
                 "im2", "im3").replace(ADDRESSES["im2"], ADDRESSES["im3"]), text)
         return text
 
