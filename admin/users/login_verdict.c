@@ -169,6 +169,7 @@ Admin__LoginStatus *login_verdict_of(const Admin__PersonDetails *p,
         v.state = login_reason_row(blocker ? blocker : LOGIN_REASON_NOT_HOME)->code;
         strbuf_printf(&v.text, "Cannot log in here: %s.", facts.elsewhere);
     } else if (blocker != LOGIN_REASON_IM_DISABLED || !facts.is_telephony) {
+        /* The users of a telephony cluster log in there without IM. */
         verdict_block(&v, blocker);
     }
     verdict_check_throttles(&v);
