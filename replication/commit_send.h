@@ -19,3 +19,12 @@ typedef void (*commit_send_fn)(int rc, const Store__Result *result, void *arg);
  */
 void commit_send(struct replica *replica, struct loop *loop, const Store__Command *command,
                  commit_send_fn done, void *arg);
+
+enum { COMMIT_SEND_HTTP_MS = 20000 }; /* for a client that waits for the response */
+
+/* A proposal that was sent just before the quorum was lost waits for its return. This form
+ * calls done with ERR_UNKNOWN after limit_ms, unless that is 0. Keep the loop running until
+ * done. */
+void commit_send_within(struct replica *replica, struct loop *loop,
+                        const Store__Command *command, uint64_t limit_ms, commit_send_fn done,
+                        void *arg);

@@ -81,7 +81,8 @@ void epas_call_propose(struct epas_call *call, const Store__Command *command,
                        void (*committed)(struct epas_call *call, struct epas_status status))
 {
     call->committed = committed;
-    commit_send(call->web->replica, call->web->loop, command, epas_call_answered, call);
+    commit_send_within(call->web->replica, call->web->loop, command, COMMIT_SEND_HTTP_MS,
+                       epas_call_answered, call);
 }
 
 const char *epas_call_text(struct epas_call *call, const struct xml_node *element)

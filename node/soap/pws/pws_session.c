@@ -133,8 +133,8 @@ static void pws_session_revoke(struct pws_service *service, const char *uid, uin
     grant_revocation_stage_id(&batch, uid,
                               expires_s + service->settings.soap_session_ms / 1000);
     service->proposal_count++;
-    commit_send(service->web.replica, service->web.loop, object_batch_command(&batch),
-                pws_session_revoked, r);
+    commit_send_within(service->web.replica, service->web.loop, object_batch_command(&batch),
+                       COMMIT_SEND_HTTP_MS, pws_session_revoked, r);
 }
 
 void pws_session_end(struct pws_entry *session, void (*done)(void *arg), void *arg)

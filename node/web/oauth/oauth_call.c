@@ -185,8 +185,8 @@ void oauth_call_commit(struct oauth_call *call, struct object_batch *batch,
                        void (*next)(struct oauth_call *call))
 {
     call->next = next;
-    commit_send(call->web->replica, call->web->loop, object_batch_command(batch),
-                oauth_call_committed, call);
+    commit_send_within(call->web->replica, call->web->loop, object_batch_command(batch),
+                       COMMIT_SEND_HTTP_MS, oauth_call_committed, call);
 }
 
 static const char *oauth_call_origin(struct httpd_request *http)
