@@ -88,7 +88,7 @@ struct replica_events {
  * ERR_CORRUPT (damaged; do not restart), ERR_FOREIGN (belongs to another node, or a newer
  * version wrote it), ERR_NOT_FOUND (empty and may not be created), ERR_STORAGE (disk error, or
  * another process has it open), -errno (data_dir cannot be used). Blocks on the disk; call it
- * from the main thread. */
+ * from the main thread. The view may lack committed entries until the status is_ready. */
 int replica_open(const struct replica_config *config, const struct replica_events *events,
                  struct replica **ret_replica, struct strbuf *why);
 

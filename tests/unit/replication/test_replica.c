@@ -175,6 +175,18 @@ static struct replica *replica_of(const struct replica_config *config)
     return r;
 }
 
+/* A replica replays its log after replica_open() has returned. */
+static struct replica *ready_replica_of(const struct replica_config *config)
+{
+    struct replica *r = replica_of(config);
+    struct replica_status status;
+    for (replica_status(r, &status); !status.is_ready; replica_status(r, &status)) {
+        assert_int_equal(atomic_cell_get(&failed_rc), 0);
+        uv_sleep(1);
+    }
+    return r;
+}
+
 static void refuse_open(const struct replica_config *config, int expected, const char *says)
 {
     struct replica *r = NULL;
@@ -227,7 +239,7 @@ static void ten_thousand_entries_survive_a_reopen(void **state)
     assert_int_equal(c.done_count, 10000);
     replica_free(r);
 
-    r = replica_of(&config);
+    r = ready_replica_of(&config);
     for (uint64_t i = 1; i <= 10000; i += 7)
         assert_setting(r, i);
     assert_setting(r, 10000);
@@ -423,11 +435,7 @@ static void proposals_in_flight_are_limited(void **state)
 
     config.in_flight_max = 0;
     config.in_flight_size_max = 100; /* too small for two entries */
-    r = replica_of(&config);
-    struct replica_status status;
-    do /* wait: its startup entry counts too */
-        replica_status(r, &status);
-    while (!status.is_ready);
+    r = ready_replica_of(&config);   /* its startup entry counts too */
     assert_int_equal(propose_range(r, 1, 2, -1).rc, ERR_FULL);
     assert_int_equal(propose_range(r, 3, 3, -1).done_count, 1);
     replica_free(r);
@@ -587,7 +595,7 @@ static void what_was_acknowledged_survives_kill(void **state)
         assert_true(WIFSIGNALED(status));
         assert_true(acked >= kill_at);
 
-        struct replica *r = replica_of(&config);
+        struct replica *r = ready_replica_of(&config);
         /* Entries that the child logged but did not acknowledge may or may not be present. */
         for (uint64_t i = 1; i <= acked; i++)
             assert_setting(r, i);
