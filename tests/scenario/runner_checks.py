@@ -130,12 +130,16 @@ def every_group_of_a_unit_test_counts():
     report = ElementTree.fromstring(
         """<testcase name="unit.x"><failure/><system-out>
 [  PASSED  ] 3 test(s).
+[  ERROR   ] --- 0 != 1
+[   LINE   ] --- test_x.c:9
 [  PASSED  ] 4 test(s).
 [  SKIPPED ] 1 test(s), listed below:
 [  FAILED  ] 2 test(s), listed below:
 </system-out></testcase>"""
     )
-    states = [result.state for result in run_commands.ctest_outcome(report, None, "")]
+    results = run_commands.ctest_outcome(report, None, "")
+    expect([result.why for result in results] == [""] * 8 + ["0 != 1 test_x.c:9"] * 2)
+    states = [result.state for result in results]
     expect([states.count(s) for s in ("passed", "skipped", "failed")] == [7, 1, 2], states)
 
 

@@ -92,8 +92,10 @@ def ctest_outcome(case, log, again):
     if not any(counts.values()):
         return [Result(name, "failed" if is_failed else "passed", "", log, again)]
     results = []
+    why = " ".join(re.findall(r"(?m)^\[ +(?:ERROR|LINE) +\] --- (.*)", text)[:2])
     for state, count in counts.items():
-        results += [Result(name, state.lower(), "", log, again) for _ in range(count)]
+        results += [Result(name, state.lower(), why if state == "FAILED" else "", log, again)
+                    for _ in range(count)]
     if is_failed and not counts["FAILED"]:  # a crash, or a sanitizer's report at exit
         results.append(Result(name, "failed", "", log, again))
     return results
