@@ -36,9 +36,13 @@ def git_paths(*arguments):
     return set(listed.stdout.splitlines())
 
 
+def changed_since_release():
+    untracked = git_paths("ls-files", "-o", "--exclude-standard")
+    return git_paths("diff", "--name-only", PREVIOUS) | untracked
+
+
 def changed_files():
-    changed = git_paths("diff", "--name-only", PREVIOUS) | git_paths("ls-files", "-o",
-                                                                     "--exclude-standard")
+    changed = changed_since_release()
     if any(name.endswith(".clang-tidy") for name in changed):
         changed |= git_paths("ls-files", "*.c")
     headers = sorted(name for name in changed if name.endswith(".h"))

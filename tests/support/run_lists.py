@@ -8,6 +8,9 @@ from cases import BY_NAME, NEEDS_ALL
 from run_report import NOT_SANITIZED, Result
 
 TESTS = Path(__file__).resolve().parents[1]
+# These fill large stores. --ci runs them only in the release build.
+SLOW_UNITS = ("apply_move", "conversation_list", "group_push", "apply_compare", "statedb_compact",
+              "consensus_backlog", "apply_room_row")
 
 
 def rows(file):
@@ -50,6 +53,17 @@ def longest_first(scripts):
     """A long script that starts last would leave the other processors idle."""
     order = list(rows("longest.txt"))
     return sorted(scripts, key=lambda s: order.index(s.stem) if s.stem in order else len(order))
+
+
+def sanitized_units():
+    """For --ci: the unit tests whose own file or module differs from the last release."""
+    from lint_units import changed_since_release  # needs packages that --list does not install
+
+    changed = {Path(name).stem.removeprefix("test_") for name in changed_since_release()
+               if name.endswith((".c", ".h"))}
+    units = {path.stem.removeprefix("test_") for path in (TESTS / "unit").rglob("test_*.c")}
+    # An empty list would mean all of them.
+    return sorted(units & changed - set(SLOW_UNITS)) or ["replica"]
 
 
 def refuse_skip(result):

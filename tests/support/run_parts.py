@@ -37,9 +37,6 @@ OTHERS = ("presenced_tomorrow", "presenced_later", "presenced_libc", "failing_sy
 TIDY_WITH_TOOLS = ("shell", "format", "spelling", "faults", "systemd", "python", "console")
 TIDY_OF_OBJECTS = ("names", "cycles")  # need an object for each module, so no unity build
 TIDY_IN_CI = TIDY_WITH_TOOLS + TIDY_OF_OBJECTS
-# These fill large stores. --ci runs them only in the release build.
-SLOW_UNITS = ("apply_move", "conversation_list", "group_push", "apply_compare", "statedb_compact",
-              "consensus_backlog", "apply_room_row")
 PROGRESS_S = 20
 SEEDS = (("seeds", ["--seeds", "tests/sim/seeds.txt"], "sim_lives"),
          ("services.seeds", ["--seeds", "tests/sim/service/seeds.txt"], "sim_services"))
@@ -72,15 +69,17 @@ def unit_programs(names):
 
 
 def part_unit(names, is_fast):
-    """Unit tests under the sanitizers: all for memory and undefined behaviour, with --all those
+    """Unit tests under the sanitizers: for memory and undefined behaviour, with --all those
     with threads for races. In a hurry, or by name, also as built for development."""
     if is_fast or names:
         yield from ctest("dev", "unit", names, unit_programs(names))
     if is_fast:
         return
-    slow = SLOW_UNITS if is_every_part and not is_all else ()
-    yield from ctest("asan", "unit", names, unit_programs(names), without=slow)
-    yield from (needs_all(f"unit.{name}.asan", "slow under a sanitizer") for name in slow)
+    chosen = run_lists.sanitized_units() if is_every_part and not is_all else names
+    yield from ctest("asan", "unit", chosen, unit_programs(chosen))
+    if chosen != names:
+        yield from (needs_all(f"unit.{name}.asan", "slow, or unchanged since the last release")
+                    for name in names_of("unit") if name not in chosen)
     if not names and not is_all:
         yield needs_all("unit.tsan", "the unit tests with threads, under ThreadSanitizer")
         return
@@ -197,7 +196,8 @@ def start_background():
     (LOGS / "build.released.log").unlink(missing_ok=True)
     background.submit(run, [*prefix, sys.executable, "-B", "tests/support/released.py"],
                       LOGS / "build.released.log", 2 * BUILD_LIMIT_S)
-    background.submit(build, "asan", unit_programs([]), prefix)
+    units = [] if is_all else run_lists.sanitized_units()
+    background.submit(build, "asan", unit_programs(units), prefix)
     if not build("dev", GENERATED):
         started["lint"] = background.submit(lint, is_all, prefix)
     started["fuzz"] = background.submit(build, "fuzz", [f"fuzz_{n}" for n in fuzzers()], prefix)
