@@ -20,6 +20,7 @@
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
 #include "replication/read/read.h"
+#include "replication/read/read_conversation.h"
 #include "replication/read/read_item.h"
 
 /* ---- Access control --------------------------------------------------------------------- */
@@ -54,11 +55,20 @@ bool pep_notify_is_trusted(const struct statedb_view *view, struct span owner,
            read_privacy_blocks(view, owner, READ_PRIVACY_OTHER, reader) == 0;
 }
 
-bool pep_notify_may_see(const struct statedb_view *view, struct span owner,
+/* Only the owner reads these (XEP-0223), whatever access model a client has left on them. */
+static bool pep_notify_is_private(struct span node)
+{
+    return span_is(node, READ_CONVERSATION_OPTIONS) ||
+           span_is(node, READ_CONVERSATION_POSITIONS) || span_is(node, "urn:xmpp:bookmarks:1");
+}
+
+bool pep_notify_may_see(const struct statedb_view *view, struct span owner, struct span node,
                         const Store__ItemOptions *options, struct span reader)
 {
     if (span_equal(owner, im_bare(reader)))
         return true;
+    if (pep_notify_is_private(node))
+        return false;
     switch (options->access) {
     case STORE__ITEM_ACCESS__ACCESS_OPEN:
         return read_privacy_blocks(view, owner, READ_PRIVACY_OTHER, reader) == 0;
@@ -79,8 +89,9 @@ static bool pep_notify_may_get(const struct statedb_view *view, struct span owne
                                struct span node, const Store__ItemOptions *options,
                                struct span reader)
 {
-    return directory_profile_is_photo(node) ? directory_profile_shows_photo(view, owner, reader)
-                                            : pep_notify_may_see(view, owner, options, reader);
+    return directory_profile_is_photo(node)
+               ? directory_profile_shows_photo(view, owner, reader)
+               : pep_notify_may_see(view, owner, node, options, reader);
 }
 
 static bool pep_notify_is_subscriber(const Store__ItemOptions *options, struct span reader)
@@ -215,7 +226,7 @@ static bool pep_notify_may_get_last(struct pep_notify_last *last,
     const struct span reader = session_info_address(last->session);
     READ_OWNED Store__ItemNodeRow *row = NULL;
 
-    if (!directory_profile_is_photo(node->name)) {
+    if (!directory_profile_is_photo(node->name) && !pep_notify_is_private(node->name)) {
         if (node->access == STORE__ITEM_ACCESS__ACCESS_OPEN && !node->has_blocks)
             return true;
         if (node->access == STORE__ITEM_ACCESS__ACCESS_PRESENCE && !node->has_blocks) {
@@ -463,10 +474,12 @@ static void pep_notify_send(struct im_worker *w, struct span owner, struct span 
 
     actor_msg_fan_open(&a.fan);
     actor_msg_fan_add(&a.fan, owner);
-    if (options->access != STORE__ITEM_ACCESS__ACCESS_WHITELIST ||
-        directory_profile_is_photo(node))
-        user_each_subscriber(u, pep_notify_send_contact, &a);
-    pep_notify_send_subscribers(&a);
+    if (!pep_notify_is_private(node)) {
+        if (options->access != STORE__ITEM_ACCESS__ACCESS_WHITELIST ||
+            directory_profile_is_photo(node))
+            user_each_subscriber(u, pep_notify_send_contact, &a);
+        pep_notify_send_subscribers(&a);
+    }
     actor_msg_fan_close(&a.fan);
     user_release(u);
 }

@@ -84,7 +84,7 @@ void pep_notify_answer_remote(struct im_worker *w, const Peering__LastItemsReque
 void pep_notify_subscribed(struct session *s, struct span contact);
 
 /* Whether the reader has access to a pubsub node with these options. */
-bool pep_notify_may_see(const struct statedb_view *view, struct span owner,
+bool pep_notify_may_see(const struct statedb_view *view, struct span owner, struct span node,
                         const Store__ItemOptions *options, struct span reader);
 /* Whether the reader is subscribed to the owner's presence and not blocked by the owner. */
 bool pep_notify_is_trusted(const struct statedb_view *view, struct span owner,

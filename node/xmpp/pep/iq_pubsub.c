@@ -141,7 +141,8 @@ static bool pubsub_may_read(const struct xmpp_iq *iq, struct span node,
                             const Store__ItemOptions *options)
 {
     return !pep_batch_is_hidden(node) &&
-           pep_notify_may_see(xmpp_iq_view(iq), address_full(&iq->to), options, iq->requester);
+           pep_notify_may_see(xmpp_iq_view(iq), address_full(&iq->to), node, options,
+                              iq->requester);
 }
 
 /* The vCard4 that the directory supplies for this node, or NULL. */

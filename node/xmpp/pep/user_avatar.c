@@ -54,7 +54,7 @@ static bool avatar_is_visible(const struct statedb_view *view, struct span owner
         return false;
     return (reader.sees_vcard &&
             node->options->access == STORE__ITEM_ACCESS__ACCESS_PRESENCE) ||
-           pep_notify_may_see(view, owner, node->options, reader.address);
+           pep_notify_may_see(view, owner, SPAN(AVATAR_DATA), node->options, reader.address);
 }
 
 /* Returns the node with the data of the avatar that the reader sees, or NULL. */

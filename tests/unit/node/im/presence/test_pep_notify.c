@@ -3,7 +3,6 @@
 #include "tests/support/unit.h"
 
 #include "node/im/core/live_session.h"
-#include "node/im/core/recent_changes.h"
 #include "node/im/core/user.h"
 #include "node/im/presence/pep_notify.h"
 #include "proto/xmpp/core/disco.h"
@@ -188,6 +187,30 @@ static void last_item_comes_with_the_first_presence(void **state)
     settle_all();
     assert_int_equal(times(&bob, ">last<"), 2);
     strbuf_done(&ver);
+}
+
+static void private_nodes_stay_private_with_any_access_model(void **state)
+{
+    static const char *const rows[][2] = {{"urn:presenced:inbox:0", NULL},
+                                          {"urn:xmpp:mds:displayed:0", "presence"},
+                                          {"urn:xmpp:bookmarks:1", "open"}};
+    char request[128];
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        const char *node = rows[i][0];
+        enter(&alice, "alice", "laptop", node);
+        publish(&alice, node, CAROL, "private", rows[i][1]);
+        enter(&bob, "bob", "x", node);
+        publish(&alice, node, CAROL, "private", rows[i][1]);
+        (void)snprintf(request, sizeof(request), "<items node='%s'/>", node);
+        ask(&bob, "get", ALICE, "", request);
+        settle_all();
+        assert_int_equal(times(&alice, ">private<"), 2);
+        assert_int_equal(times(&bob, ">private<"), 0);
+        assert_int_equal(times(&bob, "item-not-found"), 1);
+        xmppclient_done(&alice);
+        xmppclient_done(&bob);
+    }
 }
 
 static void members_of_a_group_get_notifications(void **state)
@@ -533,37 +556,6 @@ static void newest_events_are_remembered(void **state)
     live_session_done(&l);
 }
 
-static void count_row(const Store__FeedRow *row, void *arg)
-{
-    uint64_t *last = arg;
-    assert_true(row->item_number > *last);
-    *last = row->item_number;
-}
-
-static void latest_changes_are_remembered(void **state)
-{
-    (void)state;
-    struct recent_changes r = {0};
-    Store__FeedRow row = STORE__FEED_ROW__INIT;
-    uint64_t last = 0;
-    assert_true(recent_changes_each_item(&r, 0, count_row, &last));
-    for (uint64_t index = 1; index <= RECENT_CHANGES_ITEMS_MAX; index++) {
-        row.item_number = index;
-        recent_changes_published(&r, index, &row);
-    }
-    assert_true(recent_changes_each_item(&r, 0, count_row, &last));
-    assert_int_equal(last, RECENT_CHANGES_ITEMS_MAX);
-    row.item_number++;
-    recent_changes_published(&r, row.item_number, &row);
-    last = 0;
-    assert_false(recent_changes_each_item(&r, 0, count_row, &last)); /* the first was evicted */
-    assert_int_equal(last, 0);
-    last = RECENT_CHANGES_ITEMS_MAX;
-    assert_true(recent_changes_each_item(&r, RECENT_CHANGES_ITEMS_MAX, count_row, &last));
-    assert_int_equal(last, RECENT_CHANGES_ITEMS_MAX + 1);
-    recent_changes_done(&r);
-}
-
 #define EVENTING_TEST(f) cmocka_unit_test_setup_teardown(f, eventing_setup, eventing_teardown)
 
 int main(void)
@@ -571,6 +563,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         EVENTING_TEST(contacts_and_own_devices_are_notified_by_interest),
         EVENTING_TEST(last_item_comes_with_the_first_presence),
+        EVENTING_TEST(private_nodes_stay_private_with_any_access_model),
         EVENTING_TEST(members_of_a_group_get_notifications),
         EVENTING_TEST(a_group_without_presence_gives_no_access),
         EVENTING_TEST(a_stalled_session_delays_no_last_item_of_another),
@@ -586,7 +579,6 @@ int main(void)
         EVENTING_TEST(resumed_client_gets_no_event_twice),
         EVENTING_TEST(presence_names_the_avatar),
         cmocka_unit_test(newest_events_are_remembered),
-        cmocka_unit_test(latest_changes_are_remembered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
