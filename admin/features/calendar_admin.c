@@ -18,7 +18,10 @@
 static void calendar_admin_check_server(struct check_report *c,
                                         const Admin__CalendarServerStatus *s)
 {
-    if (s->users == 0)
+    if (s->users == 0 && s->at_other_server > 0)
+        check_report_add(c, "calendar.poll", CHECK_REPORT_PASS, NULL,
+                         "%s: all calendars of its domains are on the other server", s->name);
+    else if (s->users == 0)
         check_report_add(c, "calendar.users", CHECK_REPORT_WARN,
                          "presencectl user update USER --calendar-presence",
                          "calendar server %s has no users", s->name);

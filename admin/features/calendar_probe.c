@@ -58,7 +58,11 @@ static void calendar_probe_report(struct calendar_probe *t)
     }
     (void)object_probe_step(p, "login", true, "it does not refuse the credentials");
     const char *error = poll->state == FREEBUSY_DONE ? t->mailbox.error : poll->error;
-    if (poll->state == FREEBUSY_DONE && t->mailbox.is_read)
+    if (poll->state == FREEBUSY_DONE && t->mailbox.is_read && t->mailbox.skipped)
+        (void)object_probe_step(p, "read", true,
+                                "the calendar of %s can be read, but an event is skipped: %s",
+                                t->mailbox.address, t->mailbox.skipped);
+    else if (poll->state == FREEBUSY_DONE && t->mailbox.is_read)
         (void)object_probe_step(p, "read", true, "the calendar of %s can be read",
                                 t->mailbox.address);
     else

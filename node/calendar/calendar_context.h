@@ -46,7 +46,8 @@ struct calendar_source {
     unsigned failure_count;       /* polls in a row that one mailbox may have caused to fail */
     double credit;                /* requests that the rate limit allows now */
     uint64_t credited_ms, paused_until_ms, throttled_until_ms, back_off_ms;
-    bool is_up; /* the last poll got a result */
+    char error[256]; /* why it was last paused */
+    bool is_up;      /* the last poll got a result */
     bool is_suspects_turn;
 };
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/calendar/calendar_poller.h"
 
+#include <stdio.h>
+
 #include "admin/features/calendar_admin.h"
 #include "admin/features/calendar_request.h"
 #include "base/sys/log.h"
@@ -10,6 +12,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "base/util/utf8.h"
 #include "cluster/services/http/http_client.h"
 #include "cluster/services/object/object_store.h"
 #include "node/calendar/calendar_report.h"
@@ -133,6 +136,8 @@ static void poller_adjust_pace(struct calendar_source *source, const struct free
     if (f->retry_after_s)
         pause_ms = 1000 * (uint64_t)poller_retry_after_s(f);
     source->is_up = false;
+    (void)snprintf(source->error, sizeof(source->error), "%.*s",
+                   SPAN_ARG(utf8_cut(span_text(f->error), sizeof(source->error) - 1)));
     if (now_ms + pause_ms > source->paused_until_ms)
         source->paused_until_ms = now_ms + pause_ms;
     if (f->state == FREEBUSY_THROTTLED)
@@ -155,6 +160,21 @@ static void poller_update_suspicion(struct calendar_user *user,
         user->has_failed_first = !mailbox->is_read || f->may_be_mailbox;
 }
 
+static void poller_divert_queue(const struct calendar_source *source,
+                                struct calendar_queue *queue)
+{
+    for (struct calendar_user **at = &queue->first, *user; (user = *at) != NULL;) {
+        if (user->source != source || calendar_user_divert(user, source->error)) {
+            *at = user->next;
+            user->is_queued = false;
+            calendar_user_update(user);
+        } else {
+            queue->last = user;
+            at = &user->next;
+        }
+    }
+}
+
 /* A user for whom nothing is stored stays due, and is polled again at once. */
 static void poller_store(struct calendar_user *user, const struct calendar_poll *poll,
                          size_t index)
@@ -168,7 +188,8 @@ static void poller_store(struct calendar_user *user, const struct calendar_poll 
 
     if (is_done ? !mailbox->is_read && !mailbox->error : !poll->is_server_failure && !is_blamed)
         return;
-    if (is_done && !is_read && calendar_user_try_other(user, mailbox->error))
+    if (is_done ? !is_read && calendar_user_try_other(user, mailbox->error)
+                : calendar_user_divert(user, f->error))
         return;
     metric_add(is_read ? user->context->polls_read : user->context->polls_failed, 1);
     if (is_done)
@@ -198,9 +219,9 @@ static void poller_finish(struct calendar_poll *poll, bool is_cancelled)
         if (user->source == source && strcmp(user->mailbox, f->mailboxes[i].address) == 0) {
             poller_update_suspicion(user, poll, i);
             poller_store(user, poll, i);
-            if (poll->query && user->source != source && user->other_error)
-                calendar_poller_refresh(user, STEAL(poll->query));
         }
+        if (poll->query && user->source != source && user->other_error)
+            calendar_poller_refresh(user, STEAL(poll->query));
         calendar_user_update(user);
     }
     if (poll->query && is_cancelled)
@@ -244,6 +265,8 @@ static void poller_answered(const struct http_client_response *response, void *a
     poll->is_server_failure = poller_blames_server(poll);
     if (poll->is_server_failure || f->state == FREEBUSY_DONE)
         poller_adjust_pace(source, f);
+    for (size_t i = 0; poll->is_server_failure && i < COUNT_OF(source->queues); i++)
+        poller_divert_queue(source, &source->queues[i]);
     poller_finish(poll, false);
     calendar_poller_run(source);
 }

@@ -42,6 +42,7 @@ static Admin__CalendarServerStatus *calendar_report_server(const struct calendar
 
     for (size_t at = 0; hashmap_next(&source->context->users, &at, NULL, &value);) {
         const struct calendar_user *user = value;
+        row->at_other_server += user->other == source;
         if (user->source != source)
             continue;
         CLEANUP(calendar_user_status_done)

@@ -160,6 +160,15 @@ bool calendar_user_try_other(struct calendar_user *user, const char *error)
     return true;
 }
 
+bool calendar_user_divert(struct calendar_user *user, const char *error)
+{
+    if (!user->other || monoclock_ms() < user->source->throttled_until_ms)
+        return false;
+    CLEANUP(calendar_user_status_done)
+    struct calendar_user_status status = calendar_user_status(user);
+    return !(status.record && status.record->read_s) && calendar_user_try_other(user, error);
+}
+
 static size_t calendar_user_write_periods(const struct busy_time *busy, int64_t *ret_times)
 {
     for (size_t i = 0; i < busy->count; i++) {
@@ -285,8 +294,10 @@ void calendar_user_update(struct calendar_user *user)
                            source && user->is_own ? user->context->gauges[status.state] : NULL);
     if (source && user->is_own && status.due_s <= now_s && !user->is_queued &&
         !user->is_polling) {
+        if (monoclock_ms() < source->paused_until_ms)
+            (void)calendar_user_divert(user, source->error);
         struct calendar_queue *queue =
-            &source->queues[user->batch_max ? CALENDAR_SUSPECT : CALENDAR_HEALTHY];
+            &user->source->queues[user->batch_max ? CALENDAR_SUSPECT : CALENDAR_HEALTHY];
         user->is_queued = true;
         user->next = NULL;
         *(queue->first ? &queue->last->next : &queue->first) = user;

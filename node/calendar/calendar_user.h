@@ -34,6 +34,8 @@ void calendar_user_update(struct calendar_user *user);
 /* The user's server has an error for the mailbox. Returns true if the domain's other server is
  * polled next, and nothing is to be stored yet. */
 bool calendar_user_try_other(struct calendar_user *user, const char *error);
+/* The same for a failed request, if the mailbox has never been read. */
+bool calendar_user_divert(struct calendar_user *user, const char *error);
 
 /* Stores the result of a poll, or with NULL an error, which keeps the earlier periods. */
 void calendar_user_store(struct calendar_user *user, const struct freebusy_mailbox *result,

@@ -239,6 +239,26 @@ def a_domain_with_exchange_server_and_microsoft_365():
         s.sees(local, MEETING)
 
 
+def read_beside_a_failing_graph(is_down, secret):
+    with scene(2, 2) as s:
+        graph, exchange = s.start(Graph), s.start(Exchange)
+        graph.is_down = is_down
+        graph.add_to(node(), "main", "--domain", f"mail.{DOMAIN}", secret=secret)
+        for user in s.users:
+            exchange.events[mail(user)] = now("Busy")
+        exchange.add_to(node(), "exchange", "--domain", f"mail.{DOMAIN}")
+        s.stack.callback(node().ctl, "calendar", "remove", "exchange", "--yes")
+        for user in s.users:
+            s.sees(user, MEETING)
+        wait_for("a clean check", lambda: not findings(node(), "calendar"), LIMIT_S)
+
+
+@case
+def an_outage_of_microsoft_365_spares_exchange_server():
+    read_beside_a_failing_graph(is_down=True, secret=None)
+    read_beside_a_failing_graph(is_down=False, secret="expired")
+
+
 def expect_polled(server, users, count, limit_s=LIMIT_S):
     """Each of the users is read so many more times."""
     before = server.polls.copy()

@@ -20,7 +20,7 @@ const SERVER_COLUMNS: Column<CalendarServerStatus>[] = [
   "failing",
 ];
 
-function showUser({ mailbox, state, untilUs, error }: CalendarUser) {
+function showUser({ mailbox, state, untilUs, error, skipped }: CalendarUser) {
   return (
     <Facts
       rows={[
@@ -28,6 +28,7 @@ function showUser({ mailbox, state, untilUs, error }: CalendarUser) {
         [t("State"), <Badge state={state} />],
         [t("Until"), formatTime(untilUs)],
         [t("Error"), error],
+        [t("Skipped event"), skipped],
       ]}
     />
   );
