@@ -104,6 +104,18 @@ static char *contacts_resolve(struct job_run *run, const char *id, const char *d
     return *ret_is_user ? user->address : arena_text(arena, address_bare(&address));
 }
 
+/* A local entry without IM stands for the peer's user, who may have another address. */
+static bool contacts_find_at_peer(struct job_run *run, char **contact)
+{
+    struct directory_home home;
+    Admin__EndUser *user = NULL;
+    if (directory_user_by_address(run->view, span_text(*contact), &run->scratch, &user) != 1 ||
+        directory_home_of_user(run->view, user, &run->scratch, &home) != DIRECTORY_HOME_PEER)
+        return false;
+    *contact = UNCONST(home.address);
+    return true;
+}
+
 static void contacts_report_missing(struct job_run *run, struct job_item line, const char *name)
 {
     struct directory_home home;
@@ -369,6 +381,7 @@ static void contacts_row(struct job_run *run, const Admin__JobChunk *chunk,
     if (cells[CONTACTS_INFO][0] && id[0] && !domain[0] && !strchr(id, '@'))
         domain = CONTACTS_NO_DOMAIN;
     char *contact = contacts_resolve(run, id, domain, &is_contact_user);
+    is_contact_user = is_contact_user && !contacts_find_at_peer(run, &contact);
     if (contacts_has_left(run, user) || contacts_has_left(run, contact))
         job_run_report(run, line, "skip", READ_ADDRESS_OTHER_HOLDER);
     else if (!is_user)

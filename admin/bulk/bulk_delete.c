@@ -9,6 +9,8 @@
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
+#include "replication/read/read_account.h"
+#include "replication/read/read_move.h"
 
 static void delete_row(struct job_run *run, const Admin__JobChunk *chunk,
                        const Admin__BulkRow *row, void *arg)
@@ -34,7 +36,12 @@ static void delete_row(struct job_run *run, const Admin__JobChunk *chunk,
         run->job->deleted++;
         return;
     }
-    directory_grant_stage_removal(run->services, &run->batch, user);
+    /* The batch is applied even if the store refuses the removal. */
+    Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
+    (void)read_account_policy(run->view, span_text(user->address), &policy);
+    if (policy.kind != STORE__ARCHIVE_POLICY__KIND__HOLD &&
+        !read_move_is_sent(run->view, span_text(user->address)))
+        directory_grant_stage_removal(run->services, &run->batch, user);
     Store__UserRemove body = directory_user_rpc_removal(run->view, user->address, false);
     job_run_send(run, item, STORE_COMMAND(USER_REMOVE, user_remove, &body));
     job_run_set_cursor(run, user->address);

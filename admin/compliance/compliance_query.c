@@ -98,6 +98,13 @@ static int query_add_holder(struct compliance_query *q, const char *address,
     return rc;
 }
 
+static bool query_add_person(struct compliance_query *q, const char *address,
+                             struct compliance_people *all, struct object_error *ret_error)
+{
+    q->addresses[q->address_count++] = address;
+    return query_was_read(query_add_holder(q, address, all), ret_error);
+}
+
 /* An address that nobody has now stands for all who have had it, under all their addresses. */
 static bool query_add_address(struct compliance_query *q, const char *name,
                               struct compliance_people *all, struct object_error *ret_error)
@@ -111,10 +118,8 @@ static bool query_add_address(struct compliance_query *q, const char *name,
     if (!address)
         return object_value_fail(ret_error, RPC_STATUS_INVALID_ARGUMENT, NULL,
                                  "\"%.200s\" is not a user's name or address", name);
-    if (!is_literal && read_peer_home(q->view, bare)) {
-        q->addresses[q->address_count++] = address;
-        return query_was_read(query_add_holder(q, address, all), ret_error);
-    }
+    if (!is_literal && read_peer_home(q->view, bare))
+        return query_add_person(q, address, all, ret_error);
     int rc = read_address(q->view, bare, &q->arena, &row);
     if (rc == 0 && !is_literal && routing_of(q->view, own, bare) == ROUTING_OURS &&
         !routing_peer(q->view, own, bare))
@@ -137,9 +142,11 @@ static bool query_add_people(struct compliance_query *q, char **names, size_t co
         struct directory_home home;
         if (directory_home_resolve(q->view, span_text(names[i]), &q->arena, &home, ret_error) >
             0) {
-            const char *address = home.user ? home.user->address : home.address;
-            q->addresses[q->address_count++] = address;
-            if (!query_was_read(query_add_holder(q, address, all), ret_error))
+            /* A peer's user may have had IM here, under another address. */
+            const char *own = home.user ? home.user->address : home.address;
+            if (!query_add_person(q, own, all, ret_error) ||
+                (strcmp(own, home.address) != 0 &&
+                 !query_add_person(q, home.address, all, ret_error)))
                 return false;
         } else if (ret_error->status != RPC_STATUS_NOT_FOUND ||
                    !query_add_address(q, names[i], all, ret_error)) {

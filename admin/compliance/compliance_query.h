@@ -26,7 +26,7 @@ struct compliance_query {
     struct span rooms[COMPLIANCE_QUERY_LIST_MAX]; /* a migrated one by its address here */
     struct word_match words;
     const char
-        *addresses[2 * COMPLIANCE_QUERY_LIST_MAX]; /* of the people, for the audit trail */
+        *addresses[4 * COMPLIANCE_QUERY_LIST_MAX]; /* of the people, for the audit trail */
     size_t address_count;
 };
 

@@ -114,6 +114,8 @@ static void archive_keep_applied(struct rpc_call *call, const Store__Result *res
 {
     if (result->outcome == STORE__RESULT__OUTCOME__DONE)
         archive_keep_next(call);
+    else if (directory_account_elsewhere(call, result->reason)[0])
+        directory_account_fail_missing(call, result->reason, NULL);
     else
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl user list, team list",
                       "there is no %s; nothing was changed", result->reason);

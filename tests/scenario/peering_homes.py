@@ -109,6 +109,14 @@ def works(node: Server, issued: dict[str, str]) -> bool:
     return tokens.attempt(node, tokens.oauthbearer(issued["access_token"])) == "success"
 
 
+def write_to_erin(node: Server, name: str, text: str) -> None:
+    erin, sender = signed_in(site.hq, "erin"), signed_in(node, name)
+    sender.message(erin.jid, text)
+    erin.wait_message(text)
+    erin.leave()
+    sender.leave()
+
+
 def refreshed(issued: dict[str, str]) -> dict[str, str]:
     return tokens.refresh(site.t1, issued["refresh_token"]).json()
 
@@ -223,6 +231,7 @@ def commands_take_the_user_or_name_the_home() -> None:
         "user role {} viewer",
         "user remove {} --yes",
         "oauth revoke {}",
+        "archive keep 30 {}",
         "line add 1001 --user {}",
         "session list {}",
         "session end {} --revoke --yes",
@@ -233,6 +242,55 @@ def commands_take_the_user_or_name_the_home() -> None:
         expect(AT_EU in done.stderr and done.returncode == unknown.returncode, done)
     expect(AT_EU in hq.ctl("user", "show", "lena").stdout)
     expect(AT_EU in hq.ctl("oauth", "revoke", "lena").stderr)
+
+
+@case
+def an_entry_without_im_stands_for_the_peer_s_user() -> None:
+    hq, eu, _ = opened()
+    address = f"m.curie@{DOMAIN}"
+    add_user("marie", hq, options=("--home-cluster", "false"))
+    add_user("marie", eu, options=("--address", address))
+    peers.wait_drained(eu)
+    expect(address in hq.ctl("user", "link", "erin", "marie").stdout)
+    expect(AT_EU in hq.ctl("session", "end", "marie", "--yes").stderr)
+    write_to_erin(eu, "marie", "from eu")
+    expect("from eu" in hq.ctl("compliance", "search", "--user", "marie").stdout)
+    add_user("pierre", hq)
+    table = hq.pki / "contacts.csv"
+    table.write_text(
+        "User ID,User Domain,Contact ID,Contact Domain,Nickname,Group Name\n"
+        f"pierre,{DOMAIN},marie,{DOMAIN},,\n"
+    )
+    hq.ctl("bulk", "import-contacts", table)
+    expect("m.curie" in hq.ctl("bulk", "export-contacts", "-", "--where", "name=pierre").stdout)
+
+
+@case
+def a_former_address_does_not_mean_a_namesake_at_the_peer() -> None:
+    hq, eu, _ = opened()
+    add_user("sam", hq)
+    write_to_erin(hq, "sam", "from the leaver")
+    hq.ctl("user", "remove", "sam", "--yes")
+    peers.wait_drained(hq)
+    add_user("sam", eu, options=("--address", f"samuel@{DOMAIN}"))
+    peers.wait_drained(eu)
+    write_to_erin(eu, "sam", "from the namesake")
+    found = hq.ctl("compliance", "search", "--user", f"sam@{DOMAIN}").stdout
+    expect("the leaver" in found and "the namesake" not in found, found)
+    hq.ctl("user", "remove", f"sam@{DOMAIN}", "--erase", "--yes")
+
+
+@case
+def a_refused_removal_revokes_nothing() -> None:
+    hq, _, t1 = opened()
+    add_user("tess", hq, t1)
+    tokens.wait_for_keys(hq)
+    issued = tokens.get_tokens(t1, "tess")
+    hq.ctl("archive", "keep", "hold", "tess")
+    table = hq.pki / "leavers.csv"
+    table.write_text("USER ID\ntess\n")
+    done = hq.ctl("bulk", "delete", table, "--yes", may_fail=True)
+    expect("on hold" in done.stdout + done.stderr and works(hq, issued), done)
 
 
 @case

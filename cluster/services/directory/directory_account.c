@@ -105,13 +105,21 @@ char **directory_account_jids(struct rpc_call *call, char *const *texts, size_t 
     return users;
 }
 
+static struct directory_home account_home(struct rpc_call *call, const char *address)
+{
+    const struct statedb_view *view = services_context_view(call);
+    struct directory_home home;
+
+    if (directory_home_of_address(view, span_text(address), &call->arena, &home) ==
+        DIRECTORY_HOME_HERE)
+        (void)directory_home_of_user(view, home.user, &call->arena, &home);
+    return home;
+}
+
 char *directory_account_elsewhere(struct rpc_call *call, const char *address)
 {
-    struct directory_home home;
-    const int place = directory_home_of_address(services_context_view(call), span_text(address),
-                                                &call->arena, &home);
-    return UNCONST(place == DIRECTORY_HOME_PEER ? directory_home_text(&home, &call->arena)
-                                                : "");
+    const struct directory_home home = account_home(call, address);
+    return UNCONST(home.peer ? directory_home_text(&home, &call->arena) : "");
 }
 
 char *directory_account_warning(struct rpc_call *call, const char *address)
@@ -139,9 +147,10 @@ void directory_account_fail_missing(struct rpc_call *call, const char *address,
 const char *directory_account_colleague(struct rpc_call *call, const char *text)
 {
     const char *address = directory_account_jid(call, text);
-    return !address || directory_account_elsewhere(call, address)[0]
-               ? address
-               : directory_account_existing(call, text);
+    if (!address)
+        return NULL;
+    const struct directory_home home = account_home(call, address);
+    return home.peer ? home.address : directory_account_existing(call, text);
 }
 
 const char *directory_account_existing(struct rpc_call *call, const char *text)

@@ -2,14 +2,15 @@
 #include "cluster/services/directory/directory_grant.h"
 
 #include "base/sys/entropy.h"
+#include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/password_hash.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "replication/read/read.h"
-#include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
 /* Random verifiers, which match no password. The account keeps its iteration count, so that
@@ -63,11 +64,13 @@ void directory_grant_stage_removal(const struct services_context *services,
                                    struct object_batch *batch, const Admin__EndUser *user)
 {
     const struct statedb_view *view = replica_view(services->replica);
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct directory_home home;
 
     if (services->node->kind == NODE_CONFIG_TELEPHONY)
         grant_stage_departure(view, batch, user);
     else if (object_store_version(view, &kinds_telephony_cluster) != 0 &&
-             !read_peer_home(view, span_text(user->address)))
+             directory_home_of_user(view, user, &arena, &home) != DIRECTORY_HOME_PEER)
         grant_revocation_stage_leaver(batch, user);
 }
 

@@ -6,6 +6,7 @@
 #include "cluster/services/directory/directory_domain.h"
 #include "proto/auth/address.h"
 #include "proto/rpc/object/object_rules.h"
+#include "replication/read/read_address.h"
 #include "replication/read/read_move.h"
 #include "replication/read/read_peer.h"
 
@@ -136,7 +137,19 @@ int directory_home_resolve(const struct statedb_view *view, struct span name,
         return DIRECTORY_HOME_NOBODY;
     if (found == 0 && home_try_uuid(&s, name))
         return DIRECTORY_HOME_PEER;
+    const char *address = found == 0 ? directory_user_fold_address(name, arena) : NULL;
+    if (address && read_address_had_other_holder(view, span_text(address), arena) == 1)
+        return home_try_address(&s, address) ? DIRECTORY_HOME_PEER : DIRECTORY_HOME_NOBODY;
     return home_decide(&s, found, name);
+}
+
+int directory_home_of_user(const struct statedb_view *view, const Admin__EndUser *user,
+                           struct arena *arena, struct directory_home *ret_home)
+{
+    struct home_search s = {.view = view, .arena = arena, .home = ret_home};
+
+    *ret_home = (struct directory_home){.user = UNCONST(user)};
+    return home_decide(&s, 1, span_text(user->name));
 }
 
 int directory_home_local(const struct statedb_view *view, struct span name, struct arena *arena,

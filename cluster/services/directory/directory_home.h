@@ -39,10 +39,15 @@ int directory_home_find(const struct statedb_view *view, struct span name, struc
 int directory_home_of_address(const struct statedb_view *view, struct span address,
                               struct arena *arena, struct directory_home *ret_home);
 
-/* For administrators, with the names and errors of directory_user_resolve(). */
+/* For administrators, with the names and errors of directory_user_resolve(). A former user's
+ * whole address finds a peer's user only if it is that user's address now. */
 int directory_home_resolve(const struct statedb_view *view, struct span name,
                            struct arena *arena, struct directory_home *ret_home,
                            struct object_error *ret_error);
+
+/* For a local entry. One without IM is that of the peer's user with its address or user ID. */
+int directory_home_of_user(const struct statedb_view *view, const Admin__EndUser *user,
+                           struct arena *arena, struct directory_home *ret_home);
 
 /* For commands that need a local account. Returns like directory_user_resolve(), and its error
  * names the home of a peer's user. */
