@@ -121,7 +121,8 @@ def a_team_of_the_home_admits_a_peers_user():
         lamp.until(shows(">early<"))
         west.ctl("team", "leave", f"team-{erin}", erin)
         pbx.publish(call(grace, "confirmed"), etag, headers=DIALOG)
-        expect(lamp.next().state == "terminated" and "confirmed" not in lamp.last.body, lamp.last)
+        lamp.until(lambda notify: notify.state == "terminated" or "confirmed" in notify.body)
+        expect(lamp.last.state == "terminated" and "confirmed" not in lamp.last.body, lamp.last)
 
 
 def follow_moves(is_contact):

@@ -193,11 +193,13 @@ def any_user_of_a_shared_line_may_block_its_lamp():
 def a_call_that_its_pbx_does_not_refresh_ends():
     alice, bob = friends()
     lamp, pbx = bob.subscribe(alice.user, "dialog"), trunk(server(), alice.user)
-    with setting(server(), "sip.call_expires_max", "2s"):
+    with setting(server(), "sip.call_expires_max", "60s"):
         idle = pbx.publish(call(alice.user, "terminated").replace("the-", "a-"), headers=DIALOG)
         busy = pbx.publish(call(alice.user, "confirmed"), headers=DIALOG)
+    with setting(server(), "sip.call_expires_max", "2s"):
         refreshed = pbx.publish(etag=busy["SIP-ETag"], headers={"Event": "dialog"})
-    expect(busy["Expires"] == refreshed["Expires"] == "2" != idle["Expires"], busy, idle)
+    expect(busy["Expires"] == "60" != idle["Expires"], busy, idle)
+    expect(refreshed["Expires"] == "2", refreshed)
     lamp.until(has(">confirmed<"))
     lamp.until(has(">terminated<"))
 

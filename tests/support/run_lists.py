@@ -56,14 +56,21 @@ def longest_first(scripts):
 
 
 def sanitized_units():
-    """For --ci: the unit tests whose own file or module differs from the last release."""
+    """For --ci: the unit tests of the files that differ from the last release. A module without
+    a test of its name gets the tests of its folder whose names have the same first word."""
     from lint_units import changed_since_release  # needs packages that --list does not install
 
-    changed = {Path(name).stem.removeprefix("test_") for name in changed_since_release()
-               if name.endswith((".c", ".h"))}
-    units = {path.stem.removeprefix("test_") for path in (TESTS / "unit").rglob("test_*.c")}
-    # An empty list would mean all of them.
-    return sorted(units & changed - set(SLOW_UNITS)) or ["replica"]
+    units = {path.stem.removeprefix("test_"): path.parent.relative_to(TESTS / "unit")
+             for path in (TESTS / "unit").rglob("test_*.c")}
+    chosen = {"replica"}  # an empty list would mean all of them
+    for path in map(Path, changed_since_release()):
+        name = path.stem.removeprefix("test_")
+        if name in units and path.suffix in (".c", ".h"):
+            chosen.add(name)
+        elif path.suffix == ".c":
+            chosen |= {unit for unit, folder in units.items()
+                       if folder == path.parent and unit.split("_")[0] == name.split("_")[0]}
+    return sorted(chosen - set(SLOW_UNITS))
 
 
 def refuse_skip(result):

@@ -50,12 +50,12 @@ static int set_up(void **state)
 {
     static const struct replica_events events = {.failed = store_failed};
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    (void)state;
     tempdir_make(&dir);
     const struct replica_config config = {
         .data_dir = dir.path, .node_name = "n1", .node_id = 1, .may_create = true, .seed = 1};
     assert_int_equal(replica_open(&config, &events, &replica, &why), 0);
-    replica_found(replica);
+    if (!*state)
+        replica_found(replica);
     return 0;
 }
 
@@ -91,6 +91,20 @@ static void a_stopped_loop_gets_no_answer(void **state)
     assert_int_equal(send_command(true).count, 0);
 }
 
+/* Without a leader, the replica itself refuses only after seconds. */
+static void a_time_limit_gives_one_answer(void **state)
+{
+    Store__Progress progress = STORE__PROGRESS__INIT;
+    struct answer a = {0};
+    const bool has_leader = *state == NULL;
+    assert_int_equal(loop_new("test", 16, &home), 0);
+    commit_send_within(replica, home, STORE_COMMAND(PROGRESS, progress, &progress),
+                       has_leader ? 600000 : 1, answered, &a);
+    loop_run(home);
+    assert_int_equal(a.count, 1);
+    assert_int_equal(a.rc, has_leader ? 0 : ERR_UNKNOWN);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -98,6 +112,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_refusal_is_reported_after_the_call, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_stopped_loop_gets_no_answer, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_time_limit_gives_one_answer, set_up, tear_down),
+        cmocka_unit_test_prestate_setup_teardown(a_time_limit_gives_one_answer, set_up,
+                                                 tear_down, UNCONST("without a leader")),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
