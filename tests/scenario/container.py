@@ -266,6 +266,8 @@ def three_containers_are_replaced_with_new_addresses():
         chatters.wait_progress()
         for node in nodes:
             replace([node], 21)
+        nodes[0].ctl("node", "drain", "im2")  # im1 is then its backup, and cannot drain
+        replace(nodes[:1], 26)
         replace(nodes, 31)
         replace(nodes[2:], 41, is_emptied=True)
         print("#", chatters.check_archives())
