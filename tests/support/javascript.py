@@ -8,6 +8,7 @@ import subprocess
 import threading
 
 from cases import Skip, expect, wait_for
+from folder_lock import locked_folder
 from server import DOMAIN, PASSWORD, ROOT
 
 NODE_MIN = 20
@@ -20,13 +21,14 @@ def library(name, *packages):
         if shutil.which("node") and shutil.which("npm") else None
     if not version or int(version.stdout[1:].split(".")[0]) < NODE_MIN:
         raise Skip(f"install Node.js {NODE_MIN} or later with npm")
-    if not all((folder / "node_modules" / p.rpartition("@")[0]).exists() for p in packages):
-        folder.mkdir(parents=True, exist_ok=True)
-        (folder / "package.json").write_text("{}")
-        done = subprocess.run(["npm", "install", "--no-audit", "--no-fund", *packages], cwd=folder,
-                              text=True, capture_output=True, timeout=300, check=False)
-        if done.returncode:
-            raise Skip(f"npm install {packages[0]}: {done.stderr.strip().splitlines()[-1:]}")
+    with locked_folder(folder):
+        if not all((folder / "node_modules" / p.rpartition("@")[0]).exists() for p in packages):
+            (folder / "package.json").write_text("{}")
+            done = subprocess.run(["npm", "install", "--no-audit", "--no-fund", *packages],
+                                  cwd=folder, text=True, capture_output=True, timeout=300,
+                                  check=False)
+            if done.returncode:
+                raise Skip(f"npm install {packages[0]}: {done.stderr.strip().splitlines()[-1:]}")
     return folder
 
 

@@ -25,6 +25,7 @@ import threading
 import time
 
 from cases import expect
+from folder_lock import locked_folder
 from javascript import library
 from server import ROOT
 
@@ -43,10 +44,11 @@ def run(*command):
 
 def python_driver(file, package, *pip_options):
     folder = ROOT / "build/tests" / package.replace("==", "-")
-    if not (folder / "installed").exists():
-        run(sys.executable, "-m", "venv", "--system-site-packages", folder)
-        run(folder / "bin/python", "-m", "pip", "install", *pip_options, package)
-        (folder / "installed").touch()
+    with locked_folder(folder):
+        if not (folder / "installed").exists():
+            run(sys.executable, "-m", "venv", "--system-site-packages", folder)
+            run(folder / "bin/python", "-m", "pip", "install", *pip_options, package)
+            (folder / "installed").touch()
     return [folder / "bin/python", "-B", DRIVERS / file]
 
 
@@ -58,10 +60,11 @@ def node_driver(file, name, *packages):
 def smack_program(source):
     """Fetches Smack with Maven and compiles the source. Returns the command that runs it."""
     folder = ROOT / "build/tests" / source.stem
-    run("mvn", "-q", "-B", "-f", SMACK / "pom.xml", f"-Dmdep.outputFile={folder}/libraries",
-        "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:build-classpath")
-    libraries = (folder / "libraries").read_text()
-    run("javac", "-cp", libraries, "-d", folder, source)
+    with locked_folder(folder):
+        run("mvn", "-q", "-B", "-f", SMACK / "pom.xml", f"-Dmdep.outputFile={folder}/libraries",
+            "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:build-classpath")
+        libraries = (folder / "libraries").read_text()
+        run("javac", "-cp", libraries, "-d", folder, source)
     return ["java", "-cp", f"{libraries}:{folder}", source.stem]
 
 
