@@ -120,6 +120,11 @@ static inline const struct setup_value *setup_values_recommended(size_t n)
          "true",
          "recommended.handover",
          "a pair without a witness has no quorum while one node is stopped"},
+        {.setting = "deletion.grace_days",
+         "7",
+         "recommended.grace",
+         "a mistyped retention or a wrong removal cannot be undone",
+         .is_limit = true},
     };
     return n < COUNT_OF(all) ? &all[n] : NULL;
 }

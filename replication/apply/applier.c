@@ -5,6 +5,7 @@
 #include "base/util/err.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_authority.h"
+#include "replication/apply/apply_grace.h"
 #include "replication/apply/apply_group.h"
 #include "replication/apply/apply_node.h"
 #include "replication/apply/apply_probe.h"
@@ -224,6 +225,9 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     case STORE__COMMAND__BODY_SESSION_END:
     case STORE__COMMAND__BODY_SEND_MARKS:
     case STORE__COMMAND__BODY_PROGRESS:
+    case STORE__COMMAND__BODY_GRACE_MARK:
+    case STORE__COMMAND__BODY_GRACE_END:
+    case STORE__COMMAND__BODY_ARCHIVE_PURGE:
     case STORE__COMMAND__BODY_ARCHIVE_TRIM:
     case STORE__COMMAND__BODY_AUTHORITY_PUT:
     case STORE__COMMAND__BODY_JOIN_TOKEN_PUT:
@@ -401,6 +405,11 @@ static void applier_dispatch_cluster(struct apply *a, const Store__Command *c)
         return;
     case STORE__COMMAND__BODY_TIME_REPAIR:
         apply_time_repair(a, c->time_repair);
+        return;
+    case STORE__COMMAND__BODY_GRACE_MARK:
+    case STORE__COMMAND__BODY_GRACE_END:
+    case STORE__COMMAND__BODY_ARCHIVE_PURGE:
+        apply_grace_command(a, c);
         return;
     case STORE__COMMAND__BODY_STATE_VERDICT: /* handled in commit_batch.c */
         return;

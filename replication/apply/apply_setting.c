@@ -2,6 +2,7 @@
 #include "replication/apply/apply_setting.h"
 
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_grace.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/read/read_compliance.h"
@@ -17,6 +18,7 @@ void apply_setting_set(struct apply *a, const Store__SettingSet *c)
         return;
     }
 
+    const struct read_grace grace = apply_grace(a);
     Store__SettingRow row = STORE__SETTING_ROW__INIT;
     row.value = c->value;
     keyspace_text(&a->key, a->group, span_text(c->name));
@@ -29,6 +31,7 @@ void apply_setting_set(struct apply *a, const Store__SettingSet *c)
                             UINT64_MAX - 1); /* drop the removed component's queue */
     if (strcmp(c->name, READ_COMPLIANCE_SETTING) == 0)
         apply_holds_setting_changed(a);
+    apply_grace_setting_changed(a, c->name, grace);
 
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
     feed.kind = STORE__FEED_ROW__KIND__SETTING;

@@ -71,4 +71,5 @@ enum {
     LEVEL_KEPT_ROOMS = 4,    /* a temporary room outlasts a failed resumption */
     LEVEL_PEER_FEATURES = 4, /* relayed stanzas, erasures, and messages recorded when sent */
     LEVEL_PAIR = 4,          /* the handover of a vote, and the takeover */
+    LEVEL_GRACE = 4,         /* deletion in two steps */
 };

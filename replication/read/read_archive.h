@@ -29,6 +29,7 @@ struct read_archive_query {
     /* If that index is a placed row's: its placed_us. */
     uint64_t after_us, before_us;
     bool is_live_only, is_placed_only;
+    bool shows_hidden; /* also the rows that have expired (read_expiry.h) */
     uint32_t max;      /* page size; 0: only is_complete is returned */
     bool is_backwards; /* the last page within the bounds instead of the first */
 };

@@ -32,6 +32,8 @@
     X(KEYSPACE_CLUSTER_LAST_RENAME, 'w')                                                       \
     X(KEYSPACE_CLUSTER_TOKEN_SCAN, 'x')                                                        \
     X(KEYSPACE_CLUSTER_COMPLIANCE, 'C')                                                        \
+    X(KEYSPACE_CLUSTER_GRACE, 'G')                                                             \
+    X(KEYSPACE_CLUSTER_EXPIRY, 'E')                                                            \
     X(KEYSPACE_CLUSTER_TIME, 'T')                                                              \
     X(KEYSPACE_CLUSTER_READ_BASELINE, 'L')
 enum keyspace_cluster { KEYSPACE_CLUSTER_TAGS(KEYSPACE_TAG_CONSTANT) };

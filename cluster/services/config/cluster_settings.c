@@ -204,6 +204,11 @@ static const struct settings_key keys[] = {
                   "only those of users and rooms on hold."),
     SETTINGS_U32(struct cluster_settings, compliance_days, "compliance.days", "0", "0", "36500",
                  "Days the compliance record keeps what no hold covers; 0 keeps it forever."),
+    SETTINGS_U32(
+        struct cluster_settings, grace_days, "deletion.grace_days", "0", "0", "365",
+        "Days of running time for which what has expired or was removed stays hidden and can "
+        "be "
+        "restored; with 0, deletion is final. A lower value applies after the former period."),
     SETTINGS_BOOL(struct cluster_settings, has_messages, "messages.enabled", "true",
                   "Whether users may send messages; if not, only presence is available."),
     SETTINGS_BOOL(struct cluster_settings, has_offline, "messages.offline", "true",

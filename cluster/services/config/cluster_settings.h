@@ -156,6 +156,7 @@ struct cluster_settings {
     bool keeps_receipts;                        /* archive.receipts */
     bool has_archive;                           /* archive.enabled */
     bool records_all;                           /* compliance.record_all */
+    uint32_t grace_days;                        /* read_grace() has the period that applies */
     uint32_t compliance_days;                   /* 0: forever */
     bool has_messages;                          /* messages.enabled */
     bool has_offline;                           /* messages.offline */

@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_grace.h"
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_history.h"
 #include "replication/apply/chat/apply_message.h"
@@ -203,6 +204,7 @@ void apply_room_row_delete(struct apply *a, const struct apply_room_row *room)
     if (room->row->archive) {
         keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, room->name);
         apply_delete(a, KEYSPACE_MENTIONS);
+        apply_grace_forget(a, room->name);
     }
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM, room->name);
     apply_delete(a, KEYSPACE_ROOMS);
@@ -291,6 +293,7 @@ void apply_room_row_set_archive(struct apply *a, const struct apply_room_row *ro
 {
     apply_holds_changed(a, room->row->archive, policy, true);
     room->row->archive = policy;
+    apply_grace_changed(a);
     keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, room->name);
     apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
 }

@@ -2,6 +2,7 @@
 #include "replication/apply/user/apply_policy.h"
 
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_grace.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/read/policy_precedence.h"
@@ -77,6 +78,7 @@ void apply_policy_set(struct apply *a, const Store__ArchivePolicySet *c)
         a->result->reason = missing;
         return;
     }
+    apply_grace_changed(a);
     /* A user who returns to the standard policy is indexed too: the archive may still have
      * messages that the general trim has passed. */
     for (size_t i = 0; i < c->n_users; i++)
@@ -139,4 +141,5 @@ void apply_policy_forget(struct apply *a, struct span user)
         return;
     policy_key(a, user);
     apply_delete(a, KEYSPACE_MENTIONS);
+    apply_grace_forget(a, user);
 }

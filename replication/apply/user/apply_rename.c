@@ -2,6 +2,7 @@
 #include "replication/apply/user/apply_rename.h"
 
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_grace.h"
 #include "replication/apply/chat/apply_dedupe.h"
 #include "replication/apply/chat/apply_prefs.h"
 #include "replication/apply/chat/apply_room_row.h"
@@ -50,6 +51,7 @@ static void rename_policy(struct apply *a, struct span from, struct span to)
         APPLY_GET(a, KEYSPACE_MENTIONS, store__archive_policy);
 
     rename_mention(a, SPAN(""), KEYSPACE_MENTION_POLICY, from, to);
+    apply_grace_forget(a, from);
     if (!replaced || replaced->kind == STORE__ARCHIVE_POLICY__KIND__STANDARD)
         return;
     keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, to);

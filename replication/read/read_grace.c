@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read_grace.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "replication/raft/level.h"
+#include "replication/read/read.h"
+#include "replication/read/read_core.h"
+#include "replication/read/read_node.h"
+#include "replication/read/read_time.h"
+
+int read_grace_row(const struct statedb_view *view, Store__GraceRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_GRACE);
+    return READ_ROW(view, KEYSPACE_CLUSTER, &key, store__grace_row, ret_row);
+}
+
+int read_grace_days(const struct statedb_view *view, const char *setting, uint32_t *days)
+{
+    READ_OWNED Store__SettingRow *row = NULL;
+
+    const int rc = read_setting(view, setting, &row);
+    if (rc == 1 && decimal_u32(span_text(row->value), days) < 0)
+        *days = 0;
+    return rc;
+}
+
+struct read_grace read_grace(const struct statedb_view *view)
+{
+    READ_OWNED Store__GraceRow *row = NULL;
+    READ_OWNED Store__TimeRow *time = NULL;
+    uint32_t days = 0, level = LEVEL_GRACE;
+
+    /* In this order, a concurrent change of the setting cannot shorten the period. */
+    int rc = read_grace_days(view, READ_GRACE_SETTING, &days);
+    if (rc >= 0)
+        rc = read_grace_row(view, &row);
+    if (rc == 0 && days > 0)
+        rc = read_node_level(view, &level);
+    if (rc >= 0)
+        rc = read_time(view, &time);
+    if (rc < 0)
+        return (struct read_grace){READ_GRACE_MAX_US, 1, rc};
+    struct read_grace grace = {.period_us = level >= LEVEL_GRACE ? days * READ_GRACE_DAY_US : 0,
+                               .now_us = 1 + (time ? time->running_us : 0) +
+                                         (row ? row->skipped_us : 0)};
+    if (row && grace.now_us < row->former_until_us)
+        grace.period_us = MAX(grace.period_us, row->former_us);
+    return grace;
+}
