@@ -219,6 +219,7 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     case STORE__COMMAND__BODY_NODE_UP:
     case STORE__COMMAND__BODY_NODE_DOWN:
     case STORE__COMMAND__BODY_USER_REMOVE:
+    case STORE__COMMAND__BODY_REMOVAL_CHANGE:
     case STORE__COMMAND__BODY_USER_IMPORT:
     case STORE__COMMAND__BODY_SETTING_SET:
     case STORE__COMMAND__BODY_SESSION_CLAIM:

@@ -55,6 +55,7 @@ enum keyspace_cluster { KEYSPACE_CLUSTER_TAGS(KEYSPACE_TAG_CONSTANT) };
     X(KEYSPACE_MENTION_UPLOADER, 'u')  /* named is empty; user is an account's ID */           \
     X(KEYSPACE_MENTION_DELETED, 'd')   /* named is empty; a keyspace_deletion follows */       \
     X(KEYSPACE_MENTION_SOURCE, 's')    /* named is empty; a keyspace_source follows */         \
+    X(KEYSPACE_MENTION_REMOVAL, 'D')   /* named is empty; a keyspace_removal follows */        \
     X(KEYSPACE_MENTION_PEER, 'P')      /* named is empty; a keyspace_peer follows */
 enum keyspace_mention { KEYSPACE_MENTION_TAGS(KEYSPACE_TAG_CONSTANT) };
 
@@ -98,6 +99,16 @@ enum keyspace_contact_group { KEYSPACE_CONTACT_GROUP_TAGS(KEYSPACE_TAG_CONSTANT)
     X(KEYSPACE_PEER_ROOM_SEQUENCE, 'u')                                                        \
     X(KEYSPACE_PEER_ROOM_ENTRY, 'n')
 enum keyspace_peer { KEYSPACE_PEER_TAGS(KEYSPACE_TAG_CONSTANT) };
+
+/* After KEYSPACE_MENTION_REMOVAL (read_removal.h). */
+#define KEYSPACE_REMOVAL_TAGS(X)                                                               \
+    X(KEYSPACE_REMOVAL_ROW, 'r')                                                               \
+    X(KEYSPACE_REMOVAL_PART, 'p')                                                              \
+    X(KEYSPACE_REMOVAL_NAME, 'n')                                                              \
+    X(KEYSPACE_REMOVAL_IDENTITY, 'a')                                                          \
+    X(KEYSPACE_REMOVAL_TEAM, 't')                                                              \
+    X(KEYSPACE_REMOVAL_INBOX, 'i')
+enum keyspace_removal { KEYSPACE_REMOVAL_TAGS(KEYSPACE_TAG_CONSTANT) };
 
 /* After KEYSPACE_MENTION_SOURCE (read_source.h). A room is named by its former address. */
 #define KEYSPACE_SOURCE_TAGS(X)                                                                \
