@@ -44,6 +44,7 @@
 #include "admin/users/admin_message.h"
 #include "admin/users/admin_migration.h"
 #include "admin/users/admin_person.h"
+#include "admin/users/admin_retention.h"
 #include "admin/users/admin_room.h"
 #include "admin/users/admin_roster.h"
 #include "admin/users/admin_sessions.h"
@@ -95,6 +96,7 @@ static const struct services_module *const modules[] = {
     &directory_team_rpc_module,
     &admin_announcement_module,
     &admin_archive_module,
+    &admin_retention_module,
     &admin_room_module,
     &admin_sessions_module,
     &admin_setting_module,

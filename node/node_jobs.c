@@ -5,6 +5,7 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/node_config.h"
 #include "node/node_monitor.h"
 #include "node/retention.h"
 #include "node/ticket_keys.h"
@@ -29,13 +30,14 @@ static void jobs_tickets_changed(const struct tls_context_ticket_key *current,
 }
 
 struct node_jobs *node_jobs_open(struct loop *loop, struct replica *replica,
-                                 struct node_monitor *watch, const char *data_dir)
+                                 struct node_monitor *watch, const struct node_config *config)
 {
     struct node_jobs *jobs = mem_zeroed(1, sizeof(*jobs));
     const struct retention_config retention = {.loop = loop,
                                                .replica = replica,
+                                               .node = config->name,
                                                .first_ms = JOBS_RETENTION_MS,
-                                               .now_us = monoclock_wall_us};
+                                               .now_us = monoclock_earliest_us};
     const struct ticket_keys_config tickets = {.loop = loop,
                                                .replica = replica,
                                                .now_us = monoclock_wall_us,
@@ -43,9 +45,10 @@ struct node_jobs *node_jobs_open(struct loop *loop, struct replica *replica,
                                                .arg = jobs};
     const struct upload_expiry_config files = {.loop = loop,
                                                .replica = replica,
-                                               .data_dir = data_dir,
+                                               .data_dir = config->data_dir,
+                                               .node = config->name,
                                                .first_ms = JOBS_RETENTION_MS,
-                                               .now_us = monoclock_wall_us};
+                                               .now_us = monoclock_earliest_us};
     jobs->watch = watch;
     jobs->retention = retention_open(&retention);
     jobs->tickets = ticket_keys_open(&tickets);

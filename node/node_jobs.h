@@ -6,13 +6,14 @@
 #pragma once
 
 struct loop;
+struct node_config;
 struct node_jobs;
 struct node_monitor;
 struct replica;
 
 /* All borrowed for the lifetime of the jobs. */
 struct node_jobs *node_jobs_open(struct loop *loop, struct replica *replica,
-                                 struct node_monitor *watch, const char *data_dir);
+                                 struct node_monitor *watch, const struct node_config *config);
 
 /* Calls closed() once nothing is in progress and the jobs are freed; at once if jobs is
  * NULL. */

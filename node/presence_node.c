@@ -85,7 +85,7 @@ static void node_workers_opened(int rc, const char *why, void *arg)
     node_monitor_add_writer(node->watch, spool_loop(worker_set_spool(node->workers)),
                             NODE_HEALTH_SYNC_S);
     atomic_cell_set(&node->phase, NODE_SERVING);
-    node->jobs = node_jobs_open(node->main, node->replica, node->watch, node->config->data_dir);
+    node->jobs = node_jobs_open(node->main, node->replica, node->watch, node->config);
     node_notify(node);
     log_info("node: ready", LOG_STR("domain", worker_set_domain(node->workers)),
              LOG_MS("after", loop_now_ms(node->main) - node->started_ms));

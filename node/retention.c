@@ -1,36 +1,39 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/retention.h"
 
+#include <inttypes.h>
+
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
-#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/object/audit_row.h"
 #include "cluster/services/pgfeed/pgfeed_state.h"
 #include "replication/commit_send.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_expiry.h"
 #include "replication/read/read_history.h"
-#include "replication/read/read_room.h"
 #include "replication/replica.h"
 
 enum {
     RETENTION_ROUND_MS = 3600000, /* between rounds */
     RETENTION_SOON_MS = 60000,    /* the same while the disk is in its reserve */
-    RETENTION_LOOK_MS = 5000,     /* for that, and for the end of a pause */
+    RETENTION_LOOK_MS = 5000,     /* for that, and for a changed policy */
     RETENTION_STEP_MS = 50,       /* between steps that only skip users */
     RETENTION_STEP_ROWS = 4,      /* messages per step; users' commands wait behind it */
     RETENTION_STEP_USERS = 100,   /* users without expired messages that one step skips */
 };
-#define RETENTION_DAY_US (UINT64_C(86400) * 1000000)
 
-/* A round trims the archives under the default policy first, then those of users and rooms with
- * their own policy, and then the compliance record. */
+enum retention_marks { RETENTION_UNMARKED, RETENTION_MARKING, RETENTION_MARKED };
+
+/* A round marks what is hidden. It then trims the archives under the default policy, then those
+ * of users and rooms with their own policy, and then the compliance record. */
 struct retention {
     struct retention_config config;
     struct wheel_timer timer;
@@ -47,15 +50,41 @@ struct retention {
     uint64_t record_last;       /* the last expired position */
     uint64_t imported_after_us; /* as record_after, for imported rows, which come first */
     bool is_in_imported;
-    bool is_paused;
+    enum retention_marks marks;           /* while marking, `user` is the cursor */
+    uint64_t changed_index;               /* of the GraceRow, when the round began */
+    uint64_t message_count, record_count; /* erased in this round */
     bool is_proposed;
     bool is_closing;
     void (*closed)(void *arg);
     void *arg;
 };
 
+static void retention_report(struct retention *r)
+{
+    CLEANUP(strbuf_done) struct strbuf request = {0};
+
+    if (r->message_count + r->record_count == 0)
+        return;
+    log_info("retention: erased expired messages", LOG_U64("archives", r->message_count),
+             LOG_U64("compliance_record", r->record_count));
+    strbuf_printf(&request, "{\"messages\":\"%" PRIu64 "\",\"records\":\"%" PRIu64 "\"}",
+                  r->message_count, r->record_count);
+    audit_row_send(r->config.replica, r->config.loop, r->config.node, "Retention/EraseMessages",
+                   request.data);
+    r->message_count = r->record_count = 0;
+}
+
+static void retention_rest(struct retention *r)
+{
+    retention_report(r);
+    r->marks = RETENTION_UNMARKED;
+    r->rest_ms = loop_now_ms(r->config.loop);
+    loop_timer_after(r->config.loop, &r->timer, RETENTION_LOOK_MS);
+}
+
 static void retention_finish(struct retention *r)
 {
+    retention_report(r);
     strbuf_done(&r->user);
     r->closed(r->arg);
     free(r);
@@ -66,11 +95,25 @@ static void retention_answered(int rc, const Store__Result *result, void *arg)
     struct retention *r = arg;
 
     r->is_proposed = false;
+    if (rc == 0)
+        *(r->is_in_record ? &r->record_count : &r->message_count) += result->count;
     if (r->is_closing) {
         retention_finish(r);
         return;
     }
     r->has_more = rc == 0 && result->has_more;
+    if (r->marks == RETENTION_MARKING) {
+        strbuf_clear(&r->user);
+        if (rc < 0) {
+            r->changed_index = UINT64_MAX; /* try again soon */
+            retention_rest(r);
+            return;
+        }
+        if (r->has_more)
+            strbuf_add_text(&r->user, result->reason);
+        else
+            r->marks = RETENTION_MARKED;
+    }
     if (r->is_in_record && rc == 0)
         *(r->is_in_imported ? &r->imported_after_us : &r->record_after) = result->number;
     /* A slow disk or a busy cluster lengthens the step, and so the pause. */
@@ -78,17 +121,24 @@ static void retention_answered(int rc, const Store__Result *result, void *arg)
                      1 + loop_now_ms(r->config.loop) - r->proposed_ms);
 }
 
-static void retention_rest(struct retention *r)
+/* Whether a policy has changed, or the horizons rest on a time that has been set back. */
+static bool retention_has_old_marks(const struct retention *r)
 {
-    r->rest_ms = loop_now_ms(r->config.loop);
-    loop_timer_after(r->config.loop, &r->timer, RETENTION_LOOK_MS);
+    const struct statedb_view *view = replica_view(r->config.replica);
+    READ_OWNED Store__GraceRow *row = NULL;
+
+    if (read_grace_row(view, &row) != 1)
+        return read_grace(view).period_us > 0;
+    return row->changed_index != r->changed_index ||
+           row->time_us > r->config.now_us() + RETENTION_ROUND_MS * UINT64_C(1000);
 }
 
 static bool retention_is_resting(struct retention *r, const struct replica_status *status)
 {
     const uint64_t rest_ms =
         status->disk_free < status->free_space_min ? RETENTION_SOON_MS : RETENTION_ROUND_MS;
-    if (r->is_paused || loop_now_ms(r->config.loop) - r->rest_ms >= rest_ms)
+    if (loop_now_ms(r->config.loop) - r->rest_ms >= rest_ms ||
+        (r->rest_ms && status->is_leader && retention_has_old_marks(r)))
         r->rest_ms = 0;
     if (r->rest_ms)
         loop_timer_after(r->config.loop, &r->timer, RETENTION_LOOK_MS);
@@ -110,44 +160,25 @@ static bool retention_next(struct retention *r)
     return r->user.size > 0;
 }
 
-/* The retention period of the current archive in days; 0: forever. */
-static uint64_t retention_days(const struct retention *r,
-                               const struct cluster_settings *settings)
+/* The time before which the current archive has messages to erase; 0: it has none. A single
+ * archive is checked first, because a local read is cheaper than a log entry on all nodes. */
+static uint64_t retention_before_us(const struct retention *r, uint32_t standard_days)
 {
-    Store__ArchivePolicy policy;
-    if (r->user.size == 0)
-        return settings->archive_days;
     const struct statedb_view *view = replica_view(r->config.replica);
-    READ_OWNED Store__RoomRow *room = NULL;
-    if (read_account_policy(view, strbuf_span(&r->user), &policy) < 0 ||
-        read_room(view, strbuf_span(&r->user), &room) < 0)
-        return 0;
-    if (room && room->archive)
-        policy =
-            (Store__ArchivePolicy){.kind = room->archive->kind, .days = room->archive->days};
-    switch (policy.kind) {
-    case STORE__ARCHIVE_POLICY__KIND__DAYS:
-        return policy.days;
-    case STORE__ARCHIVE_POLICY__KIND__FOREVER:
-    case STORE__ARCHIVE_POLICY__KIND__HOLD:
-        return 0;
-    default:
-        return settings->archive_days;
-    }
-}
-
-/* Whether the current archive may have expired messages. A single user's archive is checked
- * first, because a local read is cheaper than a log entry on all nodes. */
-static bool retention_has_work(const struct retention *r, uint64_t days, uint64_t now_us)
-{
-    if (days == 0 || now_us <= days * RETENTION_DAY_US)
-        return false;
-    const struct read_archive_query old = {.end_us = now_us - days * RETENTION_DAY_US};
+    const struct span scope = r->user.size ? strbuf_span(&r->user) : READ_EXPIRY_ARCHIVES;
+    struct read_expiry_rule rule = {0};
     uint64_t count = 0;
-    return r->user.size == 0 ||
-           read_archive_count(replica_view(r->config.replica), strbuf_span(&r->user), &old, 1,
-                              &count) < 0 ||
-           count > 0;
+
+    if (r->user.size > 0 && read_expiry_rule(view, scope, &rule) < 0)
+        return 0;
+    const uint64_t expired_us =
+        read_expiry_before_us(r->began_us, read_expiry_days(&rule, standard_days));
+    const uint64_t before_us =
+        read_expiry_erasable_us(view, scope, MAX(expired_us, rule.purged_us));
+    if (before_us == 0 || r->user.size == 0 || (rule.purged_us && rule.purged_us <= before_us))
+        return before_us;
+    const struct read_archive_query old = {.end_us = before_us, .shows_hidden = true};
+    return read_archive_count(view, scope, &old, 1, &count) < 0 || count > 0 ? before_us : 0;
 }
 
 static void retention_propose(struct retention *r, const Store__Command *command)
@@ -155,6 +186,27 @@ static void retention_propose(struct retention *r, const Store__Command *command
     r->proposed_ms = loop_now_ms(r->config.loop);
     r->is_proposed = true;
     commit_send(r->config.replica, r->config.loop, command, retention_answered, r);
+}
+
+/* Proposes a step of marking. Returns false if the round needs none. */
+static bool retention_mark(struct retention *r, const struct cluster_settings *settings)
+{
+    const struct statedb_view *view = replica_view(r->config.replica);
+    Store__GraceMark mark = STORE__GRACE_MARK__INIT;
+    READ_OWNED Store__GraceRow *row = NULL;
+
+    if (r->marks == RETENTION_UNMARKED) {
+        const bool has_grace =
+            read_grace_row(view, &row) == 1 || read_grace(view).period_us > 0;
+        r->marks = has_grace ? RETENTION_MARKING : RETENTION_MARKED;
+        r->changed_index = row ? row->changed_index : 0;
+    }
+    if (r->marks == RETENTION_MARKED)
+        return false;
+    mark.after = r->user.size ? r->user.data : (char *)"";
+    mark.audit_retention_us = settings->audit_retention_ms * 1000;
+    retention_propose(r, STORE_COMMAND(GRACE_MARK, grace_mark, &mark));
+    return true;
 }
 
 static void retention_trim(struct retention *r, uint64_t before_us)
@@ -171,13 +223,14 @@ static bool retention_trim_record(struct retention *r, uint64_t days)
 {
     const struct statedb_view *view = replica_view(r->config.replica);
     Store__ComplianceTrim trim = STORE__COMPLIANCE_TRIM__INIT;
-    if (days == 0 || r->began_us <= days * RETENTION_DAY_US)
+    trim.before_us = read_expiry_erasable_us(view, READ_EXPIRY_RECORD,
+                                             read_expiry_before_us(r->began_us, days));
+    if (trim.before_us == 0)
         return false;
-    if (!r->is_in_record && r->began_us - r->record_began_us >= RETENTION_DAY_US) {
+    if (!r->is_in_record && r->began_us - r->record_began_us >= READ_GRACE_DAY_US) {
         r->record_began_us = r->began_us;
         r->record_after = r->imported_after_us = 0;
     }
-    trim.before_us = r->began_us - days * RETENTION_DAY_US;
     if (!r->is_in_record && read_compliance_find(view, trim.before_us, &r->record_last) < 0)
         return false;
     r->is_in_imported = r->is_in_record ? r->is_in_imported && r->has_more
@@ -213,10 +266,9 @@ static void retention_due(struct wheel_timer *timer, void *arg)
     if (retention_is_resting(r, &status))
         return;
     const int rc = cluster_settings_load(&settings, replica_view(r->config.replica));
-    bool has_next = rc == 0 && status.is_leader && monoclock_may_expire();
-    if (status.is_leader && !monoclock_may_expire() && !r->is_paused)
-        log_warn("retention: paused until the time is confirmed; see presencectl cluster time");
-    r->is_paused = status.is_leader && !monoclock_may_expire();
+    bool has_next = rc == 0 && status.is_leader;
+    if (has_next && retention_mark(r, &settings))
+        return;
     const uint64_t record_days = has_next ? settings.compliance_days : 0;
     if (r->is_in_record) {
         retention_after_archives(r, r->has_more || r->is_in_imported ? record_days : 0);
@@ -227,11 +279,10 @@ static void retention_due(struct wheel_timer *timer, void *arg)
     const uint64_t clock_us = r->config.now_us();
     if (!r->is_under_way || clock_us < r->began_us) /* a wrong clock may have been corrected */
         r->began_us = clock_us;
-    const uint64_t now_us = r->began_us;
-    uint64_t days = 0;
+    uint64_t before_us = 0;
     unsigned passed = 0;
     while (has_next && passed < RETENTION_STEP_USERS &&
-           !retention_has_work(r, days = retention_days(r, &settings), now_us)) {
+           (before_us = retention_before_us(r, settings.archive_days)) == 0) {
         has_next = retention_next(r);
         passed++;
     }
@@ -243,7 +294,7 @@ static void retention_due(struct wheel_timer *timer, void *arg)
         return;
     }
     if (has_next) {
-        retention_trim(r, now_us - days * RETENTION_DAY_US);
+        retention_trim(r, before_us);
         return;
     }
     retention_after_archives(r, record_days);

@@ -1,18 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/upload_expiry.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <uv.h>
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
-#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/object/audit_row.h"
 #include "cluster/transfer/file_sweep.h"
 #include "node/held_uploads.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_cursor.h"
+#include "replication/read/read_expiry.h"
 #include "replication/read/read_upload.h"
 #include "replication/replica.h"
 
@@ -29,9 +33,10 @@ struct upload_expiry {
     struct wheel_timer timer;
     struct held_uploads held;
     uint64_t before_us, drafts_before_us, count;
-    uint64_t first_ms; /* when the first round is due */
-    uint64_t ended_ms; /* of the last round; 0: none yet */
-    uint64_t erasure;  /* read_upload_erasure() when it began */
+    uint64_t first_ms;   /* when the first round is due */
+    uint64_t ended_ms;   /* of the last round; 0: none yet */
+    uint64_t erasure;    /* read_upload_erasure() when it began */
+    uint64_t skipped_us; /* upload_expiry_skipped_us() then */
     bool is_working;
     void (*closed)(void *arg); /* set while closing */
     void *arg;
@@ -77,12 +82,24 @@ static void upload_expiry_worked(uv_work_t *work, int status)
     (void)status;
     f->is_working = false;
     f->ended_ms = loop_now_ms(f->config.loop);
-    if (f->count)
+    if (f->count) {
+        CLEANUP(strbuf_done) struct strbuf request = {0};
         log_info("upload: removed old files", LOG_U64("count", f->count));
+        strbuf_printf(&request, "{\"files\":\"%" PRIu64 "\"}", f->count);
+        audit_row_send(f->config.replica, f->config.loop, f->config.node,
+                       "Retention/EraseFiles", request.data);
+    }
     if (f->closed)
         upload_expiry_finish(f);
     else
         loop_timer_after(f->config.loop, &f->timer, UPLOAD_EXPIRY_LOOK_MS);
+}
+
+/* Changes when an operator ends the grace period. */
+static uint64_t upload_expiry_skipped_us(const struct upload_expiry *f)
+{
+    READ_OWNED Store__GraceRow *row = NULL;
+    return read_grace_row(replica_view(f->config.replica), &row) == 1 ? row->skipped_us : 0;
 }
 
 static bool upload_expiry_is_due(const struct upload_expiry *f)
@@ -92,10 +109,9 @@ static bool upload_expiry_is_due(const struct upload_expiry *f)
     const uint64_t rest_ms = status.disk_free < 2 * status.free_space_min
                                  ? UPLOAD_EXPIRY_SOON_MS
                                  : UPLOAD_EXPIRY_ROUND_MS;
-    return monoclock_may_expire() &&
-           (loop_now_ms(f->config.loop) >=
-                (f->ended_ms ? f->ended_ms + rest_ms : f->first_ms) ||
-            read_upload_erasure(replica_view(f->config.replica)) != f->erasure);
+    return loop_now_ms(f->config.loop) >= (f->ended_ms ? f->ended_ms + rest_ms : f->first_ms) ||
+           read_upload_erasure(replica_view(f->config.replica)) != f->erasure ||
+           upload_expiry_skipped_us(f) != f->skipped_us;
 }
 
 static void upload_expiry_due(struct wheel_timer *timer, void *arg)
@@ -109,8 +125,10 @@ static void upload_expiry_due(struct wheel_timer *timer, void *arg)
         loop_timer_after(f->config.loop, &f->timer, UPLOAD_EXPIRY_LOOK_MS);
         return;
     }
-    const uint64_t keep_us = settings.upload_keep_days * UPLOAD_EXPIRY_DAY_US;
-    f->before_us = keep_us && now_us > keep_us ? now_us - keep_us : 0;
+    f->skipped_us = upload_expiry_skipped_us(f);
+    f->before_us =
+        read_expiry_erasable_us(replica_view(f->config.replica), READ_EXPIRY_FILES,
+                                read_expiry_before_us(now_us, settings.upload_keep_days));
     f->drafts_before_us = now_us > UPLOAD_EXPIRY_DAY_US ? now_us - UPLOAD_EXPIRY_DAY_US : 0;
     f->erasure = read_upload_erasure(replica_view(f->config.replica));
     f->is_working = true;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Upload expiry job: deletes files older than upload.keep_days, those of erased users, and the
- * remains of interrupted uploads. It spares the files of the compliance record and of archives
- * on hold. Each node cleans its own file store (cluster/transfer/file_store.h).
+/* Upload expiry job: deletes files that have expired (read_expiry.h), those of erased users,
+ * and the remains of interrupted uploads. It spares the files of the compliance record and of
+ * archives on hold. Each node cleans its own file store (cluster/transfer/file_store.h).
  *
  * Threads: the loop it is opened on; disk access runs on a file thread. */
 #pragma once
@@ -14,10 +14,11 @@ struct replica;
 
 struct upload_expiry_config {
     struct loop *loop;
-    struct replica *replica; /* this and data_dir are borrowed for the job's lifetime */
+    struct replica *replica; /* this and the texts are borrowed for the job's lifetime */
     const char *data_dir;
+    const char *node;         /* its name, for the audit trail */
     uint64_t first_ms;        /* delay before the first run */
-    uint64_t (*now_us)(void); /* wall clock */
+    uint64_t (*now_us)(void); /* the time by which files expire */
 };
 
 /* Starts the job. Each run begins an hour after the previous one ends, or soon after an

@@ -38,6 +38,9 @@ static const struct summary_row summary_rows[] = {
      " the archive policy[ {policy}][ for {@}][ for the teams {teams}][ for the rooms "
      "{rooms}]"},
     {"ArchiveService/Purge", NULL, "purge", "purged", " the archive[ of {@user}]"},
+    {"Retention/EraseFiles", NULL, "erase", "erased", "[ {files}] files on this node"},
+    {"Retention/EraseMessages", NULL, "erase", "erased",
+     "[ {messages}] expired messages in archives[ and {records} in the compliance record]"},
     {"Audit/suppressed", NULL, "send", "sent",
      "[ {count}] further unauthenticated requests, which were refused"},
     {"AuthService/Login", "ssoToken", "log in", "logged in", " by single sign-on"},

@@ -308,7 +308,7 @@ static audit_record audit_visible(const struct audit_search *s, const audit_reco
     return r;
 }
 
-static bool audit_visit(struct audit_search *s, const audit_record *stored)
+static bool audit_visit(struct audit_search *s, const audit_record *stored, bool is_hidden)
 {
     const audit_record visible = audit_visible(s, stored), *r = &visible;
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
@@ -321,7 +321,7 @@ static bool audit_visit(struct audit_search *s, const audit_record *stored)
         return false;
     }
     (void)snprintf(s->last, sizeof(s->last), "%s", r->name);
-    if (!audit_matches(s->ask, r))
+    if (is_hidden || !audit_matches(s->ask, r))
         return true;
     rpc_message_pack(&r->base, &bytes);
     s->size += bytes.size;
@@ -348,11 +348,15 @@ static void audit_list(struct rpc_call *call, const Admin__ListAuditRecordsReque
     if (!services_context_has_directory(call))
         return;
     s.list.records = arena_zeroed(&call->arena, s.max * sizeof(void *));
+    const uint64_t retention_us = audit_row_options(services_context_view(call)).retention_us;
+    const uint64_t now_us = monoclock_earliest_us();
     int rc = 0;
     OBJECT_EACH_FROM (kinds_access_audit, record,
                       replica_view(services_context_of(call)->replica), SPAN(""),
                       span_text(after), &rc)
-        if (!audit_visit(&s, record))
+        if (!audit_visit(&s, record,
+                         record_it.rows.row->hidden_us &&
+                             record->time_us + retention_us <= now_us))
             break;
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",

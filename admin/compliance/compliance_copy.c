@@ -17,6 +17,7 @@ enum {
 };
 
 struct copy_search {
+    const struct statedb_view *view;
     const Store__MessageRow *m;
     uint64_t position;
     struct arena *arena;
@@ -85,10 +86,10 @@ static bool copy_is_recorded(uint64_t position, const Store__ComplianceRow *row,
     struct copy_search *s = arg;
     const Store__MessageRow *m = s->m;
 
-    (void)position;
     s->is_found = strcmp(row->id, m->id) == 0 && copy_is_same_party(row->from, m->from) &&
                   copy_is_same_party(row->to, copy_recipient(m)) &&
-                  copy_has_content(s, span_of(row->body.data, row->body.len));
+                  copy_has_content(s, span_of(row->body.data, row->body.len)) &&
+                  read_compliance_is_hidden(s->view, row, position) == 0;
     return !s->is_found;
 }
 
@@ -115,15 +116,16 @@ static int copy_find_owner(const struct statedb_view *view, uint64_t position,
 {
     struct span to = address_bare_of(span_text(copy_recipient(m)));
     struct span from = address_bare_of(span_text(m->from));
+    struct read_archive_position at;
     int rc = read_address_now(view, position, arena, &to);
 
     if (rc >= 0)
         rc = read_address_now(view, position, arena, &from);
     if (rc >= 0)
-        rc = read_archive_has(view, to, position);
+        rc = read_archive_find_shown(view, to, position, &at);
     *ret_owner = rc == 0 ? from : to;
     *ret_other = rc == 0 ? to : from;
-    return rc == 0 ? read_archive_has(view, from, position) : rc;
+    return rc == 0 ? read_archive_find_shown(view, from, position, &at) : rc;
 }
 
 int compliance_copy_is_archived(const struct statedb_view *view, uint64_t position,
@@ -136,7 +138,7 @@ int compliance_copy_is_archived(const struct statedb_view *view, uint64_t positi
 int compliance_copy_is_shown(const struct statedb_view *view, uint64_t position,
                              const Store__MessageRow *m, struct arena *arena)
 {
-    struct copy_search search = {.m = m, .position = position, .arena = arena};
+    struct copy_search search = {.view = view, .m = m, .position = position, .arena = arena};
     struct span owner, other;
     int rc = copy_find_owner(view, position, m, arena, &owner, &other);
 

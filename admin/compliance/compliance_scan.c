@@ -10,6 +10,7 @@
 #include "base/util/err.h"
 #include "proto/auth/address.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_expiry.h"
 #include "replication/read/read_history.h"
 #include "replication/replica.h"
 #include "replication/state/keyspace.h"
@@ -42,6 +43,13 @@ static int source_next(struct scan_source *s)
     }
     s->position = UINT64_MAX;
     return statedb_scan_close(STEAL(s->scan));
+}
+
+/* Advances those of two sources that are at the position. */
+static int source_pass(struct scan_source *one, struct scan_source *other, uint64_t position)
+{
+    const int rc = one->position == position ? source_next(one) : 0;
+    return rc >= 0 && other->position == position ? source_next(other) : rc;
 }
 
 static int source_open(struct scan_source *s, const struct statedb_view *view,
@@ -265,7 +273,10 @@ int compliance_scan_run(struct compliance_scan *scan, const struct compliance_qu
     scan->is_begun = true;
     if (rc < 0 || scan->next >= scan->end)
         return rc;
-    rc = source_open(&record, query->view, KEYSPACE_COMPLIANCE, scan->next, scan->end);
+    struct read_expiry_horizon hidden;
+    rc = read_expiry_horizon(query->view, READ_EXPIRY_RECORD, &hidden);
+    if (rc == 0)
+        rc = source_open(&record, query->view, KEYSPACE_COMPLIANCE, scan->next, scan->end);
     if (rc == 0)
         rc = source_open(&messages, query->view, KEYSPACE_MESSAGES, scan->next, scan->end);
     for (unsigned n = 1; rc >= 0; n++) {
@@ -277,14 +288,19 @@ int compliance_scan_run(struct compliance_scan *scan, const struct compliance_qu
             return 0;
         arena_reset(&arena);
         rc = scan_envelope(at == &record, at->position, at->value, &arena, &c);
+        if (rc == 0 && c.record)
+            rc = read_compliance_is_expired(query->view, c.record, at->position,
+                                            hidden.before_us);
+        if (rc == 1) { /* an archive may still have the message */
+            rc = source_next(&record);
+            continue;
+        }
         if (rc == 0)
             rc = scan_select_once(query, &c, &arena);
         if (rc == 1 && !each(&c.m, arg))
             return 1;
-        if (rc >= 0 && record.position == scan->next)
-            rc = source_next(&record);
-        if (rc >= 0 && messages.position == scan->next)
-            rc = source_next(&messages);
+        if (rc >= 0)
+            rc = source_pass(&record, &messages, scan->next);
     }
     return rc;
 }
@@ -304,12 +320,15 @@ int compliance_scan_read(const struct statedb_view *view, uint64_t position,
 
     keyspace_number(&key, KEYSPACE_GROUP, position);
     int rc = statedb_get(view, KEYSPACE_COMPLIANCE, strbuf_span(&key), &value);
-    const bool is_recorded = rc == 1;
-    if (rc == 0)
+    *ret_message = &c->m;
+    if (rc == 1 && (rc = scan_envelope(true, position, strbuf_span(&value), arena, c)) == 0 &&
+        (rc = read_compliance_is_hidden(view, c->record, position)) == 0)
+        return scan_select(view, NULL, c, arena);
+    strbuf_clear(&value);
+    if (rc >= 0)
         rc = statedb_get(view, KEYSPACE_MESSAGES, strbuf_span(&key), &value);
     if (rc != 1)
         return rc;
-    *ret_message = &c->m;
-    rc = scan_envelope(is_recorded, position, strbuf_span(&value), arena, c);
+    rc = scan_envelope(false, position, strbuf_span(&value), arena, c);
     return rc < 0 ? rc : scan_select(view, NULL, c, arena);
 }

@@ -113,7 +113,7 @@ void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
         report_trouble(report, "starting up", "wait a moment");
     else if (status.disk_free < status.free_space_min)
         report_trouble(report, "the disk is nearly full: messages are refused",
-                       "free up disk space for data_dir");
+                       "free up disk space for data_dir; see presencectl check disk");
     else
         report_checks(hooks, report);
 }

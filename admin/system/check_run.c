@@ -11,6 +11,7 @@
 #include <sys/statfs.h>
 #include <unistd.h>
 
+#include "admin/compliance/retention_size.h"
 #include "admin/core/admin_hooks.h"
 #include "admin/system/admin_health.h"
 #include "admin/system/admin_status.h"
@@ -185,6 +186,21 @@ static int64_t synced_write_ms(const char *directory)
     return result < 0 ? result : (int64_t)(monoclock_ms() - before_ms);
 }
 
+/* For a disk that is nearly full. */
+static void check_disk_waiting(struct check_report *c)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct retention_size_query query = {.view = replica_view(c->services->replica),
+                                               .data_dir = c->services->node->data_dir};
+    Admin__RetentionSize size;
+
+    if (retention_size_count(&query, &arena, &size) == 0 && size.summary[0])
+        check_report_add(
+            c, "disk.waiting", WARN,
+            "presencectl deleted erase --all frees the space, and cannot be undone",
+            "waiting for the end of the grace period: %s", size.summary);
+}
+
 static void check_disk(struct check_report *c)
 {
     const char *directory = c->services->node->data_dir;
@@ -200,6 +216,8 @@ static void check_disk(struct check_report *c)
                      "%llu MiB free, messages are refused below %llu MiB",
                      (unsigned long long)status.disk_free >> 20,
                      (unsigned long long)status.free_space_min >> 20);
+    if (is_near && status.health.reason != IMPAIRMENT_DISK_HUNG)
+        check_disk_waiting(c);
 
     if (status.health.reason == IMPAIRMENT_DISK_HUNG) { /* a write would hang this check too */
         check_report_add(c, "disk.write", FAIL, impairment_text(IMPAIRMENT_DISK_HUNG)->hint,

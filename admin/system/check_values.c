@@ -85,7 +85,8 @@ static void values_check_recommended(struct check_report *report)
         CLEANUP(strbuf_done) struct strbuf value = {0}, fix = {0};
         settings_get_text(settings_find(&cluster_settings_table, span_text(row->setting)),
                           &settings, &value);
-        if (span_is(strbuf_span(&value), row->value) || (row->is_for_im && !has_im))
+        if (setup_values_is_met(row, value.size ? value.data : "") ||
+            (row->is_for_im && !has_im))
             continue;
         strbuf_printf(&fix, "presencectl setting set %s %s; setting recommend applies all",
                       row->setting, row->value);

@@ -11,6 +11,7 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_account.h"
+#include "replication/read/read_grace.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
 
@@ -182,6 +183,7 @@ static void admin_archive_keep(struct rpc_call *call, const Admin__KeepArchiveRe
 struct archive_purge {
     const char *user;
     uint64_t before_us;
+    uint32_t grace_days; /* 0: the messages are erased now */
 };
 
 static void archive_purge_next(struct rpc_call *call);
@@ -201,6 +203,7 @@ static void archive_purged(struct rpc_call *call, const Store__Result *result)
         return;
     }
     Admin__PurgeArchiveResponse answer = ADMIN__PURGE_ARCHIVE_RESPONSE__INIT;
+    answer.grace_days = purge->grace_days;
     rpc_call_finish(call, &answer.base);
 }
 
@@ -226,8 +229,17 @@ static void admin_archive_purge(struct rpc_call *call,
     struct archive_purge *purge = arena_zeroed(&call->arena, sizeof(*purge));
     purge->user = user;
     purge->before_us = request->before_us ? request->before_us : monoclock_wall_us();
+    const uint64_t period_us = read_grace(services_context_view(call)).period_us;
+    purge->grace_days = request->erase ? 0 : (uint32_t)(period_us / READ_GRACE_DAY_US);
     call->user = purge;
-    archive_purge_next(call);
+    if (purge->grace_days == 0) {
+        archive_purge_next(call);
+        return;
+    }
+    Store__ArchivePurge body = STORE__ARCHIVE_PURGE__INIT;
+    body.owner = UNCONST(user);
+    body.before_us = purge->before_us;
+    services_propose(call, STORE_COMMAND(ARCHIVE_PURGE, archive_purge, &body), archive_purged);
 }
 
 /* ---- The module -------------------------------------------------------------------------- */

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/transfer/file_label.h"
 #include "cluster/transfer/file_mark.h"
@@ -47,7 +48,7 @@ static bool sweep_is_expired(int folder, const char *name,
         return false;
     if (read(fd, head, sizeof(head)) == sizeof(head))
         (void)file_label_read(span_of(head, sizeof(head)), &label);
-    return label.created_us < expiry->before_us &&
+    return label.created_us < expiry->before_us && label.created_us >= expiry->from_us &&
            (label.has_checksum || sweep_is_older(folder, name, expiry->before_us));
 }
 
@@ -87,4 +88,28 @@ uint64_t file_sweep_run(const char *data_dir, const struct file_sweep_expiry *ex
     if (file_mark_path(data_dir, FILE_MARK_DAMAGED, SPAN(""), path) == 0)
         count += sweep_folder(data_dir, path, expiry);
     return count;
+}
+
+bool file_sweep_measure(const char *data_dir, const struct file_sweep_expiry *expiry,
+                        uint64_t until_ms, uint64_t *count, uint64_t *size)
+{
+    char path[FILE_STORE_PATH_SIZE];
+    unsigned i = 0;
+    for (; i < FILE_STORE_FOLDERS && monoclock_ms() < until_ms; i++) {
+        (void)snprintf(path, sizeof(path), "%s/uploads/%02x", data_dir, i);
+        DIR *folder = opendir(path);
+        if (!folder)
+            continue;
+        for (const struct dirent *entry = readdir(folder); entry; entry = readdir(folder)) {
+            struct stat stat;
+            if (!file_store_is_id(span_text(entry->d_name)) ||
+                !sweep_is_expired(dirfd(folder), entry->d_name, expiry) ||
+                fstatat(dirfd(folder), entry->d_name, &stat, AT_SYMLINK_NOFOLLOW) < 0)
+                continue;
+            ++*count;
+            *size += (uint64_t)stat.st_size;
+        }
+        (void)closedir(folder);
+    }
+    return i == FILE_STORE_FOLDERS;
 }

@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <string.h>
 
 #include "base/util/macros.h"
 
@@ -18,7 +19,7 @@ struct setup_value {
     const char *setting, *value;
     const char *check; /* the ID of the finding */
     const char *risk;  /* of a weaker or different value */
-    bool is_limit;     /* only 0, which is no limit, is weaker */
+    bool is_limit;     /* only 0, which turns it off, is weaker */
     bool is_for_im;    /* a telephony cluster gets no note */
 };
 
@@ -127,4 +128,10 @@ static inline const struct setup_value *setup_values_recommended(size_t n)
          .is_limit = true},
     };
     return n < COUNT_OF(all) ? &all[n] : NULL;
+}
+
+/* Whether a setting's value is as good as the recommended one. */
+static inline bool setup_values_is_met(const struct setup_value *row, const char *value)
+{
+    return row->is_limit ? strcmp(value, "0") != 0 : strcmp(value, row->value) == 0;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/apply_grace.h"
 
+#include <stdlib.h>
+
 #include "base/util/cleanup.h"
 #include "replication/apply/apply_time.h"
 #include "replication/read/read_account.h"
@@ -304,8 +306,9 @@ void apply_grace_setting_changed(struct apply *a, const char *name, struct read_
     grace_advance(a, row);
 }
 
-bool apply_grace_keeps_audit(struct apply *a, Store__ObjectRow *row, uint64_t time_us)
+bool apply_grace_keeps_audit(struct apply *a, Store__ObjectRow *row)
 {
+    const uint64_t time_us = UINT64_MAX - strtoull(row->name, NULL, 16);
     const struct read_grace grace = apply_grace(a);
     const Store__GraceRow *state = grace_row_for(a, grace.period_us);
     const uint64_t now_us = apply_time_earliest_us(a);
@@ -319,7 +322,7 @@ bool apply_grace_keeps_audit(struct apply *a, Store__ObjectRow *row, uint64_t ti
     }
     row->hidden_us = row->hidden_us ? row->hidden_us : grace.now_us;
     const uint64_t left_us = read_grace_left_us(grace, row->hidden_us);
-    /* A daily look notices a retention that was corrected and then lowered again. */
-    row->expires_us = now_us + MIN(left_us, READ_GRACE_DAY_US);
+    /* A look halfway notices a retention that was corrected and then lowered again. */
+    row->expires_us = now_us + MIN(left_us, grace.period_us / 2);
     return left_us > 0;
 }

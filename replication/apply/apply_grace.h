@@ -37,6 +37,6 @@ void apply_grace_forget(struct apply *a, struct span owner);
 /* Call when an archive has no message left that is older than before_us. */
 void apply_grace_trimmed(struct apply *a, struct span owner, uint64_t before_us);
 
-/* For the row of an audit record of that time, whose expires_us has passed. Returns false if
+/* For the row of an audit record whose expires_us has passed. Returns false if
  * the record is to be erased. Otherwise sets the row's expires_us and hidden_us. */
-bool apply_grace_keeps_audit(struct apply *a, Store__ObjectRow *row, uint64_t time_us);
+bool apply_grace_keeps_audit(struct apply *a, Store__ObjectRow *row);

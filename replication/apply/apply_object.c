@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_grace.h"
 #include "replication/apply/apply_time.h"
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_outbox.h"
@@ -315,9 +316,12 @@ static void object_purge(struct apply *a, size_t max)
     for (size_t i = 0; i < due.count; i++) {
         uint32_t kind = 0;
         const struct span key = object_key_tail(due.rows[i].key, upper.size, &kind);
-        const Store__ObjectRow *row = object_row_get(a, kind, key);
-        if (row)
-            object_link(a, kind, key, row, false);
+        Store__ObjectRow *row = object_row_get(a, kind, key);
+        if (!row)
+            continue;
+        object_link(a, kind, key, row, false);
+        if (kind == READ_OBJECT_AUDIT && apply_grace_keeps_audit(a, row))
+            object_link(a, kind, key, row, true);
     }
 }
 

@@ -3,250 +3,18 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "base/util/mem.h"
+#include "replication/read/archive_scan.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
+#include "replication/read/read_expiry.h"
 #include "replication/read/read_history.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_spool.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
-#include "replication/state/statedb_scan.h"
-
-enum { ARCHIVE_SKIM_ROWS = 128 };
-
-/* The rows of a query that are stored under one address, or one pair of addresses. */
-struct archive_part {
-    struct span user, with;
-    uint64_t low, high;
-};
-
-/* The end of a row's key. */
-struct archive_at {
-    uint64_t us;    /* 0: a live row */
-    uint64_t index; /* 0: no row */
-};
-
-/* The rows of a query: a whole archive, or one conversation in it. In all families the key ends
- * with the log index. */
-struct archive_range {
-    const struct statedb_view *view;
-    const struct read_archive_query *query;
-    struct span user, with;       /* with: bare, or SPAN_NONE */
-    uint64_t low, high;           /* live rows: low <= index <= high */
-    struct archive_at first, end; /* placed rows: first <= row < end */
-    struct archive_part *parts;   /* several if the user or the contact was renamed */
-    size_t part_count;
-    bool has_spooled; /* the live rows include some that are outside the times of the query */
-};
-
-/* ---- Scanning live or placed rows ----------------------------------------------------------
- */
-
-struct archive_source {
-    struct statedb_scan *scan; /* NULL: no rows */
-    struct span value;         /* of the current row */
-    const struct archive_part *part;
-    struct archive_at at;
-};
-
-struct archive_scan {
-    struct archive_source *sources;
-    size_t count;
-    struct archive_at shown; /* the row that was returned last */
-    bool is_placed, is_backwards;
-};
-
-static bool archive_is_before(struct archive_at a, struct archive_at b)
-{
-    return a.us != b.us ? a.us < b.us : a.index < b.index;
-}
-
-static void archive_key(const struct archive_part *r, enum keyspace_cf cf, struct archive_at at,
-                        struct strbuf *ret_key)
-{
-    if (cf == KEYSPACE_ARCHIVE)
-        keyspace_user_number(ret_key, KEYSPACE_GROUP, r->user, at.index);
-    else if (cf == KEYSPACE_ARCHIVE_BOTH)
-        keyspace_archive_both(ret_key, KEYSPACE_GROUP, r->user, r->with, at.index);
-    else
-        keyspace_archive_with(ret_key, KEYSPACE_GROUP, r->user, r->with, at.index);
-    read_history_place(ret_key, at.us);
-}
-
-/* Placed rows of the address's other periods are mixed in. */
-static void archive_source_next(struct archive_source *s)
-{
-    struct span key;
-
-    while (s->scan && statedb_scan_next(s->scan, &key, &s->value)) {
-        s->at = (struct archive_at){read_history_key_us(key),
-                                    keyspace_tail_u64(key, sizeof(uint64_t))};
-        if (s->at.index >= s->part->low && s->at.index <= s->part->high)
-            return;
-    }
-    s->at = (struct archive_at){0};
-}
-
-/* Adds a source for the rows of a part that are in the range. */
-static int archive_source_open(const struct archive_range *r, const struct archive_part *part,
-                               enum keyspace_cf cf, struct archive_scan *scan)
-{
-    CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
-    const struct archive_at low = {0, MAX(part->low, r->low)};
-    const struct archive_at end = {0, MIN(part->high, r->high) + 1};
-
-    if (scan->is_placed ? !archive_is_before(r->first, r->end) : low.index >= end.index)
-        return 0;
-    struct archive_source *source = &scan->sources[scan->count++];
-    source->part = part;
-    archive_key(part, cf, scan->is_placed ? r->first : low, &lower);
-    archive_key(part, cf, scan->is_placed ? r->end : end, &upper);
-    const int rc = statedb_scan_open(r->view, cf, strbuf_span(&lower), strbuf_span(&upper),
-                                     scan->is_backwards, &source->scan);
-    if (rc == 0)
-        archive_source_next(source);
-    return rc;
-}
-
-/* Returns rc, or the error that ended the scan. */
-static int archive_scan_close(struct archive_scan *scan, int rc)
-{
-    for (size_t i = 0; i < scan->count; i++) {
-        const int closed = statedb_scan_close(scan->sources[i].scan);
-        if (rc >= 0 && closed < 0)
-            rc = closed;
-    }
-    free(scan->sources);
-    return rc;
-}
-
-/* A conversation is stored in two families: messages that both sides archive, and those that
- * only the user does. */
-static int archive_scan_open(const struct archive_range *r, bool is_placed, bool is_backwards,
-                             struct archive_scan *ret_scan)
-{
-    const bool is_whole = span_is_none(r->with);
-    int rc = 0;
-
-    *ret_scan = (struct archive_scan){
-        .sources = mem_zeroed(2 * r->part_count + 1, sizeof(*ret_scan->sources)),
-        .is_placed = is_placed,
-        .is_backwards = is_backwards};
-    for (size_t i = 0; rc == 0 && i < r->part_count; i++) {
-        rc = archive_source_open(r, &r->parts[i],
-                                 is_whole ? KEYSPACE_ARCHIVE : KEYSPACE_ARCHIVE_BOTH, ret_scan);
-        if (rc == 0 && !is_whole)
-            rc = archive_source_open(r, &r->parts[i], KEYSPACE_ARCHIVE_WITH, ret_scan);
-    }
-    return rc < 0 ? archive_scan_close(ret_scan, rc) : 0;
-}
-
-/* The next row's index, 0 at the end; its value is borrowed until the next call. A row that a
- * concurrent trim moves may appear in two sources. */
-static uint64_t archive_scan_next(struct archive_scan *scan, struct span *ret_value)
-{
-    const struct archive_source *next = &scan->sources[0];
-
-    for (size_t i = 0; i < scan->count; i++) {
-        struct archive_source *source = &scan->sources[i];
-        if (scan->shown.index != 0 && source->at.index == scan->shown.index)
-            archive_source_next(source);
-        if (next->at.index == 0 ||
-            (source->at.index != 0 &&
-             archive_is_before(source->at, next->at) != scan->is_backwards))
-            next = source;
-    }
-    *ret_value = next->value;
-    scan->shown = next->at;
-    return scan->shown.index;
-}
-
-/* Extracts the timestamp from a row's value. */
-static int archive_stamp(const struct archive_range *r, struct span value, uint64_t *ret_us)
-{
-    if (!span_is_none(r->with)) {
-        *ret_us = keyspace_tail_u64(value, sizeof(uint64_t));
-        return 0;
-    }
-    READ_OWNED Store__ArchiveRow *row =
-        store__archive_row__unpack(NULL, value.size, (const uint8_t *)value.ptr);
-    if (!row)
-        return ERR_CORRUPT;
-    *ret_us = row->stamp_us;
-    return 0;
-}
 
 /* ---- Bounds -------------------------------------------------------------------------------
  */
-
-/* Finds the first (or last) live row of a range. Returns 1 with its index and timestamp, or 0
- * if the range is empty. */
-static int archive_edge(const struct archive_range *r, bool is_last, uint64_t *ret_index,
-                        uint64_t *ret_us)
-{
-    struct archive_scan scan;
-    struct span value;
-
-    if (r->low > r->high)
-        return 0;
-    int rc = archive_scan_open(r, false, is_last, &scan);
-    if (rc < 0)
-        return rc;
-    const uint64_t index = archive_scan_next(&scan, &value);
-    if (index != 0) {
-        *ret_index = index;
-        rc = archive_stamp(r, value, ret_us);
-    }
-    rc = archive_scan_close(&scan, rc);
-    return rc < 0 ? rc : index != 0;
-}
-
-/* Narrows the bounds of a binary search in a conversation by reading its first rows. Most
- * conversations are short, and a probe costs as much as all of these rows. */
-static int archive_skim(const struct archive_range *r, uint64_t us, uint64_t *from,
-                        uint64_t *to)
-{
-    struct archive_scan scan;
-    struct span value;
-
-    const int rc = archive_scan_open(r, false, false, &scan);
-    if (rc < 0)
-        return rc;
-    for (unsigned i = 0; i < ARCHIVE_SKIM_ROWS && *from < *to; i++) {
-        const uint64_t index = archive_scan_next(&scan, &value);
-        if (index == 0 || keyspace_tail_u64(value, sizeof(uint64_t)) >= us)
-            *to = *from;
-        else
-            *from = index + 1;
-    }
-    return archive_scan_close(&scan, 0);
-}
-
-/* Binary search for the lowest index from which on no row is older than `us`. Timestamps grow
- * with the index. */
-static int archive_bisect(const struct archive_range *r, uint64_t us, uint64_t *ret_index)
-{
-    struct archive_range part = *r;
-    uint64_t from = r->low, to = r->high + 1;
-
-    const int skimmed = span_is_none(r->with) ? 0 : archive_skim(r, us, &from, &to);
-    if (skimmed < 0)
-        return skimmed;
-    while (from < to) {
-        uint64_t index = 0, stamp_us = 0;
-        part.low = from + (to - from) / 2;
-        const int rc = archive_edge(&part, false, &index, &stamp_us);
-        if (rc < 0)
-            return rc;
-        if (rc == 0 || stamp_us >= us)
-            to = part.low;
-        else
-            from = index + 1;
-    }
-    *ret_index = from;
-    return 0;
-}
 
 /* The periods of a user's or a room's archive. They leave out the rows of a removed one of that
  * name, which are still being erased. */
@@ -314,7 +82,7 @@ static int archive_bound_by_live(struct archive_range *r, uint64_t index, bool i
     side.high = is_after ? index : UINT64_MAX - 1;
     int rc = read_archive_find(r->view, r->user, index, &at);
     if (rc == 0)
-        rc = archive_edge(&side, is_after, &at.index, &at.stamp_us);
+        rc = archive_scan_edge(&side, is_after, &at.index, &at.stamp_us);
     if (rc == 1 && is_after && at.stamp_us >= r->first.us)
         r->first = (struct archive_at){at.stamp_us + 1, 0};
     if (rc == 1 && !is_after && at.stamp_us < r->end.us)
@@ -358,12 +126,12 @@ static int archive_bound_times(struct archive_range *r, uint64_t start_us, uint6
     last_us = q->before_us ? MIN(last_us, q->before_us) : last_us;
     /* Starting from the last existing row shortens the binary search. */
     if (rc == 0)
-        rc = archive_edge(r, true, &index, &stamp_us);
+        rc = archive_scan_edge(r, true, &index, &stamp_us);
     r->high = index;
     if (rc == 1 && start_us > 0)
-        rc = archive_bisect(r, start_us, &r->low);
+        rc = archive_scan_bisect(r, start_us, &r->low);
     if (rc >= 0 && r->high > 0 && last_us <= stamp_us) {
-        rc = archive_bisect(r, last_us, &index);
+        rc = archive_scan_bisect(r, last_us, &index);
         r->high = index - 1; /* index >= low >= 1 */
     }
     return MIN(rc, 0);
@@ -377,17 +145,24 @@ static int archive_bound(struct archive_range *r, struct arena *arena)
     const uint64_t end_us =
         MIN(q->end_us && q->end_us < UINT64_MAX ? q->end_us + 1 : UINT64_MAX,
             q->before_us ? q->before_us : UINT64_MAX);
+    struct read_expiry_horizon hidden = {0};
 
     if (q->after == UINT64_MAX)
         return 0;
     int rc = archive_find_parts(r, arena);
+    if (rc == 0 && !q->shows_hidden)
+        rc = read_expiry_horizon(r->view, r->user, &hidden);
     if (rc == 0 && !q->is_live_only)
-        rc = archive_bound_placed(r, start_us, end_us);
+        rc = archive_bound_placed(r, MAX(start_us, hidden.before_us), end_us);
     if (rc < 0 || q->is_placed_only)
         return rc;
     r->low = q->after_us ? 1 : q->after + 1;
     r->high = q->before && !q->before_us ? q->before - 1 : UINT64_MAX - 1;
-    return start_us == 0 && end_us == UINT64_MAX ? 0 : archive_bound_times(r, start_us, end_us);
+    if (hidden.before_us > start_us)
+        rc = archive_scan_skip_older(r, hidden.before_us, hidden.hint);
+    return rc < 0 || (start_us == 0 && end_us == UINT64_MAX)
+               ? rc
+               : archive_bound_times(r, start_us, end_us);
 }
 
 static struct archive_range archive_range_of(const struct statedb_view *view, struct span user,
@@ -467,7 +242,7 @@ static int archive_walk(const struct archive_range *r, bool is_backwards, archiv
     (void)archive_scan_next(&placed, &unused);
     for (rc = 1; rc == 1 && (live.shown.index || placed.shown.index);) {
         const bool has_both = live.shown.index && placed.shown.index;
-        if (has_both && live_us == 0 && archive_stamp(r, value, &live_us) < 0) {
+        if (has_both && live_us == 0 && archive_scan_stamp(r, value, &live_us) < 0) {
             rc = ERR_CORRUPT;
         } else if (has_both ? (placed.shown.us <= live_us) != is_backwards
                             : !live.shown.index) {
@@ -528,7 +303,7 @@ int read_archive_end(const struct statedb_view *view, struct span user, uint64_t
     uint64_t index = 0;
 
     const int rc = archive_find_parts(&r, &arena);
-    return rc < 0 ? rc : archive_edge(&r, true, &index, ret_us);
+    return rc < 0 ? rc : archive_scan_edge(&r, true, &index, ret_us);
 }
 
 static int archive_find_at(const struct statedb_view *view, struct span address,
@@ -536,13 +311,13 @@ static int archive_find_at(const struct statedb_view *view, struct span address,
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
 
-    archive_key(&(struct archive_part){.user = address}, KEYSPACE_ARCHIVE, at, &key);
+    archive_scan_key(&(struct archive_part){.user = address}, KEYSPACE_ARCHIVE, at, &key);
     const int rc = statedb_get(view, KEYSPACE_ARCHIVE, strbuf_span(&key), &value);
     if (rc != 1)
         return rc;
     *ret_position = (struct read_archive_position){.index = at.index, .placed_us = at.us};
-    return archive_stamp(&(struct archive_range){.with = SPAN_NONE}, strbuf_span(&value),
-                         &ret_position->stamp_us) < 0
+    return archive_scan_stamp(&(struct archive_range){.with = SPAN_NONE}, strbuf_span(&value),
+                              &ret_position->stamp_us) < 0
                ? ERR_CORRUPT
                : 1;
 }
@@ -567,6 +342,18 @@ int read_archive_find(const struct statedb_view *view, struct span user, uint64_
         return at.us ? archive_find_at(view, own.list[i].address, at, ret_position) : 0;
     }
     return rc;
+}
+
+int read_archive_find_shown(const struct statedb_view *view, struct span user, uint64_t index,
+                            struct read_archive_position *ret_position)
+{
+    struct read_expiry_horizon hidden;
+
+    int rc = read_archive_find(view, user, index, ret_position);
+    if (rc != 1)
+        return rc;
+    rc = read_expiry_horizon(view, user, &hidden);
+    return rc < 0 ? rc : ret_position->stamp_us >= hidden.before_us;
 }
 
 static int archive_count_found(const struct read_archive_row *row, void *arg)

@@ -71,6 +71,9 @@ struct read_archive_position {
 /* Whether the archive of a user holds a row of this index: 1 with its position, or 0. */
 int read_archive_find(const struct statedb_view *view, struct span user, uint64_t index,
                       struct read_archive_position *ret_position);
+/* The same, but 0 for a row that has expired. */
+int read_archive_find_shown(const struct statedb_view *view, struct span user, uint64_t index,
+                            struct read_archive_position *ret_position);
 
 static inline int read_archive_has(const struct statedb_view *view, struct span user,
                                    uint64_t index)

@@ -6,9 +6,14 @@
 #include "base/util/cleanup.h"
 #include "proto/auth/upload_slot.h"
 #include "replication/raft/level.h"
+#include "replication/read/read.h"
 #include "replication/read/read_account.h"
+#include "replication/read/read_address.h"
 #include "replication/read/read_core.h"
+#include "replication/read/read_expiry.h"
+#include "replication/read/read_history.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_room.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 
@@ -176,6 +181,60 @@ int read_compliance_find(const struct statedb_view *view, uint64_t since_us,
     }
     *ret_after = after;
     return rc;
+}
+
+/* ---- Expiry ----------------------------------------------------------------------------- */
+
+int read_compliance_is_kept(const struct statedb_view *view,
+                            const Store__ComplianceState *state,
+                            const Store__ComplianceRow *row, uint64_t position)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    READ_OWNED Store__ClusterRow *cluster = NULL;
+    READ_OWNED Store__RoomRow *room = NULL;
+    int rc = 0;
+
+    if (row->kind == STORE__COMPLIANCE_ROW__KIND__DOWNLOAD && row->n_files > 0)
+        return read_compliance_file(view, span_text(row->files[0]->id), NULL);
+    for (size_t i = 0; state->hold_count > 0 && i < row->n_users; i++) {
+        Store__ArchivePolicy policy;
+        struct span user = span_text(row->users[i]);
+        if ((rc = read_address_now(view, position, &arena, &user)) < 0 ||
+            (rc = read_account_policy(view, user, &policy)) < 0)
+            return rc;
+        if (policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD)
+            return 1;
+    }
+    if (!row->room[0] || state->room_hold_count == 0)
+        return 0;
+    struct span name = span_text(row->room);
+    if (row->is_imported && (rc = read_cluster(view, &cluster)) == 1)
+        name = read_history_room_now(view, name, span_text(cluster->domain), &arena);
+    if (rc >= 0)
+        rc = read_room(view, name, &room);
+    return rc == 1 ? read_room_is_held(room) : rc;
+}
+
+int read_compliance_is_expired(const struct statedb_view *view, const Store__ComplianceRow *row,
+                               uint64_t position, uint64_t before_us)
+{
+    Store__ComplianceState state;
+
+    if (read_compliance_date_us(row) >= before_us)
+        return 0;
+    int rc = read_compliance_state(view, &state);
+    if (rc >= 0)
+        rc = read_compliance_is_kept(view, &state, row, position);
+    return rc < 0 ? rc : !rc;
+}
+
+int read_compliance_is_hidden(const struct statedb_view *view, const Store__ComplianceRow *row,
+                              uint64_t position)
+{
+    struct read_expiry_horizon hidden;
+
+    const int rc = read_expiry_horizon(view, READ_EXPIRY_RECORD, &hidden);
+    return rc < 0 ? rc : read_compliance_is_expired(view, row, position, hidden.before_us);
 }
 
 /* ---- Files ------------------------------------------------------------------------------ */

@@ -71,6 +71,23 @@ int read_compliance_last(const struct statedb_view *view, uint64_t *ret_position
 int read_compliance_find(const struct statedb_view *view, uint64_t since_us,
                          uint64_t *ret_after);
 
+/* The time from which a row's age is counted. */
+static inline uint64_t read_compliance_date_us(const Store__ComplianceRow *row)
+{
+    return row->is_imported && row->sent_us ? row->sent_us : row->stamp_us;
+}
+
+/* Returns 1 if a hold keeps the row, or if it is a download of a file that is kept; or 0. */
+int read_compliance_is_kept(const struct statedb_view *view,
+                            const Store__ComplianceState *state,
+                            const Store__ComplianceRow *row, uint64_t position);
+/* Returns 1 if the row is older than before_us and not kept, or 0. */
+int read_compliance_is_expired(const struct statedb_view *view, const Store__ComplianceRow *row,
+                               uint64_t position, uint64_t before_us);
+/* The same for the record's horizon (read_expiry.h). */
+int read_compliance_is_hidden(const struct statedb_view *view, const Store__ComplianceRow *row,
+                              uint64_t position);
+
 bool read_compliance_is_file_id(struct span id);
 /* Returns the ID of the next upload whose URL is in the text, and advances the text; SPAN_NONE
  * at its end. The scheme and the host are ignored, because a cluster has many names. */

@@ -11,6 +11,7 @@
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_core.h"
+#include "replication/read/read_expiry.h"
 #include "replication/read/read_item.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
@@ -78,6 +79,7 @@ struct chats_search {
     bool is_renamed; /* or the address had another holder */
     read_conversation_fn each;
     void *arg;
+    uint64_t hidden_us; /* older messages have expired */
 };
 
 static int chats_open(const struct statedb_view *view, enum keyspace_cf cf,
@@ -122,7 +124,10 @@ static int chats_report(const struct chats_search *s, struct span with,
     if (hint.last <= s->own.after)
         return 0;
     const int rc = read_address(s->view, with, &arena, &row);
-    s->each(with, row->n_renamed || hint.last > s->own.until ? unknown : hint, s->arg);
+    s->each(with,
+            row->n_renamed || hint.last > s->own.until || hint.stamp_us < s->hidden_us ? unknown
+                                                                                       : hint,
+            s->arg);
     for (size_t i = 0; i < row->n_renamed; i++)
         s->each(span_text(row->renamed[i]->address), unknown, s->arg);
     return MIN(rc, 0);
@@ -203,11 +208,15 @@ int read_conversation_chats(const struct statedb_view *view, struct span user,
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct read_address_periods own;
+    struct read_expiry_horizon hidden = {0};
 
     int rc = read_address_own(view, user, &arena, &own);
+    if (rc >= 0)
+        rc = read_expiry_horizon(view, user, &hidden);
     for (size_t i = 0; rc >= 0 && i < own.count; i++) {
         const struct chats_search s = {
-            view, user, own.list[i], own.count > 1 || own.list[i].after > 0, each, arg};
+            view, user, own.list[i],     own.count > 1 || own.list[i].after > 0,
+            each, arg,  hidden.before_us};
         rc = chats_shared(&s);
         if (rc == 0)
             rc = chats_unshared(&s);

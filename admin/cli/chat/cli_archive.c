@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "admin/cli/core/cli_retention.h"
 #include "admin/cli/users/cli_xep0227.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -27,7 +28,11 @@ static int cli_archive_keep(struct cli_command *command)
         else
             users[request.n_users++] = whose;
     }
-    int exit_code = CLI_EXIT_OK;
+    CLEANUP(strbuf_done) struct strbuf loss = {0};
+    cli_retention_policy_size(command, &request, &loss);
+    int exit_code = loss.size ? cli_command_ask(command, loss.data) : CLI_EXIT_OK;
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
     CLEANUP(cli_command_release)
     Admin__KeepArchiveResponse *answer =
         CLI_CALL(command, ArchiveService_Keep, &request, &exit_code);
@@ -43,6 +48,7 @@ static int cli_archive_purge(struct cli_command *command)
 {
     Admin__PurgeArchiveRequest request = ADMIN__PURGE_ARCHIVE_REQUEST__INIT;
     request.user = UNCONST(command->args[0]);
+    request.erase = cli_command_flag(command, "erase") != NULL;
     if (command->before) {
         char *end = NULL;
         const unsigned long days = strtoul(command->before, &end, 10);
@@ -59,20 +65,31 @@ static int cli_archive_purge(struct cli_command *command)
     CLEANUP(cli_command_release)
     Admin__PurgeArchiveResponse *answer =
         CLI_CALL(command, ArchiveService_Purge, &request, &exit_code);
-    if (answer && !cli_command_print(command, answer))
-        (void)printf("archive of %s purged\n", command->args[0]);
+    if (!answer || cli_command_print(command, answer))
+        return exit_code;
+    (void)printf("archive of %s purged\n", request.user);
+    if (answer->grace_days)
+        (void)printf("to undo this within %u day%s: presencectl deleted restore archive %s\n",
+                     answer->grace_days, answer->grace_days == 1 ? "" : "s", request.user);
+    else
+        (void)printf("the deletion is final\n");
     return exit_code;
 }
 
+static const struct cli_flag archive_purge_flags[] = {
+    {"erase", .help = "Erase the messages now, without the grace period."},
+    {0},
+};
+
 static const struct cli_verb archive_verbs[] = {
     {"archive", "keep", "standard|off|DAYS|forever|hold USER|@TEAM|ROOM-ADDRESS...",
-     "Set the archive retention of users, teams and rooms.", 0, 2, CLI_ARGS_MAX,
+     "Set the archive retention of users, teams and rooms.", CLI_OPTION_YES, 2, CLI_ARGS_MAX,
      .run = cli_archive_keep},
     {"archive", "export", "FILE USER|ROOM-ADDRESS...", "Export archives (XEP-0227).", 0, 2,
      CLI_ARGS_MAX, .run = cli_xep0227_archive},
-    {"archive", "purge", "USER|ROOM-ADDRESS [--before DAYS] [--yes]",
+    {"archive", "purge", "USER|ROOM-ADDRESS [--before DAYS] [--erase] [--yes]",
      "Remove messages from an archive.", CLI_OPTION_BEFORE | CLI_OPTION_YES, 1, 1,
-     .run = cli_archive_purge},
+     .run = cli_archive_purge, .flags = archive_purge_flags},
 };
 
 const struct cli_verb_table cli_archive_verbs = CLI_VERBS(archive_verbs);

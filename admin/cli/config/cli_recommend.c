@@ -37,7 +37,7 @@ static int recommend_apply(struct cli_command *command, const struct setup_value
     request.name = UNCONST(row->setting);
     CLEANUP(cli_command_release)
     Admin__Setting *former = CLI_CALL(command, SettingService_Get, &request, &exit_code);
-    if (!former || strcmp(former->value, row->value) == 0)
+    if (!former || setup_values_is_met(row, former->value))
         return exit_code;
     if (!is_dry_run)
         exit_code = recommend_set(command, row);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "admin/cli/config/cli_config.h"
+#include "admin/cli/core/cli_retention.h"
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 
@@ -91,7 +92,11 @@ static int cli_setting_set(struct cli_command *command)
     request.name = UNCONST(command->args[0]);
     if (command->arg_count == 2)
         request.value = UNCONST(command->args[1]);
-    return setting_show(command, CLI_REQUEST(SettingService_Set, &request), true);
+    CLEANUP(strbuf_done) struct strbuf loss = {0};
+    cli_retention_size(command, request.name, request.value, &loss);
+    const int refused = loss.size ? cli_command_ask(command, loss.data) : 0;
+    return refused ? refused
+                   : setting_show(command, CLI_REQUEST(SettingService_Set, &request), true);
 }
 
 static int cli_setting_log(struct cli_command *command)
@@ -126,7 +131,8 @@ static const struct cli_verb setting_verbs[] = {
     {"setting", "get", "NAME", "Show a setting.", 0, 1, 1, .run = cli_setting_get},
     {"setting", "set", "NAME VALUE | NAME --default | component.DOMAIN",
      "Change a setting at run time. Give secrets by --password-stdin.",
-     CLI_OPTION_STANDARD | CLI_OPTION_PASSWORD_STDIN, 1, 2, .run = cli_setting_set},
+     CLI_OPTION_STANDARD | CLI_OPTION_PASSWORD_STDIN | CLI_OPTION_YES, 1, 2,
+     .run = cli_setting_set},
     {"log", "set", "LEVEL | MODULE=LEVEL", "Set this node's log level until it restarts.", 0, 1,
      1, .run = cli_setting_log},
 };

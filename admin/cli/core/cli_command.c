@@ -435,6 +435,22 @@ static bool read_line(FILE *file, char *text, size_t size)
     return true;
 }
 
+int cli_command_ask(const struct cli_command *command, const char *warning)
+{
+    char typed[64] = "";
+
+    cli_output_error(NULL, "warning: %s", warning);
+    if (command->is_yes || !isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO) ||
+        !isatty(STDERR_FILENO))
+        return 0;
+    (void)fputs("Continue? [y/N] ", stderr);
+    if (read_line(stdin, typed, sizeof(typed)) &&
+        (strcasecmp(typed, "y") == 0 || strcasecmp(typed, "yes") == 0))
+        return 0;
+    cli_output_error(NULL, "not confirmed, nothing was done");
+    return CLI_EXIT_REFUSED;
+}
+
 int cli_command_confirm(const struct cli_command *command, const char *what, const char *name)
 {
     if (command->is_yes)

@@ -4,10 +4,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/rpc/object/kinds_access.h"
+#include "proto/rpc/rpc_status.h"
+#include "replication/commit_send.h"
+#include "replication/replica.h"
 
 const Admin__AuditSyslog *audit_row_syslog(const struct statedb_view *view, struct arena *arena)
 {
@@ -53,4 +57,23 @@ void audit_row_stage(struct object_batch *batch, const Admin__AuditRecord *recor
     copy.name = name.data;
     object_batch_put(batch, &kinds_access_unsent, &copy, OBJECT_BATCH_PUT)->row->expires_us =
         record->time_us + (uint64_t)AUDIT_ROW_COPY_DAYS * 86400 * 1000000;
+}
+
+void audit_row_send(struct replica *replica, struct loop *loop, const char *node,
+                    const char *operation, const char *request)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    CLEANUP(strbuf_done) struct strbuf origin = {0};
+    Admin__AuditRecord record = ADMIN__AUDIT_RECORD__INIT;
+
+    strbuf_printf(&origin, "job-%s", node);
+    record.time_us = wallclock_us();
+    record.name = audit_row_name(record.time_us, origin.data, &batch.arena);
+    record.caller = UNCONST("system");
+    record.node = UNCONST(node);
+    record.method = UNCONST(operation);
+    record.request = UNCONST(request);
+    record.code = UNCONST(rpc_status_name(RPC_STATUS_OK));
+    audit_row_stage(&batch, &record, audit_row_options(replica_view(replica)));
+    commit_send(replica, loop, object_batch_command(&batch), NULL, NULL);
 }

@@ -7,6 +7,8 @@
 #include "cluster/services/object/object_batch.h"
 #include "presenced/admin/v1/access.pb-c.h"
 
+struct loop;
+struct replica;
 struct statedb_view;
 
 enum {
@@ -31,3 +33,7 @@ char *audit_row_name(uint64_t time_us, const char *origin, struct arena *arena);
 
 void audit_row_stage(struct object_batch *batch, const Admin__AuditRecord *record,
                      struct audit_row_options options);
+
+/* Proposes the record of something that a node has done by itself. request is JSON. */
+void audit_row_send(struct replica *replica, struct loop *loop, const char *node,
+                    const char *operation, const char *request);

@@ -69,7 +69,7 @@ static int archive_position_of(struct archive_request *r, struct span id,
     if (index > replica_applied(im_replica(im_worker_im(r->iq->worker))))
         return archive_refuse(r, STANZA_ERROR_RESOURCE_CONSTRAINT);
     const int rc =
-        read_archive_find(xmpp_iq_view(r->iq), archive_owner(r), index, ret_position);
+        read_archive_find_shown(xmpp_iq_view(r->iq), archive_owner(r), index, ret_position);
     if (rc < 0)
         return archive_refuse(r, STANZA_ERROR_INTERNAL_SERVER_ERROR);
     if (rc == 0)

@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_grace.h"
 #include "replication/apply/chat/apply_conversation.h"
 #include "replication/apply/chat/apply_dedupe.h"
 #include "replication/apply/chat/apply_groupchat.h"
@@ -10,6 +11,7 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
+#include "replication/raft/level.h"
 
 enum {
     ARCHIVE_STEP_MAX = 10000, /* rows per trim step, which delays all later entries */
@@ -219,15 +221,18 @@ void apply_archive_sweep_user(struct apply *a, struct span user)
 
 /* ---- Retention -------------------------------------------------------------------------- */
 
-/* The user's archive row if the user has the standard retention policy, or NULL. */
+/* The user's archive row if the general trim applies to that archive, or NULL. */
 static Store__ArchiveRow *archive_row(struct apply *a, struct span user,
                                       const Store__MessageRow *m, uint64_t index)
 {
     keyspace_user_number(&a->key, a->group, user, index);
     read_history_place(&a->key, read_history_placed_us(m));
     Store__ArchiveRow *row = APPLY_GET(a, KEYSPACE_ARCHIVE, store__archive_row);
-    return row && apply_policy_of(a, apply_address_now(a, user, index)) ==
-                       STORE__ARCHIVE_POLICY__KIND__STANDARD
+    if (!row)
+        return NULL;
+    user = apply_address_now(a, user, index);
+    return apply_policy_of(a, user) == STORE__ARCHIVE_POLICY__KIND__STANDARD &&
+                   !apply_counters(a, user)->has_own_expiry
                ? row
                : NULL;
 }
@@ -244,11 +249,14 @@ static void archive_left(struct apply *a, struct span user, uint64_t index, bool
         apply_feed_of(a, user, index, is_sent);
 }
 
-static Store__ArchivePolicy__Kind archive_room_policy(struct apply *a, struct span name)
+static struct read_expiry_rule archive_room_rule(struct apply *a, struct span name)
 {
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM, name);
     const Store__RoomRow *row = APPLY_GET(a, KEYSPACE_ROOMS, store__room_row);
-    return row && row->archive ? row->archive->kind : STORE__ARCHIVE_POLICY__KIND__STANDARD;
+    if (!row || !row->archive)
+        return (struct read_expiry_rule){0};
+    return (struct read_expiry_rule){.kind = row->archive->kind,
+                                     .has_own_expiry = row->has_own_expiry};
 }
 
 /* The times of the live messages that a step has deleted. */
@@ -300,7 +308,7 @@ static void archive_trim_user(struct apply *a, const Store__ArchiveTrim *c, size
     const struct span user = span_text(c->user);
 
     if (apply_policy_holds(a, user) ||
-        archive_room_policy(a, user) == STORE__ARCHIVE_POLICY__KIND__HOLD) {
+        archive_room_rule(a, user).kind == STORE__ARCHIVE_POLICY__KIND__HOLD) {
         apply_refuse(a, REFUSAL_HELD);
         return;
     }
@@ -310,6 +318,9 @@ static void archive_trim_user(struct apply *a, const Store__ArchiveTrim *c, size
         archive_trim_rows(a, apply_address_archive(a, user, max - count), c->before_us, &times);
     apply_history_deleted(a, KEYSPACE_DELETION_TRIMMED, user, times.first_us, times.last_us);
     a->result->has_more = count == max;
+    a->result->count = (uint32_t)count;
+    if (count < max)
+        apply_grace_trimmed(a, user, c->before_us);
 }
 
 /* Trims one message from the archives of both sides. */
@@ -318,8 +329,11 @@ static void archive_trim_message(struct apply *a, const Store__MessageRow *m, ui
     struct span sides[2] = {apply_bare(span_text(m->from)), apply_bare(span_text(m->to))};
 
     if (m->room && !apply_groupchat_private_users(a, m, sides)) {
-        if (archive_room_policy(a, sides[1]) == STORE__ARCHIVE_POLICY__KIND__STANDARD)
+        const struct read_expiry_rule rule = archive_room_rule(a, sides[1]);
+        if (rule.kind == STORE__ARCHIVE_POLICY__KIND__STANDARD && !rule.has_own_expiry) {
             apply_message_erase(a, index);
+            a->result->count++;
+        }
         return;
     }
     const Store__ArchiveRow *rows[2] = {archive_row(a, sides[0], m, index),
@@ -334,6 +348,8 @@ static void archive_trim_message(struct apply *a, const Store__MessageRow *m, ui
     for (int i = 0; i < 2; i++)
         if (rows[i])
             archive_left(a, sides[i], index, rows[i]->is_sent);
+    a->result->count += rows[0] != NULL;
+    a->result->count += rows[1] && !span_equal(sides[0], sides[1]);
     if (!rows[0] && !rows[1])
         (void)apply_message_release(a, index);
 }
@@ -403,4 +419,6 @@ void apply_archive_trim(struct apply *a, const Store__ArchiveTrim *c)
         archive_trim_all(a, c, max);
     else
         archive_trim_user(a, c, max);
+    if (!apply_has_level(a, LEVEL_GRACE))
+        a->result->count = 0; /* results are part of the state */
 }

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_archive.h"
+#include "replication/read/read_expiry.h"
 #include "replication/state/statedb_scan.h"
 
 /* ---- Finding rows ----------------------------------------------------------------------- */
@@ -115,10 +116,13 @@ struct apply_list apply_history_latest(struct apply *a, struct span room, uint64
     const struct read_archive_query query = {
         .with = SPAN_NONE, .before = end, .max = (uint32_t)max, .is_backwards = true};
     struct placed_listing l = {.a = a};
+    struct read_expiry_horizon hidden;
     bool is_complete = false;
 
+    (void)apply_checked(a, read_expiry_horizon(a->view, room, &hidden));
     keyspace_text(&a->key, a->group, room);
-    if (!apply_history_has(a, KEYSPACE_ARCHIVE, (struct read_address_period){room, first, end},
+    if (hidden.before_us == 0 &&
+        !apply_history_has(a, KEYSPACE_ARCHIVE, (struct read_address_period){room, first, end},
                            true)) {
         keyspace_user_number(&upper, a->group, room, end);
         keyspace_user_number(&a->key, a->group, room, MAX(first, 1));

@@ -5,11 +5,9 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/compliance/apply_kept_file.h"
-#include "replication/apply/user/apply_address.h"
-#include "replication/apply/user/apply_policy.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_history.h"
-#include "replication/read/read_room.h"
 
 /* The limits of one step, which delays all later entries. */
 enum { EXPIRY_ROWS_MAX = 64, EXPIRY_LOOKUPS_MAX = 256 };
@@ -17,21 +15,7 @@ enum { EXPIRY_ROWS_MAX = 64, EXPIRY_LOOKUPS_MAX = 256 };
 static bool expiry_is_kept(struct apply *a, const Store__ComplianceState *state,
                            const Store__ComplianceRow *row, uint64_t position)
 {
-    if (row->kind == STORE__COMPLIANCE_ROW__KIND__DOWNLOAD && row->n_files > 0) {
-        read_compliance_file_key(&a->key, a->group, span_text(row->files[0]->id));
-        return apply_has(a, KEYSPACE_MENTIONS);
-    }
-    for (size_t i = 0; state->hold_count > 0 && i < row->n_users; i++)
-        if (apply_policy_holds(a, apply_address_now(a, span_text(row->users[i]), position)))
-            return true;
-    if (!row->room[0] || state->room_hold_count == 0)
-        return false;
-    struct span name = span_text(row->room);
-    if (row->is_imported)
-        name = read_history_room_now(a->view, name, apply_default_domain(a), a->arena);
-    keyspace_room(&a->key, a->group, KEYSPACE_ROOM, name);
-    const Store__RoomRow *room = APPLY_GET(a, KEYSPACE_ROOMS, store__room_row);
-    return room && read_room_is_held(room);
+    return apply_checked(a, read_compliance_is_kept(a->view, state, row, position)) != 0;
 }
 
 /* The cursor stays before the last time while rows of that time may be left. */
@@ -57,6 +41,7 @@ static void expiry_trim_imported(struct apply *a, const Store__ComplianceTrim *c
             apply_delete(a, KEYSPACE_COMPLIANCE);
             apply_delete_key(a, KEYSPACE_ARCHIVE_WITH, rows.rows[i].key);
             has_deleted = true;
+            a->result->count += row != NULL;
         }
         a->result->number =
             keyspace_tail_u64(rows.rows[i].key, 2 * sizeof(uint64_t)) - has_deleted;
@@ -64,17 +49,14 @@ static void expiry_trim_imported(struct apply *a, const Store__ComplianceTrim *c
     a->result->has_more = rows.count == EXPIRY_ROWS_MAX;
 }
 
-void apply_expiry_trim(struct apply *a, const Store__ComplianceTrim *c)
+static void expiry_trim_live(struct apply *a, const Store__ComplianceTrim *c)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
     const uint64_t last = MIN(c->last, a->index);
     Store__ComplianceState state;
     size_t lookups = 0;
 
-    a->result->number = c->after;
-    if (c->is_imported)
-        expiry_trim_imported(a, c);
-    if (c->is_imported || c->after >= last)
+    if (c->after >= last)
         return;
     (void)apply_holds_state(a, &state);
     keyspace_number(&upper, a->group, last + 1);
@@ -92,9 +74,21 @@ void apply_expiry_trim(struct apply *a, const Store__ComplianceTrim *c)
         if (expiry_is_kept(a, &state, row, position))
             continue;
         apply_delete_key(a, KEYSPACE_COMPLIANCE, rows.rows[i].key);
+        a->result->count++;
         for (size_t k = 0;
              row->kind != STORE__COMPLIANCE_ROW__KIND__DOWNLOAD && k < row->n_files; k++)
             apply_kept_file_release(a, row->files[k]->id);
     }
     a->result->has_more = rows.count == EXPIRY_ROWS_MAX || lookups >= EXPIRY_LOOKUPS_MAX;
+}
+
+void apply_expiry_trim(struct apply *a, const Store__ComplianceTrim *c)
+{
+    a->result->number = c->after;
+    if (c->is_imported)
+        expiry_trim_imported(a, c);
+    else
+        expiry_trim_live(a, c);
+    if (!apply_has_level(a, LEVEL_GRACE))
+        a->result->count = 0; /* results are part of the state */
 }

@@ -110,6 +110,11 @@ static void sending_message(struct apply_move_send *m, uint64_t index, bool is_w
 
     if (!row || row->is_bounced || row->refusal[0])
         return;
+    if (row->stamp_us < apply_counters(a, span_text(m->user))->purged_us) {
+        is_archived = false; /* the peer would show it again */
+        if (!is_waiting)
+            return;
+    }
     if (read_room_is_private(row)) {
         const struct span from = apply_bare(span_text(row->from)), user = span_text(m->user);
         const bool is_sent = span_equal(apply_address_now(a, from, index), user);
@@ -170,8 +175,8 @@ static void sending_all_messages(struct apply_move_send *m)
     const struct span user = span_text(m->user);
     const uint64_t purged = apply_address_has_history(a, user) ? 0 : apply_purge_index(a, user);
 
-    (void)sending_archive(m,
-                          &(struct read_archive_query){.with = SPAN_NONE, .max = UINT32_MAX});
+    (void)sending_archive(m, &(struct read_archive_query){
+                                 .with = SPAN_NONE, .max = UINT32_MAX, .shows_hidden = true});
     const struct apply_list rows = sending_list(m, KEYSPACE_INBOX);
     for (size_t i = 0; i < rows.count; i++)
         if (sending_index_at(rows, i) > purged &&
@@ -203,7 +208,8 @@ bool apply_move_send_messages(struct apply_move_send *m)
                                                          .after = m->row->placed_index,
                                                          .after_us = m->row->placed_us,
                                                          .max = (uint32_t)max,
-                                                         .is_placed_only = true}))
+                                                         .is_placed_only = true,
+                                                         .shows_hidden = true}))
         return false;
     while (period + 1 < own.count && own.list[period].until <= m->row->index)
         period++;

@@ -7,6 +7,7 @@
 #include "replication/apply/apply_time.h"
 #include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/read/read_expiry.h"
 
 #define UPLOAD_DAY_US (UINT64_C(86400) * 1000000)
 
@@ -22,8 +23,9 @@ static void upload_row_key(struct apply *a, enum keyspace_mention what, const ch
 static void upload_trim_rows(struct apply *a, const Store__UploadGrant *c)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
-    const uint64_t keep_us = (c->keep_days + UINT64_C(1)) * UPLOAD_DAY_US;
-    const uint64_t now_us = apply_time_earliest_us(a);
+    const uint64_t before_us =
+        read_expiry_erasable_us(a->view, READ_EXPIRY_FILES,
+                                read_expiry_before_us(apply_time_earliest_us(a), c->keep_days));
 
     keyspace_mention(&upper, a->group, SPAN(""), KEYSPACE_MENTION_UPLOAD, SPAN("\xff"));
     upload_row_key(a, KEYSPACE_MENTION_UPLOAD, c->file->id);
@@ -31,7 +33,7 @@ static void upload_trim_rows(struct apply *a, const Store__UploadGrant *c)
         apply_list_range(a, KEYSPACE_MENTIONS, strbuf_span(&upper), UPLOAD_TRIM_ROWS);
     for (size_t i = 0; i < rows.count; i++) {
         const Store__UploadRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__upload_row);
-        if (row && row->stamp_us + keep_us < now_us)
+        if (row && row->stamp_us + UPLOAD_DAY_US < before_us)
             apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
     }
 }

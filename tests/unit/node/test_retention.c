@@ -72,7 +72,7 @@ static uint64_t archived_count(const char *user)
 static void run_a_round(uint64_t want_count, uint64_t want_of_bob)
 {
     const struct retention_config config = {
-        .loop = world.loops[0], .replica = world.replica, .now_us = count_turn};
+        .loop = world.loops[0], .replica = world.replica, .node = "n1", .now_us = count_turn};
     struct retention *retention = retention_open(&config);
     const uint64_t until_ms = monoclock_ms() + 300;
 
@@ -149,7 +149,7 @@ static void many_users_with_a_policy_take_several_batches(void **state)
     set.n_users = MANY;
     imworld_commit(&world, STORE_COMMAND(ARCHIVE_POLICY_SET, archive_policy_set, &set));
     const struct retention_config config = {
-        .loop = world.loops[0], .replica = world.replica, .now_us = count_turn};
+        .loop = world.loops[0], .replica = world.replica, .node = "n1", .now_us = count_turn};
     struct retention *retention = retention_open(&config);
     IMWORLD_UNTIL(&world, turn_count >= 3);
     is_closed = false;
@@ -225,8 +225,10 @@ static void imported_messages_expire_although_newer_ones_precede_them(void **sta
         import_old_message(i);
     set_days("365");
     imworld_set(&world, "compliance.days", "365");
-    const struct retention_config config = {
-        .loop = world.loops[0], .replica = world.replica, .now_us = in_a_hundred_days};
+    const struct retention_config config = {.loop = world.loops[0],
+                                            .replica = world.replica,
+                                            .node = "n1",
+                                            .now_us = in_a_hundred_days};
     struct retention *retention = retention_open(&config);
     IMWORLD_UNTIL(&world, recorded_count() == 1);
     is_closed = false;
@@ -252,8 +254,10 @@ static void rooms_and_compliance_records_have_their_own_retention(void **state)
     set_policy(STORE__ARCHIVE_POLICY__KIND__HOLD, 0);
     set_days("60");
     imworld_set(&world, "compliance.days", "99");
-    const struct retention_config config = {
-        .loop = world.loops[0], .replica = world.replica, .now_us = in_a_hundred_days};
+    const struct retention_config config = {.loop = world.loops[0],
+                                            .replica = world.replica,
+                                            .node = "n1",
+                                            .now_us = in_a_hundred_days};
     struct retention *retention = retention_open(&config);
     IMWORLD_UNTIL(&world, recorded_count() == MANY / 2);
     is_closed = false;
@@ -299,6 +303,7 @@ static void a_hold_and_compliance_records_keep_files(void **state)
     set_policy(STORE__ARCHIVE_POLICY__KIND__HOLD, 0);
     const struct upload_expiry_config config = {.loop = world.loops[0],
                                                 .replica = world.replica,
+                                                .node = "n1",
                                                 .data_dir = world.dir.path,
                                                 .now_us = in_a_hundred_days};
     struct upload_expiry *expiry = upload_expiry_open(&config);

@@ -8,6 +8,7 @@ import { formatAmount, parseAmount, unitFor, unitsOfRange } from "../core/units"
 import { Action } from "../ui/action";
 import { Table } from "../ui/table";
 import { Check, Loaded, Search, Section, Select } from "../ui/widgets";
+import { previewRetention } from "./archive";
 
 /** Each group has the settings whose names begin with these words. The last one has the rest. */
 function groups(): [title: string, prefixes: string][] {
@@ -15,7 +16,7 @@ function groups(): [title: string, prefixes: string][] {
     [t("Users and contacts"), "directory search roster block registration"],
     [t("Login and passwords"), "auth password oauth soap uds"],
     [t("Messages and files"), "messages inbox upload calls"],
-    [t("Archive and compliance"), "archive compliance"],
+    [t("Archive and compliance"), "archive compliance deletion"],
     [t("Rooms"), "rooms"],
     [t("Presence"), "presence pep pws"],
     [t("XMPP and web clients"), "xmpp component web webchat contact"],
@@ -38,6 +39,12 @@ function inWords(value: string, range: string): string {
   const units = unitsOfRange(range);
   const amount = units ? parseAmount(value, units) : NaN;
   return units && !Number.isNaN(amount) ? formatAmount(amount, units, language) : value;
+}
+
+async function previewSetting(setting: string, value: string): Promise<string> {
+  return ["archive.days", "compliance.days", "upload.keep_days"].includes(setting)
+    ? previewRetention({ setting, value })
+    : "";
 }
 
 export function EditSetting({
@@ -83,6 +90,7 @@ export function EditSetting({
     <Action
       {...common}
       values={{ name, value: isSecret ? undefined : value }}
+      preview={(edited) => previewSetting(name, edited.value ?? value)}
       ask={{ value: { description: range, ...field } }}
     />
   );
@@ -98,6 +106,7 @@ function settingActions(setting: Setting) {
         subject={currentName}
         isHidden={!isSet}
         values={{ name, value: "" }}
+        preview={() => previewSetting(name, "")}
         text={
           standard
             ? t("The value becomes {0} on all nodes at once.", inWords(standard, range))

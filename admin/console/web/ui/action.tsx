@@ -43,6 +43,8 @@ interface ActionProps<Id extends OperationId, Form, Result> {
   initial?: Values;
   /** A warning about the values in the form, if any. */
   warn?: (edited: NoInfer<Form>) => string | false;
+  /** Says what the form's values would remove. Unless that is empty, the user must confirm it. */
+  preview?: (edited: NoInfer<Form>) => Promise<string>;
   /** Replaces the call. It gets only the fields that the user has edited. */
   submit?: (edited: Form, progress: Progress) => Promise<Result>;
   /** Adds a button that tries the form's values without saving them. */
@@ -81,6 +83,7 @@ function ActionForm({
     ask = [],
     initial = {},
     warn,
+    preview,
     submit,
     test,
     result,
@@ -88,6 +91,8 @@ function ActionForm({
   const [edited, setEdited] = useState<Values>({});
   const [typed, setTyped] = useState("");
   const [state, setState] = useState<FormState>({});
+  const [loss, setLoss] = useState({ edited, text: "" });
+  const shownLoss = loss.edited === edited ? loss.text : "";
   const known: Ask<Values> = requestFields(id);
   const fields = Array.isArray(ask)
     ? Object.fromEntries(ask.map((key) => [key, known[key] ?? {}]))
@@ -103,6 +108,12 @@ function ActionForm({
     const progress: Progress = (done, total) =>
       setState({ isBusy: true, progress: [done, total] });
     const resolved = await withAddresses(fields, request);
+    const found = shownLoss ? "" : await preview?.(resolved);
+    if (found) {
+      setLoss({ edited, text: found });
+      setState({});
+      return;
+    }
     const response: Values = await (submit
       ? submit(resolved, progress)
       : call(id, { ...values, ...resolved }));
@@ -140,6 +151,11 @@ function ActionForm({
       )}
       <footer>
         {warning && <p class="notice warn">{warning}</p>}
+        {shownLoss && (
+          <p role="alert" class="notice warn">
+            {shownLoss}
+          </p>
+        )}
         {state.tested}
         <ProblemNotice problem={state.problem} />
         <div class="tools">
@@ -168,10 +184,10 @@ function ActionForm({
           </button>
           <button
             type="submit"
-            class={look ?? "primary"}
+            class={shownLoss ? "danger" : (look ?? "primary")}
             disabled={state.isBusy === true || typed !== (confirm ?? "")}
           >
-            {verb ?? (look === "danger" ? name : standardVerb)}
+            {shownLoss ? t("Continue anyway") : (verb ?? (look === "danger" ? name : standardVerb))}
           </button>
         </div>
       </footer>

@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/compliance/retention_size.h"
+
+#include <inttypes.h>
+
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/transfer/file_sweep.h"
+#include "replication/read/policy_precedence.h"
+#include "replication/read/read.h"
+#include "replication/read/read_account.h"
+#include "replication/read/read_archive.h"
+#include "replication/read/read_compliance.h"
+#include "replication/read/read_expiry.h"
+#include "replication/read/read_history.h"
+#include "replication/read/read_room.h"
+#include "replication/read/read_team.h"
+
+enum { SIZE_ARCHIVE_ROWS_MAX = 1000000 };
+
+struct size_count {
+    const struct retention_size_query *query;
+    const struct statedb_view *view;
+    struct cluster_settings present;
+    struct arena *arena;
+    Admin__RetentionSize *size;
+    uint64_t now_us, until_ms;
+    uint64_t from_us, before_us; /* the dates that count in the current scope */
+    int rc;
+};
+
+static bool size_goes_on(struct size_count *c, int rc)
+{
+    const bool is_late = monoclock_ms() >= c->until_ms;
+
+    c->rc = c->rc < 0 ? c->rc : MIN(rc, 0);
+    c->size->is_lower_bound |= is_late;
+    return c->rc == 0 && !is_late;
+}
+
+/* Sets the dates of a scope that keeps data for `days`, and for new_days after the change.
+ * Returns whether any date counts. */
+static bool size_select(struct size_count *c, struct span scope, uint32_t days,
+                        uint32_t new_days)
+{
+    struct read_expiry_horizon hidden = {0};
+
+    if (c->query->settings) {
+        c->from_us = read_expiry_before_us(c->now_us, days);
+        c->before_us = read_expiry_before_us(c->now_us, new_days);
+    } else {
+        (void)size_goes_on(c, read_expiry_horizon(c->view, scope, &hidden));
+        c->before_us = hidden.before_us;
+    }
+    return c->from_us + 1 < c->before_us;
+}
+
+/* ---- Archives --------------------------------------------------------------------------- */
+
+static bool size_is_listed(struct span name, char *const *names, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (span_is(name, names[i]))
+            return true;
+    return false;
+}
+
+/* The rule of an archive after the change of policy. */
+static struct read_expiry_rule size_new_rule(struct size_count *c, struct span owner)
+{
+    const Store__ArchivePolicySet *set = c->query->policy;
+    Store__ArchivePolicy own = *set->policy;
+
+    if (!size_is_listed(owner, set->users, set->n_users))
+        (void)size_goes_on(c, read_account_own_policy(c->view, owner, &own));
+    struct read_expiry_rule rule = {.kind = own.kind, .days = own.days};
+    uint64_t weight = policy_precedence_weight(&own, true);
+    READ_EACH (read_team_of, it, c->view, owner, NULL) {
+        READ_OWNED Store__TeamRow *team = NULL;
+        if (read_team(c->view, it.team.ptr, &team) != 1)
+            continue;
+        const Store__ArchivePolicy *policy =
+            size_is_listed(it.team, set->teams, set->n_teams) ? set->policy : team->archive;
+        if (!policy || policy_precedence_weight(policy, false) <= weight)
+            continue;
+        weight = policy_precedence_weight(policy, false);
+        rule = (struct read_expiry_rule){.kind = policy->kind, .days = policy->days};
+    }
+    return rule;
+}
+
+static bool size_add_archive(struct size_count *c, struct span owner)
+{
+    const struct cluster_settings *next = c->query->settings;
+    struct read_expiry_rule rule;
+    uint64_t count = 0;
+
+    int rc = read_expiry_rule(c->view, owner, &rule);
+    const struct read_expiry_rule new_rule = c->query->policy ? size_new_rule(c, owner) : rule;
+    if (rc == 0 && size_select(c, owner, read_expiry_days(&rule, c->present.archive_days),
+                               next ? read_expiry_days(&new_rule, next->archive_days) : 0)) {
+        const struct read_archive_query query = {
+            .start_us = c->from_us, .end_us = c->before_us - 1, .shows_hidden = !next};
+        rc = read_archive_count(c->view, owner, &query, SIZE_ARCHIVE_ROWS_MAX, &count);
+    }
+    c->size->messages += count;
+    c->size->archives += count > 0;
+    c->size->is_lower_bound |= count == SIZE_ARCHIVE_ROWS_MAX;
+    return size_goes_on(c, rc);
+}
+
+static void size_add_all_archives(struct size_count *c)
+{
+    int rc = 0;
+
+    READ_EACH (read_room_page, it, c->view, SPAN_NONE, SIZE_MAX, &rc)
+        if (!size_add_archive(c, it.room))
+            return;
+    READ_EACH (read_users, it, c->view, SPAN_NONE, SIZE_MAX, &rc)
+        if (!size_add_archive(c, it.user))
+            return;
+    (void)size_goes_on(c, rc);
+}
+
+/* Whether the change names the user, or one of the user's teams before its nth team. */
+static bool size_is_counted(const struct size_count *c, struct span user, size_t n)
+{
+    const Store__ArchivePolicySet *set = c->query->policy;
+
+    READ_EACH (read_team_of, it, c->view, user, NULL)
+        if (size_is_listed(it.team, set->teams, n))
+            return true;
+    return size_is_listed(user, set->users, set->n_users);
+}
+
+static void size_add_named_archives(struct size_count *c)
+{
+    const Store__ArchivePolicySet *set = c->query->policy;
+    int rc = 0;
+
+    for (size_t i = 0; i < set->n_users; i++)
+        if (!size_is_listed(span_text(set->users[i]), set->users, i) &&
+            !size_add_archive(c, span_text(set->users[i])))
+            return;
+    for (size_t i = 0; i < set->n_teams; i++)
+        READ_EACH (read_team_users, it, c->view, set->teams[i], SPAN_NONE, &rc)
+            if (!size_is_counted(c, it.user, i) && !size_add_archive(c, it.user))
+                return;
+    (void)size_goes_on(c, rc);
+}
+
+static void size_list_purged(struct size_count *c)
+{
+    c->size->purged = arena_zeroed(c->arena, RETENTION_SIZE_PURGED_MAX * sizeof(char *));
+    READ_EACH (read_account_policies, it, c->view, SPAN_NONE, &c->rc) {
+        struct read_expiry_rule rule;
+        if (c->size->n_purged < RETENTION_SIZE_PURGED_MAX &&
+            read_expiry_rule(c->view, it.address, &rule) == 0 && rule.purged_us)
+            c->size->purged[c->size->n_purged++] = arena_text(c->arena, it.address);
+    }
+}
+
+/* ---- The record and the files ------------------------------------------------------------ */
+
+static bool size_add_row(uint64_t position, const Store__ComplianceRow *row, void *arg)
+{
+    struct size_count *c = arg;
+    const int rc = read_compliance_is_expired(c->view, row, position, c->before_us);
+
+    c->size->records += rc == 1 && read_compliance_date_us(row) >= c->from_us;
+    return size_goes_on(c, rc);
+}
+
+static void size_add_record(struct size_count *c)
+{
+    struct read_compliance_range range = {.last = UINT64_MAX, .max = SIZE_MAX};
+
+    int rc = read_compliance_find(c->view, c->from_us, &range.after);
+    if (rc == 0) /* an imported row is older than its position */
+        rc = read_history_has_recorded(c->view, c->before_us);
+    if (rc == 0)
+        rc = read_compliance_find(c->view, c->before_us, &range.last);
+    (void)size_goes_on(c, rc < 0 ? rc : read_compliance_rows(c->view, range, size_add_row, c));
+}
+
+static bool size_is_recorded_file(struct span id, void *arg)
+{
+    return read_compliance_file(((const struct size_count *)arg)->view, id, NULL) != 0;
+}
+
+/* Users lose a file that the record keeps, but it does not wait to be erased. */
+static void size_add_files(struct size_count *c)
+{
+    const struct file_sweep_expiry expiry = {
+        .from_us = c->from_us,
+        .before_us = c->before_us,
+        .is_kept = c->query->settings ? NULL : size_is_recorded_file,
+        .arg = c};
+
+    c->size->is_lower_bound |= !file_sweep_measure(c->query->data_dir, &expiry, c->until_ms,
+                                                   &c->size->files, &c->size->file_bytes);
+}
+
+static char *size_summary(const Admin__RetentionSize *s, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const char *least = s->is_lower_bound ? "at least " : "";
+
+    if (s->messages)
+        strbuf_printf(&text, "%s%" PRIu64 " message%s in %" PRIu64 " archive%s", least,
+                      s->messages, s->messages == 1 ? "" : "s", s->archives,
+                      s->archives == 1 ? "" : "s");
+    if (s->records)
+        strbuf_printf(&text, "%s%" PRIu64 " %s of the compliance record",
+                      text.size ? ", " : least, s->records,
+                      s->records == 1 ? "entry" : "entries");
+    if (s->files)
+        strbuf_printf(&text, "%s%" PRIu64 " file%s (%.1f MiB on this node)",
+                      text.size ? ", " : least, s->files, s->files == 1 ? "" : "s",
+                      (double)s->file_bytes / (1 << 20));
+    if (text.size == 0 && s->is_lower_bound)
+        strbuf_add_text(&text, "an unknown amount (the count ran out of time)");
+    return arena_text(arena, strbuf_span(&text));
+}
+
+int retention_size_count(const struct retention_size_query *query, struct arena *arena,
+                         Admin__RetentionSize *ret_size)
+{
+    struct size_count c = {.query = query,
+                           .view = query->view,
+                           .arena = arena,
+                           .size = ret_size,
+                           .now_us = monoclock_wall_us()};
+    const struct cluster_settings *next = query->settings ? query->settings : &c.present;
+    READ_OWNED Store__GraceRow *row = NULL;
+
+    admin__retention_size__init(ret_size);
+    ret_size->grace_days = (uint32_t)(read_grace(c.view).period_us / READ_GRACE_DAY_US);
+    int rc = cluster_settings_load(&c.present, c.view);
+    if (rc < 0 || (!query->settings && (rc = read_grace_row(c.view, &row)) != 1))
+        return rc;
+    if (!query->settings)
+        size_list_purged(&c);
+    c.until_ms = monoclock_ms() + RETENTION_SIZE_PART_MS;
+    if (query->policy)
+        size_add_named_archives(&c);
+    else if (!query->settings ||
+             size_select(&c, READ_EXPIRY_ARCHIVES, c.present.archive_days, next->archive_days))
+        size_add_all_archives(&c);
+    c.until_ms = monoclock_ms() + RETENTION_SIZE_PART_MS;
+    if (size_select(&c, READ_EXPIRY_RECORD, c.present.compliance_days, next->compliance_days))
+        size_add_record(&c);
+    c.until_ms = monoclock_ms() + RETENTION_SIZE_PART_MS;
+    if (size_select(&c, READ_EXPIRY_FILES, c.present.upload_keep_days, next->upload_keep_days))
+        size_add_files(&c);
+    ret_size->summary = size_summary(ret_size, arena);
+    return c.rc;
+}
