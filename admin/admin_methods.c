@@ -51,6 +51,7 @@
 #include "admin/users/admin_trace.h"
 #include "admin/users/admin_user_count.h"
 #include "admin/users/admin_xep0227.h"
+#include "admin/users/retraction_steps.h"
 #include "cluster/services/backup/backup_module.h"
 #include "cluster/services/backup/upload_repair.h"
 #include "cluster/services/backup/upload_restore.h"
@@ -130,6 +131,7 @@ static const struct services_module *const modules[] = {
     &calendar_admin_module,
     &user_purge_module,
     &capacity_alarm_module,
+    &retraction_steps_module,
     &restore_module,
     &time_module,
     &authority_module,

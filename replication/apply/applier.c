@@ -15,12 +15,14 @@
 #include "replication/apply/apply_time.h"
 #include "replication/apply/apply_trim.h"
 #include "replication/apply/chat/apply_archive.h"
+#include "replication/apply/chat/apply_backup.h"
 #include "replication/apply/chat/apply_conversation.h"
 #include "replication/apply/chat/apply_groupchat.h"
 #include "replication/apply/chat/apply_import.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_prefs.h"
+#include "replication/apply/chat/apply_retraction.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/chat/apply_room_team.h"
 #include "replication/apply/chat/apply_server_message.h"
@@ -251,6 +253,8 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     case STORE__COMMAND__BODY_ROSTER_PUT:
     case STORE__COMMAND__BODY_TEAM_CHANGE:
     case STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE:
+    case STORE__COMMAND__BODY_HISTORY_RESTORE:
+    case STORE__COMMAND__BODY_RETRACTION_STEP:
     case STORE__COMMAND__BODY_PROBE_CHANGE:
     case STORE__COMMAND__BODY_OBJECT_CHANGE:
     case STORE__COMMAND__BODY_PEER_CHANGE:
@@ -394,6 +398,12 @@ static void applier_dispatch_cluster(struct apply *a, const Store__Command *c)
         return;
     case STORE__COMMAND__BODY_AUTHORITY_PUT:
         apply_authority_put(a, c->authority_put);
+        return;
+    case STORE__COMMAND__BODY_HISTORY_RESTORE:
+        apply_backup_restore(a, c->history_restore);
+        return;
+    case STORE__COMMAND__BODY_RETRACTION_STEP:
+        apply_retraction_step(a, c->retraction_step);
         return;
     case STORE__COMMAND__BODY_TICKET_KEY_PUT:
         apply_ticket_put(a, c->ticket_key_put);

@@ -101,6 +101,8 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_COMPLIANCE_TRIM, &store__compliance_trim__descriptor, "is_imported",
      3},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "is_placed", 3},
+    {STORE__COMMAND__BODY_HISTORY_RESTORE, &store__command__descriptor, "history_restore", 4},
+    {STORE__COMMAND__BODY_RETRACTION_STEP, &store__command__descriptor, "retraction_step", 4},
     {STORE__COMMAND__BODY_TIME_SET, &store__command__descriptor, "time_set", 3},
     {STORE__COMMAND__BODY_TIME_REPAIR, &store__command__descriptor, "time_repair", 3},
     {STORE__COMMAND__BODY_GRACE_MARK, &store__command__descriptor, "grace_mark", 4},

@@ -27,6 +27,7 @@
     X(KEYSPACE_CLUSTER_TEAM, 'p')                                                              \
     X(KEYSPACE_CLUSTER_ROOM_COUNT, 'r')                                                        \
     X(KEYSPACE_CLUSTER_ROOM_GONE, 'd')                                                         \
+    X(KEYSPACE_CLUSTER_RETRACTION, 'q')                                                        \
     X(KEYSPACE_CLUSTER_PURGE, 'u')                                                             \
     X(KEYSPACE_CLUSTER_ADDRESS, 'h')                                                           \
     X(KEYSPACE_CLUSTER_LAST_RENAME, 'w')                                                       \
@@ -117,6 +118,7 @@ enum keyspace_removal { KEYSPACE_REMOVAL_TAGS(KEYSPACE_TAG_CONSTANT) };
     X(KEYSPACE_SOURCE_MEMBERS, 'l')  /* room: the date of its affiliations */                  \
     X(KEYSPACE_SOURCE_MEMBER, 'm')   /* room, address */                                       \
     X(KEYSPACE_SOURCE_BOOKMARK, 'b') /* room, user */                                          \
+    X(KEYSPACE_SOURCE_IMPORTED, 'i') /* account, item: `user import` has met it */             \
     X(KEYSPACE_SOURCE_USER, 'u')     /* the user's UUID */                                     \
     X(KEYSPACE_SOURCE_CONTACTS, 'r') /* user: the date of the contact list, and its rows */    \
     X(KEYSPACE_SOURCE_CONTACT, 'c')  /* user, contact */
@@ -124,8 +126,9 @@ enum keyspace_source { KEYSPACE_SOURCE_TAGS(KEYSPACE_TAG_CONSTANT) };
 
 /* After KEYSPACE_MENTION_DELETED (read_history.h). */
 #define KEYSPACE_DELETION_TAGS(X)                                                              \
-    X(KEYSPACE_DELETION_TRIMMED, 't') /* live messages of an archive, or of all */             \
-    X(KEYSPACE_DELETION_ERASED, 'e')  /* a user, with the other side of each conversation */
+    X(KEYSPACE_DELETION_TRIMMED, 't')   /* live messages of an archive, or of all */           \
+    X(KEYSPACE_DELETION_RETRACTED, 'r') /* one message (read_retraction.h) */                  \
+    X(KEYSPACE_DELETION_ERASED, 'e')    /* a user, with the other side of each conversation */
 enum keyspace_deletion { KEYSPACE_DELETION_TAGS(KEYSPACE_TAG_CONSTANT) };
 
 /* The family `archive_with`: the byte after an empty user (read_history.h). */

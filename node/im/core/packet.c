@@ -166,10 +166,16 @@ void packet_borrow_row(const struct packet *p, struct packet_row *ret_row)
 
 const char *packet_reason(const char *word)
 {
-    static const char *const reasons[] = {
-        "resource-constraint", "remote-server-not-found", "remote-server-timeout",
-        "item-not-found",      "internal-server-error",   "blocked",
-        "forbidden",           "not-acceptable",          "not-moved"};
+    static const char *const reasons[] = {"resource-constraint",
+                                          "remote-server-not-found",
+                                          "remote-server-timeout",
+                                          "item-not-found",
+                                          "internal-server-error",
+                                          "blocked",
+                                          "forbidden",
+                                          "not-acceptable",
+                                          "not-moved",
+                                          "too-old"};
     for (size_t i = 0; i < COUNT_OF(reasons); i++)
         if (strcmp(word, reasons[i]) == 0)
             return reasons[i];
@@ -189,7 +195,7 @@ const char *packet_refusal(const char *reason)
         {REFUSAL_FORBIDDEN, "forbidden"},
         {REFUSAL_NOT_OCCUPANT, "not-acceptable"},
         {REFUSAL_NOT_MOVED, "not-moved"},
-        {REFUSAL_TOO_OLD, "not-acceptable"},
+        {REFUSAL_TOO_OLD, "too-old"},
         {REFUSAL_NO_SUCH_ROOM, "item-not-found"},
         {REFUSAL_NO_SUCH_OCCUPANT, "item-not-found"},
         {REFUSAL_NO_VOICE, "forbidden"},

@@ -232,6 +232,10 @@ static struct xml_node *render_error(struct arena *arena, const char *reason)
 {
     if (strcmp(reason, "blocked") == 0)
         return blocking_stanza_error(arena);
+    if (strcmp(reason, "too-old") == 0)
+        return stanza_error_node(
+            arena, STANZA_ERROR_NOT_ACCEPTABLE,
+            "A message this old cannot be retracted now. Try again later.");
     if (strcmp(reason, "not-moved") == 0)
         return stanza_error_node(arena, STANZA_ERROR_SERVICE_UNAVAILABLE,
                                  "The recipient has not moved to this system yet.");

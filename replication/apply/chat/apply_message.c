@@ -118,8 +118,7 @@ bool apply_message_release(struct apply *a, uint64_t index)
     if (message_is_referred(a, m, sides[1], index) ||
         message_is_referred(a, m, sides[0], index))
         return false;
-    keyspace_number(&a->key, a->group, index);
-    apply_delete(a, KEYSPACE_MESSAGES);
+    apply_retraction_delete(a, m, index);
     if (!m->is_bounced) {
         apply_feed_of_remove(a, message_sender(m), index, true);
         apply_feed_of_remove(a, message_recipient(m), index, false);
@@ -567,10 +566,8 @@ void apply_message_erase(struct apply *a, uint64_t index)
         else
             apply_archive_remove(a, sides[i], m->room ? to : sides[1 - i], index);
     }
-    if (is_held)
-        return;
-    keyspace_number(&a->key, a->group, index);
-    apply_delete(a, KEYSPACE_MESSAGES);
+    if (!is_held)
+        apply_retraction_delete(a, m, index);
 }
 
 void apply_message_forget_own(struct apply *a, struct span user)

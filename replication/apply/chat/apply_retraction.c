@@ -6,12 +6,14 @@
 #include "proto/archive/message_content.h"
 #include "proto/archive/stored_payload.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_history.h"
 #include "replication/apply/chat/apply_prefs.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_history.h"
+#include "replication/read/read_retraction.h"
 #include "replication/read/read_room.h"
 
 struct retraction {
@@ -23,7 +25,17 @@ struct retraction {
     struct span id;                  /* that is searched for */
     uint64_t found[APPLY_RETRACTION_LOOKS_MAX];
     size_t count, byte_count;
+    uint64_t index, stamp_us;          /* of the retraction */
+    struct read_archive_position last; /* that was read */
 };
+
+static struct read_archive_query retraction_query(struct span with)
+{
+    return (struct read_archive_query){.with = with,
+                                       .max = APPLY_RETRACTION_LOOKS_MAX,
+                                       .is_backwards = true,
+                                       .shows_hidden = true};
+}
 
 static struct span retraction_body(const Store__MessageRow *m)
 {
@@ -71,14 +83,11 @@ void apply_retraction_replace(struct apply *a, Store__MessageRow *m, uint64_t in
 }
 
 /* The occupants of another cluster's or server's room may share a bare JID. */
-static bool retraction_is_allowed(const struct retraction *r, const Store__MessageRow *m,
-                                  uint64_t index)
+static bool retraction_is_sender(const struct retraction *r, const Store__MessageRow *m,
+                                 uint64_t index)
 {
     const struct span from = span_text(m->from), sender = span_text(r->command->from);
 
-    if (m->is_retracted || (m->room && (m->room->is_retracted || m->room->is_subject)) ||
-        stored_payload_names_retraction(retraction_body(m)))
-        return false;
     if (m->room && span_equal(apply_bare(from), r->owner))
         return m->room->nick[0] && strcmp(m->room->nick, r->groupchat->nick) == 0;
     if (!m->room && stored_payload_names_muc_user(retraction_body(m)))
@@ -86,10 +95,19 @@ static bool retraction_is_allowed(const struct retraction *r, const Store__Messa
     return span_equal(apply_address_now(r->a, apply_bare(from), index), apply_bare(sender));
 }
 
-/* Counts a message that was read. Returns whether the search may go on. */
-static bool retraction_spend(struct retraction *r, const Store__MessageRow *m)
+static bool retraction_is_allowed(const struct retraction *r, const Store__MessageRow *m,
+                                  uint64_t index)
 {
-    r->byte_count += m->body.len + m->original.len;
+    return !m->is_retracted && !(m->room && (m->room->is_retracted || m->room->is_subject)) &&
+           !stored_payload_names_retraction(retraction_body(m)) &&
+           retraction_is_sender(r, m, index);
+}
+
+/* Counts a message that was read. Returns whether the search may go on. */
+static bool retraction_spend(struct retraction *r, const struct read_archive_row *row)
+{
+    r->last = (struct read_archive_position){.index = row->index, .placed_us = row->placed_us};
+    r->byte_count += row->message->body.len + row->message->original.len;
     return r->byte_count < APPLY_RETRACTION_BYTES_MAX;
 }
 
@@ -103,9 +121,9 @@ static bool retraction_find_original(const struct read_archive_row *row, void *a
 
     if ((m->room ? decimal_u64(r->id, &index) == 0 && index == m->room->host_index
                  : span_is(r->id, m->id) || span_is(r->id, m->origin_id)) &&
-        row->index < r->a->index)
+        row->index < r->index)
         r->found[r->count++] = row->index;
-    return retraction_spend(r, row->message);
+    return retraction_spend(r, row);
 }
 
 static bool retraction_find_correction(const struct read_archive_row *row, void *arg)
@@ -114,11 +132,11 @@ static bool retraction_find_correction(const struct read_archive_row *row, void 
     struct message_content content;
 
     if (!stored_payload_names_correction(retraction_body(row->message)))
-        return retraction_spend(r, row->message);
+        return retraction_spend(r, row);
     message_content_read(retraction_body(row->message), r->a->arena, &content);
-    if (span_equal(content.corrects, r->id) && row->index < r->a->index)
+    if (span_equal(content.corrects, r->id) && row->index < r->index)
         r->found[r->count++] = row->index;
-    return retraction_spend(r, row->message);
+    return retraction_spend(r, row);
 }
 
 /* Returns whether it has reached the end of the conversation. */
@@ -141,28 +159,105 @@ static const Store__MessageRow *retraction_bury(const struct retraction *r, uint
 
     if (!m || !retraction_is_allowed(r, m, index))
         return NULL;
-    message_content_tombstone(r->a->stamp_us, span_text(r->command->id), &tombstone);
+    message_content_tombstone(r->stamp_us, span_text(r->command->id), &tombstone);
     apply_retraction_replace(r->a, m, index, strbuf_span(&tombstone));
     return m;
 }
 
-/* Retracts the first of the found messages that is the sender's. Returns whether there is one.
- */
-static bool retraction_finish(struct retraction *r)
+/* Sets a->key to the prefix of the sender's unfinished searches. */
+static void retraction_sender_key(const struct retraction *r)
 {
-    const Store__MessageRow *m = NULL;
+    keyspace_cluster(&r->a->key, r->a->group, KEYSPACE_CLUSTER_RETRACTION);
+    strbuf_add(&r->a->key, apply_bare(span_text(r->command->from)));
+    strbuf_add_byte(&r->a->key, '\0');
+}
 
-    for (size_t i = 0; i < r->count && !m; i++)
-        m = retraction_bury(r, r->query.after = r->found[i]);
-    if (!m || !m->id[0])
-        return m != NULL;
-    r->id = span_text(m->id);
+static bool retraction_may_defer(const struct retraction *r, size_t pending_max)
+{
+    if (!apply_has_level(r->a, LEVEL_RETRACTION_STEPS))
+        return false;
+    retraction_sender_key(r);
+    return apply_list_prefix(r->a, KEYSPACE_CLUSTER, pending_max).count < pending_max;
+}
+
+/* Stores the search for a later step. The limit is for rooms, which refuse no retraction. */
+static void retraction_defer(const struct retraction *r)
+{
+    struct apply *a = r->a;
+    Store__RetractionRow row = STORE__RETRACTION_ROW__INIT;
+
+    if (r->index == a->index &&
+        !retraction_may_defer(r, (size_t)2 * APPLY_RETRACTION_PENDING_MAX))
+        return;
+    row.index = r->index;
+    row.stored_index = a->index;
+    row.stamp_us = r->stamp_us;
+    row.from = r->command->from;
+    row.to = r->command->to;
+    row.id = r->command->id;
+    row.room = UNCONST(r->groupchat);
+    row.owner = apply_text(a, r->owner);
+    row.with = apply_text(a, r->query.with.size ? r->query.with : SPAN(""));
+    row.target = apply_text(a, r->id);
+    row.cursor = r->last.index;
+    row.cursor_us = r->last.placed_us;
+    row.is_found = !r->query.is_backwards;
+    retraction_sender_key(r);
+    strbuf_add_u64be(&a->key, r->index);
+    strbuf_add(&a->key, r->owner);
+    apply_put(a, KEYSPACE_CLUSTER, &row.base);
+}
+
+static void retraction_bury_corrections(struct retraction *r, uint64_t after, uint64_t after_us)
+{
     r->query.is_backwards = false;
-    r->query.after_us = read_history_placed_us(m);
-    (void)retraction_search(r, retraction_find_correction);
+    r->query.before = r->query.before_us = 0;
+    r->query.after = after;
+    r->query.after_us = after_us;
+    const bool is_complete = retraction_search(r, retraction_find_correction);
     for (size_t i = 0; i < r->count; i++)
         (void)retraction_bury(r, r->found[i]);
-    return true;
+    if (!is_complete && (r->last.placed_us || r->last.index < r->index))
+        retraction_defer(r);
+}
+
+/* The message may be older, or only in a backup. */
+static void retraction_missed(const struct retraction *r, bool is_complete)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+
+    for (size_t i = 0; i < r->count; i++) {
+        const Store__MessageRow *m = retraction_row(r->a, r->found[i]);
+        if (m && m->is_retracted && retraction_is_sender(r, m, r->found[i]))
+            return;
+    }
+    read_retraction_missing_name(&name, span_text(r->command->from), span_text(r->command->to),
+                                 r->id);
+    if (!is_complete)
+        retraction_defer(r);
+    else if (apply_has_level(r->a, LEVEL_PARTIAL_RESTORE))
+        apply_history_deleted(r->a, KEYSPACE_DELETION_RETRACTED, strbuf_span(&name), 0,
+                              r->stamp_us);
+}
+
+/* Retracts the first of the found messages that is the sender's. Returns whether there is one.
+ * is_complete: the search has reached the start of the conversation. */
+static bool retraction_finish(struct retraction *r, bool is_complete)
+{
+    for (size_t i = 0; i < r->count; i++) {
+        const Store__MessageRow *m = retraction_row(r->a, r->found[i]);
+        /* The search in the other archive was first. An older message may have the same ID. */
+        const bool is_buried = r->index < r->a->index && m && m->is_retracted &&
+                               retraction_is_sender(r, m, r->found[i]);
+        if (!is_buried && !(m = retraction_bury(r, r->found[i])))
+            continue;
+        r->id = span_text(m->id);
+        if (m->id[0])
+            retraction_bury_corrections(r, r->found[i], read_history_placed_us(m));
+        return true;
+    }
+    retraction_missed(r, is_complete);
+    return false;
 }
 
 static bool retraction_try(struct retraction *r, struct span owner, struct span with)
@@ -170,16 +265,15 @@ static bool retraction_try(struct retraction *r, struct span owner, struct span 
     const Store__RoomRow *room = r->groupchat ? retraction_room(r->a, owner) : NULL;
 
     r->owner = owner;
-    r->query = (struct read_archive_query){
-        .with = with, .max = APPLY_RETRACTION_LOOKS_MAX, .is_backwards = true};
-    if (!room || room->host_peer) {
-        (void)retraction_search(r, retraction_find_original);
-    } else if (decimal_u64(r->id, &r->found[0]) == 0) {
+    r->query = retraction_query(with);
+    if (!room || room->host_peer)
+        return retraction_finish(r, retraction_search(r, retraction_find_original));
+    if (decimal_u64(r->id, &r->found[0]) == 0) {
         const int rc = read_archive_has(r->a->view, owner, r->found[0]);
         r->a->rc = rc < 0 ? rc : r->a->rc;
         r->count = rc == 1;
     }
-    return retraction_finish(r);
+    return retraction_finish(r, true);
 }
 
 /* The ID that a message retracts, or an empty one. What message_content.h reads and writes here
@@ -195,17 +289,28 @@ static struct span retraction_id(struct apply *a, const Store__MessagePut *c)
     return content.retracts;
 }
 
+static struct retraction retraction_of(struct apply *a, const Store__MessagePut *c,
+                                       const Store__RoomMessage *groupchat)
+{
+    return (struct retraction){.a = a,
+                               .command = c,
+                               .groupchat = groupchat,
+                               .id = retraction_id(a, c),
+                               .index = a->index,
+                               .stamp_us = a->stamp_us};
+}
+
 enum refusal apply_retraction_refusal(struct apply *a, const Store__MessagePut *c,
                                       const Store__RoomMessage *groupchat)
 {
-    struct retraction r = {
-        .a = a, .command = c, .groupchat = groupchat, .id = retraction_id(a, c)};
+    struct retraction r = retraction_of(a, c, groupchat);
     const struct span from = apply_bare(span_text(c->from)), to = apply_bare(span_text(c->to));
     const struct span owners[] = {groupchat ? span_text(groupchat->only_user) : from,
                                   groupchat ? from : to};
     bool is_complete = true;
 
-    if (r.id.size == 0 || c->original_us || !apply_has_level(a, LEVEL_IMPORTED_HISTORY))
+    if (r.id.size == 0 || c->original_us || !apply_has_level(a, LEVEL_IMPORTED_HISTORY) ||
+        retraction_may_defer(&r, APPLY_RETRACTION_PENDING_MAX))
         return REFUSAL_NONE;
     /* Where nothing is archived now, the message was probably not archived either. */
     bool is_archived = false;
@@ -216,9 +321,7 @@ enum refusal apply_retraction_refusal(struct apply *a, const Store__MessagePut *
                                                  c->is_unarchived));
     for (size_t i = 0; is_archived && i < 2 && r.byte_count < APPLY_RETRACTION_BYTES_MAX; i++) {
         r.owner = owners[i];
-        r.query = (struct read_archive_query){.with = i == 0 || groupchat ? to : from,
-                                              .max = APPLY_RETRACTION_LOOKS_MAX,
-                                              .is_backwards = true};
+        r.query = retraction_query(i == 0 || groupchat ? to : from);
         is_complete &= retraction_search(&r, retraction_find_original);
         for (size_t k = 0; k < r.count; k++) {
             const Store__MessageRow *m = retraction_row(a, r.found[k]);
@@ -232,7 +335,7 @@ enum refusal apply_retraction_refusal(struct apply *a, const Store__MessagePut *
 void apply_retraction_moved(struct apply *a, const Store__MessagePut *c, struct span user,
                             struct span with)
 {
-    struct retraction r = {.a = a, .command = c, .id = retraction_id(a, c)};
+    struct retraction r = retraction_of(a, c, NULL);
 
     if (r.id.size > 0)
         (void)retraction_try(&r, user, with);
@@ -241,8 +344,7 @@ void apply_retraction_moved(struct apply *a, const Store__MessagePut *c, struct 
 void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struct span room,
                               const Store__RoomMessage *groupchat)
 {
-    struct retraction r = {
-        .a = a, .command = c, .groupchat = groupchat, .id = retraction_id(a, c)};
+    struct retraction r = retraction_of(a, c, groupchat);
 
     const bool is_private = groupchat && groupchat->only_user[0];
     if (r.id.size == 0 || (is_private && !apply_has_level(a, LEVEL_LARGE_ROOMS)))
@@ -253,6 +355,55 @@ void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struc
                retraction_try(&r, from, room));
     else if (groupchat)
         (void)retraction_try(&r, room, SPAN_NONE);
-    else if (!retraction_try(&r, from, to) && r.byte_count < APPLY_RETRACTION_BYTES_MAX)
+    else if (!retraction_try(&r, from, to) && (r.byte_count < APPLY_RETRACTION_BYTES_MAX ||
+                                               apply_has_level(a, LEVEL_RETRACTION_STEPS)))
         (void)retraction_try(&r, to, from);
+}
+
+void apply_retraction_step(struct apply *a, const Store__RetractionStep *c)
+{
+    const struct span key = span_of(c->key.data, c->key.len);
+    Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
+
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_RETRACTION);
+    strbuf_add(&a->key, span_from(key, MIN(key.size, a->key.size)));
+    const Store__RetractionRow *row = APPLY_GET(a, KEYSPACE_CLUSTER, store__retraction_row);
+    if (!row) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    apply_delete(a, KEYSPACE_CLUSTER);
+    put.from = apply_text(a, apply_address_now(a, span_text(row->from), row->stored_index));
+    put.to = row->to;
+    put.id = row->id;
+    struct retraction r = {.a = a,
+                           .command = &put,
+                           .groupchat = row->room,
+                           .index = row->index,
+                           .stamp_us = row->stamp_us,
+                           .owner =
+                               apply_address_now(a, span_text(row->owner), row->stored_index),
+                           .id = span_text(row->target)};
+    r.query = retraction_query(
+        row->with[0] ? apply_address_now(a, span_text(row->with), row->stored_index)
+                     : SPAN_NONE);
+    r.query.before = row->cursor;
+    r.query.before_us = row->cursor_us;
+    if (row->is_found)
+        retraction_bury_corrections(&r, row->cursor, row->cursor_us);
+    else
+        (void)retraction_finish(&r, retraction_search(&r, retraction_find_original));
+}
+
+void apply_retraction_delete(struct apply *a, const Store__MessageRow *m, uint64_t index)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+
+    keyspace_number(&a->key, a->group, index);
+    apply_delete(a, KEYSPACE_MESSAGES);
+    if (!(m->is_retracted || (m->room && m->room->is_retracted)) ||
+        !apply_has_level(a, LEVEL_PARTIAL_RESTORE))
+        return;
+    read_retraction_tombstone_name(&name, m);
+    apply_history_deleted(a, KEYSPACE_DELETION_RETRACTED, strbuf_span(&name), 0, 0);
 }

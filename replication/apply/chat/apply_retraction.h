@@ -9,9 +9,11 @@
 
 struct apply;
 
-/* A conversation has no index of message IDs, so only its latest messages are searched. The
- * bytes are those of all searches for one retraction. */
+/* A conversation has no index of message IDs, so it is searched from its end. These are the
+ * limits of one log entry. From level 4, a search that reaches one continues in steps that the
+ * leader proposes. */
 enum { APPLY_RETRACTION_LOOKS_MAX = 200, APPLY_RETRACTION_BYTES_MAX = 512 * 1024 };
+enum { APPLY_RETRACTION_PENDING_MAX = 200 }; /* unfinished searches of one sender */
 
 /* Call it when a message is stored. It does nothing unless that retracts one of the same
  * sender. room, groupchat: SPAN_NONE and NULL for a message between users. */
@@ -19,6 +21,7 @@ void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struc
                               const Store__RoomMessage *groupchat);
 
 /* From level 3, the reason to refuse a retraction whose message is beyond that search, or none.
+ * From level 4, it is refused only while the sender has too many unfinished searches.
  * groupchat: of a private message in a room, else NULL. */
 enum refusal apply_retraction_refusal(struct apply *a, const Store__MessagePut *c,
                                       const Store__RoomMessage *groupchat);
@@ -30,3 +33,8 @@ void apply_retraction_replace(struct apply *a, Store__MessageRow *m, uint64_t in
 /* The same only in the archive of a user who is moving here. */
 void apply_retraction_moved(struct apply *a, const Store__MessagePut *c, struct span user,
                             struct span with);
+
+void apply_retraction_step(struct apply *a, const Store__RetractionStep *c);
+
+/* Deletes the message of that index. If it is a tombstone, a digest remains. */
+void apply_retraction_delete(struct apply *a, const Store__MessageRow *m, uint64_t index);
