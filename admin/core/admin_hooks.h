@@ -139,14 +139,14 @@ struct admin_hooks_restore {
     bool is_new;   /* the first command creates the user */
     bool is_merge; /* leave out what the user already has */
     bool is_dry_run;
-    bool places_history;
+    bool places_history, keeps_digests, with_deleted;
     Store__Command **commands; /* output, in the arena */
     size_t command_count;
     const char **refused; /* output, in the arena: what cannot be imported, and why */
     size_t refused_count;
     const char **warnings; /* output, in the arena */
     size_t warning_count;
-    size_t skipped; /* output: items that a merge left out */
+    size_t skipped, deleted; /* output: items that a merge found present, or deleted */
 };
 
 /* A check of a user's password, throttled by the peer's address. */

@@ -107,6 +107,7 @@ static void xep0227_call_finish(const struct xep0227_call_restore *restore)
     answer.warnings = UNCONST(restore->piece.warnings);
     answer.n_warnings = restore->piece.warning_count;
     answer.skipped = (uint32_t)restore->piece.skipped;
+    answer.deleted = (uint32_t)restore->piece.deleted;
     answer.is_created = restore->piece.is_new;
     rpc_call_finish(restore->call, &answer.base);
 }
@@ -144,6 +145,13 @@ static const char *xep0227_call_reason(const Store__Command *command,
                : "a name or value is empty, too long, or has a forbidden character";
 }
 
+/* False for a command that only stores the digest of an item which is present. */
+static bool xep0227_call_is_item(const Store__Command *command)
+{
+    return command->body_case != STORE__COMMAND__BODY_OBJECT_CHANGE ||
+           command->object_change->n_ops > 0;
+}
+
 static void xep0227_call_continue(struct xep0227_call_restore *restore);
 
 static void xep0227_call_applied(int rc, const Store__Result *result, void *arg)
@@ -155,7 +163,7 @@ static void xep0227_call_applied(int rc, const Store__Result *result, void *arg)
     if (rc < 0) {
         restore->rc = rc;
     } else if (result->outcome == STORE__RESULT__OUTCOME__DONE) {
-        restore->taken++;
+        restore->taken += xep0227_call_is_item(step->command);
         restore->has_account = true;
     } else if (result->outcome == STORE__RESULT__OUTCOME__DUPLICATE && restore->has_account) {
         restore->piece.skipped++; /* an interrupted import has stored it meanwhile */
@@ -227,6 +235,8 @@ static bool xep0227_call_find_user(struct rpc_call *call,
     piece->is_merge = request->is_merge && is_stored;
     piece->places_history =
         read_node_has_level(services_context_view(call), LEVEL_IMPORTED_HISTORY);
+    piece->keeps_digests = read_node_has_level(piece->view, LEVEL_PARTIAL_RESTORE);
+    piece->with_deleted = request->with_deleted;
     piece->is_dry_run = request->is_dry_run;
     return true;
 }
@@ -256,10 +266,8 @@ static void admin_xep0227_restore(struct rpc_call *call,
         &call->arena, (piece->refused_count + piece->command_count + 1) * sizeof(char *));
     for (size_t i = 0; i < piece->refused_count; i++)
         restore->refused[restore->refused_count++] = piece->refused[i];
-    if (request->is_dry_run) {
-        restore->next = piece->command_count;
-        restore->taken = (uint32_t)piece->command_count;
-    }
+    while (request->is_dry_run && restore->next < piece->command_count)
+        restore->taken += xep0227_call_is_item(piece->commands[restore->next++]);
     xep0227_call_continue(restore);
 }
 

@@ -23,6 +23,8 @@ struct xep0227_import {
     bool is_merge;                   /* leave out what the user already has */
     bool is_dry_run;                 /* earlier pieces were not stored */
     bool places_history;             /* the cluster has LEVEL_IMPORTED_HISTORY */
+    bool keeps_digests;              /* and LEVEL_PARTIAL_RESTORE (import_merge.h) */
+    bool with_deleted;               /* a merge also adds what was deleted here */
 
     Store__Command **commands;
     size_t count, capacity;
@@ -30,10 +32,12 @@ struct xep0227_import {
     size_t refused_count, refused_capacity;
     const char **warnings;
     size_t warning_count, warning_capacity;
-    size_t skipped; /* items that a merge left out */
+    size_t skipped; /* items that a merge found present */
+    size_t deleted; /* and those that it left out because they were deleted */
 
     struct hashmap seen; /* used during the call; see import_output.h */
     uint64_t archive_end_us;
+    Store__SourceRow *digest;
 };
 
 /* Parses complete elements. Set the first group of members, and zero the rest. Returns 0,

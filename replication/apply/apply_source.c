@@ -8,6 +8,8 @@ static void source_put(struct apply *a, const Store__SourceRow *given)
     Store__SourceRow row = *given;
 
     row.key = (ProtobufCBinaryData){0};
+    if (given->key.len > 0 && given->key.data[0] == KEYSPACE_SOURCE_IMPORTED)
+        row.as_of_us = a->stamp_us;
     read_source_key(&a->key, a->group, given);
     apply_put(a, KEYSPACE_MENTIONS, &row.base);
 }

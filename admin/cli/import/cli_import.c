@@ -167,6 +167,8 @@ static bool import_is_xml(const struct cli_command *command)
 const struct cli_flag cli_import_flags[] = {
     {"dry-run", NULL, "Check the files and report the result; change nothing.", NULL},
     {"merge", NULL, "Accept existing users, and add only the data that they lack.", NULL},
+    {"with-deleted", NULL, "As --merge, and also add what was deleted here or has expired.",
+     NULL},
     CLI_TABLE_FILE_ENCODING,
     {0}};
 

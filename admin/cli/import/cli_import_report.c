@@ -29,7 +29,8 @@ bool cli_import_report_begin(struct cli_import_report *r, struct cli_command *co
 {
     *r = (struct cli_import_report){.command = command,
                                     .is_dry_run = cli_command_flag(command, "dry-run") != NULL,
-                                    .is_merge = cli_command_flag(command, "merge") != NULL,
+                                    .is_merge = cli_command_flag(command, "merge") ||
+                                                cli_command_flag(command, "with-deleted"),
                                     .refusals = json_array(),
                                     .warnings = json_object()};
     if (!r->is_dry_run && !r->is_merge)
@@ -97,11 +98,11 @@ static void report_print_data(const struct cli_import_report *r)
     {
         (void)json_array_append(warnings, warning);
     }
-    cli_output_json(json_pack("{s:I,s:O,s:I,s:I,s:I,s:o,s:b}", "created",
+    cli_output_json(json_pack("{s:I,s:O,s:I,s:I,s:I,s:I,s:o,s:b}", "created",
                               (json_int_t)r->created, "refused", r->refusals, "existing",
                               (json_int_t)r->existing, "items", (json_int_t)r->items, "skipped",
-                              (json_int_t)r->skipped, "warnings", warnings, "isDryRun",
-                              r->is_dry_run),
+                              (json_int_t)r->skipped, "deleted", (json_int_t)r->deleted,
+                              "warnings", warnings, "isDryRun", r->is_dry_run),
                     r->command->format);
 }
 
@@ -129,6 +130,8 @@ static void report_print_text(const struct cli_import_report *r, bool has_items)
         (void)printf("%zu items imported, ", r->items);
     if (has_items && r->is_merge)
         (void)printf("%zu already present, ", r->skipped);
+    if (r->deleted > 0)
+        (void)printf("%zu deleted here, ", r->deleted);
     (void)printf("%zu refused\n", r->refused);
 }
 

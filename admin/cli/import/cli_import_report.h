@@ -10,11 +10,11 @@ struct cli_import_report {
     bool is_dry_run, is_merge;
     const char *file; /* the file being read */
     size_t created, existing, refused;
-    size_t items, skipped; /* XEP-0227 only */
-    bool has_conflicts;    /* an existing user was refused */
-    json_t *refusals;      /* with -o json or yaml */
-    json_t *warnings;      /* text -> {"warning", "count", "example"} */
-    int exit_code;         /* not 0: the import has stopped */
+    size_t items, skipped, deleted; /* XEP-0227 only */
+    bool has_conflicts;             /* an existing user was refused */
+    json_t *refusals;               /* with -o json or yaml */
+    json_t *warnings;               /* text -> {"warning", "count", "example"} */
+    int exit_code;                  /* not 0: the import has stopped */
 };
 
 /* Returns false after printing an error. Call cli_import_report_end() in any case. */

@@ -86,6 +86,7 @@ static void import_user_count(struct cli_import_user *u,
     }
     r->items += answer->taken - (u->is_new && !u->is_merge);
     r->skipped += answer->skipped;
+    r->deleted += answer->deleted;
     u->is_new = false;
     for (size_t i = 0; i < answer->n_refused; i++)
         cli_import_report_refuse(r, u->line, u->address.data, "INVALID_ARGUMENT",
@@ -105,6 +106,7 @@ static void import_user_restore(struct cli_import_user *u, struct span xml)
     request.xml = (ProtobufCBinaryData){xml.size, UNCONST(xml.ptr)};
     request.is_new = u->is_new;
     request.is_merge = u->is_new ? r->is_merge : u->is_merge;
+    request.with_deleted = cli_command_flag(r->command, "with-deleted") != NULL;
     request.is_dry_run = r->is_dry_run;
     const Admin__RestoreUserResponse *answer =
         CLI_TRY(r->command->client, UserService_Restore, &request, &reply);

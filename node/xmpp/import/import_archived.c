@@ -14,7 +14,7 @@ struct archived_search {
     struct xep0227_import *in;
     const Store__MessagePut *put;
     const char *nick; /* empty unless it is a room's */
-    bool is_live_only;
+    bool is_live_only, is_retracted_only;
     uint64_t until_us;
     struct span sender_now; /* the sender's present address */
     size_t count;           /* of equal messages */
@@ -47,7 +47,8 @@ static bool archived_count_row(const struct read_archive_row *row, void *arg)
     struct archived_search *h = arg;
     if (row->stamp_us > h->until_us)
         return false;
-    h->count += archived_is_same(h, row->message);
+    h->count += (!h->is_retracted_only || row->message->is_retracted) &&
+                archived_is_same(h, row->message);
     return true;
 }
 
@@ -72,6 +73,7 @@ static int archived_count_copies(struct archived_search *h, struct span owner, s
     struct read_archive_query query = {.with = with,
                                        .start_us = us > margin_us ? us - margin_us : 0,
                                        .is_live_only = h->is_live_only,
+                                       .shows_hidden = true,
                                        .max = margin_us ? ARCHIVED_NEAR_MAX : UINT32_MAX};
     bool is_complete = false;
     h->count = 0;
@@ -120,4 +122,16 @@ int import_archived_take(struct xep0227_import *in, const Store__MessagePut *put
         return 0;
     --*copies;
     return 1;
+}
+
+int import_archived_is_retracted(struct xep0227_import *in, const Store__MessagePut *put)
+{
+    const struct span from = address_bare_of(span_text(put->from));
+    const struct span other =
+        span_is(from, in->user) ? address_bare_of(span_text(put->to)) : from;
+    struct archived_search search = {
+        .in = in, .put = put, .nick = "", .is_retracted_only = true};
+
+    const int rc = archived_count_copies(&search, other, span_text(in->user), 0);
+    return rc < 0 ? rc : search.count > 0;
 }

@@ -9,3 +9,6 @@
  * of the call. with: SPAN_NONE for a room. */
 int import_archived_take(struct xep0227_import *in, const Store__MessagePut *put,
                          struct span owner, struct span with, bool is_live_only);
+
+/* Whether the other user's archive has the message's tombstone. 1, 0 or an error. */
+int import_archived_is_retracted(struct xep0227_import *in, const Store__MessagePut *put);

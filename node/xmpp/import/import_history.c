@@ -74,7 +74,8 @@ static bool history_note_start(const struct read_archive_row *row, void *arg)
 /* New live messages do not move the start, so later calls need no seek. */
 static int history_read_start(struct admin_migration *call, struct span owner, uint64_t *ret_us)
 {
-    const struct read_archive_query first = {.with = SPAN_NONE, .max = 1, .is_live_only = true};
+    const struct read_archive_query first = {
+        .with = SPAN_NONE, .max = 1, .is_live_only = true, .shows_hidden = true};
     uint64_t *known = hashmap_find(&call->starts->times, owner);
     bool is_complete = false;
 

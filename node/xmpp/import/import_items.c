@@ -2,6 +2,7 @@
 #include "node/xmpp/import/import_items.h"
 
 #include "base/util/cleanup.h"
+#include "node/xmpp/import/import_merge.h"
 #include "node/xmpp/pep/iq_pubsub.h"
 #include "node/xmpp/pep/pep_batch.h"
 #include "proto/xmpp/core/dataform.h"
@@ -66,10 +67,10 @@ static bool import_wants_item(struct xep0227_import *in, struct span node, struc
     void **slot = import_output_slot(in, "item", strbuf_span(&key));
     if (is_converted && *slot)
         return false;
-    if ((in->is_merge || is_converted) && import_is_occupied(in, node, id)) {
-        in->skipped += in->is_merge;
+    const bool is_present = (in->is_merge || is_converted) && import_is_occupied(in, node, id);
+    if ((is_present && !in->is_merge) ||
+        !import_merge_wants(in, "item", strbuf_span(&key), is_present))
         return false;
-    }
     *slot = in;
     return true;
 }
@@ -114,8 +115,10 @@ static void import_publish(struct xep0227_import *in, struct span node, struct s
     struct pep_batch steps = {.arena = in->arena};
     if (!import_wants_item(in, node, id, is_converted))
         return;
+    Store__SourceRow *digest = STEAL(in->digest);
     if (!import_has_node(in, node))
         import_create_unconfigured(in, node);
+    in->digest = digest;
     (void)pep_batch_publish(&steps, node, id, payload);
     import_add_steps(in, &steps);
 }
@@ -228,10 +231,10 @@ static void import_configure(struct xep0227_import *in, const struct xml_node *c
         return; /* these nodes are virtual or internal here */
     if (import_has_node(in, node))
         in->skipped += in->is_merge;
-    else if (import_parse_options(in, configure, &request))
-        import_create_node(in, node, &request.options);
-    else
+    else if (!import_parse_options(in, configure, &request))
         import_output_refuse(in, configure, "unsupported node options");
+    else if (import_merge_wants(in, "node", node, false))
+        import_create_node(in, node, &request.options);
 }
 
 /* PEP access follows the roster here, so nodes have no members or explicit subscribers. */

@@ -5,6 +5,7 @@
 #include "node/im/core/packet.h"
 #include "node/xmpp/import/import_archived.h"
 #include "node/xmpp/import/import_earlier.h"
+#include "node/xmpp/import/import_merge.h"
 #include "proto/auth/address.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/delay.h"
@@ -14,6 +15,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
+#include "replication/read/read_backup.h"
 #include "replication/read/read_history.h"
 
 static uint32_t import_message_kind(const struct stanza *stanza)
@@ -155,10 +157,13 @@ void import_messages_offline(struct xep0227_import *in, const struct xml_node *e
         Store__MessagePut *put = import_messages_convert(in, n);
         if (!put)
             continue;
-        if (*import_message_slot(in, "inbox", put->from, put->id, put->body)) {
-            in->skipped++;
+        CLEANUP(strbuf_done) struct strbuf name = {0};
+        strbuf_add_number(&name, us);
+        strbuf_add_number(&name, read_history_fingerprint(put));
+        if (!import_merge_wants(
+                in, "offline", strbuf_span(&name),
+                *import_message_slot(in, "inbox", put->from, put->id, put->body) != NULL))
             continue;
-        }
         put->to = import_output_user(in);
         put->class_ = STORE__MESSAGE_CLASS__QUEUE; /* the archive has its own copy */
         put->original_us = us;
@@ -172,7 +177,22 @@ static bool import_is_user(const struct xep0227_import *in, const char *address)
     return span_is(span_first(text, span_index(text, '/')), in->user);
 }
 
-/* In a merge: whether the archive has the message, or has had it. 1, 0 or an error. */
+/* Whether a user of the message was erased, or it was retracted. 1, 0 or an error. */
+static int import_is_withdrawn(struct xep0227_import *in, const Store__MessagePut *put)
+{
+    Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
+
+    row.from = put->from;
+    row.to = put->to;
+    row.id = put->id;
+    row.body = put->body;
+    row.stamp_us = put->original_us;
+    const int rc = read_backup_is_withdrawn(in->view, &row, 0);
+    return rc != 0 ? rc : import_archived_is_retracted(in, put);
+}
+
+/* In a merge: whether the archive has the message, or has had it. Counts it if so. 1, 0 or an
+ * error. */
 static int import_is_known(struct xep0227_import *in, const Store__MessagePut *put,
                            uint64_t fingerprint, bool is_sent)
 {
@@ -181,15 +201,19 @@ static int import_is_known(struct xep0227_import *in, const Store__MessagePut *p
     Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
 
     int rc = import_archived_take(in, put, user, with, false);
+    in->skipped += rc == 1;
     if (rc != 0)
         return rc;
     rc = read_history_places(in->view, put->original_us, fingerprint, put->imported->ordinal);
     rc = rc < 0 ? rc : (rc & (is_sent ? 1 : 2)) != 0;
+    put->imported->is_restored = rc == 1;
     if (rc == 0 && (rc = read_account_policy(in->view, user, &policy)) >= 0)
         rc = import_earlier_is_deleted(in, user, with, put->original_us,
                                        policy.kind == STORE__ARCHIVE_POLICY__KIND__STANDARD);
+    if (rc == 1 && in->with_deleted)
+        rc = import_is_withdrawn(in, put);
     if (rc == 1)
-        import_output_warn(in, "messages that were deleted here are left out");
+        import_merge_leave_out(in);
     return rc;
 }
 
@@ -205,8 +229,7 @@ static void import_placed(struct xep0227_import *in, const struct xml_node *n,
         in->is_merge && in->view ? import_is_known(in, put, fingerprint, is_sent) : 0;
     put->imported->for_sender = is_sent;
     put->imported->for_recipient = !is_sent;
-    put->imported->is_restored = !in->is_merge;
-    in->skipped += rc == 1;
+    put->imported->is_restored |= !in->is_merge;
     if (rc < 0)
         import_output_refuse(in, n, "the store cannot be read");
     else if (rc == 0)

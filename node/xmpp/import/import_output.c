@@ -10,6 +10,7 @@
 #include "base/util/utf8.h"
 #include "node/im/core/packet.h"
 #include "proto/auth/address.h"
+#include "replication/read/read_source.h"
 
 static void *import_grown(struct arena *arena, void *former, size_t count, size_t *capacity)
 {
@@ -27,6 +28,8 @@ Store__Command *import_output_add(struct xep0227_import *in, Store__Command__Bod
     Store__Command *command = arena_zeroed(in->arena, sizeof(*command));
     store__command__init(command);
     command->body_case = what;
+    if (in->digest)
+        read_source_attach(command, STEAL(in->digest), in->arena);
     in->commands = (Store__Command **)import_grown(in->arena, (void *)in->commands, in->count,
                                                    &in->capacity);
     in->commands[in->count++] = command;

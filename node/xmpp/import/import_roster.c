@@ -4,10 +4,17 @@
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
 #include "node/xmpp/core/privacy_xml.h"
+#include "node/xmpp/import/import_merge.h"
 #include "proto/auth/address.h"
 #include "proto/xml/xml_writer.h"
 #include "replication/read/read.h"
 #include "replication/read/read_privacy.h"
+#include "replication/read/read_source.h"
+
+static bool import_has_part(const Store__RosterRow *row, bool is_request)
+{
+    return is_request ? row->is_pending_in || row->is_from : row->is_listed;
+}
 
 /* The row that will be stored for a contact. It starts as the stored one, because a roster item
  * and a request from the same contact share a row. NULL if there is nothing to import. */
@@ -26,8 +33,16 @@ static Store__RosterRow *import_contact(struct xep0227_import *in, const struct 
         return NULL;
     }
     void **slot = import_output_slot(in, "contact", contact);
-    if (*slot)
-        return *slot;
+    const char *kind = is_request ? "request" : "contact";
+    Store__Command *command = *slot;
+    if (command) {
+        if (!import_merge_wants(in, kind, contact,
+                                import_has_part(command->roster_put->row, is_request)))
+            return NULL;
+        if (in->digest)
+            read_source_attach(command, STEAL(in->digest), in->arena);
+        return command->roster_put->row;
+    }
     Store__RosterRow *row = arena_zeroed(in->arena, sizeof(*row)), *stored = NULL;
     store__roster_row__init(row);
     if (in->view && read_roster_item(in->view, span_text(in->user), contact, &stored) == 1) {
@@ -41,16 +56,15 @@ static Store__RosterRow *import_contact(struct xep0227_import *in, const struct 
         row->pending_body.data = (uint8_t *)import_output_text(in, body);
         store__roster_row__free_unpacked(stored, NULL);
     }
-    if (in->is_merge && (is_request ? row->is_pending_in || row->is_from : row->is_listed)) {
-        in->skipped++;
+    if (!import_merge_wants(in, kind, contact, import_has_part(row, is_request)))
         return NULL;
-    }
     Store__RosterPut *put = arena_zeroed(in->arena, sizeof(*put));
     store__roster_put__init(put);
     put->user = import_output_user(in);
     put->contact = import_output_text(in, contact);
-    *slot = put->row = row;
-    import_output_add(in, STORE__COMMAND__BODY_ROSTER_PUT)->roster_put = put;
+    put->row = row;
+    *slot = command = import_output_add(in, STORE__COMMAND__BODY_ROSTER_PUT);
+    command->roster_put = put;
     return row;
 }
 
@@ -104,11 +118,10 @@ static void import_block(struct xep0227_import *in, const struct xml_node *n,
         import_output_refuse(in, n, "invalid address");
         return;
     }
-    if (in->is_merge && in->view &&
-        read_is_blocked(in->view, span_text(in->user), span_text(blocked)) == 1) {
-        in->skipped++;
+    const bool is_present =
+        in->view && read_is_blocked(in->view, span_text(in->user), span_text(blocked)) == 1;
+    if (!import_merge_wants(in, "block", span_text(blocked), is_present))
         return;
-    }
     Store__BlockSet *set = arena_zeroed(in->arena, sizeof(*set));
     store__block_set__init(set);
     set->user = import_output_user(in);
@@ -122,6 +135,30 @@ void import_roster_blocks(struct xep0227_import *in, const struct xml_node *elem
     const struct xml_node *item = xml_node_child(element, "item", NULL);
     for (; item; item = xml_node_next(item, "item", NULL))
         import_block(in, item, xml_node_attr(item, "jid"));
+}
+
+/* The lists count as one item. */
+static void import_add_lists(struct xep0227_import *in, Store__PrivacyLists *lists)
+{
+    CLEANUP(strbuf_done) struct strbuf names = {0};
+    Store__PrivacyLists *stored = NULL;
+    bool is_present =
+        in->view && read_privacy(in->view, span_text(in->user), in->arena, &stored) == 1;
+
+    for (size_t i = 0; i < lists->n_lists; i++) {
+        strbuf_printf(&names, "%s ", lists->lists[i]->name);
+        is_present = is_present && read_privacy_find(stored, lists->lists[i]->name);
+    }
+    if (!import_merge_wants(in, "privacy", strbuf_span(&names), is_present))
+        return;
+    Store__BlockSet *set = arena_zeroed(in->arena, sizeof(*set));
+    store__block_set__init(set);
+    set->user = import_output_user(in);
+    set->privacy = arena_zeroed(in->arena, sizeof(*set->privacy));
+    store__privacy_change__init(set->privacy);
+    set->privacy->kind = STORE__PRIVACY_CHANGE__KIND__MERGE;
+    set->privacy->merged = lists;
+    import_output_add(in, STORE__COMMAND__BODY_BLOCK_SET)->block_set = set;
 }
 
 /* Returns false if a list is invalid, or if the block list can express them all. */
@@ -147,14 +184,7 @@ static bool import_privacy_lists(struct xep0227_import *in, const struct xml_nod
     }
     if (!has_rules || !in->places_history) /* which has the same level */
         return false;
-    Store__BlockSet *set = arena_zeroed(in->arena, sizeof(*set));
-    store__block_set__init(set);
-    set->user = import_output_user(in);
-    set->privacy = arena_zeroed(in->arena, sizeof(*set->privacy));
-    store__privacy_change__init(set->privacy);
-    set->privacy->kind = STORE__PRIVACY_CHANGE__KIND__MERGE;
-    set->privacy->merged = lists;
-    import_output_add(in, STORE__COMMAND__BODY_BLOCK_SET)->block_set = set;
+    import_add_lists(in, lists);
     return true;
 }
 
