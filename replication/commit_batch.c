@@ -51,7 +51,8 @@ static int apply_command(struct commit_batch *a, struct statedb_batch *batch, ui
         (void)command_parse_header(e->payload, &header);
     if (header.stamp_us)
         a->stamp_us = header.stamp_us;
-    a->has_new_time |= command && command->body_case == STORE__COMMAND__BODY_TIME_SET;
+    a->has_new_time |= command && (command->body_case == STORE__COMMAND__BODY_TIME_SET ||
+                                   command->body_case == STORE__COMMAND__BODY_TIME_REPAIR);
     commit_watch_note(&a->news, command);
     if (a->is_witness && (!command || !applier_concerns_cluster(command)))
         return 0;

@@ -19,8 +19,7 @@ static void replica_time_warn(struct replica *r, const struct replica_time *time
         time->basis < TRUSTED_TIME_RESUMED || !trusted_time_agree(error_us, 0);
     if (is_doubted && !r->time.is_doubted)
         log_warn("time: this node's clock is not trusted; see presencectl cluster time",
-                 LOG_INT("clock_ahead_s", error_us / 1000000),
-                 LOG_BOOL("is_expiry_paused", !time->may_expire));
+                 LOG_INT("clock_ahead_s", error_us / 1000000));
     else if (!is_doubted && r->time.is_doubted)
         log_info("time: this node's clock is trusted again");
     r->time.is_doubted = is_doubted;
@@ -36,7 +35,9 @@ void replica_time_updated(const struct replica_time *time, void *arg)
     if (!trusted_time_agree(moved_us, 0))
         log_warn("time: the trusted time has changed", LOG_INT("by_s", moved_us / 1000000));
     replica_time_warn(r, time);
-    monoclock_set_wall(r->time.offset_us, time->earliest_offset_us, time->may_expire);
+    monoclock_set_wall(r->time.offset_us, time->earliest_offset_us == time->offset_us
+                                              ? r->time.offset_us
+                                              : time->earliest_offset_us);
     atomic_cell_set(&r->time.basis, time->basis);
     atomic_cell_set(&r->time.has_majority, time->has_majority);
     atomic_cell_set(&r->time.log_us, time->log_us);
@@ -51,8 +52,7 @@ void replica_time_get(struct replica *r, struct replica_time *ret_time)
         .log_us = atomic_cell_get(&r->time.log_us),
         .basis = r->config.keeps_time ? (enum trusted_time_basis)atomic_cell_get(&r->time.basis)
                                       : TRUSTED_TIME_RESUMED,
-        .has_majority = atomic_cell_get(&r->time.has_majority),
-        .may_expire = monoclock_may_expire()};
+        .has_majority = atomic_cell_get(&r->time.has_majority)};
 }
 
 uint64_t replica_time_round_trip_ms(struct replica *r)

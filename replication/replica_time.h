@@ -15,7 +15,7 @@ struct replica_time {
     int64_t offset_us, earliest_offset_us; /* from the monotonic clock */
     uint64_t log_us;                       /* timestamp of the last entry; 0: none */
     enum trusted_time_basis basis;
-    bool has_majority, may_expire;
+    bool has_majority;
 };
 
 void replica_time_get(struct replica *r, struct replica_time *ret_time);

@@ -8,6 +8,7 @@
 #include "replication/raft/proposer.h"
 #include "replication/raft/read_index.h"
 #include "replication/raft/round_trip.h"
+#include "replication/raft/running_time.h"
 #include "replication/raft/trusted_time.h"
 #include "replication/replicator.h"
 
@@ -60,10 +61,12 @@ struct replicator_group {
 /* replicator_time.c */
 struct replicator_time {
     struct trusted_time trusted;
+    struct running_time running;
     struct round_trip round_trips;
     uint64_t round_trip_ms; /* the longest */
     uint64_t doubt_us;      /* of the TimeRow */
     bool is_recorded;       /* that row exists */
+    bool is_redating;       /* it has a period whose dates the next TimeSet moves forward */
     uint64_t due_ms, ask_ms;
     uint64_t leader;  /* at the last update */
     bool was_up;      /* the same */
@@ -74,7 +77,9 @@ struct replicator_time {
     /* The end of the leader's own log, which may not be applied yet. */
     struct replicator_time_end {
         uint64_t term, stamp_us, doubt_us;
-        int64_t offset_us; /* of the time that stamped it; 0: another leader did */
+        int64_t offset_us;         /* of the time that stamped it; 0: another leader did */
+        uint64_t running_due_us;   /* monotonic time of the next record of the running time */
+        int64_t running_offset_us; /* offset_us at the last one */
         bool is_recorded;
         bool is_held; /* at stamp_us, because the log cannot record a guess yet */
     } end;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Keeps the trusted time (trusted_time.h): exchanges clock readings with the other members, and
- * on the leader stamps the entries and records changes of the time in the log. */
+ * on the leader stamps the entries and records changes of the time and the running time
+ * (running_time.h) in the log. */
 #include "base/util/cleanup.h"
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
@@ -25,12 +26,19 @@ enum {
 
 static struct trusted_time_facts time_facts(const struct replicator *r)
 {
-    return (struct trusted_time_facts){.steady_us = (int64_t)r->io.steady_us(r->io.arg),
-                                       .clock_us = (int64_t)r->io.now_us(r->io.arg),
-                                       .log_us = (int64_t)MIN(r->run.stamp_us, TIME_MAX_US),
-                                       .doubt_us = (int64_t)MIN(r->time.doubt_us, TIME_MAX_US),
-                                       .is_recorded = r->time.is_recorded,
-                                       .members = consensus_membership(r->consensus)};
+    const struct membership *all = consensus_membership(r->consensus);
+    const struct membership_member *self = membership_find(all, r->config->node_id);
+    const int64_t steady_us = (int64_t)r->io.steady_us(r->io.arg);
+    return (struct trusted_time_facts){
+        .steady_us = steady_us,
+        .clock_us = (int64_t)r->io.now_us(r->io.arg),
+        .log_us = (int64_t)MIN(r->run.stamp_us, TIME_MAX_US),
+        .doubt_us = (int64_t)MIN(r->time.doubt_us, TIME_MAX_US),
+        .is_recorded = r->time.is_recorded,
+        .is_only_voter = r->time.running.record.stamp_us && self &&
+                         self->role == MEMBERSHIP_VOTER && membership_voter_count(all) == 1,
+        .earliest_us = steady_us + r->time.running.earliest_offset_us,
+        .members = all};
 }
 
 static uint64_t time_now_us(const struct replicator *r)
@@ -47,6 +55,24 @@ static void time_read_row(struct replicator *r)
     r->run.has_new_time = false;
     r->time.is_recorded = row != NULL;
     r->time.doubt_us = row ? row->doubt_us : 0;
+    if (!row)
+        return;
+    const struct running_time_record record = {
+        .running_us = (int64_t)MIN(row->running_us, TIME_MAX_US),
+        .stamp_us = (int64_t)MIN(row->recorded_us, TIME_MAX_US),
+        .jumps_us = (int64_t)MIN(read_time_jumps_us(row), TIME_MAX_US)};
+    running_time_read(&r->time.running, &record, (int64_t)r->io.steady_us(r->io.arg),
+                      !r->time.was_up);
+    r->time.is_redating = row->n_periods > 0 && row->periods[0]->is_behind;
+}
+
+/* Without the running time, a guess lasts until it is confirmed. */
+static int64_t time_earliest_offset(struct replicator *r, int64_t steady_us)
+{
+    const struct trusted_time *t = &r->time.trusted;
+    if (r->time.running.record.stamp_us || t->basis >= TRUSTED_TIME_RESUMED)
+        return running_time_earliest(&r->time.running, steady_us, t->offset_us);
+    return MIN(t->floor_us, t->offset_us);
 }
 
 static void time_update(struct replicator *r)
@@ -56,19 +82,12 @@ static void time_update(struct replicator *r)
     const struct trusted_time_facts facts = time_facts(r);
     trusted_time_update(t, &facts);
     r->time.is_decided |= t->has_heard && facts.log_us > 0;
-    /* Deletion needs a confirmed time in two cases. A node that is not up yet may lack a doubt
-     * that its log has. A non-voter may know no other clock, because has_heard counts it as a
-     * voter. */
-    const struct membership_member *self = membership_find(facts.members, r->config->node_id);
-    const bool is_running_voter = r->is_up && self && self->role == MEMBERSHIP_VOTER;
-    const struct replica_time time = {
-        .offset_us = t->offset_us,
-        .earliest_offset_us = t->basis == TRUSTED_TIME_GUESSED ? t->floor_us : t->offset_us,
-        .log_us = r->run.stamp_us,
-        .basis = t->basis,
-        .has_majority = t->has_majority,
-        .may_expire =
-            t->may_expire && (is_running_voter || t->basis == TRUSTED_TIME_CONFIRMED)};
+    const struct replica_time time = {.offset_us = t->offset_us,
+                                      .earliest_offset_us =
+                                          time_earliest_offset(r, facts.steady_us),
+                                      .log_us = r->run.stamp_us,
+                                      .basis = t->basis,
+                                      .has_majority = t->has_majority};
     if (r->io.timed)
         r->io.timed(&time, r->io.arg);
 }
@@ -186,8 +205,10 @@ static char *time_format(const struct replicator *r, Store__TimeSet *set, uint64
                          struct span *entry)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
-    const struct command_header header = {
-        .level = LEVEL_TIME, .group = r->config->group, .stamp_us = stamp_us};
+    const struct command_header header = {.level =
+                                              set->running_us ? LEVEL_RUNNING_TIME : LEVEL_TIME,
+                                          .group = r->config->group,
+                                          .stamp_us = stamp_us};
     (void)command_format(&bytes, &header, STORE_COMMAND(TIME_SET, time_set, set));
     char *block = consensus_block_new(bytes.size);
     memcpy(block, bytes.data, bytes.size);
@@ -196,7 +217,7 @@ static char *time_format(const struct replicator *r, Store__TimeSet *set, uint64
 }
 
 /* A TimeSet is due if the time has gone back, has become a guess or stopped being one, or has
- * not been in the log for long. */
+ * not been in the log for long. With the running time, it is also due after any jump. */
 char *replicator_time_record(struct replicator *r, struct span *entry,
                              struct replicator_time_end *next)
 {
@@ -217,21 +238,32 @@ char *replicator_time_record(struct replicator *r, struct span *entry,
     set.doubt_us = t->basis == TRUSTED_TIME_GUESSED     ? (uint64_t)(t->offset_us - t->floor_us)
                    : t->basis == TRUSTED_TIME_ESTIMATED ? end->doubt_us
                                                         : 0;
+    const uint64_t steady_us = r->io.steady_us(r->io.arg);
+    if (r->time.running.record.stamp_us ||
+        read_node_has_level(statedb_view(r->statedb), LEVEL_RUNNING_TIME))
+        set.running_us = (uint64_t)running_time_now_us(&r->time.running, (int64_t)steady_us);
+    const bool is_running_due =
+        set.running_us && (steady_us >= end->running_due_us || r->time.is_redating ||
+                           !trusted_time_agree(t->offset_us, end->running_offset_us));
+    r->time.is_redating = false;
     end->is_held = false;
     if (is_back && t->basis == TRUSTED_TIME_ESTIMATED)
         return NULL;
-    if (end->is_recorded && !is_back && passed_us < TRUSTED_TIME_RECORD_US &&
+    if (end->is_recorded && !is_back && !is_running_due && passed_us < TRUSTED_TIME_RECORD_US &&
         trusted_time_agree((int64_t)set.doubt_us, (int64_t)end->doubt_us))
         return NULL;
-    *next =
-        (struct replicator_time_end){.term = end->term,
-                                     .stamp_us = is_back ? now_us : MAX(now_us, end->stamp_us),
-                                     .doubt_us = set.doubt_us,
-                                     .offset_us = t->offset_us,
-                                     .is_recorded = true};
+    *next = (struct replicator_time_end){
+        .term = end->term,
+        .stamp_us = is_back ? now_us : MAX(now_us, end->stamp_us),
+        .doubt_us = set.doubt_us,
+        .offset_us = t->offset_us,
+        .running_due_us = set.running_us ? steady_us + RUNNING_TIME_RECORD_US : 0,
+        .running_offset_us = t->offset_us,
+        .is_recorded = true};
     /* Until the entry is appended, as before the first NodeUp of a restored cluster. */
     end->is_held = end->is_recorded && set.doubt_us > end->doubt_us;
-    return read_node_has_level(statedb_view(r->statedb), LEVEL_TIME)
+    return read_node_has_level(statedb_view(r->statedb),
+                               set.running_us ? LEVEL_RUNNING_TIME : LEVEL_TIME)
                ? time_format(r, &set, next->stamp_us, entry)
                : NULL;
 }
@@ -269,6 +301,7 @@ bool replicator_time_turn(struct replicator *r, bool is_leading)
     if (t->is_confirming) {
         const struct trusted_time_facts facts = time_facts(r);
         trusted_time_confirm(&t->trusted, &facts);
+        running_time_confirm(&t->running);
     }
     time_update(r);
     if (!is_leading)

@@ -25,11 +25,14 @@ enum {
     TIME_REPAIR_MS = 5000,        /* of one call */
     TIME_LOG_AHEAD_US = 10000000, /* twice the tolerance: the leader's clock may differ */
 };
+#define TIME_HOLIDAY_US (TRUSTED_TIME_SECOND_US * 86400 * 31) /* a longer jump is suspicious   \
+                                                               */
 #define TIME_CONFIRM "presencectl cluster confirm-time"
 
 struct time_state {
     struct replica_time time;
     int64_t error_us, log_ahead_us; /* of the system clock and the log, against the time */
+    int64_t jump_us;                /* how far the earliest time is behind */
     bool is_guess_logged, has_wrong_dates;
 };
 
@@ -39,6 +42,12 @@ struct time_finding {
     const char *text, *fix;
 };
 
+static int64_t time_jump_us(void)
+{
+    const int64_t jump_us = (int64_t)(wallclock_us() - monoclock_earliest_us());
+    return trusted_time_agree(jump_us, 0) ? 0 : jump_us;
+}
+
 static struct time_state time_state_read(const struct services_context *services)
 {
     READ_OWNED Store__TimeRow *row = NULL;
@@ -47,6 +56,7 @@ static struct time_state time_state_read(const struct services_context *services
     const uint64_t now_us = wallclock_us();
     s.error_us = (int64_t)(monoclock_system_us() - now_us);
     s.log_ahead_us = (int64_t)(s.time.log_us - now_us);
+    s.jump_us = time_jump_us();
     if (read_time(replica_view(services->replica), &row) == 1) {
         s.is_guess_logged = row->doubt_us > 0;
         s.has_wrong_dates = row->n_periods > 0 && services->node->role == NODE_CONFIG_FULL;
@@ -90,23 +100,17 @@ static struct time_finding time_judge_clock(const struct time_state *s, struct a
 
 static struct time_finding time_judge_expiry(const struct time_state *s, struct arena *arena)
 {
-    const char *fix = "check the clocks; if this node's is right: " TIME_CONFIRM;
-    if (s->time.basis == TRUSTED_TIME_GUESSED)
-        return (struct time_finding){
-            "clock.confirmed", CHECK_REPORT_WARN,
-            time_sentence(arena, "deletion by age is paused: the clock is",
-                          s->time.offset_us - s->time.earliest_offset_us,
-                          "past the last trusted time, and no other clock confirms it"),
-            fix};
-    if (!s->time.may_expire)
-        return (struct time_finding){
-            "clock.confirmed", CHECK_REPORT_WARN,
-            "deletion by age is paused until a majority or an operator confirms the time", fix};
-    return (struct time_finding){"clock.confirmed", CHECK_REPORT_PASS,
-                                 s->time.has_majority
-                                     ? "most clocks agree on the time"
-                                     : "the clock has not jumped since the last log entry",
-                                 NULL};
+    if (s->jump_us == 0)
+        return (struct time_finding){"clock.confirmed", CHECK_REPORT_PASS,
+                                     "deletion by age follows the cluster's time", NULL};
+    const bool is_suspect =
+        s->time.basis == TRUSTED_TIME_GUESSED || s->jump_us > TIME_HOLIDAY_US;
+    return (struct time_finding){
+        "clock.confirmed", is_suspect ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
+        time_sentence(arena, "the time has jumped ahead by", s->jump_us,
+                      "(a clock was set, or the cluster was off); deletion by age does not "
+                      "count them yet"),
+        is_suspect ? "if the clocks are wrong, correct them within a day" : NULL};
 }
 
 static struct time_finding time_judge_log(const struct time_state *s, struct arena *arena)
@@ -154,9 +158,12 @@ static void time_answer(struct rpc_call *call)
     answer.clock_us = monoclock_system_us();
     answer.time_us = wallclock_us();
     answer.log_us = s.time.log_us;
-    answer.basis = UNCONST(bases[s.time.basis]);
+    answer.basis =
+        UNCONST(bases[s.time.basis == TRUSTED_TIME_RESUMED && s.jump_us > TRUSTED_TIME_GAP_US
+                          ? TRUSTED_TIME_GUESSED
+                          : s.time.basis]);
     answer.has_majority = s.time.has_majority;
-    answer.is_expiry_paused = !s.time.may_expire;
+    answer.is_expiry_paused = s.jump_us > 0;
     answer.has_wrong_dates = s.has_wrong_dates;
     for (size_t i = 0; i < COUNT_OF(time_judges) && !answer.problem[0]; i++) {
         const struct time_finding f = time_judges[i](&s, &call->arena);
@@ -174,6 +181,14 @@ static void time_handle_get(struct rpc_call *call, const Admin__GetTimeRequest *
     time_answer(call);
 }
 
+static bool time_answer_if_settled(struct rpc_call *call)
+{
+    if (time_jump_us() > 0)
+        return false;
+    time_answer(call);
+    return true;
+}
+
 static void time_repair(struct rpc_call *call, const Store__Result *result)
 {
     const uint64_t *until_ms = call->user;
@@ -183,7 +198,10 @@ static void time_repair(struct rpc_call *call, const Store__Result *result)
     if (result && result->outcome != STORE__RESULT__OUTCOME__DONE)
         rpc_call_fail(call, RPC_STATUS_ABORTED, "presencectl cluster time",
                       "the time became unconfirmed during the repair");
-    else if (result && (!result->has_more || monoclock_ms() >= *until_ms))
+    else if (result && !result->has_more)
+        services_wait_start(call, time_answer_if_settled,
+                            "the time has jumped again; try again");
+    else if (result && monoclock_ms() >= *until_ms)
         time_answer(call);
     else
         services_propose(call, STORE_COMMAND(TIME_REPAIR, time_repair, &step), time_repair);
@@ -263,7 +281,7 @@ static double time_metric_error(void *arg)
 static double time_metric_paused(void *arg)
 {
     (void)arg;
-    return !monoclock_may_expire();
+    return time_jump_us() > 0;
 }
 
 static void *time_open(struct services_context *services)
@@ -273,7 +291,7 @@ static void *time_open(struct services_context *services)
                           "How far the system clock is ahead of the time that the node trusts.",
                           time_metric_error, NULL);
     (void)metric_gauge_fn("clock_expiry_paused",
-                          "1 while nothing is deleted by age, because the time is in doubt.",
+                          "1 while deletion by age disregards a forward jump of the time.",
                           time_metric_paused, NULL);
     return NULL;
 }

@@ -6,7 +6,6 @@
 #include <time.h>
 
 static _Atomic int64_t wall_offset_us, wall_earliest_offset_us; /* 0: not set */
-static atomic_bool is_expiry_paused;
 
 static uint64_t clock_us(clockid_t clock)
 {
@@ -58,14 +57,11 @@ uint64_t monoclock_earliest_us(void)
 
 bool monoclock_may_expire(void)
 {
-    return !atomic_load(&is_expiry_paused);
+    return atomic_load(&wall_offset_us) == atomic_load(&wall_earliest_offset_us);
 }
 
-void monoclock_set_wall(int64_t offset_us, int64_t earliest_offset_us, bool may_expire)
+void monoclock_set_wall(int64_t offset_us, int64_t earliest_offset_us)
 {
-    if (!may_expire)
-        atomic_store(&is_expiry_paused, true);
     atomic_store(&wall_offset_us, offset_us);
     atomic_store(&wall_earliest_offset_us, earliest_offset_us);
-    atomic_store(&is_expiry_paused, !may_expire);
 }

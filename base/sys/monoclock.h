@@ -18,7 +18,8 @@ uint64_t monoclock_system_us(void);
  * otherwise the system's. It may jump: use it for timestamps, never for deadlines. */
 uint64_t monoclock_wall_us(void);
 
-/* The earliest that the time can be. It differs from the time only while that is a guess. */
+/* The earliest that the time can be. It disregards a forward jump for a day (running_time.h).
+ * Erase by this time only. */
 uint64_t monoclock_earliest_us(void);
 
 /* Whether the time is certain enough to delete anything by its age. */
@@ -26,7 +27,7 @@ bool monoclock_may_expire(void);
 
 /* From now on the time and the earliest time are monoclock_us() plus these offsets. One thread
  * calls it. */
-void monoclock_set_wall(int64_t offset_us, int64_t earliest_offset_us, bool may_expire);
+void monoclock_set_wall(int64_t offset_us, int64_t earliest_offset_us);
 
 static inline uint64_t wallclock_us(void)
 {

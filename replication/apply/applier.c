@@ -515,6 +515,7 @@ bool applier_concerns_cluster(const Store__Command *command)
     case STORE__COMMAND__BODY_NODE_STATES:
     case STORE__COMMAND__BODY_SETTING_SET:
     case STORE__COMMAND__BODY_TIME_SET:
+    case STORE__COMMAND__BODY_TIME_REPAIR:
         return true;
     default:
         return false;

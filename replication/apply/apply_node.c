@@ -3,6 +3,7 @@
 
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_group.h"
+#include "replication/apply/apply_time.h"
 #include "replication/read/read_node.h"
 
 enum {
@@ -269,7 +270,7 @@ static size_t node_trim_tokens(struct apply *a)
     for (size_t i = 0; i < found.count; i++) {
         const Store__JoinTokenRow *row =
             APPLY_UNPACK(a, found.rows[i].value, store__join_token_row);
-        if (row && row->expires_us <= a->stamp_us)
+        if (row && row->expires_us <= apply_time_token_us(a))
             apply_delete_key(a, KEYSPACE_CLUSTER, found.rows[i].key);
         else
             left++;

@@ -20,14 +20,17 @@ static struct apply_list redate_list(struct apply *a, enum keyspace_cf cf,
 
 static bool redate_is_wrong(const struct apply *a, const Store__WrongPeriod *p, uint64_t us)
 {
+    if (p->is_behind)
+        return us != 0 && us + p->shift_us / 2 < p->end_us;
     return us > p->above_us && (!p->is_doubtful || us > a->stamp_us);
 }
 
 /* The right timestamp of the next row. */
 static uint64_t redate_next(const struct apply *a, Store__WrongPeriod *p, uint64_t us)
 {
+    const uint64_t shifted_us = p->is_behind ? us + p->shift_us : us - MIN(us, p->shift_us);
     if (redate_is_wrong(a, p, us))
-        us = MIN(MAX(us - MIN(us, p->shift_us), p->floor_us), p->end_us);
+        us = MIN(MAX(shifted_us, p->floor_us), p->end_us);
     p->floor_us = MAX(p->floor_us, us);
     return us;
 }
@@ -85,7 +88,7 @@ static void redate_message(struct apply *a, Store__WrongPeriod *p, struct span v
 {
     Store__MessageRow *m = APPLY_UNPACK(a, value, store__message_row);
 
-    if (!m || m->is_placed) /* its time is the source's, and is in its keys */
+    if (!m || m->is_placed || (p->is_behind && m->is_past)) /* its time is the source's */
         return;
     const uint64_t us = redate_next(a, p, m->stamp_us);
     if (us == m->stamp_us)

@@ -5,6 +5,8 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_node.h"
 #include "replication/apply/apply_redate.h"
+#include "replication/raft/level.h"
+#include "replication/raft/running_time.h"
 #include "replication/raft/trusted_time.h"
 #include "replication/read/read_time.h"
 #include "replication/state/statedb.h"
@@ -24,7 +26,17 @@ static void time_row_put(struct apply *a, const Store__TimeRow *row)
 uint64_t apply_time_earliest_us(struct apply *a)
 {
     const Store__TimeRow *row = time_row_get(a);
-    return a->stamp_us - (row ? MIN(row->doubt_us, a->stamp_us) : 0);
+    if (!row || !row->recorded_us)
+        return a->stamp_us - (row ? MIN(row->doubt_us, a->stamp_us) : 0);
+    /* An entry with a time that has jumped may precede the TimeSet that records the jump. */
+    const uint64_t latest_us = MIN(a->stamp_us, row->recorded_us + RUNNING_TIME_SLACK_US);
+    const uint64_t jumps_us = read_time_jumps_us(row);
+    return latest_us - (jumps_us > RUNNING_TIME_SLACK_US ? MIN(jumps_us, latest_us) : 0);
+}
+
+uint64_t apply_time_token_us(struct apply *a)
+{
+    return apply_has_level(a, LEVEL_RUNNING_TIME) ? apply_time_earliest_us(a) : a->stamp_us;
 }
 
 /* ---- Setting the time back --------------------------------------------------------------- */
@@ -88,6 +100,20 @@ static void time_reset_secrets(struct apply *a)
     }
 }
 
+/* If the period's end undoes a whole jump, all entries since are wrong, however long it lasted.
+ */
+static void time_begin_at_jump(const Store__TimeRow *row, Store__WrongPeriod *p,
+                               const Store__TimeJump *jump)
+{
+    if (jump->index <= row->set_back_index || p->shift_us < jump->size_us / 2 ||
+        p->shift_us + TRUSTED_TIME_GAP_US < jump->size_us)
+        return;
+    p->stage = STORE__WRONG_PERIOD__STAGE__MESSAGES;
+    p->after_index = p->done_index = jump->index;
+    p->above_us = MIN(jump->from_us + jump->size_us / 2, p->end_us);
+    p->floor_us = MIN(jump->from_us, p->end_us);
+}
+
 static void time_add_period(struct apply *a, Store__TimeRow *row, uint64_t shift_us)
 {
     if (row->n_periods >= APPLY_TIME_PERIODS_MAX) {
@@ -104,18 +130,118 @@ static void time_add_period(struct apply *a, Store__TimeRow *row, uint64_t shift
     p->last_index = a->index;
     p->above_us = p->end_us = a->stamp_us;
     p->shift_us = shift_us;
-    /* If this undoes a whole guess, all entries since are wrong, however long it lasted. */
-    if (row->guess_index > row->set_back_index && shift_us >= row->doubt_us / 2 &&
-        shift_us + TRUSTED_TIME_GAP_US >= row->doubt_us) {
-        p->stage = STORE__WRONG_PERIOD__STAGE__MESSAGES;
-        p->after_index = p->done_index = row->guess_index;
-        p->above_us = MIN(row->guess_us + row->doubt_us / 2, a->stamp_us);
-        p->floor_us = MIN(row->guess_us, a->stamp_us);
-    }
+    time_begin_at_jump(row, p,
+                       &(Store__TimeJump){.index = row->guess_index,
+                                          .from_us = row->guess_us,
+                                          .size_us = row->doubt_us});
+    for (size_t i = 0; i < row->n_jumps; i++)
+        if (row->jumps[i]->size_us >= shift_us / 2)
+            time_begin_at_jump(row, p, row->jumps[i]);
     for (size_t i = 0; i < row->n_periods; i++)
         all[i] = row->periods[i];
     all[row->n_periods++] = p;
     row->periods = all;
+}
+
+/* ---- Running time and jumps ---------------------------------------------------------------
+ */
+
+/* Whether a forward jump takes back the last step back, within a day. If that step itself undid
+ * a jump, it was the correction. */
+static bool time_undoes_set_back(const Store__TimeRow *row, const Store__TimeJump *jump)
+{
+    const Store__WrongPeriod *last = row->n_periods ? row->periods[row->n_periods - 1] : NULL;
+    return last && last->last_index == row->set_back_index &&
+           last->stage == STORE__WRONG_PERIOD__STAGE__SEARCH &&
+           jump->from_us <= row->set_back_us + RUNNING_TIME_JUMP_LIFE_US &&
+           MAX(jump->size_us, last->shift_us) - MIN(jump->size_us, last->shift_us) <=
+               TRUSTED_TIME_TOLERANCE_US + last->shift_us / 16;
+}
+
+/* If the time before a forward jump was certainly behind, its messages must get their dates
+ * before retention takes them for old. */
+static void time_add_behind_period(struct apply *a, Store__TimeRow *row,
+                                   const Store__TimeJump *jump)
+{
+    Store__WrongPeriod *p = arena_zeroed(a->arena, sizeof(*p));
+    store__wrong_period__init(p);
+    if (time_undoes_set_back(row, jump))
+        row->n_periods--; /* the dates before that step were right */
+    else if (jump->from_us >= TRUSTED_TIME_MIN_US || a->stamp_us < TRUSTED_TIME_MIN_US)
+        return;
+    p->is_behind = true;
+    p->stage = STORE__WRONG_PERIOD__STAGE__MESSAGES;
+    p->after_index = p->done_index = row->set_back_index;
+    p->last_index = a->index;
+    p->shift_us = jump->size_us;
+    p->end_us = a->stamp_us;
+    Store__WrongPeriod **all = arena_zeroed(a->arena, (row->n_periods + 1) * sizeof(void *));
+    all[0] = p;
+    for (size_t i = 0; i < row->n_periods; i++)
+        all[i + 1] = row->periods[i];
+    row->periods = all;
+    row->n_periods++;
+}
+
+static void time_add_jump(struct apply *a, Store__TimeRow *row, uint64_t size_us)
+{
+    Store__TimeJump *jump = arena_zeroed(a->arena, sizeof(*jump));
+    Store__TimeJump **all = arena_zeroed(a->arena, (row->n_jumps + 1) * sizeof(void *));
+    store__time_jump__init(jump);
+    jump->index = a->index;
+    jump->running_us = row->running_us;
+    jump->from_us = a->stamp_us - MIN(size_us, a->stamp_us);
+    jump->size_us = size_us;
+    time_add_behind_period(a, row, jump);
+    if (row->n_jumps >= APPLY_TIME_JUMPS_MAX)
+        jump->size_us += row->jumps[--row->n_jumps]->size_us;
+    for (size_t i = 0; i < row->n_jumps; i++)
+        all[i] = row->jumps[i];
+    all[row->n_jumps++] = jump;
+    row->jumps = all;
+}
+
+/* A step back cancels the newest jumps. */
+static void time_cancel_jumps(Store__TimeRow *row, uint64_t back_us)
+{
+    while (row->n_jumps > 0 && back_us > 0) {
+        Store__TimeJump *last = row->jumps[row->n_jumps - 1];
+        const uint64_t part_us = MIN(back_us, last->size_us);
+        back_us -= part_us;
+        last->size_us -= part_us;
+        row->n_jumps -= last->size_us == 0;
+    }
+}
+
+static void time_advance(struct apply *a, Store__TimeRow *row, const Store__TimeSet *c)
+{
+    const uint64_t running_us = MAX(row->running_us, c->running_us);
+    uint64_t expected_us = row->recorded_us + (running_us - row->running_us);
+    if (!row->recorded_us) /* the first record takes over a guess */
+        expected_us = MIN(c->previous_us ? c->previous_us : a->stamp_us,
+                          a->stamp_us - MIN(c->doubt_us, a->stamp_us));
+    row->running_us = running_us;
+    row->recorded_us = a->stamp_us;
+    if (a->stamp_us < expected_us)
+        time_cancel_jumps(row, expected_us - a->stamp_us);
+    while (row->n_jumps > 0 &&
+           running_us - row->jumps[0]->running_us >= RUNNING_TIME_JUMP_LIFE_US) {
+        row->jumps++;
+        row->n_jumps--;
+    }
+    if (a->stamp_us > expected_us + TRUSTED_TIME_TOLERANCE_US)
+        time_add_jump(a, row, a->stamp_us - expected_us);
+}
+
+/* ---- The commands -------------------------------------------------------------------------
+ */
+
+static void time_redate(struct apply *a, Store__TimeRow *row, size_t rows_max)
+{
+    if (apply_redate_step(a, row->periods[0], rows_max)) {
+        row->periods++;
+        row->n_periods--;
+    }
 }
 
 void apply_time_set(struct apply *a, const Store__TimeSet *c)
@@ -141,6 +267,10 @@ void apply_time_set(struct apply *a, const Store__TimeSet *c)
         row->guess_us = c->doubt_us ? c->previous_us : 0;
     }
     row->doubt_us = c->doubt_us;
+    if (c->running_us)
+        time_advance(a, row, c);
+    if (row->n_periods > 0 && row->periods[0]->is_behind)
+        time_redate(a, row, APPLY_TIME_ROWS_MAX);
     time_row_put(a, row);
 }
 
@@ -148,16 +278,16 @@ void apply_time_repair(struct apply *a, const Store__TimeRepair *c)
 {
     Store__TimeRow *row = time_row_get(a);
 
-    if (!row || row->n_periods == 0)
+    if (!row || row->n_periods + row->n_jumps == 0)
         return;
     if (row->doubt_us) {
         apply_refuse(a, REFUSAL_TIME_UNCONFIRMED);
         return;
     }
-    if (apply_redate_step(a, row->periods[0], MAX(MIN(c->rows_max, APPLY_TIME_ROWS_MAX), 1U))) {
-        row->periods++;
-        row->n_periods--;
-    }
+    if (row->n_periods > 0)
+        time_redate(a, row, MAX(MIN(c->rows_max, APPLY_TIME_ROWS_MAX), 1U));
+    if (row->n_periods == 0)
+        row->n_jumps = 0;
     a->result->has_more = row->n_periods > 0;
     time_row_put(a, row);
 }

@@ -104,6 +104,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_HISTORY_RESTORE, &store__command__descriptor, "history_restore", 4},
     {STORE__COMMAND__BODY_RETRACTION_STEP, &store__command__descriptor, "retraction_step", 4},
     {STORE__COMMAND__BODY_TIME_SET, &store__command__descriptor, "time_set", 3},
+    {STORE__COMMAND__BODY_TIME_SET, &store__time_set__descriptor, "running_us", 4},
     {STORE__COMMAND__BODY_TIME_REPAIR, &store__command__descriptor, "time_repair", 3},
     {STORE__COMMAND__BODY_GRACE_MARK, &store__command__descriptor, "grace_mark", 4},
     {STORE__COMMAND__BODY_GRACE_END, &store__command__descriptor, "grace_end", 4},

@@ -72,6 +72,7 @@ enum {
     LEVEL_RETRACTION_STEPS = 4,
     LEVEL_KEPT_ROOMS = 4,    /* a temporary room outlasts a failed resumption */
     LEVEL_PEER_FEATURES = 4, /* relayed stanzas, erasures, and messages recorded when sent */
+    LEVEL_RUNNING_TIME = 4,  /* and the jumps of the time against it */
     LEVEL_PAIR = 4,          /* the handover of a vote, and the takeover */
     LEVEL_GRACE = 4,         /* deletion in two steps */
 };

@@ -51,37 +51,58 @@ static void trusted_raise_floor(struct trusted_time *t, const struct trusted_tim
     t->is_recorded = f->is_recorded;
 }
 
-/* Rule 1. clocks: the offsets of all known clocks, ours first. */
-static bool trusted_take_majority(struct trusted_time *t, const int64_t *clocks, size_t count,
-                                  size_t member_count)
+/* Whether the updates have offered this offset for TRUSTED_TIME_SETTLE_US. */
+static bool trusted_has_settled(struct trusted_time *t, const struct trusted_time_facts *f,
+                                int64_t offset_us)
+{
+    if (!t->jump_due_us || !trusted_time_agree(offset_us, t->jump_offset_us)) {
+        t->jump_offset_us = offset_us;
+        t->jump_due_us = f->steady_us + TRUSTED_TIME_SETTLE_US;
+    }
+    return f->steady_us >= t->jump_due_us;
+}
+
+/* clocks: the offsets of all known clocks, ours first. Returns one of the majority, or NULL. */
+static const int64_t *trusted_find_majority(const int64_t *clocks, size_t count,
+                                            size_t member_count)
 {
     for (size_t i = 0; i < count; i++) {
         size_t agreeing = 0;
         for (size_t k = 0; k < count; k++)
             agreeing += trusted_time_agree(clocks[i], clocks[k]);
-        if (agreeing < 2 || agreeing * 2 <= member_count)
-            continue;
-        t->decision +=
-            t->basis == TRUSTED_TIME_CONFIRMED && !trusted_time_agree(t->offset_us, clocks[i]);
-        for (size_t k = 0; k < t->sample_count; k++)
-            t->decision = MAX(t->decision, t->samples[k].decision);
-        t->offset_us = clocks[i];
-        t->basis = TRUSTED_TIME_CONFIRMED;
-        t->accepted_error_us = 0;
-        return true;
+        if (agreeing >= 2 && agreeing * 2 > member_count)
+            return &clocks[i];
     }
-    return false;
+    return NULL;
+}
+
+/* Rule 1. Returns false while it waits: machines that were suspended together wake in turn. */
+static bool trusted_take_majority(struct trusted_time *t, const struct trusted_time_facts *f,
+                                  int64_t offset_us)
+{
+    const bool is_change =
+        t->basis == TRUSTED_TIME_CONFIRMED && !trusted_time_agree(t->offset_us, offset_us);
+    if (is_change && trusted_time_agree(t->error_us, 0) &&
+        trusted_time_agree(f->clock_us - f->steady_us, t->offset_us) &&
+        !trusted_has_settled(t, f, offset_us))
+        return false;
+    t->decision += is_change;
+    for (size_t k = 0; k < t->sample_count; k++)
+        t->decision = MAX(t->decision, t->samples[k].decision);
+    t->offset_us = offset_us;
+    t->basis = TRUSTED_TIME_CONFIRMED;
+    t->jump_due_us = 0;
+    return true;
 }
 
 /* Rule 2. Of two nodes that both restarted after a short gap, the earlier one is right. */
-static void trusted_take_better(struct trusted_time *t, int64_t own_us)
+static void trusted_take_better(struct trusted_time *t)
 {
     for (size_t i = 0; i < t->sample_count; i++) {
         const struct trusted_time_sample *s = &t->samples[i];
         const int64_t offset_us = s->time_us - s->steady_us;
         if (s->basis == TRUSTED_TIME_CONFIRMED &&
             (t->basis != TRUSTED_TIME_CONFIRMED || s->decision > t->decision)) {
-            t->accepted_error_us = s->decision > t->decision ? own_us - offset_us : 0;
             t->basis = TRUSTED_TIME_CONFIRMED;
             t->decision = s->decision;
             t->offset_us = offset_us;
@@ -118,19 +139,23 @@ static void trusted_take_earliest(struct trusted_time *t, const struct trusted_t
     t->offset_us = *best;
 }
 
-static bool trusted_may_expire(const struct trusted_time *t, const struct trusted_time_facts *f)
+/* Rule 3 for a lone node. It does not wait at a start, or if a recent jump is taken back. */
+static void trusted_take_own(struct trusted_time *t, const struct trusted_time_facts *f)
 {
-    if (t->has_majority)
-        return true;
-    if (t->basis == TRUSTED_TIME_CONFIRMED)
-        return trusted_time_agree(t->error_us, 0) ||
-               trusted_time_agree(t->error_us, t->accepted_error_us);
-    for (size_t i = 0; i < t->sample_count; i++)
-        if (!trusted_time_agree(trusted_clock_offset(&t->samples[i]), t->offset_us))
-            return false;
-    /* Nodes below command level 3 report no clocks. */
-    return t->basis == TRUSTED_TIME_RESUMED && trusted_time_agree(t->error_us, 0) &&
-           (t->has_heard || !f->is_recorded);
+    const int64_t own_us = f->clock_us - f->steady_us;
+    if (t->basis < TRUSTED_TIME_RESUMED)
+        trusted_take_earliest(t, f, &own_us, 1);
+    if (!trusted_time_agree(own_us, t->offset_us)) {
+        const bool is_undone =
+            own_us < t->offset_us && f->clock_us >= f->earliest_us - TRUSTED_TIME_TOLERANCE_US;
+        if (!is_undone &&
+            (!trusted_has_settled(t, f, own_us) || f->clock_us < TRUSTED_TIME_MIN_US))
+            return;
+        t->basis = TRUSTED_TIME_RESUMED;
+    }
+    t->basis = MAX(t->basis, TRUSTED_TIME_RESUMED);
+    t->offset_us = t->floor_us = own_us;
+    t->jump_due_us = 0;
 }
 
 static bool trusted_has_heard(const struct trusted_time *t, const struct trusted_time_facts *f)
@@ -155,20 +180,23 @@ void trusted_time_update(struct trusted_time *t, const struct trusted_time_facts
         t->offset_us = clocks[0];
     }
     t->has_heard = trusted_has_heard(t, f);
-    t->has_majority = trusted_take_majority(t, clocks, count, f->members->count);
-    if (!t->has_majority) {
+    const int64_t *majority = trusted_find_majority(clocks, count, f->members->count);
+    t->has_majority = majority && trusted_take_majority(t, f, *majority);
+    if (f->is_only_voter && t->sample_count == 0) {
+        trusted_take_own(t, f);
+    } else if (!majority) {
+        t->jump_due_us = 0;
         if (t->basis < TRUSTED_TIME_RESUMED ||
             (t->basis == TRUSTED_TIME_RESUMED &&
              t->offset_us < t->floor_us - TRUSTED_TIME_TOLERANCE_US))
             trusted_take_earliest(t, f, clocks, count);
-        trusted_take_better(t, clocks[0]);
+        trusted_take_better(t);
         if (t->basis >= TRUSTED_TIME_GUESSED && trusted_time_agree(clocks[0], t->offset_us))
             t->offset_us = clocks[0]; /* rule 3 */
     }
     if (t->basis == TRUSTED_TIME_CONFIRMED)
         t->floor_us = t->offset_us;
     t->error_us = clocks[0] - t->offset_us;
-    t->may_expire = trusted_may_expire(t, f);
 }
 
 void trusted_time_confirm(struct trusted_time *t, const struct trusted_time_facts *f)
@@ -178,7 +206,6 @@ void trusted_time_confirm(struct trusted_time *t, const struct trusted_time_fact
     t->decision++;
     t->basis = TRUSTED_TIME_CONFIRMED;
     t->offset_us = f->clock_us - f->steady_us;
-    t->accepted_error_us = 0;
     trusted_time_update(t, f);
 }
 

@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Decides which time a node trusts, so that one wrong clock neither dates nor deletes anything.
+/* Decides which time a node trusts, so that one wrong clock dates nothing.
  * The time is the monotonic clock plus an offset. The first rule that applies sets it:
  *
- *  1. Where most members' clocks agree, and these are at least two, it is theirs.
+ *  1. Where most members' clocks agree, and these are at least two, it is theirs. A node
+ *     whose own clock has not jumped waits TRUSTED_TIME_SETTLE_US first.
  *  2. A time that a majority or an operator has confirmed is taken from any member that has it.
- *  3. A running node follows its clock in small steps, and ignores a jump.
+ *  3. A running node follows its clock in small steps, and ignores a jump. A lone node follows
+ *     a jump after TRUSTED_TIME_SETTLE_US.
  *  4. After a start, the log gives a lower bound of the time. The node takes the
  *     earliest clock above that bound: as the time if the gap is short, and otherwise as a
  *     guess. If all clocks are below the bound, it counts on from the log's time.
+ *
+ * Nothing is erased by this time, but by the earliest time (running_time.h).
  *
  * Times are microseconds. Pure: plain data of one thread; zeroed is ready. */
 #pragma once
@@ -27,6 +31,10 @@
 #define TRUSTED_TIME_GAP_US            (3600 * TRUSTED_TIME_SECOND_US)
 #define TRUSTED_TIME_UNRECORDED_GAP_US (48 * TRUSTED_TIME_GAP_US)
 #define TRUSTED_TIME_SAMPLE_LIFE_US    (12 * TRUSTED_TIME_SECOND_US)
+#define TRUSTED_TIME_SETTLE_US         (15 * TRUSTED_TIME_SECOND_US)
+/* 2025-07-01, which is before the first release. An earlier clock is certainly wrong. The
+ * applier uses this value, so it never changes. */
+#define TRUSTED_TIME_MIN_US (1751328000 * TRUSTED_TIME_SECOND_US)
 
 enum trusted_time_basis {                         /* the numbers are sent to other nodes */
                           TRUSTED_TIME_ESTIMATED, /* the clock is behind the log */
@@ -50,6 +58,8 @@ struct trusted_time_facts {
     int64_t log_us;              /* timestamp of the last entry; 0: none */
     int64_t doubt_us;            /* how far that may be ahead (TimeRow) */
     bool is_recorded;            /* there is a TimeRow */
+    bool is_only_voter;          /* and the log has the running time, which guards deletion */
+    int64_t earliest_us;         /* by the running time */
     const struct membership *members;
 };
 
@@ -62,12 +72,12 @@ struct trusted_time {
     uint64_t decision; /* counts the confirmed changes of the time; the highest wins */
     bool has_majority; /* rule 1 applied */
     bool has_heard;    /* the clocks of a quorum are known */
-    bool may_expire;
 
     bool is_started;
     int64_t doubt_us; /* as last seen, like the next */
     bool is_recorded;
-    int64_t accepted_error_us; /* error_us when an operator overruled this clock */
+    int64_t jump_offset_us; /* the offset that is taken if it lasts */
+    int64_t jump_due_us;    /* until this monotonic time; 0: none */
     struct trusted_time_sample samples[MEMBERSHIP_MAX];
     size_t sample_count;
 };

@@ -8,3 +8,6 @@
 struct statedb_view;
 
 int read_time(const struct statedb_view *view, Store__TimeRow **ret_row);
+
+/* The sum of the forward jumps that the earliest time still disregards. */
+uint64_t read_time_jumps_us(const Store__TimeRow *row);

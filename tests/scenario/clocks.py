@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""One wrong clock dates nothing, deletes nothing and stops nobody, and one command repairs a
-cluster whose time is in the future."""
+"""One wrong clock dates nothing and stops nobody. A jump of all clocks deletes nothing for a day,
+and one command repairs a cluster whose time is in the future."""
 import contextlib
 import json
 import pathlib
@@ -15,7 +15,7 @@ import uploads
 from archive_query import query, texts
 from cases import case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, USAGE, says
-from node_time import step_clock, time_of
+from node_time import error_of, pass_time, step_clock, time_of
 from people import bare
 from released import RELEASE_0_3_0, released_build
 from server import Cluster, Server
@@ -74,6 +74,25 @@ def findings(node):
     return {f["id"] for f in report["findings"] if f["state"] != "PASS"}
 
 
+def is_paused(node):
+    return bool(time_of(node).get("isExpiryPaused"))
+
+
+def step_all(nodes, seconds):
+    """Steps the clocks, and waits until the log follows."""
+    for node in nodes:
+        node.turn_clock(seconds)
+    wait_for("new time", lambda: all(abs(error_of(node, "logUs") - seconds) < 90
+                                     for node in nodes), LIMIT_S)
+
+
+def archive(node):
+    reader = signed_in(node, "alice", has_presence=False)
+    found = texts(query(reader))
+    reader.leave()
+    return found
+
+
 def restart(node, clock_s):
     node.kill()
     node.turn_clock(clock_s)
@@ -111,7 +130,7 @@ def a_pair_keeps_its_time_until_the_operator_decides():
         cluster.wait_well()
         wrong, other = cluster.leader(), cluster.followers()[0]
         step_clock(wrong, DAY)
-        wait_for("pause", lambda: time_of(wrong).get("isExpiryPaused"), LIMIT_S)
+        expect("clock.jump" in findings(wrong))
         chat.say(wrong)
         for node in cluster.nodes:
             node.kill()
@@ -125,27 +144,77 @@ def a_pair_keeps_its_time_until_the_operator_decides():
         expect(not chat.misdated(other))
         wrong.insist("cluster", "confirm-time", "--yes")
         wait_for("new time", lambda: int(time_of(other)["timeUs"]) / 1e6 > time.time() + DAY - 60)
-        expect(not any(time_of(node).get("isExpiryPaused") for node in cluster.nodes))
+        wait_for("end of the pause", lambda: not any(map(is_paused, cluster.nodes)))
 
 
 @case
-def a_single_node_ignores_a_jump():
+def a_single_node_follows_its_clock():
     with contextlib.closing(Server(has_clock=True)) as node:
         chat = Chat(node.start())
-        for step in (YEAR, -YEAR):
-            step_clock(node, step)
-            chat.say(node)
-            wait_for("findings", lambda: findings(node) == {"clock.jump", "clock.confirmed"})
-            says(node.ctl("cluster", "time", may_fail=True), DEGRADED, "366 days", "paused")
-        restart(node, -YEAR)
+        chat.say(node)
+        step_clock(node, -DAY * 9)
+        says(node.ctl("cluster", "time", may_fail=True), DEGRADED, "9 days behind")
+        step_all([node], -DAY * 9)
+        wrong = chat.say(node)
+        expect(chat.misdated(node) == [wrong])
+        step_all([node], 0)
+        wait_for("passing checks", lambda: not findings(node))
+        expect(not chat.misdated(node))
+        restart(node, 16 * DAY)  # a holiday
+        expect(abs(error_of(node) - 16 * DAY) < ERROR_S and not findings(node), time_of(node))
+        restart(node, -30 * YEAR)
         expect(time_of(node)["basis"] == "estimated", time_of(node))
         chat.say(node)
-        step_clock(node, 0)
-        wait_for("passing checks", lambda: not findings(node))
+
+
+@case
+def a_node_that_was_set_up_years_behind_needs_no_command():
+    with contextlib.closing(Server(has_clock=True)) as node:
+        node.turn_clock(int(datetime(2024, 1, 1, tzinfo=timezone.utc).timestamp() - time.time()))
+        chat = Chat(node.start())
+        node.ctl("setting", "set", "compliance.record_all", "true")
         chat.say(node)
-        late = chat.misdated(node)
-        expect(not late or late == ["m2"], late)  # an estimate lacks the time of the restart
-        expect("clock is not trusted" in node.log.read_text())
+        certificate = node.folder / "data/cluster/node.pem"
+        wait_for("certificate", certificate.exists)
+        expired = certificate.read_text()
+        step_all([node], 0)
+        wait_for("new certificate", lambda: certificate.read_text() != expired)
+        expect(not chat.misdated(node))
+        chat.expect_found_today(node)
+        with contextlib.closing(Server(name="n2", pki=node.pki)) as second:
+            second.join(node)
+
+
+@case
+def a_jump_of_all_clocks_counts_after_a_day_of_running_time():
+    with contextlib.closing(Cluster(3, passes_time=True)) as cluster:
+        nodes, node = cluster.nodes, cluster.nodes[0]
+        Chat(node).say(node)
+        node.ctl("setting", "set", "archive.days", 180)
+        node.ctl("apitoken", "add", "deploy", "--role", "viewer")
+        cluster.wait_well()
+        for one in nodes:  # they wake in turn
+            pass_time([one], 2 * DAY, is_awaited=False)
+            wait_for("new time", lambda one=one: abs(error_of(one)) < ERROR_S)
+        cluster.wait_well()
+        wait_for("time without a jump", lambda: not any(map(is_paused, nodes)))
+
+        step_all(nodes, YEAR)
+        expect("clock.confirmed" in findings(node), findings(node))
+        restart(cluster.leader(), YEAR)
+        cluster.wait_well()
+        pass_time(nodes, DAY - 3600)
+        cluster.wait_well()
+        node.add_users("carol")
+        expect(all(map(is_paused, nodes)))
+        step_all(nodes, 0)
+        expect(archive(node) == ["m0"] and not is_paused(node))
+        expect("deploy" in node.ctl("apitoken", "list").stdout)
+        expect("archive.days" in node.ctl("audit").stdout)
+
+        step_all(nodes, YEAR)
+        pass_time(nodes, DAY + 3600)
+        wait_for("end of the pause", lambda: not any(map(is_paused, nodes)))
 
 
 @case
@@ -163,8 +232,6 @@ def a_start_with_a_wrong_clock_deletes_nothing_and_is_repaired():
         restart(node, YEAR)  # the gap is short now, and confirms nothing
         expect(findings(node) == {"clock.confirmed"}, findings(node))
         node.add_users("carol")
-        wait_for("a round of retention", lambda: "paused until the time" in node.log.read_text(),
-                 3 * LIMIT_S)
 
         step_clock(node, 0)
         wait_for("finding", lambda: findings(node) == {"clock.log"}, LIMIT_S)
@@ -203,16 +270,15 @@ def a_restore_with_a_wrong_clock_deletes_nothing():
 
 @case
 def retention_goes_on_after_a_confirmation():
-    with contextlib.closing(Server(has_clock=True)) as node:
+    with contextlib.closing(Server(passes_time=True)) as node:
         Chat(node.start()).say(node)
         node.ctl("setting", "set", "archive.days", 1)
         restart(node, 30 * 3600)
-        wait_for("a round of retention", lambda: "paused until the time" in node.log.read_text(),
-                 3 * LIMIT_S)
-        reader = signed_in(node, "alice")
-        expect(texts(query(reader)) == ["m0"])
+        pass_time([node], 3700)  # a round of retention
+        expect(archive(node) == ["m0"])
         node.ctl("cluster", "confirm-time", "--yes")
-        wait_for("deletion", lambda: not texts(query(reader)), LIMIT_S)
+        pass_time([node], 3700)
+        wait_for("deletion", lambda: not archive(node), LIMIT_S)
 
 
 @case

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "replication/raft/running_time.h"
 #include "replication/replica_time.h"
 #include "tests/sim/sim_life_core.h"
 
@@ -57,8 +58,8 @@ void sim_life_time_check(struct sim_life *l, uint64_t stamp_us)
 void sim_life_time_updated(const struct replica_time *time, uint64_t steady_us, void *arg)
 {
     struct sim_life *l = arg;
-    const int64_t error_us = (int64_t)steady_us + time->offset_us - time_true_us(l);
-    if (time->may_expire && error_us > TIME_ERROR_MAX_US)
+    const int64_t error_us = (int64_t)steady_us + time->earliest_offset_us - time_true_us(l);
+    if (error_us > TIME_ERROR_MAX_US + RUNNING_TIME_SLACK_US)
         sim_history_broken(&l->history, "a node would delete %" PRId64 " s early",
                            error_us / TRUSTED_TIME_SECOND_US);
 }

@@ -33,6 +33,7 @@ SCRIPT_LONG_LIMIT_S = 3600
 BENCH_LIMIT_S = SIM_LIMIT_S = NAMED_SCRIPT_LIMIT_S = 3 * 3600
 SIM_WHOLE = ("lives", "mutants", "services", "crash")  # of the simulator: whole clusters
 OTHERS = ("presenced_tomorrow", "presenced_later", "presenced_libc", "failing_sync", "prober",
+          "passing_time",
           "judge")  # programs that scenarios want beside ours
 TIDY_WITH_TOOLS = ("shell", "format", "spelling", "faults", "systemd", "python", "console")
 TIDY_OF_OBJECTS = ("names", "cycles")  # need an object for each module, so no unity build

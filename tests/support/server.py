@@ -72,7 +72,7 @@ class Server:
     another time than it is. With disk_mib its data is on a disk of that size."""
 
     def __init__(self, preset="release", name="n1", pki=None, role="full", extra="",
-                 network=None, has_clock=False, disk_mib=0):
+                 network=None, has_clock=False, disk_mib=0, passes_time=False):
         self.build = Path(os.environ.get("PRESENCED_BUILD", ROOT / "build" / preset))
         self.preset, self.name, self.role = preset, name, role
         self.folder = Path(tempfile.mkdtemp(prefix="presenced-"))
@@ -86,8 +86,13 @@ class Server:
         self.program = "presenced"
         self.is_formed = False
         self.environment = dict(SANITIZER_OPTIONS)
-        if has_clock:
+        self.passed_s = 0
+        if has_clock or passes_time:
             self.give_clock()
+        if passes_time:  # see node_time.pass_time()
+            (self.folder / "passed").write_bytes(bytes(8))
+            self.environment.update(LD_PRELOAD=f"{self.build}/libpassing_time.so {FAKETIME}",
+                                    PASSING_TIME_FILE=f"{self.folder}/passed")
         self.disk_mib = disk_mib
         if disk_mib:
             self.give_disk()

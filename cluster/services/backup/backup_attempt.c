@@ -88,10 +88,11 @@ static void attempt_prune(struct backup_work *w, bool has_failed)
 {
     const uint64_t age_us = BACKUP_PLAN_SECOND_US * ATTEMPT_DAY_S * w->schedule->keep_days;
     const uint64_t now_us = monoclock_earliest_us();
-    const struct repository_prune_policy policy = {.count = w->schedule->keep_count,
-                                                   .since_us =
-                                                       age_us ? now_us - age_us : UINT64_MAX,
-                                                   .latest = w->summary.name};
+    const struct repository_prune_policy policy = {
+        .count = w->schedule->keep_count,
+        .since_us = age_us ? now_us - age_us : UINT64_MAX,
+        .jump_us = wallclock_us() > now_us + BACKUP_PLAN_SECOND_US ? now_us : 0,
+        .latest = w->summary.name};
     const struct target before = w->target;
     backup_work_report(w, BACKUP_WORK_RETENTION, 0, 0);
     int rc = repository_prune_backups(&w->repository, &w->catalog, &policy);

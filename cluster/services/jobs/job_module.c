@@ -56,8 +56,9 @@ static bool job_fits_slot(const struct job_type *type, size_t slot)
 static void job_start_if_due(struct job_scheduler *s, const Admin__Job *job)
 {
     const struct job_type *type = job_type_named(job->type);
-    if (!type || (job_store_is(job, JOB_UPLOADING) &&
-                  wallclock_us() < job->updated_us + JOB_UPLOAD_IDLE_S * UINT64_C(1000000)))
+    if (!type ||
+        (job_store_is(job, JOB_UPLOADING) &&
+         monoclock_earliest_us() < job->updated_us + JOB_UPLOAD_IDLE_S * UINT64_C(1000000)))
         return;
     struct job_run **slot = NULL;
     for (size_t i = 0; i < JOB_SLOTS; i++) {

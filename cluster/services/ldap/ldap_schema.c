@@ -164,7 +164,7 @@ bool ldap_schema_is_expired(const struct ldap_schema *schema, struct ldap_conn *
         !ldap_conn_value(c, entry, schema->expiry_attribute, &text))
         return false;
     const long long expiry = strtoll(strbuf_span(&text).ptr, NULL, 10);
-    return expiry > 0 && (uint64_t)expiry / 10 <= unix_epoch_us + wallclock_us();
+    return expiry > 0 && (uint64_t)expiry / 10 <= unix_epoch_us + monoclock_earliest_us();
 }
 
 /* pwdLastSet counts as accountExpires does; pwdChangedTime is a GeneralizedTime in UTC. */

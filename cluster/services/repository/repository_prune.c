@@ -24,7 +24,8 @@ bool repository_prune_keeps(const struct repository_catalog *catalog, size_t n,
     bool has_newer_complete = false;
     for (size_t i = n + 1; i < catalog->count; i++) {
         const Admin__BackupSummary *other = catalog->backups[i];
-        newer += prune_is_usable(other);
+        newer +=
+            prune_is_usable(other) && (!policy->jump_us || other->taken_us <= policy->jump_us);
         has_newer_complete =
             has_newer_complete || (prune_is_usable(other) && !other->warning[0]);
         if (newer >= policy->count && has_newer_complete)

@@ -10,6 +10,7 @@
 struct repository_prune_policy {
     uint32_t count;     /* the newest readable backups to keep, at least 1 */
     uint64_t since_us;  /* later ones are kept too */
+    uint64_t jump_us;   /* later ones displace no other, because the time has jumped; 0: none */
     const char *latest; /* kept too, in case the clock was set back; may be "" */
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/peer/apply_peer.h"
 
+#include "replication/apply/apply_time.h"
 #include "replication/apply/peer/apply_compare.h"
 #include "replication/apply/peer/apply_erasure.h"
 #include "replication/apply/peer/apply_federation.h"
@@ -78,7 +79,7 @@ static void peer_step_token(struct apply *a, const Store__PeerChange *c)
     }
     Store__PeerToken **tokens = arena_zeroed(a->arena, (row->n_tokens + 1) * sizeof(void *));
     for (size_t i = 0; i < row->n_tokens; i++)
-        if (row->tokens[i]->expires_us > a->stamp_us)
+        if (row->tokens[i]->expires_us > apply_time_token_us(a))
             tokens[count++] = row->tokens[i];
     if (count >= APPLY_PEER_TOKENS_MAX) {
         apply_refuse(a, REFUSAL_TOO_MANY_TOKENS);

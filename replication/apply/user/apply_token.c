@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_time.h"
 #include "replication/raft/level.h"
 
 enum {
@@ -24,14 +25,14 @@ static Store__TokenRow *tokenrow_find(struct apply *a, const char *user,
     return APPLY_GET(a, KEYSPACE_TOKENS, store__token_row);
 }
 
-static bool token_is_good(const struct apply *a, const Store__Token *t)
+static bool token_is_good(uint64_t now_us, const Store__Token *t)
 {
-    return t && t->expires_us > a->stamp_us;
+    return t && t->expires_us > now_us;
 }
 
-static bool tokenrow_is_good(const struct apply *a, const Store__TokenRow *row)
+static bool tokenrow_is_good(uint64_t now_us, const Store__TokenRow *row)
 {
-    return token_is_good(a, row->fresh) || token_is_good(a, row->current);
+    return token_is_good(now_us, row->fresh) || token_is_good(now_us, row->current);
 }
 
 /* The log index of the row's newest token. */
@@ -54,7 +55,7 @@ static void token_make_space(struct apply *a, struct span user, size_t max)
         const Store__TokenRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__token_row);
         if (!row)
             return;
-        if (tokenrow_is_good(a, row)) {
+        if (tokenrow_is_good(apply_time_token_us(a), row)) {
             indexes[i] = tokenrow_index(row);
             left++;
         } else {
@@ -130,7 +131,7 @@ static void tokenrow_use(struct apply *a, const Store__TokenUse *c)
 
     if (!used || used->index != c->index) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
-    } else if (!token_is_good(a, used)) {
+    } else if (!token_is_good(a->stamp_us, used)) {
         apply_refuse(a, REFUSAL_EXPIRED);
     } else if (c->count && c->count <= used->count) {
         apply_refuse(a, REFUSAL_REPLAYED);
@@ -218,7 +219,7 @@ void apply_token_trim(struct apply *a)
         const Store__TokenRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__token_row);
         if (!row)
             return;
-        if (!tokenrow_is_good(a, row))
+        if (!tokenrow_is_good(a->stamp_us, row))
             apply_delete_key(a, KEYSPACE_TOKENS, rows.rows[i].key);
     }
     strbuf_add_u64be(&mark, a->stamp_us);

@@ -78,9 +78,9 @@ bool monoclock_may_expire(void)
     return true;
 }
 
-void monoclock_set_wall(int64_t offset_us, int64_t earliest_offset_us, bool may_expire)
+void monoclock_set_wall(int64_t offset_us, int64_t earliest_offset_us)
 {
-    (void)offset_us, (void)earliest_offset_us, (void)may_expire;
+    (void)offset_us, (void)earliest_offset_us;
 }
 
 ssize_t getrandom(void *buffer, size_t length, unsigned int flags)

@@ -69,7 +69,7 @@ static void the_log_follows_a_majority_forth_and_back(void **state)
     struct world *w = time_world_new(3);
     for (int64_t years = 1; years >= 0; years--) {
         w->clocks_ahead_us[0] = w->clocks_ahead_us[1] = years * TEST_YEAR_US;
-        world_pass(w, 7000);
+        world_pass(w, 22000);
         assert_int_equal(time_error_of_entry(w), years * TEST_YEAR_US / 60000000);
     }
     world_free(w);

@@ -10,7 +10,7 @@
 #define MINUTE UINT64_C(60000000)
 #define DAY    (1440 * MINUTE)
 #define YEAR   (365 * DAY)
-#define START  (50 * YEAR)
+#define START  (58 * YEAR)
 
 enum { BATCH = 40, MESSAGES_MAX = 5 * BATCH };
 
@@ -18,6 +18,7 @@ struct timeline {
     struct store s;
     uint64_t now_us, ahead_us; /* the true time, and the error of the log's */
     bool is_stuck;             /* the log's time stands still, as in release 0.3.0 */
+    bool has_running_time;
     uint64_t log_us;
     uint64_t sent_us[MESSAGES_MAX], found_us[MESSAGES_MAX];
     size_t sent, found;
@@ -50,6 +51,7 @@ static void set_time(struct timeline *t, uint64_t ahead_us, uint64_t doubt_us)
     Store__TimeSet set = STORE__TIME_SET__INIT;
     set.previous_us = t->log_us;
     set.doubt_us = doubt_us;
+    set.running_us = t->has_running_time ? t->now_us - START + 1 : 0;
     t->ahead_us = ahead_us;
     t->is_stuck = false;
     stamp(t);
@@ -186,9 +188,75 @@ static void a_repair_needs_a_trusted_time(void **state)
     store_close(&t.s);
 }
 
+static void begin_running(struct timeline *t, uint64_t ahead_us)
+{
+    begin(t);
+    t->has_running_time = true;
+    t->log_us += ahead_us;
+    set_time(t, ahead_us, 0);
+}
+
+static uint64_t jumps_after(struct timeline *t, uint64_t passed_us, uint64_t ahead_us)
+{
+    READ_OWNED Store__TimeRow *row = NULL;
+    t->now_us += passed_us;
+    stamp(t);
+    set_time(t, ahead_us, 0);
+    assert_int_equal(read_time(store_view(&t->s), &row), 1);
+    assert_int_equal(row->running_us, t->now_us - START + 1);
+    return read_time_jumps_us(row);
+}
+
+static void each_jump_is_listed_for_a_day(void **state)
+{
+    (void)state;
+    struct timeline t;
+    begin_running(&t, 0);
+    assert_int_equal(jumps_after(&t, 9 * DAY, DAY), DAY);
+    assert_int_equal(jumps_after(&t, DAY - MINUTE, DAY + YEAR), DAY + YEAR);
+    assert_int_equal(jumps_after(&t, MINUTE, DAY + YEAR), YEAR);
+    assert_int_equal(jumps_after(&t, MINUTE, DAY), 0);
+    for (uint64_t i = 1; i < APPLY_TIME_JUMPS_MAX + 4; i++)
+        assert_int_equal(jumps_after(&t, MINUTE, DAY + i * DAY), i * DAY);
+    while (repair_step(&t).has_more)
+        continue;
+    assert_int_equal(jumps_after(&t, MINUTE, t.ahead_us), 0);
+    store_close(&t.s);
+}
+
+static void a_corrected_step_is_undone_exactly(void **state)
+{
+    (void)state;
+    static const uint64_t errors_us[] = {YEAR, 90 * MINUTE, -YEAR, -(90 * MINUTE)};
+    for (size_t i = 0; i < COUNT_OF(errors_us); i++) {
+        struct timeline t;
+        begin_running(&t, 0);
+        chat(&t);
+        set_time(&t, errors_us[i], 0);
+        chat(&t);
+        set_time(&t, 0, 0);
+        chat(&t);
+        repair_and_check(&t, 0);
+    }
+}
+
+static void dates_from_before_the_first_release_are_corrected_at_once(void **state)
+{
+    (void)state;
+    struct timeline t;
+    begin_running(&t, -(3 * YEAR));
+    chat(&t);
+    set_time(&t, 0, 0);
+    assert_int_equal(count_since(&t, SPAN_NONE, START), BATCH);
+    repair_and_check(&t, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_jump_is_listed_for_a_day),
+        cmocka_unit_test(a_corrected_step_is_undone_exactly),
+        cmocka_unit_test(dates_from_before_the_first_release_are_corrected_at_once),
         cmocka_unit_test(a_wrong_guess_is_undone_exactly),
         cmocka_unit_test(two_errors_of_a_majority_are_undone),
         cmocka_unit_test(a_time_that_stood_still_gets_the_latest_possible_date),
