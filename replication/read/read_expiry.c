@@ -100,15 +100,3 @@ uint64_t read_expiry_erasable_us(const struct statedb_view *view, struct span sc
             before_us = row->before_us[i];
     return MIN(before_us, expired_us);
 }
-
-uint64_t read_expiry_left_us(const struct statedb_view *view, struct span scope,
-                             uint64_t date_us)
-{
-    const struct read_grace grace = read_grace(view);
-    READ_OWNED Store__ExpiryRow *row = expiry_read_marks(view, scope);
-
-    for (size_t i = 0; row && i < row->n_before_us; i++)
-        if (date_us < row->before_us[i])
-            return read_grace_left_us(grace, row->since_us[i]);
-    return grace.period_us;
-}

@@ -53,8 +53,4 @@ int read_expiry_horizon(const struct statedb_view *view, struct span scope,
 uint64_t read_expiry_erasable_us(const struct statedb_view *view, struct span scope,
                                  uint64_t expired_us);
 
-/* The running time until hidden data of that date may be erased. */
-uint64_t read_expiry_left_us(const struct statedb_view *view, struct span scope,
-                             uint64_t date_us);
-
 void read_expiry_key(struct strbuf *key, uint32_t group, struct span scope);
