@@ -39,6 +39,7 @@
 #include "admin/system/time_module.h"
 #include "admin/users/admin_announcement.h"
 #include "admin/users/admin_archive.h"
+#include "admin/users/admin_deletion.h"
 #include "admin/users/admin_import.h"
 #include "admin/users/admin_logins.h"
 #include "admin/users/admin_message.h"
@@ -94,6 +95,7 @@ static const struct services_module *const modules[] = {
     &admin_user_count_module,
     &admin_roster_module,
     &directory_group_rpc_module,
+    &admin_deletion_module,
     &directory_team_rpc_module,
     &admin_announcement_module,
     &admin_archive_module,

@@ -7,10 +7,20 @@
 #include "cluster/services/directory/directory_grant.h"
 #include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_user_rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
-#include "replication/read/read_account.h"
-#include "replication/read/read_move.h"
+#include "replication/read/read_grace.h"
+
+static void delete_remember(struct job_run *run, Admin__EndUser *user)
+{
+    ProtobufCBinaryData *packed = &run->job->checkpoint->removed_user;
+
+    object_value_clear(user, "sip_digests");
+    packed->data = arena_zeroed(&run->arena, protobuf_c_message_get_packed_size(&user->base));
+    packed->len = protobuf_c_message_pack(&user->base, packed->data);
+    job_run_set_cursor(run, user->address);
+}
 
 static void delete_row(struct job_run *run, const Admin__JobChunk *chunk,
                        const Admin__BulkRow *row, void *arg)
@@ -36,30 +46,55 @@ static void delete_row(struct job_run *run, const Admin__JobChunk *chunk,
         run->job->deleted++;
         return;
     }
-    /* The batch is applied even if the store refuses the removal. */
-    Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
-    (void)read_account_policy(run->view, span_text(user->address), &policy);
-    if (policy.kind != STORE__ARCHIVE_POLICY__KIND__HOLD &&
-        !read_move_is_sent(run->view, span_text(user->address)))
-        directory_grant_stage_removal(run->services, &run->batch, user);
+    delete_remember(run, user);
     Store__UserRemove body = directory_user_rpc_removal(run->view, user->address, false);
     job_run_send(run, item, STORE_COMMAND(USER_REMOVE, user_remove, &body));
-    job_run_set_cursor(run, user->address);
 }
 
-/* A step removes one user, whose address it leaves in the cursor. The store may refuse that, so
- * the objects that name the user are changed in the next step. */
+/* A step removes one user, whom it leaves in the checkpoint. The store may refuse that, so only
+ * the next step revokes the user's tokens and changes the objects that name the user. */
+static void delete_follow(struct job_run *run)
+{
+    Admin__JobCheckpoint *checkpoint = run->job->checkpoint;
+    ProtobufCMessage *message = NULL;
+    const ProtobufCBinaryData packed = checkpoint->removed_user;
+    Admin__EndUser *holder = NULL;
+
+    if (!checkpoint->cursor[0])
+        return;
+    if (packed.len > 0)
+        (void)rpc_message_unpack(&admin__end_user__descriptor, span_of(packed.data, packed.len),
+                                 &run->scratch, &message);
+    const Admin__EndUser *removed = (const Admin__EndUser *)message;
+    const int rc = directory_user_by_address(run->view, span_text(checkpoint->cursor),
+                                             &run->scratch, &holder);
+    if (removed && (rc != 1 || strcmp(holder->uuid, removed->uuid) != 0))
+        directory_grant_stage_removal(run->services, &run->batch, removed);
+    if (rc == 0)
+        directory_address_update_objects(run->view, &run->batch, checkpoint->cursor, NULL);
+    checkpoint->removed_user.len = 0;
+    job_run_set_cursor(run, "");
+}
+
+static void delete_finish(struct job_run *run)
+{
+    const unsigned days = (unsigned)(read_grace(run->view).period_us / READ_GRACE_DAY_US);
+    const bool has_removed = run->job->deleted > 0 && !run->job->dry_run;
+
+    if (has_removed && days > 0)
+        job_run_set_message(
+            run, "to undo a removal within %u day%s: presencectl deleted restore user USER",
+            days, days == 1 ? "" : "s");
+    else if (has_removed)
+        job_run_set_message(run, "this deletion is final");
+    job_run_finish(run, JOB_SUCCEEDED);
+}
+
 static void delete_step(struct job_run *run)
 {
-    const Admin__JobCheckpoint *checkpoint = run->job->checkpoint;
-    Admin__EndUser *user = NULL;
-    if (checkpoint->cursor[0] &&
-        directory_user_by_address(run->view, span_text(checkpoint->cursor), &run->scratch,
-                                  &user) == 0)
-        directory_address_update_objects(run->view, &run->batch, checkpoint->cursor, NULL);
-    job_run_set_cursor(run, "");
-    if (checkpoint->input_done == checkpoint->input_count)
-        job_run_finish(run, JOB_SUCCEEDED);
+    delete_follow(run);
+    if (run->job->checkpoint->input_done == run->job->checkpoint->input_count)
+        delete_finish(run);
     else
         (void)bulk_rows_read(run, run->job->dry_run ? JOB_RUN_STEP_ROWS : 1, delete_row, NULL);
 }
@@ -67,7 +102,8 @@ static void delete_step(struct job_run *run)
 const struct job_type bulk_delete_type = {.name = "delete-users",
                                           .has_dry_run = true,
                                           .level = LEVEL_BULK_OPTIONS,
-                                          .step = delete_step};
+                                          .step = delete_step,
+                                          .cancelled = delete_follow};
 
 static bool delete_is_column(const char *name)
 {

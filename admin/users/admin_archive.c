@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/users/admin_archive.h"
 
+#include "admin/users/admin_deletion.h"
 #include "admin/users/admin_room.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -11,7 +12,9 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_account.h"
+#include "replication/read/read_address.h"
 #include "replication/read/read_grace.h"
+#include "replication/read/read_removal.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
 
@@ -20,14 +23,64 @@ enum { ARCHIVE_NAMES_SIZE_MAX = 48 * 1024 }; /* of a list in a warning */
 
 /* ---- Keep ----------------------------------------------------------------------------- */
 
-/* The users and teams take one command, and then each room one. */
+/* The users and teams take one command, and then each removal and room one. */
 struct archive_keep {
     Store__ArchivePolicy policy;
     char **rooms;
     size_t room_count, next;
     const char **held; /* the named users, rooms and "@teams" that were on hold */
     size_t held_count;
+    uint64_t removals[ARCHIVE_USERS_MAX]; /* of the names that are in their grace period */
+    size_t removal_count;
 };
+
+static void archive_add_removal(struct archive_keep *keep, uint64_t id)
+{
+    if (id && keep->removal_count < COUNT_OF(keep->removals))
+        keep->removals[keep->removal_count++] = id;
+}
+
+/* A hold and its release also apply to the removals of a name that nobody has now. Returns
+ * whether there are any. */
+static bool archive_note_removals(struct rpc_call *call, struct archive_keep *keep,
+                                  Store__RemovalSubject__Kind kind, const char *name)
+{
+    const struct statedb_view *view = services_context_view(call);
+    const size_t count = keep->removal_count;
+    Store__AddressRow *row = NULL;
+
+    if ((keep->policy.kind != STORE__ARCHIVE_POLICY__KIND__HOLD &&
+         keep->policy.kind != STORE__ARCHIVE_POLICY__KIND__STANDARD) ||
+        admin_deletion_is_taken(view, kind, name))
+        return false;
+    READ_EACH (read_removal_named, it, view, kind, name, NULL)
+        archive_add_removal(keep, it.id);
+    if (keep->removal_count > count || kind != READ_REMOVAL_USER)
+        return keep->removal_count > count;
+    (void)read_address(view, span_text(name), &call->arena, &row); /* NAME.removed-TAG */
+    for (size_t i = 0; i < row->n_former; i++) {
+        uint64_t id = 0;
+        (void)read_removal_at(view, span_text(row->former[i]->address), row->former[i]->until,
+                              &id);
+        archive_add_removal(keep, id);
+    }
+    return keep->removal_count > count;
+}
+
+/* Takes those names out of a list. */
+static void archive_take_removals(struct rpc_call *call, struct archive_keep *keep,
+                                  Store__RemovalSubject__Kind kind, char ***names,
+                                  size_t *count)
+{
+    char **left = arena_zeroed(&call->arena, (*count + 1) * sizeof(char *));
+    size_t left_count = 0;
+
+    for (size_t i = 0; i < *count; i++)
+        if (!archive_note_removals(call, keep, kind, (*names)[i]))
+            left[left_count++] = (*names)[i];
+    *names = left;
+    *count = left_count;
+}
 
 static bool archive_is_held(struct rpc_call *call, const char *name)
 {
@@ -97,10 +150,29 @@ static void archive_keep_room_applied(struct rpc_call *call, const Store__Result
         archive_keep_next(call);
 }
 
+static void archive_keep_removal_applied(struct rpc_call *call, const Store__Result *result)
+{
+    if (result->outcome == STORE__RESULT__OUTCOME__DONE)
+        archive_keep_next(call);
+    else
+        rpc_call_fail(call, RPC_STATUS_ABORTED, "repeat the command",
+                      "a removed user, room or team was restored or erased meanwhile");
+}
+
 static void archive_keep_next(struct rpc_call *call)
 {
     struct archive_keep *keep = call->user;
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
+    if (keep->removal_count > 0) {
+        Store__RemovalChange hold = STORE__REMOVAL_CHANGE__INIT;
+        hold.action = keep->policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD
+                          ? STORE__REMOVAL_CHANGE__ACTION__HOLD
+                          : STORE__REMOVAL_CHANGE__ACTION__RELEASE;
+        hold.id = keep->removals[--keep->removal_count];
+        services_propose(call, STORE_COMMAND(REMOVAL_CHANGE, removal_change, &hold),
+                         archive_keep_removal_applied);
+        return;
+    }
     if (keep->next == keep->room_count) {
         archive_keep_finish(call, keep);
         return;
@@ -135,8 +207,10 @@ static bool archive_keep_resolve(struct rpc_call *call, struct archive_keep *kee
             users[body->n_users++] = request->users[i];
             continue;
         }
-        char *address = admin_room_existing(call, request->users[i]);
-        if (!address)
+        char *address = admin_room_address(call, request->users[i]);
+        if (address && archive_note_removals(call, keep, READ_REMOVAL_ROOM, address))
+            continue;
+        if (!address || !admin_room_existing(call, address))
             return false;
         keep->rooms[keep->room_count++] = address;
     }
@@ -173,6 +247,8 @@ static void admin_archive_keep(struct rpc_call *call, const Admin__KeepArchiveRe
     call->user = keep;
     body.teams = request->teams;
     body.n_teams = request->n_teams;
+    archive_take_removals(call, keep, READ_REMOVAL_USER, &body.users, &body.n_users);
+    archive_take_removals(call, keep, READ_REMOVAL_TEAM, &body.teams, &body.n_teams);
     body.policy = &keep->policy;
     services_propose(call, STORE_COMMAND(ARCHIVE_POLICY_SET, archive_policy_set, &body),
                      archive_keep_applied);

@@ -23,6 +23,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_removal.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
 
@@ -476,10 +477,11 @@ static void admin_room_affiliate(struct rpc_call *call, const Admin__AffiliateRe
 
 static void room_destroyed(struct rpc_call *call, const Store__Result *result)
 {
-    const Admin__DestroyRoomResponse answer = ADMIN__DESTROY_ROOM_RESPONSE__INIT;
+    Admin__DestroyRoomResponse answer = ADMIN__DESTROY_ROOM_RESPONSE__INIT;
 
     if (!admin_room_is_done(call, call->user, result))
         return;
+    answer.grace_days = read_removal_grace_days(services_context_view(call), result);
     log_info("admin: room destroyed", LOG_STR("room", call->user));
     rpc_call_finish(call, &answer.base);
 }

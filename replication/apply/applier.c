@@ -36,6 +36,7 @@
 #include "replication/apply/peer/apply_peer.h"
 #include "replication/apply/peer/apply_peer_accounts.h"
 #include "replication/apply/peer/apply_shared_object.h"
+#include "replication/apply/removal/apply_removal.h"
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_contact_group.h"
@@ -281,7 +282,9 @@ static void applier_dispatch_directory(struct apply *a, const Store__Command *c)
     if (c->body_case == STORE__COMMAND__BODY_USER_PUT)
         apply_users_put(a, c->user_put);
     else if (c->body_case == STORE__COMMAND__BODY_USER_REMOVE)
-        apply_users_remove(a, c->user_remove);
+        apply_removal_remove_user(a, c->user_remove);
+    else if (c->body_case == STORE__COMMAND__BODY_REMOVAL_CHANGE)
+        apply_removal_change(a, c->removal_change);
     else if (c->body_case == STORE__COMMAND__BODY_USER_UPDATE)
         apply_account_user(a, c->user_update);
     else if (c->body_case == STORE__COMMAND__BODY_TEAM_CHANGE)
@@ -435,6 +438,7 @@ static void applier_dispatch(struct apply *a, const Store__Command *c)
     switch (c->body_case) {
     case STORE__COMMAND__BODY_USER_PUT:
     case STORE__COMMAND__BODY_USER_REMOVE:
+    case STORE__COMMAND__BODY_REMOVAL_CHANGE:
     case STORE__COMMAND__BODY_USER_IMPORT:
     case STORE__COMMAND__BODY_USER_UPDATE:
     case STORE__COMMAND__BODY_TEAM_CHANGE:

@@ -371,14 +371,21 @@ static bool object_at_domain_reference(struct apply *a, struct span user)
     return true;
 }
 
-bool apply_object_user_clashes(struct apply *a, char *user, const Store__ObjectRow *row)
+static Store__ObjectKey object_address_key(char *user)
 {
-    Store__ObjectRefusal refusal = STORE__OBJECT_REFUSAL__INIT;
     Store__ObjectKey address = STORE__OBJECT_KEY__INIT;
 
     address.index = READ_OBJECT_USER_NAME;
     address.value = user;
     address.is_unique = true;
+    return address;
+}
+
+bool apply_object_user_clashes(struct apply *a, char *user, const Store__ObjectRow *row)
+{
+    Store__ObjectRefusal refusal = STORE__OBJECT_REFUSAL__INIT;
+    const Store__ObjectKey address = object_address_key(user);
+
     bool clashes =
         object_is_duplicate(a, READ_OBJECT_USER, span_text(user), &address, &refusal);
     for (size_t i = 0; row && !clashes && i < row->n_keys; i++)
@@ -421,4 +428,28 @@ void apply_object_user_removed(struct apply *a, struct span user)
     object_remove_devices(a, user);
     if (object_at_domain_reference(a, user))
         apply_delete(a, KEYSPACE_MENTIONS);
+}
+
+bool apply_object_restore_user(struct apply *a, char *user, const Store__ObjectRow *entry)
+{
+    static const Store__ObjectRow none = STORE__OBJECT_ROW__INIT;
+    Store__ObjectRefusal *refusal = arena_zeroed(a->arena, sizeof(*refusal));
+    Store__ObjectAccount account = STORE__OBJECT_ACCOUNT__INIT;
+    const Store__ObjectKey address = object_address_key(user);
+    Store__ObjectOp op = STORE__OBJECT_OP__INIT;
+
+    store__object_refusal__init(refusal);
+    op.kind = READ_OBJECT_USER;
+    op.key = user;
+    op.account = &account;
+    if (object_is_duplicate(a, op.kind, span_text(user), &address, refusal) ||
+        !object_fits(a, &op, span_text(user), entry ? entry : &none, refusal)) {
+        a->result->refusals = arena_zeroed(a->arena, sizeof(void *));
+        a->result->refusals[a->result->n_refusals++] = refusal;
+        apply_refuse(a, REFUSAL_CONFLICT);
+        return false;
+    }
+    if (entry)
+        object_link(a, op.kind, span_text(user), entry, true);
+    return true;
 }

@@ -27,3 +27,7 @@ void apply_object_user_created(struct apply *a, struct span user);
 
 /* Call when an account is removed. Removes its directory entry. */
 void apply_object_user_removed(struct apply *a, struct span user);
+
+/* Call before a removed account returns. Stores its directory entry, which may be NULL. On a
+ * conflict, it writes nothing, sets the outcome REFUSED with one refusal, and returns false. */
+bool apply_object_restore_user(struct apply *a, char *user, const Store__ObjectRow *entry);

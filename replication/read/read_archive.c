@@ -27,8 +27,10 @@ static int archive_periods(const struct statedb_view *view, struct span user,
     keyspace_room_gone(&key, KEYSPACE_GROUP, user);
     if (rc >= 0)
         rc = statedb_get(view, KEYSPACE_CLUSTER, strbuf_span(&key), &value);
+    struct read_address_period *last = &ret_periods->list[ret_periods->count - 1];
     if (rc == 1)
-        ret_periods->list[0].after = keyspace_tail_u64(strbuf_span(&value), sizeof(uint64_t));
+        last->after =
+            MAX(last->after, keyspace_tail_u64(strbuf_span(&value), sizeof(uint64_t)));
     return rc < 0 ? rc : 0;
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "admin/cli/core/cli_command.h"
+#include "admin/cli/core/cli_grace.h"
 #include "admin/cli/core/cli_pages.h"
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
@@ -301,9 +302,11 @@ static int cli_room_destroy(struct cli_command *command)
     CLEANUP(cli_command_release)
     Admin__DestroyRoomResponse *answer =
         CLI_CALL(command, RoomService_Destroy, &request, &exit_code);
-    if (answer && !cli_command_print(command, answer))
-        (void)printf("room %s %s\n", name,
-                     strcmp(command->verb->word, "destroy") == 0 ? "destroyed" : "removed");
+    if (!answer || cli_command_print(command, answer))
+        return exit_code;
+    (void)printf("room %s %s\n", name,
+                 strcmp(command->verb->word, "destroy") == 0 ? "destroyed" : "removed");
+    cli_grace_print(answer->grace_days, "room", name);
     return exit_code;
 }
 

@@ -11,7 +11,8 @@ static const struct {
 } help_topics[] = {
     {"Cluster", " setup cluster node group backup backupschedule "},
     {"Diagnosis", " check diag dns trace log "},
-    {"Users", " user login session team contact-group domain template bulk job migrate "},
+    {"Users",
+     " user login session team contact-group deleted domain template bulk job migrate "},
     {"Chat", " room message announce archive compliance feed push push-app "},
     {"Settings", " setting config completion "},
     {"Access", " apitoken admincert ca appuser audit syslog "},

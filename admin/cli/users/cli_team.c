@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "admin/cli/core/cli_grace.h"
 #include "admin/cli/core/cli_pages.h"
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/team.rpc.h"
@@ -166,6 +167,7 @@ static int cli_team_remove(struct cli_command *command)
     for (size_t i = 0; i < answer->n_rooms; i++)
         cli_output_line("room %s remains, but the team no longer makes its users members",
                         answer->rooms[i]);
+    cli_grace_print(answer->grace_days, "team", name);
     return exit_code;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "admin/cli/core/cli_command.h"
+#include "admin/cli/core/cli_grace.h"
 #include "admin/cli/core/cli_object.h"
 #include "admin/cli/core/cli_object_options.h"
 #include "admin/cli/core/cli_pages.h"
@@ -237,6 +238,7 @@ static int cli_user_remove(struct cli_command *command)
     if (answer->is_erased)
         (void)printf("the conversations are erased from the archives of colleagues too%s\n",
                      request.erase ? "" : ", because not all nodes are upgraded yet");
+    cli_grace_print(answer->grace_days, "user", answer->user);
     return CLI_EXIT_OK;
 }
 

@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/directory/directory_account.h"
 
+#include <strings.h>
+
 #include "base/util/cleanup.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_name.h"
+#include "cluster/services/directory/directory_user.h"
 #include "cluster/services/object/object_rpc.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
+#include "replication/read/read_address.h"
 #include "replication/replica.h"
 
 const char *directory_account_domain(struct rpc_call *call)
@@ -45,9 +49,8 @@ const char *directory_account_in_domain(struct arena *arena, const char *domain,
     return arena_copy(arena, address_bare(&address)).ptr;
 }
 
-/* The address that a text spells, in a served domain or else the default one. */
-static const char *account_spelled(const struct statedb_view *view, struct arena *arena,
-                                   const char *text, struct object_error *error)
+const char *directory_account_spelled(const struct statedb_view *view, struct arena *arena,
+                                      const char *text, struct object_error *error)
 {
     const char *domain = directory_domain_default(view, arena), *wrong = NULL;
     struct address address;
@@ -65,7 +68,7 @@ const char *directory_account_new(const struct statedb_view *view, struct arena 
                                   const char *text, struct object_error *ret_error)
 {
     Admin__EndUser *existing = NULL;
-    const char *user = account_spelled(view, arena, text, ret_error);
+    const char *user = directory_account_spelled(view, arena, text, ret_error);
 
     if (user && directory_user_by_address(view, span_text(user), arena, &existing) != 1 &&
         !directory_name_is_free(view, span_text(user), NULL, ret_error))
@@ -85,12 +88,46 @@ const char *directory_account_jid(struct rpc_call *call, const char *text)
     if (directory_home_resolve(view, span_text(text), &call->arena, &home, &error) > 0)
         user = home.user ? home.user->address : home.address;
     else if (error.status == RPC_STATUS_NOT_FOUND)
-        user = account_spelled(view, &call->arena, text, &error);
+        user = directory_account_spelled(view, &call->arena, text, &error);
     if (user)
         rpc_call_note_user(call, user);
     else
         object_rpc_fail(call, &error);
     return user;
+}
+
+static bool account_has_name(const Admin__EndUser *user, const char *text)
+{
+    const char *const names[] = {user->name, user->mail, user->directory_uri,
+                                 user->user_principal_name};
+
+    for (size_t i = 0; i < COUNT_OF(names); i++)
+        if (strcasecmp(names[i], text) == 0)
+            return true;
+    return false;
+}
+
+const char *directory_account_to_remove(struct rpc_call *call, const char *text, bool erases)
+{
+    Store__AddressRow *holders = NULL;
+    Admin__EndUser *user = NULL;
+    struct object_error error;
+
+    if (!services_context_has_directory(call))
+        return NULL;
+    const struct statedb_view *view = services_context_view(call);
+    const char *address = directory_account_spelled(view, &call->arena, text, &error);
+    if (!address || !strchr(text, '@') ||
+        directory_user_resolve(view, span_text(text), &call->arena, &user, &error) != 1)
+        return directory_account_jid(call, text);
+    bool is_literal = erases && !account_has_name(user, text);
+    (void)read_address(view, span_text(address), &call->arena, &holders);
+    for (size_t i = 0; i < holders->n_former; i++)
+        is_literal = is_literal || holders->former[i]->is_removed;
+    if (!is_literal)
+        return directory_account_jid(call, text);
+    rpc_call_note_user(call, address);
+    return address;
 }
 
 char **directory_account_jids(struct rpc_call *call, char *const *texts, size_t count)

@@ -44,3 +44,11 @@ const char *directory_account_new(const struct statedb_view *view, struct arena 
  * NULL and a static error text. */
 const char *directory_account_in_domain(struct arena *arena, const char *domain,
                                         const char *text, const char **ret_wrong);
+
+/* The address that a text spells, in a served domain or else the default one; or NULL. */
+const char *directory_account_spelled(const struct statedb_view *view, struct arena *arena,
+                                      const char *text, struct object_error *error);
+
+/* As directory_account_jid(), for a removal. The address of a removed user never means another
+ * user. Nor does an erasure take an address for the user ID in its local part. */
+const char *directory_account_to_remove(struct rpc_call *call, const char *text, bool erases);

@@ -19,6 +19,7 @@
 #include "replication/raft/level.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_removal.h"
 #include "replication/read/read_team.h"
 
 enum { TEAM_PAGE_MAX = 1000 };
@@ -199,6 +200,7 @@ static void team_removed(struct rpc_call *call, const Store__Result *result)
         team_warn(call, "the team's hold ends: if a sync or an administrator creates the team "
                         "again, its new users are not on hold");
     team_check_admins(call, removal->former);
+    removal->answer.grace_days = read_removal_grace_days(services_context_view(call), result);
     if (call->warning)
         removal->answer.warning = UNCONST(call->warning);
     rpc_call_finish(call, &removal->answer.base);

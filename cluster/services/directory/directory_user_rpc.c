@@ -32,6 +32,7 @@
 #include "replication/read/read_move.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
+#include "replication/read/read_removal.h"
 #include "replication/replica.h"
 
 /* ---- Reading -------------------------------------------------------------------------- */
@@ -52,7 +53,7 @@ static Admin__User *user_make(struct rpc_call *call, struct span name,
     admin__user__init(user);
     user->user = arena_text(arena, name);
     user->is_disabled = row->is_disabled;
-    user->created_us = row->created_us;
+    user->created_us = row->first_created_us ? row->first_created_us : row->created_us;
     (void)read_roster_count(view, name, row, &user->contacts);
     user->waiting_messages = row->inbox_count;
     user->role = arena_text(arena, span_text(row->role));
@@ -474,7 +475,7 @@ static void directory_user_rpc_set_role(struct rpc_call *call,
 struct user_removal {
     const char *name;
     Admin__EndUser *entry; /* NULL: the user was removed earlier */
-    uint32_t sessions;
+    uint32_t sessions, grace_days;
     bool is_erased, was_admin;
     const ProtobufCMessage *reply;
 };
@@ -492,6 +493,7 @@ static void user_removal_finish(struct rpc_call *call, const Store__Result *resu
     }
     answer.sessions_ended = removal->sessions;
     answer.user = UNCONST(removal->name);
+    answer.grace_days = removal->grace_days;
     answer.is_erased = removal->is_erased;
     answer.warning = user_last_admin_warning(call, removal->name, removal->was_admin);
     rpc_call_finish(call, removal->reply ? removal->reply : &answer.base);
@@ -499,7 +501,8 @@ static void user_removal_finish(struct rpc_call *call, const Store__Result *resu
 
 static void user_removed(struct rpc_call *call, const Store__Result *result)
 {
-    const struct user_removal *removal = call->user;
+    struct user_removal *removal = call->user;
+    removal->grace_days = read_removal_grace_days(services_context_view(call), result);
     if (refusal_of(result) == REFUSAL_HOMED_AT_PEER && user_fail_if_remote(call, removal->name))
         return;
     if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
@@ -560,7 +563,7 @@ static void user_remove(struct rpc_call *call, const char *user, bool erases,
 static void directory_user_rpc_remove(struct rpc_call *call,
                                       const Admin__RemoveUserRequest *request)
 {
-    const char *address = directory_account_jid(call, request->user);
+    const char *address = directory_account_to_remove(call, request->user, request->erase);
     if (address)
         user_remove(call, address, request->erase, NULL);
 }

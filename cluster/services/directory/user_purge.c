@@ -1,24 +1,42 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/directory/user_purge.h"
 
+#include <jansson.h>
+
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/jobs/job_module.h"
+#include "cluster/services/object/audit_row.h"
 #include "replication/raft/command.h"
+#include "replication/read/read_compliance.h"
+#include "replication/read/read_grace.h"
 #include "replication/read/read_purge.h"
+#include "replication/read/read_removal.h"
 #include "replication/replica.h"
 
-enum { PURGER_POLL_MS = 1000 };
+enum {
+    PURGER_POLL_MS = 1000,
+    PURGER_ROWS = 200,             /* removals that one poll looks at */
+    PURGER_RETRY_MS = 3600 * 1000, /* for removals on hold, unless a hold ends before */
+};
+#define PURGER_BACKUP_US (UINT64_C(3600) * 1000000) /* for the rows of an abandoned restore */
 
 struct purger {
     struct services_context *services;
     struct wheel_timer timer;
     struct metric *pending;
     struct strbuf user;
+    const char *erased_kind; /* of the removal that is being erased, whose name is in `user` */
+    uint64_t after;          /* the ID of the last removal that this pass has looked at */
+    uint64_t retry_ms, audited_us;
+    uint32_t hold_count; /* at the last retry */
+    bool is_retry;       /* this pass also tries those that a colleague's hold has kept */
     uint64_t proposed_ms;
     bool is_closed;
 };
@@ -35,10 +53,103 @@ static void purger_answered(int rc, const Store__Result *result, void *arg)
     const uint64_t took_ms = loop_now_ms(p->services->loop) - p->proposed_ms;
     const bool is_done = rc == 0 && result->outcome == STORE__RESULT__OUTCOME__DONE;
 
-    if (is_done && !result->has_more)
+    if (is_done && p->erased_kind)
+        log_info("admin: grace period of a removal is over, erasing",
+                 LOG_STR("kind", p->erased_kind), LOG_STR("name", p->user.data));
+    else if (is_done && !result->has_more && p->user.size > 0)
         log_info("admin: messages of a removed user erased", LOG_STR("user", p->user.data));
     purger_wait(p, is_done && took_ms < PURGER_POLL_MS ? took_ms : PURGER_POLL_MS);
 }
+
+/* ---- Removals whose grace period is over ------------------------------------------------ */
+
+static void purger_stage_audit(struct purger *p, const Store__RemovalRow *row,
+                               struct object_batch *batch)
+{
+    Admin__AuditRecord record = ADMIN__AUDIT_RECORD__INIT;
+    json_t *request = json_pack("{ssss}", "kind", p->erased_kind, "name", row->subject->name);
+    char *text = json_dumps(request, JSON_COMPACT);
+    const uint64_t now_us = monoclock_wall_us();
+
+    record.time_us = p->audited_us = MAX(now_us, p->audited_us + 1);
+    record.name = audit_row_name(record.time_us, "removal", &batch->arena);
+    record.caller = UNCONST("system");
+    record.node = UNCONST(p->services->node->name);
+    record.method = UNCONST("Deletion/expired");
+    record.request = text ? text : record.request;
+    record.code = UNCONST(rpc_status_name(RPC_STATUS_OK));
+    record.users = row->user ? row->subject->name : record.users;
+    audit_row_stage(batch, &record, audit_row_options(replica_view(p->services->replica)));
+    free(text);
+    json_decref(request);
+}
+
+static void purger_propose(struct purger *p, const Store__RemovalRow *row)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    Store__RemovalChange change = STORE__REMOVAL_CHANGE__INIT;
+
+    change.id = row->id;
+    if (row->restored_as[0]) {
+        change.action = STORE__REMOVAL_CHANGE__ACTION__RESTORE;
+    } else if (row->is_from_backup) {
+        change.action = STORE__REMOVAL_CHANGE__ACTION__ERASE;
+    } else {
+        change.action = STORE__REMOVAL_CHANGE__ACTION__EXPIRE;
+        p->erased_kind = read_removal_kind_name(row->subject->kind);
+        strbuf_add_text(&p->user, row->subject->name);
+        purger_stage_audit(p, row, &batch);
+        change.objects = object_batch_command(&batch)->object_change;
+    }
+    services_propose_for(p->services, STORE_COMMAND(REMOVAL_CHANGE, removal_change, &change),
+                         purger_answered, p);
+}
+
+static bool purger_is_due(const struct purger *p, const Store__RemovalRow *row,
+                          struct read_grace grace)
+{
+    if (row->is_from_backup)
+        return grace.now_us > row->since_us + PURGER_BACKUP_US;
+    return row->restored_as[0] ||
+           (read_grace_is_over(grace, row->since_us) &&
+            (p->is_retry || !row->has_held_colleague) &&
+            read_removal_is_held(replica_view(p->services->replica), row) == 0);
+}
+
+static void purger_begin_pass(struct purger *p)
+{
+    Store__ComplianceState state;
+
+    (void)read_compliance_state(replica_view(p->services->replica), &state);
+    p->is_retry = p->proposed_ms >= p->retry_ms || state.hold_count != p->hold_count;
+    p->hold_count = state.hold_count;
+    if (p->is_retry)
+        p->retry_ms = p->proposed_ms + PURGER_RETRY_MS;
+}
+
+/* Looks at the next removals. Returns whether it has proposed a command. */
+static bool purger_visit_removals(struct purger *p)
+{
+    const struct statedb_view *view = replica_view(p->services->replica);
+    const struct read_grace grace = read_grace(view);
+    size_t count = 0;
+
+    if (p->after == 0)
+        purger_begin_pass(p);
+    READ_EACH (read_removal_list, it, view, p->after, false, NULL) {
+        p->after = it.row->id;
+        if (purger_is_due(p, it.row, grace)) {
+            purger_propose(p, it.row);
+            return true;
+        }
+        if (++count == PURGER_ROWS)
+            return false;
+    }
+    p->after = 0;
+    return false;
+}
+
+/* ---- The module -------------------------------------------------------------------------- */
 
 static void purger_poll(struct wheel_timer *timer, void *arg)
 {
@@ -47,9 +158,13 @@ static void purger_poll(struct wheel_timer *timer, void *arg)
     (void)timer;
 
     strbuf_clear(&p->user);
+    p->erased_kind = NULL;
+    p->proposed_ms = loop_now_ms(p->services->loop);
     const int count = read_purge_pending(replica_view(p->services->replica), &p->user);
     if (count >= 0)
         metric_set(p->pending, count);
+    if (count == 0 && job_module_is_runner(p->services) && purger_visit_removals(p))
+        return;
     if (count <= 0 || !job_module_is_runner(p->services)) {
         purger_wait(p, PURGER_POLL_MS);
         return;
@@ -57,7 +172,6 @@ static void purger_poll(struct wheel_timer *timer, void *arg)
     step.user = p->user.data;
     step.rows_max = USER_PURGE_STEP_ROWS;
     step.is_purge_step = true;
-    p->proposed_ms = loop_now_ms(p->services->loop);
     services_propose_for(p->services, STORE_COMMAND(USER_REMOVE, user_remove, &step),
                          purger_answered, p);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* On the leader, proposes the steps that erase removed users' messages (apply_purge.h). It
+/* On the leader, ends the removals whose grace period is over (read_removal.h), and proposes
+ * the steps that erase removed users' messages (apply_purge.h). It
  * pauses after each step for as long as the step took, so other commands keep at least half of
  * the replication thread. */
 #pragma once

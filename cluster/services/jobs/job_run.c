@@ -402,13 +402,17 @@ static void job_step(struct wheel_timer *timer, void *arg)
     struct job_run *run = arg;
     (void)timer;
     job_clear_step(run);
-    if (!run->end_state &&
-        job_store_read_chunk(run->view, run->job->name, JOB_CANCEL, 0, &run->scratch)) {
+    const bool is_cancelled =
+        !run->end_state &&
+        job_store_read_chunk(run->view, run->job->name, JOB_CANCEL, 0, &run->scratch);
+    if (is_cancelled) {
         job_run_set_message(run, "cancelled%s",
                             run->type->is_read_only ? "" : "; the changes made so far stay");
         job_run_finish(run, JOB_CANCELLED);
     }
     job_stage_checkpoint(run);
+    if (is_cancelled && run->type->cancelled)
+        run->type->cancelled(run);
     if (!run->end_state && run->line_count == 0) {
         run->type->step(run);
         run->is_repeat = false;

@@ -33,6 +33,8 @@ struct job_type {
     uint32_t level;     /* the command level of the release that added such a job */
     /* Stages a bounded amount of work and advances job->checkpoint, or ends the job. */
     void (*step)(struct job_run *run);
+    /* Stages what the last step has left to the next one. May be NULL. */
+    void (*cancelled)(struct job_run *run);
     void (*close)(void *state); /* releases run->state; may be NULL */
 };
 

@@ -157,9 +157,8 @@ const Store__Command *object_batch_command(struct object_batch *batch)
 
 /* ---- Outcomes --------------------------------------------------------------------------- */
 
-static bool batch_explain_refusal(const struct object_kind *kind, const char *name,
-                                  const Store__ObjectRefusal *refusal,
-                                  struct object_error *error)
+bool object_batch_explain(const struct object_kind *kind, const char *name,
+                          const Store__ObjectRefusal *refusal, struct object_error *error)
 {
     const struct object_kind *other = object_kind_by_id(refusal->kind);
     const ProtobufCFieldDescriptor *field =
@@ -205,8 +204,8 @@ bool object_batch_outcome(const struct object_batch *batch, const Store__Result 
 
     for (size_t i = 0; i < result->n_refusals; i++)
         if (result->refusals[i]->op == n)
-            return batch_explain_refusal(kind, op->rename ? op->key : name, result->refusals[i],
-                                         ret_error);
+            return object_batch_explain(kind, op->rename ? op->key : name, result->refusals[i],
+                                        ret_error);
     switch (n < result->n_rows ? result->rows[n] : STORE__RESULT__OUTCOME__MALFORMED) {
     case STORE__RESULT__OUTCOME__DONE:
         return true;

@@ -56,3 +56,7 @@ const Store__Command *object_batch_command(struct object_batch *batch);
 /* Whether the nth operation succeeded. If not, describes the error, with the names involved. */
 bool object_batch_outcome(const struct object_batch *batch, const Store__Result *result,
                           size_t n, struct object_error *ret_error);
+
+/* Describes why the change of an object was refused. Returns false. */
+bool object_batch_explain(const struct object_kind *kind, const char *name,
+                          const Store__ObjectRefusal *refusal, struct object_error *error);

@@ -9,6 +9,7 @@
 #include "replication/apply/chat/apply_groupchat.h"
 #include "replication/apply/chat/apply_history.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/raft/level.h"
@@ -100,7 +101,8 @@ bool apply_archive_holds(struct apply *a, struct span user, uint64_t index)
 {
     keyspace_user_number(&a->key, a->group, user, index);
     return apply_history_find(a, KEYSPACE_ARCHIVE) &&
-           apply_policy_holds(a, apply_address_now(a, user, index));
+           (apply_policy_holds(a, apply_address_now(a, user, index)) ||
+            removal_table_holds(a, user, index));
 }
 
 /* *shares_more: the two are known to share other messages, which saves the scans of the index
@@ -228,7 +230,7 @@ static Store__ArchiveRow *archive_row(struct apply *a, struct span user,
     keyspace_user_number(&a->key, a->group, user, index);
     read_history_place(&a->key, read_history_placed_us(m));
     Store__ArchiveRow *row = APPLY_GET(a, KEYSPACE_ARCHIVE, store__archive_row);
-    if (!row)
+    if (!row || removal_table_at(a, user, index))
         return NULL;
     user = apply_address_now(a, user, index);
     return apply_policy_of(a, user) == STORE__ARCHIVE_POLICY__KIND__STANDARD &&
@@ -329,8 +331,10 @@ static void archive_trim_message(struct apply *a, const Store__MessageRow *m, ui
     struct span sides[2] = {apply_bare(span_text(m->from)), apply_bare(span_text(m->to))};
 
     if (m->room && !apply_groupchat_private_users(a, m, sides)) {
-        const struct read_expiry_rule rule = archive_room_rule(a, sides[1]);
-        if (rule.kind == STORE__ARCHIVE_POLICY__KIND__STANDARD && !rule.has_own_expiry) {
+        const struct read_expiry_rule rule =
+            archive_room_rule(a, apply_address_now(a, sides[1], index));
+        if (rule.kind == STORE__ARCHIVE_POLICY__KIND__STANDARD && !rule.has_own_expiry &&
+            !removal_table_at(a, sides[1], index)) {
             apply_message_erase(a, index);
             a->result->count++;
         }

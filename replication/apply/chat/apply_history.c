@@ -120,8 +120,10 @@ struct apply_list apply_history_latest(struct apply *a, struct span room, uint64
     bool is_complete = false;
 
     (void)apply_checked(a, read_expiry_horizon(a->view, room, &hidden));
+    read_address_key(&a->key, a->group, room);
+    const bool has_periods = apply_has(a, KEYSPACE_CLUSTER) && apply_has_level(a, LEVEL_GRACE);
     keyspace_text(&a->key, a->group, room);
-    if (hidden.before_us == 0 &&
+    if (hidden.before_us == 0 && !has_periods &&
         !apply_history_has(a, KEYSPACE_ARCHIVE, (struct read_address_period){room, first, end},
                            true)) {
         keyspace_user_number(&upper, a->group, room, end);

@@ -16,6 +16,7 @@
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_host.h"
+#include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_move.h"
@@ -116,7 +117,7 @@ bool apply_message_release(struct apply *a, uint64_t index)
             return false;
     }
     if (message_is_referred(a, m, sides[1], index) ||
-        message_is_referred(a, m, sides[0], index))
+        message_is_referred(a, m, sides[0], index) || removal_table_has_message(a, index))
         return false;
     apply_retraction_delete(a, m, index);
     if (!m->is_bounced) {

@@ -7,6 +7,7 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_retraction.h"
+#include "replication/apply/chat/apply_room_end.h"
 #include "replication/apply/chat/apply_room_team.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/peer/apply_homes.h"
@@ -481,7 +482,7 @@ static void room_destroy(struct apply *a, struct room_change *ch)
     if (ch->room.row->config->is_persistent && apply_has_level(a, LEVEL_ROOM_TOMBSTONES) &&
         apply_room_row_tombstone_count(a) < APPLY_ROOM_TOMBSTONES_MAX)
         ch->room.row->tombstone = &tombstone;
-    apply_room_team_destroyed(a, &ch->room);
+    apply_room_team_notify_members(a, &ch->room);
     apply_room_row_delete(a, &ch->room);
     ch->room.row->tombstone = NULL;
 }
@@ -505,6 +506,16 @@ static void room_find_requester(struct apply *a, struct room_change *ch)
         ch->by.role = row->role;
         ch->actor = row->nick;
     }
+}
+
+/* Whether the command deletes a persistent room: an empty one also by making it temporary. */
+static bool room_is_removed(const Store__RoomRow *row, const Store__RoomChange *c)
+{
+    const bool is_empty = row->occupant_count == 0 && row->kept_for.len == 0;
+
+    return row->config->is_persistent && !row->is_locked &&
+           (c->is_destroyed ||
+            (is_empty && c->config && !c->config->is_persistent && !c->archive));
 }
 
 /* Finds or creates the room. Returns false if the command ends here. */
@@ -552,6 +563,8 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
         apply_refuse(a, refusal);
         return;
     }
+    if (room_is_removed(ch.room.row, c))
+        apply_room_end_save(a, ch.room.name);
     if (c->is_destroyed) {
         room_destroy(a, &ch);
         return;

@@ -4,18 +4,16 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_grace.h"
-#include "replication/apply/chat/apply_archive.h"
-#include "replication/apply/chat/apply_history.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_room_end.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/raft/level.h"
+#include "replication/read/read_archive.h"
 #include "replication/read/read_room.h"
 
-/* Messages deleted in the first step, and from level 2 on in each later one. */
-enum { ROOM_ROW_SWEEP_MAX = 1024, ROOM_ROW_SWEEP_LATER = 128 };
 enum { ROOM_ROW_EXPIRY_STEP = 64 }; /* tombstones */
 enum { ROOM_ROW_PERSON_MAX = 64 };  /* further sessions of a user count as people */
 
@@ -58,20 +56,6 @@ static uint64_t room_row_count(struct apply *a)
 {
     keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_ROOM_COUNT);
     return apply_get_number(a, KEYSPACE_CLUSTER);
-}
-
-/* Deletes one step of a deleted room's messages. apply_room_row_trim() deletes the rest. */
-static void room_row_sweep(struct apply *a, struct span name, uint64_t gone)
-{
-    const bool is_later = gone < a->index && apply_has_level(a, LEVEL_ROOM_SWEEP_STEPS);
-    const bool is_clean = apply_archive_sweep_room(
-        a, name, gone, is_later ? ROOM_ROW_SWEEP_LATER : ROOM_ROW_SWEEP_MAX);
-
-    keyspace_room_gone(&a->key, a->group, name);
-    if (is_clean)
-        apply_delete(a, KEYSPACE_CLUSTER);
-    else
-        apply_put_number(a, KEYSPACE_CLUSTER, gone);
 }
 
 bool apply_room_row_create(struct apply *a, struct span name, ProtobufCBinaryData secret,
@@ -210,7 +194,7 @@ void apply_room_row_delete(struct apply *a, const struct apply_room_row *room)
     apply_delete(a, KEYSPACE_ROOMS);
     const uint64_t count = room_row_count(a);
     apply_put_number(a, KEYSPACE_CLUSTER, count > 0 ? count - 1 : 0);
-    room_row_sweep(a, room->name, a->index);
+    apply_room_end_archive(a, room->name);
     if (room->row->tombstone)
         room_row_put_tombstone(a, room);
     else if (!room->row->host_peer)
@@ -219,22 +203,13 @@ void apply_room_row_delete(struct apply *a, const struct apply_room_row *room)
 
 void apply_room_row_trim(struct apply *a)
 {
-    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_ROOM_GONE);
-    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_CLUSTER, 1);
-
-    if (rows.count > 0)
-        room_row_sweep(a, span_from(keyspace_text_at(rows.rows[0].key, 0), 1),
-                       keyspace_tail_u64(rows.rows[0].value, sizeof(uint64_t)));
+    apply_room_end_sweep(a);
     room_row_expire_tombstones(a);
 }
 
 bool apply_room_row_has_message(struct apply *a, struct span room, uint64_t index)
 {
-    keyspace_room_gone(&a->key, a->group, room);
-    if (index <= apply_get_number(a, KEYSPACE_CLUSTER))
-        return false;
-    keyspace_user_number(&a->key, a->group, room, index);
-    return apply_history_find(a, KEYSPACE_ARCHIVE);
+    return apply_checked(a, read_archive_has(a->view, room, index)) == 1;
 }
 
 /* ---- Members and outcasts ---------------------------------------------------------------- */

@@ -111,7 +111,7 @@ void apply_room_team_set(struct apply *a, struct apply_room_row *room,
         room_team_refresh_all(a, room);
 }
 
-void apply_room_team_destroyed(struct apply *a, const struct apply_room_row *room)
+void apply_room_team_notify_members(struct apply *a, const struct apply_room_row *room)
 {
     Store__TeamChange members = STORE__TEAM_CHANGE__INIT;
 

@@ -20,8 +20,8 @@ enum refusal apply_room_team_refusal(struct apply *a, const Store__RoomRow *row,
 void apply_room_team_set(struct apply *a, struct apply_room_row *room,
                          const Store__RoomChange *c);
 
-/* Tells the conversation lists of the room's teams and members, before it is deleted. */
-void apply_room_team_destroyed(struct apply *a, const struct apply_room_row *room);
+/* Tells the conversation lists of the room's teams and members that it goes or returns. */
+void apply_room_team_notify_members(struct apply *a, const struct apply_room_row *room);
 
 /* apply_team_change(), with its effects on the team's rooms. */
 void apply_room_team_change_team(struct apply *a, const Store__TeamChange *c);

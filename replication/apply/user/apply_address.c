@@ -340,7 +340,7 @@ void apply_address_erased(struct apply *a, struct read_address_period period)
     const Store__AddressRow *row = apply_address_row(a, period.address);
 
     if (row->since != period.until || row->n_former > 0 || row->n_renamed > 0 ||
-        (period.until < a->index && apply_has_user(a, period.address)))
+        row->n_waiting > 0 || (period.until < a->index && apply_has_user(a, period.address)))
         return;
     read_address_key(&a->key, a->group, period.address);
     apply_delete(a, KEYSPACE_CLUSTER);
@@ -379,4 +379,76 @@ uint64_t apply_address_taken(struct apply *a, struct span address)
     holder_clear_lost(a, address, row);
     holder_put(a, address, row);
     return peer;
+}
+
+/* ---- Removals that can be undone -------------------------------------------------------- */
+
+void apply_address_set_waiting(struct apply *a, struct read_address_periods periods,
+                               uint64_t removal)
+{
+    for (size_t i = 0; i < periods.count; i++) {
+        Store__AddressRow *row = apply_address_row(a, periods.list[i].address);
+        for (size_t k = row->n_waiting; k-- > 0;)
+            if (row->waiting[k]->until == periods.list[i].until)
+                row->waiting[k] = row->waiting[--row->n_waiting];
+        if (removal)
+            holder_append(a, &row->waiting, &row->n_waiting, periods.list[i])->removal =
+                removal;
+        holder_put(a, periods.list[i].address, row);
+    }
+}
+
+struct read_address_periods
+apply_address_reclaim(struct apply *a, struct read_address_period known, const char *account)
+{
+    const struct span address = apply_address_now(a, known.address, known.until);
+    Store__AddressRow *row = apply_address_row(a, address);
+    struct read_address_periods own = {
+        arena_zeroed(a->arena, (row->n_former + 1) * sizeof(*own.list)), 0};
+    size_t left = 0;
+
+    for (size_t i = 0; i < row->n_former; i++) {
+        Store__AddressPeriod *period = row->former[i];
+        if (period->is_removed && strcmp(period->account, account) == 0)
+            own.list[own.count++] = (struct read_address_period){span_text(period->address),
+                                                                 period->after, period->until};
+        else
+            row->former[left++] = period;
+    }
+    row->n_former = left;
+    holder_put(a, address, row);
+    return own;
+}
+
+/* Whether nobody has had the address since the period ended. */
+static bool holder_can_reopen(const Store__AddressRow *row, struct span address,
+                              struct read_address_period period)
+{
+    return span_equal(period.address, address) && row->since == period.until &&
+           (row->n_renamed == 0 || row->renamed[row->n_renamed - 1]->until < period.until);
+}
+
+void apply_address_attach(struct apply *a, struct read_address_periods periods, struct span to)
+{
+    Store__AddressRow *row = apply_address_row(a, to);
+
+    if (periods.count > 0 && holder_can_reopen(row, to, periods.list[periods.count - 1]))
+        row->since = periods.list[--periods.count].after;
+    else
+        row->since = a->index;
+    holder_drop_former(row, false);
+    for (size_t i = 0; i < periods.count; i++)
+        (void)holder_append(a, &row->former, &row->n_former, periods.list[i]);
+    holder_put(a, to, row);
+    for (size_t i = 0; i < periods.count; i++) {
+        holder_add_renamed(a, periods.list[i]);
+        holder_redirect(a, periods.list[i], to, false);
+        /* The address of a room from a backup may have no record of that room. */
+        row = apply_address_row(a, periods.list[i].address);
+        row->since = MAX(row->since, periods.list[i].until);
+        holder_put(a, periods.list[i].address, row);
+    }
+    read_address_last_rename_key(&a->key, a->group);
+    if (periods.count > 0)
+        apply_put_number(a, KEYSPACE_CLUSTER, a->index);
 }

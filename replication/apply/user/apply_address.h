@@ -68,3 +68,15 @@ void apply_address_lost(struct apply *a, struct span address, uint64_t peer,
 /* At any level. The address has a holder again, which ends its forwarding. Returns the peer
  * that apply_address_lost() noted, or 0. */
 uint64_t apply_address_taken(struct apply *a, struct span address);
+
+/* Level 4. Notes the removal (read_removal.h) to which these periods belong; 0: none any more.
+ */
+void apply_address_set_waiting(struct apply *a, struct read_address_periods periods,
+                               uint64_t removal);
+
+/* Level 4. Undo apply_address_remove(). The first takes all periods of a removed account, given
+ * one of them, away from its address. The second gives periods to the next holder of a free
+ * address. */
+struct read_address_periods
+apply_address_reclaim(struct apply *a, struct read_address_period known, const char *account);
+void apply_address_attach(struct apply *a, struct read_address_periods periods, struct span to);

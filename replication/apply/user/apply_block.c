@@ -416,3 +416,12 @@ void apply_block_rename_own(struct apply *a, struct span from, struct span to)
     counters->block_count = change.count;
     apply_counters_put(a, to, counters);
 }
+
+void apply_block_restore(struct apply *a, struct span user, const Store__PrivacyList *saved,
+                         bool is_default)
+{
+    Store__PrivacyLists *lists = block_read_lists(a, user);
+
+    apply_privacy_insert(a, lists, saved, is_default);
+    block_store_lists(a, user, block_read_lists(a, user), lists, false);
+}

@@ -22,3 +22,7 @@ void apply_block_forget_own(struct apply *a, struct span user);
  * user's own list, after the counters row. */
 void apply_block_rename_in_lists(struct apply *a, struct span from, struct span to);
 void apply_block_rename_own(struct apply *a, struct span from, struct span to);
+
+/* Puts items back into a user's privacy lists, as apply_privacy_insert() does. */
+void apply_block_restore(struct apply *a, struct span user, const Store__PrivacyList *saved,
+                         bool is_default);

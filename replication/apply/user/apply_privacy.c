@@ -91,6 +91,28 @@ void apply_privacy_replace(Store__PrivacyLists *lists, struct span from, char *t
     }
 }
 
+void apply_privacy_insert(struct apply *a, Store__PrivacyLists *lists,
+                          const Store__PrivacyList *given, bool is_default)
+{
+    if (is_default && !lists->default_list[0])
+        lists->default_list = given->name;
+    Store__PrivacyList *list =
+        edit_list_made(a, lists, is_default ? lists->default_list : given->name);
+    const size_t count = list->n_items + given->n_items;
+    Store__PrivacyItem **items = arena_zeroed(a->arena, count * sizeof(void *));
+
+    for (size_t i = 0, taken = 0, kept = 0; i < count; i++) {
+        const bool is_given =
+            kept == list->n_items ||
+            (taken < given->n_items && given->items[taken]->order <= list->items[kept]->order);
+        items[i] = is_given ? given->items[taken++] : list->items[kept++];
+        if (i > 0 && items[i]->order <= items[i - 1]->order) /* orders are unique */
+            items[i]->order = items[i - 1]->order + 1;
+    }
+    list->items = items;
+    list->n_items = count;
+}
+
 /* ---- Blocking --------------------------------------------------------------------------- */
 
 static bool edit_has_text(char *const *texts, size_t count, const char *text)

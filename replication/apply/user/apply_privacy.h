@@ -23,3 +23,7 @@ void apply_privacy_replace(Store__PrivacyLists *lists, struct span from, char *t
 
 /* Removes empty lists, and the references to lists that do not exist. */
 void apply_privacy_prune(Store__PrivacyLists *lists);
+
+/* Adds items at the place of their order, to the list of that name or to the default list. */
+void apply_privacy_insert(struct apply *a, Store__PrivacyLists *lists,
+                          const Store__PrivacyList *given, bool is_default);

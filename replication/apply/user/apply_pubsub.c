@@ -15,14 +15,21 @@ struct pubsub_node {
 
 /* ---- Rows ------------------------------------------------------------------------------- */
 
-static struct pubsub_node pubsub_node_find(struct apply *a, char *name)
+struct span apply_pubsub_service(struct apply *a)
 {
     CLEANUP(strbuf_done) struct strbuf service = {0};
 
     strbuf_add_text(&service, APPLY_PUBSUB_SERVICE);
     strbuf_add(&service, apply_default_domain(a));
-    return (struct pubsub_node){apply_text(a, strbuf_span(&service)), name,
-                                apply_item_node(a, strbuf_span(&service), name)};
+    return arena_copy(a->arena, strbuf_span(&service));
+}
+
+static struct pubsub_node pubsub_node_find(struct apply *a, char *name)
+{
+    const struct span service = apply_pubsub_service(a);
+
+    return (struct pubsub_node){apply_text(a, service), name,
+                                apply_item_node(a, service, name)};
 }
 
 /* Updates the index by which apply_pubsub_forget() finds a user's nodes. */
@@ -151,10 +158,11 @@ static void pubsub_affiliate(struct apply *a, Store__ItemNodeRow *row, const cha
 }
 
 /* The first owner who has an account, or NULL. */
-static char *pubsub_first_owner(struct apply *a, const Store__ItemNodeRow *row)
+char *apply_pubsub_other_owner(struct apply *a, const Store__ItemNodeRow *row, const char *user)
 {
     for (size_t i = 0; i < row->n_members; i++)
         if (row->members[i]->affiliation == PUBSUB_PRIVILEGE(OWNER) &&
+            strcmp(row->members[i]->address, user) != 0 &&
             apply_has_user(a, span_text(row->members[i]->address)))
             return row->members[i]->address;
     return NULL;
@@ -170,7 +178,7 @@ static enum refusal pubsub_set_affiliations(struct apply *a, const struct pubsub
                          c->affiliations[i]->affiliation);
     if (node->row->n_members > APPLY_PUBSUB_LIST_MAX)
         return REFUSAL_TOO_MANY_AFFILIATIONS;
-    if (!pubsub_first_owner(a, node->row))
+    if (!apply_pubsub_other_owner(a, node->row, ""))
         return REFUSAL_LAST_OWNER;
     pubsub_prune(a, node, SPAN_NONE);
     for (size_t i = 0; i < c->n_affiliations; i++)
@@ -338,7 +346,7 @@ static void pubsub_forget_in(struct apply *a, struct pubsub_node *node, char *us
     Store__ItemNodeRow *row = node->row;
 
     pubsub_affiliate(a, row, user, PUBSUB_PRIVILEGE(NONE));
-    char *successor = pubsub_first_owner(a, row);
+    char *successor = apply_pubsub_other_owner(a, row, "");
     if (!successor) {
         pubsub_delete_orphan(a, node);
         return;
@@ -402,4 +410,45 @@ void apply_pubsub_rename(struct apply *a, struct span from, struct span to)
             pubsub_rename_in(a, &node, apply_text(a, from), apply_text(a, to));
         apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
     }
+}
+
+/* The members and subscribers return as parts of their own. */
+static void pubsub_restore_node(struct apply *a, struct pubsub_node *node, char *user,
+                                struct span saved)
+{
+    node->row = APPLY_UNPACK(a, saved, store__item_node_row);
+    if (!node->row)
+        return;
+    node->row->creator = user;
+    node->row->n_members = node->row->options->n_subscribers = 0;
+    apply_item_charge(a, span_text(user), 1, (int64_t)node->row->size);
+    apply_item_charge(a, span_text(node->service), 1, 0);
+}
+
+bool apply_pubsub_restore(struct apply *a, char *user, const Store__RemovalPart *part)
+{
+    const struct span value = span_of(part->value.data, part->value.len);
+    Store__PubsubSubscription subscription = STORE__PUBSUB_SUBSCRIPTION__INIT;
+    struct pubsub_node node = pubsub_node_find(a, part->name);
+
+    if (!node.row && part->kind == STORE__REMOVAL_PART__KIND__PUBSUB_NODE)
+        pubsub_restore_node(a, &node, user, value);
+    if (!node.row || node.row->created_us != part->number)
+        return false;
+    if (part->kind == STORE__REMOVAL_PART__KIND__PUBSUB_ITEM) {
+        if (strcmp(node.row->creator, user) != 0) /* it got another owner after a backup */
+            return true;
+        keyspace_text(&a->key, a->group, span_text(node.service));
+        strbuf_add(&a->key, span_of(part->key.data, part->key.len));
+        apply_put_bytes(a, KEYSPACE_ITEMS, value);
+        return true;
+    }
+    if (pubsub_privilege_of(node.row, span_text(user)) == PUBSUB_PRIVILEGE(NONE))
+        pubsub_affiliate(a, node.row, user, part->affiliation);
+    subscription.address = user;
+    if (part->is_subscribed)
+        (void)pubsub_set_subscription(a, node.row, &subscription, true);
+    apply_item_node_put(a, span_text(node.service), node.name, node.row);
+    pubsub_node_index(a, &node, user);
+    return true;
 }

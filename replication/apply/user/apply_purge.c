@@ -6,13 +6,16 @@
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_conversation.h"
 #include "replication/apply/chat/apply_dedupe.h"
+#include "replication/apply/chat/apply_groupchat.h"
 #include "replication/apply/chat/apply_history.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_purge.h"
+#include "replication/read/read_room.h"
 
 enum {
     PURGE_ROWS_MAX = 10000,
@@ -152,7 +155,8 @@ static void purge_conversation_row(struct apply *a, const struct purge *p, struc
     const uint64_t stamp_us = keyspace_tail_u64(strbuf_span(&a->value), sizeof(uint64_t));
     apply_delete(a, KEYSPACE_ARCHIVE_BOTH);
     if (!span_equal(contact, p->user) &&
-        (p->keeps_history || apply_policy_holds(a, apply_address_now(a, contact, index)))) {
+        (p->keeps_history || apply_policy_holds(a, apply_address_now(a, contact, index)) ||
+         removal_table_holds(a, contact, index))) {
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's row */
         keyspace_archive_with(&a->key, a->group, contact, p->user, index);
         read_history_place(&a->key, placed_us);
@@ -220,7 +224,7 @@ static void purge_contacts(struct apply *a, struct purge *p)
 
     keyspace_text(&upper, a->group, p->user);
     strbuf_add_byte(&upper, KEYSPACE_MENTION_ARCHIVE + 1);
-    while (p->left > 0) {
+    while (p->left > 0 && !p->keeps_history) {
         keyspace_mention(&a->key, a->group, p->user, KEYSPACE_MENTION_ARCHIVE, p->contact);
         if (p->next == 0)
             strbuf_add_byte(&a->key, '\0');
@@ -248,7 +252,10 @@ static void purge_unarchived(struct apply *a, struct purge *p)
     const struct apply_list rows = purge_take(a, p, KEYSPACE_FEED_OF);
 
     for (size_t i = 0; i < rows.count; i++) {
-        apply_message_erase(a, purge_index_of(&rows.rows[i]));
+        if (p->keeps_history) /* of a room */
+            apply_groupchat_release(a, purge_index_of(&rows.rows[i]));
+        else
+            apply_message_erase(a, purge_index_of(&rows.rows[i]));
         apply_delete_key(a, KEYSPACE_FEED_OF, rows.rows[i].key);
     }
 }
@@ -271,33 +278,41 @@ static bool purge_has_row(struct apply *a, enum keyspace_cf cf, struct read_addr
     return after < until && apply_list_range(a, cf, strbuf_span(&upper), 1).count > 0;
 }
 
+static bool purge_shares_messages(struct apply *a, struct read_address_period period,
+                                  struct read_address_period other)
+{
+    keyspace_both(&a->key, a->group, other.address, period.address);
+    if (purge_has_row(a, KEYSPACE_ARCHIVE_BOTH, period, other))
+        return true;
+    keyspace_pair(&a->key, a->group, other.address, period.address);
+    return purge_has_row(a, KEYSPACE_ARCHIVE_WITH, period, other);
+}
+
 /* Whether a holder of the contact's address is on hold, and has messages of the period. */
 static bool purge_is_held_by(struct apply *a, struct read_address_period period,
                              struct span contact)
 {
     const Store__AddressRow *row = apply_address_row(a, contact);
 
-    for (size_t i = 0; i <= row->n_renamed; i++) {
-        struct read_address_period holder = {contact, row->since, a->index};
-        if (i < row->n_renamed)
-            holder =
-                (struct read_address_period){span_text(row->renamed[i]->address),
-                                             row->renamed[i]->after, row->renamed[i]->until};
-        if (!apply_policy_holds(a, holder.address))
-            continue;
-        keyspace_both(&a->key, a->group, contact, period.address);
-        if (purge_has_row(a, KEYSPACE_ARCHIVE_BOTH, period, holder))
-            return true;
-        keyspace_pair(&a->key, a->group, contact, period.address);
-        if (purge_has_row(a, KEYSPACE_ARCHIVE_WITH, period, holder))
+    for (size_t i = 0; i < row->n_renamed + row->n_waiting; i++) {
+        const Store__AddressPeriod *holder =
+            i < row->n_renamed ? row->renamed[i] : row->waiting[i - row->n_renamed];
+        const bool is_held = holder->removal
+                                 ? removal_table_holds(a, contact, holder->until)
+                                 : apply_policy_holds(a, span_text(holder->address));
+        if (is_held &&
+            purge_shares_messages(
+                a, period, (struct read_address_period){contact, holder->after, holder->until}))
             return true;
     }
-    return false;
+    return apply_policy_holds(a, contact) &&
+           purge_shares_messages(a, period,
+                                 (struct read_address_period){contact, row->since, a->index});
 }
 
 /* Whether messages of these periods outlast their erasure. The periods must then outlast it
  * too, or the messages would appear as those of the address's next holder. */
-static bool purge_meets_hold(struct apply *a, struct read_address_periods periods)
+bool apply_purge_periods_meet_hold(struct apply *a, struct read_address_periods periods)
 {
     size_t left = apply_has_level(a, LEVEL_ACCOUNT_IDS) ? PURGE_ROWS_MAX : 0;
 
@@ -371,6 +386,14 @@ static bool purge_load(struct apply *a, struct span user, size_t skipped,
 
 /* ---- Steps ------------------------------------------------------------------------------ */
 
+static bool purge_is_room(struct apply *a, struct span address)
+{
+    const struct span domain = routing_domain(address), service = SPAN(READ_ROOM_SERVICE);
+
+    return span_has_prefix(domain, service) &&
+           span_equal(span_from(domain, service.size), apply_default_domain(a));
+}
+
 /* A phase that leaves some of the step's rows unused is complete. */
 static void purge_run(struct apply *a, struct purge *p, uint32_t rows_max)
 {
@@ -379,7 +402,8 @@ static void purge_run(struct apply *a, struct purge *p, uint32_t rows_max)
         [PURGE_CONTACTS] = purge_contacts,
         [PURGE_UNARCHIVED] = purge_unarchived,
     };
-    const uint64_t end = p->keeps_history ? PURGE_CONTACTS : PURGE_DONE;
+    const bool is_room = purge_is_room(a, p->user);
+    const uint64_t end = p->keeps_history && !is_room ? PURGE_CONTACTS : PURGE_DONE;
 
     p->left = MIN(rows_max, PURGE_ROWS_MAX);
     while (p->left > 0 && p->phase < end) {
@@ -394,7 +418,8 @@ static void purge_run(struct apply *a, struct purge *p, uint32_t rows_max)
     purge_key(a, p);
     apply_delete(a, KEYSPACE_CLUSTER);
     read_purge_key(&a->key, a->group, p->user);
-    if (p->is_period && !p->keeps_history && !apply_has_prefix(a, KEYSPACE_CLUSTER))
+    if (p->is_period && (is_room || !p->keeps_history) &&
+        !apply_has_prefix(a, KEYSPACE_CLUSTER))
         apply_address_erased(a, (struct read_address_period){p->user, p->after, p->last});
 }
 
@@ -437,7 +462,7 @@ static void purge_inbox(struct apply *a, struct span user)
 
 bool apply_purge_meets_hold(struct apply *a, struct span user)
 {
-    return purge_meets_hold(a, apply_address_own(a, user));
+    return apply_purge_periods_meet_hold(a, apply_address_own(a, user));
 }
 
 void apply_purge_note_erased(struct apply *a, struct read_address_periods periods)
@@ -458,7 +483,9 @@ void apply_purge_begin(struct apply *a, struct span user, uint32_t rows_max, boo
         purge_run(a, &p, rows_max);
         return;
     }
-    purge_periods(a, apply_address_remove(a, user, is_forgotten), rows_max, keeps_history);
+    const struct read_address_periods periods = apply_address_remove(a, user, is_forgotten);
+    if (!removal_table_at(a, user, a->index))
+        purge_periods(a, periods, rows_max, keeps_history);
 }
 
 void apply_purge_archive(struct apply *a, struct read_address_periods periods)
@@ -500,7 +527,7 @@ bool apply_purge_erase_removed(struct apply *a, struct span user, uint32_t rows_
     const struct read_address_periods periods = apply_address_removed(a, user);
 
     apply_purge_note_erased(a, periods);
-    if (!purge_meets_hold(a, periods))
+    if (!apply_purge_periods_meet_hold(a, periods))
         apply_address_erase(a, user);
     purge_periods(a, periods, rows_max, false);
     return periods.count > 0;
@@ -520,4 +547,19 @@ uint64_t apply_purge_index(struct apply *a, struct span user)
 {
     read_purge_key(&a->key, a->group, user);
     return apply_get_number(a, KEYSPACE_CLUSTER);
+}
+
+bool apply_purge_is_pending(struct apply *a, struct read_address_periods periods)
+{
+    for (size_t i = 0; i < periods.count; i++) {
+        const struct read_address_period period = periods.list[i];
+        read_purge_key(&a->key, a->group, apply_address_now(a, period.address, period.until));
+        bool is_pending = apply_has_prefix(a, KEYSPACE_CLUSTER);
+        read_purge_key(&a->key, a->group, period.address);
+        is_pending = is_pending || apply_has_prefix(a, KEYSPACE_CLUSTER);
+        keyspace_room_gone(&a->key, a->group, period.address);
+        if (is_pending || apply_has(a, KEYSPACE_CLUSTER))
+            return true;
+    }
+    return false;
 }

@@ -21,13 +21,14 @@ struct apply;
 /* Keeps later imports from bringing back the messages of these addresses. */
 void apply_purge_note_erased(struct apply *a, struct read_address_periods periods);
 
-/* Empties the user's inbox and does the first step. */
+/* Empties the user's inbox. Does the first step, unless this entry has begun a grace period. */
 void apply_purge_begin(struct apply *a, struct span user, uint32_t rows_max,
                        bool keeps_history);
 
-/* Level 3. Begins to delete these periods of an archive, whose user is at home at a peer; and
- * the same for a whole account, with its inbox. Colleagues keep their side. Readers do not skip
- * those rows, so the purge must be finished before an account gets the address. */
+/* Level 3. Begins to delete these periods of a user's or, from level 4, a room's archive; and
+ * the same for a whole account that is at home at a peer, with its inbox. Colleagues keep their
+ * side. Readers do not skip those rows, so the purge must be finished before an account gets
+ * the address. */
 void apply_purge_archive(struct apply *a, struct read_address_periods periods);
 void apply_purge_moved(struct apply *a, struct span user);
 void apply_purge_finish_archive(struct apply *a, struct span user);
@@ -45,3 +46,7 @@ uint64_t apply_purge_index(struct apply *a, struct span user);
 /* Whether a colleague's hold would keep some of the user's messages. From command level 3, the
  * address then remembers the user as after a removal that keeps the history. */
 bool apply_purge_meets_hold(struct apply *a, struct span user);
+bool apply_purge_periods_meet_hold(struct apply *a, struct read_address_periods periods);
+
+/* Whether messages under the address of one of these periods are still being erased. */
+bool apply_purge_is_pending(struct apply *a, struct read_address_periods periods);

@@ -5,7 +5,10 @@
 
 #include "proto/rpc/rpc_table.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_grace.h"
 #include "replication/apply/compliance/apply_holds.h"
+#include "replication/apply/removal/removal_save.h"
+#include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/raft/level.h"
 
@@ -180,10 +183,32 @@ static void team_end_step(struct apply *a, const char *team, const Store__TeamRo
     apply_delete(a, KEYSPACE_CLUSTER);
 }
 
+/* All steps of a removal add to one RemovalRow. */
+static void team_save(struct apply *a, const char *team, Store__TeamRow *row)
+{
+    Store__RemovalRow *begun = removal_table_get(a, row->removal);
+
+    if (!begun) {
+        row->removal = a->index;
+        apply_team_put(a, team, row);
+    }
+    const struct removal saved = removal_save_team(a, span_text(team), TEAM_USERS_MAX);
+    if (!saved.row)
+        return;
+    saved.row->is_held = team_is_held(row);
+    removal_table_add(a, begun ? begun : saved.row, saved.parts, saved.count);
+    if (!begun)
+        removal_table_follow_team(a, team, a->index, "");
+}
+
 static void team_remove(struct apply *a, const char *team, Store__TeamRow *row)
 {
     const struct apply_list users = team_members(a, team, TEAM_USERS_MAX);
 
+    if (apply_grace(a).period_us > 0)
+        team_save(a, team, row);
+    else
+        removal_table_follow_team(a, team, a->index, "");
     for (size_t i = 0; i < users.count; i++)
         team_leave(a, team, users.rows[i].key, row);
     team_end_step(a, team, row, users.count);
@@ -309,6 +334,7 @@ static void team_merge(struct apply *a, const Store__TeamChange *c, Store__TeamR
     apply_team_put(a, c->merged_into, target);
     row->n_links = 0;
     row->merged_into = c->merged_into;
+    removal_table_follow_team(a, c->team, a->index, c->merged_into);
     team_end_step(a, c->team, row, users.count);
 }
 

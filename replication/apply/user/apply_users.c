@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_grace.h"
 #include "replication/apply/apply_object.h"
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_message.h"
@@ -12,6 +13,8 @@
 #include "replication/apply/peer/apply_erasure.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_move_row.h"
+#include "replication/apply/removal/removal_save.h"
+#include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
@@ -131,6 +134,20 @@ static void directory_create(struct apply *a, const Store__UserPut *c)
     directory_count(a, c->n_verifiers, c->verifiers, true);
     apply_object_user_created(a, span_text(c->user));
     apply_roster_user_created(a, span_text(c->user));
+}
+
+void apply_users_restore(struct apply *a, struct span user, Store__UserRow *row)
+{
+    if (!row->first_created_us)
+        row->first_created_us = row->created_us;
+    row->created_us = a->stamp_us;
+    row->roster_index = row->block_index = row->credentials_index = a->index;
+    apply_user_put(a, user, row);
+    directory_count(a, row->n_verifiers, row->verifiers, true);
+    apply_account_person(a, user, row->person);
+    apply_team_set_user_role(a, user);
+    apply_object_user_created(a, user);
+    apply_homes_user_changed(a, user);
 }
 
 /* Adds a feed row for a change of a user's credentials or rights, and ends the user's
@@ -343,6 +360,16 @@ static void directory_erase_messages(struct apply *a, struct span user,
     apply_purge_begin(a, user, c->rows_max, c->keeps_history);
 }
 
+static void directory_save(struct apply *a, struct span user)
+{
+    const struct removal saved = removal_save_user(a, user);
+
+    if (!saved.row)
+        return;
+    saved.row->had_held_colleague = apply_purge_meets_hold(a, user);
+    removal_table_add(a, saved.row, saved.parts, saved.count);
+}
+
 /* The order of the writes is part of the state's hash, and must not change. removal: NULL if
  * the user lives on at a peer, so that other users' rows stay. */
 static void directory_erase(struct apply *a, char *name, const Store__UserRow *former,
@@ -351,6 +378,8 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
     const bool is_everywhere = removal != NULL;
     const struct span user = span_text(name);
 
+    if (is_everywhere && removal->keeps_history && apply_grace(a).period_us > 0)
+        directory_save(a, user);
     apply_move_row_account_removed(a, user);
     directory_count(a, former->n_verifiers, former->verifiers, false);
     apply_account_person(a, user, NULL);

@@ -38,3 +38,6 @@ void apply_users_forget_remote(struct apply *a, struct span user);
 /* Call before an account gets an address. What a peer's former user of that address was granted
  * does not pass to it. */
 void apply_users_take_address(struct apply *a, struct span user);
+
+/* Level 4. Stores the row of a removed account again. No earlier grant holds for it. */
+void apply_users_restore(struct apply *a, struct span user, Store__UserRow *row);

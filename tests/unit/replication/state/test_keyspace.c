@@ -148,6 +148,7 @@ static void no_two_kinds_of_row_share_a_prefix(void **state)
         TAGS(KEYSPACE_CLUSTER_TAGS(TAG)),
         TAGS(KEYSPACE_PEER_TAGS(TAG)),
         TAGS(KEYSPACE_SOURCE_TAGS(TAG)),
+        TAGS(KEYSPACE_REMOVAL_TAGS(TAG)),
         TAGS(KEYSPACE_DELETION_TAGS(TAG)),
         TAGS(KEYSPACE_HISTORY_TAGS(TAG)),
         TAGS(KEYSPACE_ITEM_TAGS(TAG)),

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/users/cli_deleted.h"
+
+#include "admin/cli/core/cli_pages.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "presenced/admin/v1/deletion.rpc.h"
+
+#define DELETED_ID_HELP "Which removal, if the name was removed several times."
+
+static const struct cli_flag deleted_list_flags[] = {
+    {"search", "TEXT", "Only names that contain it.", NULL},
+    {0},
+};
+
+static const struct cli_flag deleted_restore_flags[] = {
+    {"as", "NEW", "Restore it under another name.", NULL},
+    {"id", "ID", DELETED_ID_HELP, NULL},
+    {0},
+};
+
+static const struct cli_flag deleted_erase_flags[] = {
+    {"all", .help = "Erase all that waits, except what is on hold."},
+    {"id", "ID", DELETED_ID_HELP, NULL},
+    {0},
+};
+
+static char *deleted_flag(const struct cli_command *command, const char *name)
+{
+    const char *text = cli_command_flag(command, name);
+    return UNCONST(text ? text : "");
+}
+
+static bool deleted_read_id(const struct cli_command *command, uint64_t *ret_id)
+{
+    const char *text = cli_command_flag(command, "id");
+    if (!text || (decimal_u64(span_text(text), ret_id) == 0 && *ret_id > 0))
+        return true;
+    cli_output_error("presencectl deleted list", "--id needs the ID of a removal");
+    return false;
+}
+
+static void deleted_rows(struct cli_table *table, const void *answer)
+{
+    const Admin__ListDeletionsResponse *page = answer;
+    for (size_t i = 0; i < page->n_deletions; i++) {
+        const Admin__Deletion *entry = page->deletions[i];
+        char id[CLI_OUTPUT_CELL], removed[CLI_OUTPUT_CELL], left[CLI_OUTPUT_CELL];
+        const char *cells[] = {entry->kind,
+                               entry->name,
+                               cli_output_number(id, entry->id),
+                               cli_output_time(removed, entry->removed_us),
+                               entry->is_held ? "on hold"
+                                              : cli_output_duration(left, entry->seconds_left),
+                               entry->is_name_taken ? "the name is in use again" : ""};
+        cli_output_row(table, cells);
+    }
+}
+
+static int cli_deleted_list(struct cli_command *command)
+{
+    static const char *const headers[] = {"KIND",    "NAME",      ">ID",
+                                          "REMOVED", "ERASED IN", "NOTE"};
+    Admin__ListDeletionsRequest request = ADMIN__LIST_DELETIONS_REQUEST__INIT;
+    request.search = deleted_flag(command, "search");
+    return cli_pages_print(command,
+                           &(struct cli_pages){CLI_PAGES_METHOD(DeletionService_List, &request),
+                                               .name = "deletions", .headers = headers,
+                                               .header_count = COUNT_OF(headers),
+                                               .add_rows = deleted_rows});
+}
+
+static int cli_deleted_restore(struct cli_command *command)
+{
+    Admin__RestoreDeletionRequest request = ADMIN__RESTORE_DELETION_REQUEST__INIT;
+    request.kind = UNCONST(command->args[0]);
+    request.name = UNCONST(command->args[1]);
+    request.new_name = deleted_flag(command, "as");
+    if (!deleted_read_id(command, &request.id))
+        return CLI_EXIT_USAGE;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Admin__RestoreDeletionResponse *answer =
+        CLI_CALL(command, DeletionService_Restore, &request, &exit_code);
+    if (answer && answer->warning[0])
+        cli_output_error(NULL, "warning: %s", answer->warning);
+    if (answer && !cli_command_print(command, answer))
+        cli_output_line("%s %s %s", request.kind, answer->name,
+                        answer->is_repeated ? "was restored already" : "restored");
+    return exit_code;
+}
+
+static int cli_deleted_erase(struct cli_command *command)
+{
+    Admin__EraseDeletionRequest request = ADMIN__ERASE_DELETION_REQUEST__INIT;
+    request.all = cli_command_flag(command, "all") != NULL;
+    if (command->arg_count != (request.all ? 0 : 2)) {
+        cli_output_error("presencectl deleted list", "give either KIND and NAME, or --all");
+        return CLI_EXIT_USAGE;
+    }
+    if (!deleted_read_id(command, &request.id))
+        return CLI_EXIT_USAGE;
+    if (!request.all) {
+        request.kind = UNCONST(command->args[0]);
+        request.name = UNCONST(command->args[1]);
+    }
+    int exit_code =
+        cli_command_confirm(command, "permanently erase", request.all ? "all" : request.name);
+    if (exit_code != 0)
+        return exit_code;
+    CLEANUP(cli_command_release)
+    Admin__EraseDeletionResponse *answer =
+        CLI_CALL(command, DeletionService_Erase, &request, &exit_code);
+    if (!answer || cli_command_print(command, answer))
+        return exit_code;
+    if (request.all)
+        cli_output_line("all that was waiting is being erased, except what is on hold");
+    else
+        cli_output_line("%s %s erased", request.kind, answer->name);
+    return exit_code;
+}
+
+static const struct cli_verb deleted_verbs[] = {
+    {"deleted", "list", "[--search TEXT]", "List what was removed and can still be restored.",
+     0, 0, 0, .run = cli_deleted_list, .flags = deleted_list_flags},
+    {"deleted", "restore", "KIND NAME [--as NEW] [--id ID]",
+     "Bring back a removed user, room or team.", 0, 2, 2, .run = cli_deleted_restore,
+     .flags = deleted_restore_flags},
+    {"deleted", "erase", "KIND NAME [--id ID] | --all [--yes]",
+     "Erase what was removed now, without waiting for its grace period.", CLI_OPTION_YES, 0, 2,
+     .run = cli_deleted_erase, .flags = deleted_erase_flags},
+};
+
+const struct cli_verb_table cli_deleted_verbs = CLI_VERBS(deleted_verbs);

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/removal/removal_restore.h"
+
+#include <strings.h>
+
+#include "replication/apply/apply_grace.h"
+#include "replication/apply/apply_object.h"
+#include "replication/apply/chat/apply_occupant.h"
+#include "replication/apply/chat/apply_room_team.h"
+#include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_move.h"
+#include "replication/apply/removal/removal_parts.h"
+#include "replication/apply/removal/removal_table.h"
+#include "replication/apply/user/apply_address.h"
+#include "replication/apply/user/apply_policy.h"
+#include "replication/apply/user/apply_purge.h"
+#include "replication/apply/user/apply_team.h"
+#include "replication/apply/user/apply_users.h"
+#include "replication/read/read_team.h"
+
+enum { RESTORE_TEAM_PARTS = 1000 };
+
+static bool restore_fail(struct apply *a, Store__Result__Outcome outcome)
+{
+    apply_outcome(a, outcome);
+    return false;
+}
+
+/* The checks that users and rooms share. */
+static bool restore_may_take(struct apply *a, const Store__RemovalRow *row, struct span address)
+{
+    const struct read_removal_place place = removal_parts_find(a, row->subject);
+    struct apply_room_row room;
+
+    if (apply_peer_of(a, address) || apply_move_is_under_way(a, address)) {
+        apply_refuse(a, REFUSAL_HOMED_AT_PEER);
+    } else if (apply_has_user(a, address) || apply_room_row_find(a, address, &room)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
+    } else if (place.name || (place.removal && place.removal != row->id)) {
+        apply_refuse(a, REFUSAL_DUPLICATE);
+    } else if (row->is_from_backup &&
+               apply_purge_is_pending(a, removal_table_periods(a, row))) {
+        apply_refuse(a, REFUSAL_REMOVING);
+    }
+    return a->result->outcome == STORE__RESULT__OUTCOME__DONE;
+}
+
+/* The saved policy, unless a hold has begun or ended meanwhile. Never NULL. */
+static Store__ArchivePolicy *restore_policy(struct apply *a, const Store__ArchivePolicy *saved,
+                                            bool is_held)
+{
+    Store__ArchivePolicy *policy = arena_zeroed(a->arena, sizeof(*policy));
+
+    store__archive_policy__init(policy);
+    if (is_held)
+        policy->kind = STORE__ARCHIVE_POLICY__KIND__HOLD;
+    else if (saved && saved->kind != STORE__ARCHIVE_POLICY__KIND__HOLD)
+        *policy = *saved;
+    return policy;
+}
+
+static bool restore_user(struct apply *a, const Store__RemovalRow *row, char *name,
+                         const Store__ObjectRow *new_entry)
+{
+    Store__ArchivePolicySet set = STORE__ARCHIVE_POLICY_SET__INIT;
+    const Store__ObjectRow *saved = new_entry ? new_entry : row->entry;
+    Store__ObjectRow entry = STORE__OBJECT_ROW__INIT;
+    const struct span user = span_text(name);
+
+    /* Only an entry lets the ID find an account under another name. */
+    if (!apply_is_bare(user) || (!new_entry && strcmp(name, row->subject->name) != 0))
+        return restore_fail(a, STORE__RESULT__OUTCOME__MALFORMED);
+    if (saved)
+        entry = *saved;
+    entry.uuid = row->user->uuid = row->subject->identity;
+    /* The order of the two indexes says whether a sync or an administrator disabled the user.
+     */
+    entry.version =
+        a->index - (row->entry && row->entry->version < row->user->credentials_index);
+    if (!restore_may_take(a, row, user) ||
+        !apply_object_restore_user(a, name, saved ? &entry : NULL))
+        return false;
+    const struct read_address_periods periods =
+        apply_address_reclaim(a, removal_table_periods(a, row).list[0], entry.uuid);
+    apply_users_take_address(a, user);
+    apply_address_attach(a, periods, user);
+    set.policy = restore_policy(a, STEAL(row->counters->policy), false);
+    set.users = &name;
+    set.n_users = 1;
+    apply_counters_put(a, user, row->counters);
+    apply_users_restore(a, user, row->user);
+    apply_policy_set(a, &set);
+    apply_grace_separate(a, user);
+    if (row->is_held)
+        apply_policy_hold(a, user);
+    return true;
+}
+
+static bool restore_room(struct apply *a, const Store__RemovalRow *row, struct span name)
+{
+    struct apply_room_row room;
+
+    if (!apply_occupant_is_room(a, name))
+        return restore_fail(a, STORE__RESULT__OUTCOME__MALFORMED);
+    if (!restore_may_take(a, row, name) ||
+        !apply_room_row_create(a, name, row->room->secret, 0, &room))
+        return false;
+    apply_address_attach(a, removal_table_periods(a, row), name);
+    *room.row = *row->room;
+    room.row->config_index = a->index;
+    room.row->is_restored = true;
+    room.row->archive = NULL;
+    room.row->config->is_passing = room.row->config->is_passing && !row->is_held;
+    apply_room_row_set_archive(a, &room, restore_policy(a, row->room->archive, row->is_held));
+    apply_room_row_put(a, &room);
+    apply_grace_separate(a, name);
+    apply_homes_room_changed(a, name, room.row);
+    return true;
+}
+
+/* Takes the LDAP groups that `other` has out of a team's row. Returns whether there were any.
+ */
+static bool restore_drop_links(Store__TeamRow *team, const Store__TeamRow *other)
+{
+    const size_t count = team->n_links;
+
+    for (size_t k = 0; k < other->n_links; k++)
+        for (size_t i = team->n_links; i-- > 0;)
+            if (strcasecmp(team->links[i]->directory, other->links[k]->directory) == 0 &&
+                strcmp(team->links[i]->ldap_id, other->links[k]->ldap_id) == 0)
+                team->links[i] = team->links[--team->n_links];
+    return team->n_links < count;
+}
+
+/* The team may exist: its removal was interrupted, or a sync has created it again from the same
+ * LDAP group. A role or policy that it has then stays. */
+static bool restore_team(struct apply *a, const Store__RemovalRow *row, char *name)
+{
+    Store__ArchivePolicySet set = STORE__ARCHIVE_POLICY_SET__INIT;
+    Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
+    Store__UserRole role = STORE__USER_ROLE__INIT;
+    Store__TeamRow *saved = row->team, *team = apply_team(a, name);
+    int rc = 0;
+
+    if (team && team->removal != row->id && !restore_drop_links(saved, team))
+        return restore_fail(a, STORE__RESULT__OUTCOME__EXISTS);
+    change.team = name;
+    apply_team_change(a, &change);
+    team = apply_team(a, name);
+    if (!team) /* the name is invalid */
+        return false;
+    team->removal = 0;
+    team->is_restored = true;
+    apply_team_put(a, name, team);
+    removal_table_follow_team(a, row->subject->name, row->id, name);
+
+    set.policy = restore_policy(a, saved->archive, row->is_held);
+    set.teams = &name;
+    set.n_teams = 1;
+    if (row->is_held || (saved->archive && !team->archive))
+        apply_policy_set(a, &set);
+    role.role = saved->role;
+    change.role = &role;
+    if (saved->role[0] && !team->role[0])
+        apply_team_change(a, &change);
+    change.role = NULL;
+    READ_EACH (read_team_list, it, a->view, SPAN_NONE, &rc)
+        (void)restore_drop_links(saved, it.row);
+    for (size_t i = 0; i < saved->n_links && team->n_links + i < APPLY_TEAM_LINKS_MAX; i++) {
+        change.link = saved->links[i];
+        apply_team_change(a, &change);
+    }
+    return apply_checked(a, rc) == 0;
+}
+
+static bool restore_subject(struct apply *a, const Store__RemovalRow *row, char *name,
+                            const Store__ObjectRow *new_entry)
+{
+    if (row->user)
+        return restore_user(a, row, name, new_entry);
+    return row->room ? restore_room(a, row, span_text(name)) : restore_team(a, row, name);
+}
+
+void removal_restore(struct apply *a, Store__RemovalRow *row, const Store__RemovalChange *c)
+{
+    char *name = c->name[0] ? c->name : row->subject->name;
+    struct apply_room_row room;
+
+    if (row->restored_as[0])
+        name = row->restored_as;
+    else if (!restore_subject(a, row, name, c->entry))
+        return;
+    if (!removal_parts_restore(a, row->id, row->team ? RESTORE_TEAM_PARTS : SIZE_MAX)) {
+        row->restored_as = name;
+        removal_table_put(a, row);
+        a->result->has_more = true;
+        return;
+    }
+    removal_table_delete(a, row);
+    if (row->room && apply_room_row_find(a, span_text(name), &room))
+        apply_room_team_notify_members(a, &room);
+}

@@ -1,0 +1,8 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Restores a removed user, room or team (read_removal.h). A user or a room takes one log entry,
+ * as its removal did, and no archive row is written. A team takes one for 1,000 members. */
+#pragma once
+
+#include "replication/apply/apply.h"
+
+void removal_restore(struct apply *a, Store__RemovalRow *row, const Store__RemovalChange *c);

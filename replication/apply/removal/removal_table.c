@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/removal/removal_table.h"
+
+#include "replication/apply/apply_grace.h"
+#include "replication/apply/user/apply_address.h"
+
+Store__RemovalRow *removal_table_get(struct apply *a, uint64_t id)
+{
+    read_removal_key(&a->key, KEYSPACE_REMOVAL_ROW, id, NULL);
+    return id ? APPLY_GET(a, KEYSPACE_MENTIONS, store__removal_row) : NULL;
+}
+
+void removal_table_put(struct apply *a, const Store__RemovalRow *row)
+{
+    read_removal_key(&a->key, KEYSPACE_REMOVAL_ROW, row->id, NULL);
+    apply_put(a, KEYSPACE_MENTIONS, &row->base);
+}
+
+struct read_address_periods removal_table_periods(struct apply *a, const Store__RemovalRow *row)
+{
+    struct read_address_period *list =
+        arena_zeroed(a->arena, (row->n_periods + 1) * sizeof(*list));
+
+    for (size_t i = 0; i < row->n_periods; i++)
+        list[i] = (struct read_address_period){span_text(row->periods[i]->address),
+                                               row->periods[i]->after, row->periods[i]->until};
+    return (struct read_address_periods){list, row->n_periods};
+}
+
+static void table_index(struct apply *a, const Store__RemovalRow *row, bool is_added)
+{
+    const Store__RemovalSubject *subject = row->subject;
+
+    if (row->is_from_backup)
+        return;
+    apply_address_set_waiting(a, removal_table_periods(a, row), is_added ? row->id : 0);
+    read_removal_key(&a->key, KEYSPACE_REMOVAL_NAME, subject->kind, subject->name);
+    strbuf_add_u64be(&a->key, row->id);
+    if (is_added)
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    else
+        apply_delete(a, KEYSPACE_MENTIONS);
+    read_removal_key(&a->key, KEYSPACE_REMOVAL_IDENTITY, subject->kind, subject->identity);
+    if (!is_added)
+        apply_delete(a, KEYSPACE_MENTIONS);
+    else if (subject->identity[0])
+        apply_put_number(a, KEYSPACE_MENTIONS, row->id);
+}
+
+void removal_table_add(struct apply *a, Store__RemovalRow *row,
+                       Store__RemovalPart *const *parts, size_t count)
+{
+    if (!row->id) {
+        row->id = a->index;
+        row->removed_us = a->stamp_us;
+        row->since_us = apply_grace(a).now_us;
+        table_index(a, row, true);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (parts[i]->kind == READ_REMOVAL_PART(INBOX)) {
+            if (row->is_from_backup) /* it may have been delivered since */
+                continue;
+            read_removal_key(&a->key, KEYSPACE_REMOVAL_INBOX, parts[i]->number, NULL);
+            apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+        }
+        read_removal_key(&a->key, KEYSPACE_REMOVAL_PART, row->id, NULL);
+        strbuf_add_byte(&a->key, (char)parts[i]->kind);
+        strbuf_add_u64be(&a->key, row->part_count++);
+        apply_put(a, KEYSPACE_MENTIONS, &parts[i]->base);
+    }
+    removal_table_put(a, row);
+    a->result->number = row->id;
+}
+
+Store__RemovalPart **removal_table_take(struct apply *a, uint64_t id, size_t max)
+{
+    read_removal_key(&a->key, KEYSPACE_REMOVAL_PART, id, NULL);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, max);
+    Store__RemovalPart **parts = arena_zeroed(a->arena, (rows.count + 1) * sizeof(void *));
+
+    for (size_t i = 0; i < rows.count; i++) {
+        apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
+        parts[i] = APPLY_UNPACK(a, rows.rows[i].value, store__removal_part);
+        if (!parts[i] || parts[i]->kind != READ_REMOVAL_PART(INBOX))
+            continue;
+        read_removal_key(&a->key, KEYSPACE_REMOVAL_INBOX, parts[i]->number, NULL);
+        apply_delete(a, KEYSPACE_MENTIONS);
+    }
+    return parts;
+}
+
+static bool table_is_empty(struct apply *a)
+{
+    read_removal_prefix(&a->key, KEYSPACE_REMOVAL_ROW);
+    return !apply_has_prefix(a, KEYSPACE_MENTIONS);
+}
+
+void removal_table_delete(struct apply *a, const Store__RemovalRow *row)
+{
+    table_index(a, row, false);
+    read_removal_key(&a->key, KEYSPACE_REMOVAL_ROW, row->id, NULL);
+    apply_delete(a, KEYSPACE_MENTIONS);
+    if (!table_is_empty(a))
+        return;
+    read_removal_prefix(&a->key, KEYSPACE_REMOVAL_TEAM);
+    const struct apply_list teams = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+    for (size_t i = 0; i < teams.count; i++)
+        apply_delete_key(a, KEYSPACE_MENTIONS, teams.rows[i].key);
+}
+
+uint64_t removal_table_at(struct apply *a, struct span address, uint64_t index)
+{
+    uint64_t id = 0;
+
+    (void)apply_checked(a, read_removal_at(a->view, address, index, &id));
+    return id;
+}
+
+bool removal_table_holds(struct apply *a, struct span address, uint64_t index)
+{
+    const Store__RemovalRow *row = removal_table_get(a, removal_table_at(a, address, index));
+
+    return row && apply_checked(a, read_removal_is_held(a->view, row)) == 1;
+}
+
+bool removal_table_has_message(struct apply *a, uint64_t index)
+{
+    read_removal_key(&a->key, KEYSPACE_REMOVAL_INBOX, index, NULL);
+    return apply_has(a, KEYSPACE_MENTIONS);
+}
+
+void removal_table_follow_team(struct apply *a, const char *team, uint64_t index,
+                               const char *successor)
+{
+    Store__RemovalSubject row = STORE__REMOVAL_SUBJECT__INIT;
+
+    if (table_is_empty(a))
+        return;
+    row.name = UNCONST(successor);
+    row.index = a->index;
+    read_removal_key(&a->key, KEYSPACE_REMOVAL_TEAM, READ_REMOVAL_TEAM, team);
+    strbuf_add_u64be(&a->key, index);
+    apply_put(a, KEYSPACE_MENTIONS, &row.base);
+}

@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read_removal.h"
+
+#include "base/util/err.h"
+#include "replication/read/read_address.h"
+#include "replication/read/read_core.h"
+#include "replication/read/read_grace.h"
+#include "replication/read/read_team.h"
+#include "replication/state/statedb.h"
+
+const char *read_removal_kind_name(Store__RemovalSubject__Kind kind)
+{
+    if (kind == READ_REMOVAL_USER)
+        return "user";
+    return kind == READ_REMOVAL_ROOM ? "room" : "team";
+}
+
+void read_removal_prefix(struct strbuf *key, enum keyspace_removal table)
+{
+    keyspace_text(key, KEYSPACE_GROUP, SPAN(""));
+    strbuf_add_byte(key, KEYSPACE_MENTION_REMOVAL);
+    strbuf_add_byte(key, (char)table);
+}
+
+void read_removal_key(struct strbuf *key, enum keyspace_removal table, uint64_t number,
+                      const char *text)
+{
+    read_removal_prefix(key, table);
+    strbuf_add_u64be(key, number);
+    if (text)
+        strbuf_add(key, span_of(text, strlen(text) + 1));
+}
+
+int read_removal(const struct statedb_view *view, uint64_t id, struct arena *arena,
+                 Store__RemovalRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
+
+    *ret_row = NULL;
+    read_removal_key(&key, KEYSPACE_REMOVAL_ROW, id, NULL);
+    const int rc = statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value);
+    if (rc != 1)
+        return rc;
+    *ret_row = store__removal_row__unpack(&allocator, value.size, (const uint8_t *)value.data);
+    return *ret_row ? 1 : ERR_CORRUPT;
+}
+
+struct read_removal_list read_removal_list_open(const struct statedb_view *view, uint64_t after,
+                                                bool is_newest_first, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
+
+    read_removal_key(&lower, KEYSPACE_REMOVAL_ROW, after + 1, NULL);
+    read_removal_key(&upper, KEYSPACE_REMOVAL_ROW, UINT64_MAX, NULL);
+    return (struct read_removal_list){
+        .cursor = read_cursor_range(view, KEYSPACE_MENTIONS, strbuf_span(&lower),
+                                    strbuf_span(&upper), is_newest_first, ret_rc)};
+}
+
+bool read_removal_list_next(struct read_removal_list *it)
+{
+    it->row = READ_NEXT(&it->cursor, store__removal_row);
+    return it->row != NULL;
+}
+
+struct read_removal_named read_removal_named_open(const struct statedb_view *view,
+                                                  Store__RemovalSubject__Kind kind,
+                                                  const char *name, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    read_removal_key(&key, KEYSPACE_REMOVAL_NAME, kind, name);
+    return (struct read_removal_named){
+        .cursor = read_cursor_reverse(view, KEYSPACE_MENTIONS, &key, ret_rc)};
+}
+
+bool read_removal_named_next(struct read_removal_named *it)
+{
+    if (!read_cursor_next(&it->cursor))
+        return false;
+    it->id = keyspace_tail_u64(it->cursor.key, sizeof(uint64_t));
+    return true;
+}
+
+struct read_removal_parts read_removal_parts_open(const struct statedb_view *view, uint64_t id,
+                                                  Store__RemovalPart__Kind kind, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    read_removal_key(&key, KEYSPACE_REMOVAL_PART, id, NULL);
+    strbuf_add_byte(&key, (char)kind);
+    return (struct read_removal_parts){
+        .cursor = read_cursor_prefix(view, KEYSPACE_MENTIONS, &key, ret_rc)};
+}
+
+bool read_removal_parts_next(struct read_removal_parts *it)
+{
+    it->part = READ_NEXT(&it->cursor, store__removal_part);
+    return it->part != NULL;
+}
+
+int read_removal_at(const struct statedb_view *view, struct span address, uint64_t index,
+                    uint64_t *ret_id)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    READ_OWNED Store__AddressRow *row = NULL;
+
+    *ret_id = 0;
+    read_address_key(&key, KEYSPACE_GROUP, address);
+    const int rc = READ_ROW(view, KEYSPACE_CLUSTER, &key, store__address_row, &row);
+    for (size_t i = 0; rc == 1 && i < row->n_waiting; i++)
+        if (index > row->waiting[i]->after && index <= row->waiting[i]->until)
+            *ret_id = row->waiting[i]->removal;
+    return MIN(rc, 0);
+}
+
+/* A team has no ID. Each time one loses its name, a row says what became of it. */
+int read_removal_find_team(const struct statedb_view *view, const Store__RemovalSubject *team,
+                           struct arena *arena, struct read_removal_place *ret_place)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    READ_OWNED Store__TeamRow *row = NULL;
+    Store__RemovalRow *removal = NULL;
+    char *name = team->name;
+    uint64_t index = team->index;
+    int rc = 0;
+
+    while (name[0]) {
+        read_removal_key(&key, KEYSPACE_REMOVAL_TEAM, READ_REMOVAL_TEAM, name);
+        const size_t prefix_size = key.size;
+        strbuf_add_u64be(&key, index + 1);
+        CLEANUP(read_cursor_done)
+        struct read_cursor c =
+            read_cursor_from(view, KEYSPACE_MENTIONS, &key, prefix_size, &rc);
+        const Store__RemovalSubject *successor = READ_NEXT(&c, store__removal_subject);
+        if (!successor)
+            break;
+        name = arena_text(arena, span_text(successor->name));
+        index = successor->index;
+    }
+    if (rc == 0)
+        rc = name[0] ? read_team(view, name, &row) : read_removal(view, index, arena, &removal);
+    *ret_place = (struct read_removal_place){row ? name : NULL, removal ? index : 0};
+    return MIN(rc, 0);
+}
+
+static int removal_team_is_held(const struct statedb_view *view,
+                                const Store__RemovalSubject *team)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    READ_OWNED Store__TeamRow *row = NULL;
+    Store__RemovalRow *removal = NULL;
+    struct read_removal_place place;
+
+    int rc = read_removal_find_team(view, team, &arena, &place);
+    if (place.name)
+        rc = read_team(view, place.name, &row);
+    else if (place.removal)
+        rc = read_removal(view, place.removal, &arena, &removal);
+    if (row)
+        return row->archive && row->archive->kind == STORE__ARCHIVE_POLICY__KIND__HOLD;
+    return removal ? removal->is_held : rc;
+}
+
+int read_removal_is_held(const struct statedb_view *view, const Store__RemovalRow *row)
+{
+    int rc = 0;
+
+    if (row->is_held || !row->user)
+        return row->is_held;
+    READ_EACH (read_removal_parts, it, view, row->id, READ_REMOVAL_PART(TEAM_MEMBER), &rc) {
+        const int held = removal_team_is_held(view, it.part->first);
+        if (held != 0)
+            return held;
+    }
+    return rc;
+}
+
+uint32_t read_removal_grace_days(const struct statedb_view *view, const Store__Result *result)
+{
+    return result->number ? (uint32_t)(read_grace(view).period_us / READ_GRACE_DAY_US) : 0;
+}
