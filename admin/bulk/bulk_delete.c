@@ -12,14 +12,19 @@
 #include "replication/raft/level.h"
 #include "replication/read/read_grace.h"
 
-static void delete_remember(struct job_run *run, Admin__EndUser *user)
+/* A user takes three steps. The first puts the entry into the checkpoint, so that it outlasts
+ * the removal and a change of leader. The second proposes the removal, and sets the cursor. The
+ * store may refuse that, so only the third revokes the user's tokens and changes the objects
+ * that name the user. It is also the next user's first step. */
+static void delete_remember(struct job_run *run, struct job_item item, Admin__EndUser *user)
 {
     ProtobufCBinaryData *packed = &run->job->checkpoint->removed_user;
 
     object_value_clear(user, "sip_digests");
     packed->data = arena_zeroed(&run->arena, protobuf_c_message_get_packed_size(&user->base));
     packed->len = protobuf_c_message_pack(&user->base, packed->data);
-    job_run_set_cursor(run, user->address);
+    run->job->checkpoint->removed_line = item.line;
+    run->job->checkpoint->removed_name = arena_text(&run->arena, span_text(item.subject));
 }
 
 static void delete_row(struct job_run *run, const Admin__JobChunk *chunk,
@@ -46,33 +51,64 @@ static void delete_row(struct job_run *run, const Admin__JobChunk *chunk,
         run->job->deleted++;
         return;
     }
-    delete_remember(run, user);
-    Store__UserRemove body = directory_user_rpc_removal(run->view, user->address, false);
-    job_run_send(run, item, STORE_COMMAND(USER_REMOVE, user_remove, &body));
+    delete_remember(run, item, user);
 }
 
-/* A step removes one user, whom it leaves in the checkpoint. The store may refuse that, so only
- * the next step revokes the user's tokens and changes the objects that name the user. */
+/* The user in the checkpoint, or NULL. */
+static const Admin__EndUser *delete_remembered(struct job_run *run, bool *ret_exists)
+{
+    const ProtobufCBinaryData packed = run->job->checkpoint->removed_user;
+    ProtobufCMessage *message = NULL;
+    Admin__EndUser *holder = NULL;
+
+    if (packed.len == 0 ||
+        rpc_message_unpack(&admin__end_user__descriptor, span_of(packed.data, packed.len),
+                           &run->scratch, &message) < 0)
+        return NULL;
+    const Admin__EndUser *user = (const Admin__EndUser *)message;
+    *ret_exists = directory_user_by_address(run->view, span_text(user->address), &run->scratch,
+                                            &holder) == 1 &&
+                  strcmp(holder->uuid, user->uuid) == 0;
+    return user;
+}
+
+/* Returns false if this is not a second step. */
+static bool delete_propose(struct job_run *run)
+{
+    const Admin__JobCheckpoint *checkpoint = run->job->checkpoint;
+    const struct job_item item = {checkpoint->removed_line, checkpoint->removed_name,
+                                  &run->job->deleted};
+    bool exists = false;
+    const Admin__EndUser *user = checkpoint->cursor[0] ? NULL : delete_remembered(run, &exists);
+
+    if (!user)
+        return false;
+    Store__UserRemove body = directory_user_rpc_removal(run->view, user->address, false);
+    if (exists)
+        job_run_send(run, item, STORE_COMMAND(USER_REMOVE, user_remove, &body));
+    else if (run->is_repeat)
+        run->job->deleted++;
+    else
+        job_run_report(run, item, "error", "the user was removed or renamed meanwhile");
+    job_run_set_cursor(run, user->address);
+    return true;
+}
+
 static void delete_follow(struct job_run *run)
 {
     Admin__JobCheckpoint *checkpoint = run->job->checkpoint;
-    ProtobufCMessage *message = NULL;
-    const ProtobufCBinaryData packed = checkpoint->removed_user;
     Admin__EndUser *holder = NULL;
+    bool exists = false;
+    const Admin__EndUser *user = delete_remembered(run, &exists);
 
-    if (!checkpoint->cursor[0])
-        return;
-    if (packed.len > 0)
-        (void)rpc_message_unpack(&admin__end_user__descriptor, span_of(packed.data, packed.len),
-                                 &run->scratch, &message);
-    const Admin__EndUser *removed = (const Admin__EndUser *)message;
-    const int rc = directory_user_by_address(run->view, span_text(checkpoint->cursor),
-                                             &run->scratch, &holder);
-    if (removed && (rc != 1 || strcmp(holder->uuid, removed->uuid) != 0))
-        directory_grant_stage_removal(run->services, &run->batch, removed);
-    if (rc == 0)
+    if (user && !exists)
+        directory_grant_stage_removal(run->services, &run->batch, user);
+    if (checkpoint->cursor[0] &&
+        directory_user_by_address(run->view, span_text(checkpoint->cursor), &run->scratch,
+                                  &holder) == 0)
         directory_address_update_objects(run->view, &run->batch, checkpoint->cursor, NULL);
     checkpoint->removed_user.len = 0;
+    checkpoint->removed_name = UNCONST("");
     job_run_set_cursor(run, "");
 }
 
@@ -92,6 +128,8 @@ static void delete_finish(struct job_run *run)
 
 static void delete_step(struct job_run *run)
 {
+    if (delete_propose(run))
+        return;
     delete_follow(run);
     if (run->job->checkpoint->input_done == run->job->checkpoint->input_count)
         delete_finish(run);
