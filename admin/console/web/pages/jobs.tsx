@@ -10,6 +10,7 @@ import { Action, type Ask } from "../ui/action";
 import { writableFields } from "../ui/object";
 import { ListTable, Table } from "../ui/table";
 import { Badge, Loaded, Section, Viewer } from "../ui/widgets";
+import { useUndoText } from "./deleted";
 
 export function Progress({ job }: { job?: Job }) {
   if (!job) return null;
@@ -216,6 +217,7 @@ export function InsertUsers() {
 }
 
 export function Jobs({ live }: { live: Live }) {
+  const undo = useUndoText();
   const jobs = useLoad(
     "jobs",
     async () => (await callAll("JobService_List", "objects", {})).reverse(),
@@ -247,7 +249,7 @@ export function Jobs({ live }: { live: Live }) {
         id="BulkService_DeleteUsers"
         name={t("Delete users")}
         columns="USER ID"
-        danger={t("Each user in the file is removed. This cannot be undone.")}
+        danger={`${t("Each user in the file is removed.")} ${undo}`}
       />
       <ExportUsers />
     </>

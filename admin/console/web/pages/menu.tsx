@@ -15,6 +15,7 @@ import { Calendars } from "./calendar";
 import { Checks, Expiries, Logs } from "./checks";
 import { Compliance } from "./compliance";
 import { ContactGroups } from "./contact_groups";
+import { Deleted } from "./deleted";
 import { Deployment } from "./deployment";
 import { Ils } from "./ils";
 import { Jobs } from "./jobs";
@@ -100,6 +101,7 @@ function fullMenu(cluster: string): Group[] {
           page("logins", t("Logins"), Logins, "LoginService_List"),
           on("central", page("sessions", t("Sessions"), Sessions)),
           objects("domain", "template"),
+          page("deleted", t("Recently removed"), Deleted),
         ),
         entry(
           t("Teams"),

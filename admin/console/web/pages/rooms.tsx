@@ -17,6 +17,7 @@ import { ListTable, Table } from "../ui/table";
 import { Badge, Facts, Loaded, Search, Section } from "../ui/widgets";
 import { SendMessage } from "./announcements";
 import { ArchivePolicy, policyText, PurgeArchive } from "./archive";
+import { useUndoText } from "./deleted";
 
 type RoomForm = Pick<CreateRoomRequestInput, "room" | "owner" | "teams"> &
   Pick<RoomOptionsInput, "name">;
@@ -271,6 +272,7 @@ function Members({ room: { room, members, teams, affiliations } }: { room: Room 
 
 export function RoomPage({ argument }: { argument: string }) {
   const query = useQuery("RoomService_Get", { room: argument }, [POLL]);
+  const undo = useUndoText();
   const remove = async (edited: DestroyRoomRequestInput) => {
     const response = await call("RoomService_Destroy", { room: argument, ...edited });
     location.hash = href("rooms");
@@ -296,9 +298,9 @@ export function RoomPage({ argument }: { argument: string }) {
                 isHidden={room.archive === "hold"}
                 confirm={room.room.split("@")[0]}
                 ask={{ reason: { description: t("Shown to the occupants.") } }}
-                text={t(
-                  "The occupants are removed, and the room's archive is deleted. It cannot be brought back.",
-                )}
+                text={`${t("The occupants are removed, and the room's archive is deleted.")} ${
+                  room.isPersistent ? undo : t("This deletion is final.")
+                }`}
               />
             </div>
           </header>

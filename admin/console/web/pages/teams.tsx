@@ -11,6 +11,7 @@ import { ListTable } from "../ui/table";
 import { Facts, Loaded, Search, Section } from "../ui/widgets";
 import { SendMessage } from "./announcements";
 import { ArchivePolicy, policyText } from "./archive";
+import { useUndoText } from "./deleted";
 import { RoomTable } from "./rooms";
 
 function usersField(): Schema {
@@ -172,6 +173,7 @@ export function TeamPage({ argument: team }: { argument: string }) {
     if (!found) throw new Problem(404, t("There is no such team."), "presencectl team list");
     return found;
   }, [POLL]);
+  const undo = useUndoText();
   const remove = async () => {
     const response = await call("TeamService_Remove", { team });
     location.hash = href("teams");
@@ -192,11 +194,11 @@ export function TeamPage({ argument: team }: { argument: string }) {
                 look="danger"
                 submit={remove}
                 confirm={team}
-                text={t(
+                text={`${t(
                   "The users stay, but lose the team's rooms, role and archive policy. A legal hold stays with them. Users: {0}; rooms: {1}.",
                   found.users,
                   found.rooms,
-                )}
+                )} ${undo}`}
               />
             </div>
           </header>

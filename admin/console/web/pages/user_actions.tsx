@@ -12,6 +12,7 @@ import { Action } from "../ui/action";
 import { EditObject } from "../ui/object";
 import { ListTable } from "../ui/table";
 import { Viewer } from "../ui/widgets";
+import { useUndoText } from "./deleted";
 import type { Person } from "./user";
 
 export function LoginActions({
@@ -159,9 +160,9 @@ export function AccountActions({
     return response;
   };
   const own = () => user === session.user && t("This is you. You are logged out at once.");
-  const removal = t(
-    "The user's contacts, archive and other data are deleted, and cannot be brought back. To keep them, disable the user instead.",
-  );
+  const removal = `${t(
+    "The user's contacts, archive and other data are deleted. To keep them, disable the user instead.",
+  )} ${useUndoText()}`;
   return (
     <>
       <Action
@@ -182,7 +183,7 @@ export function AccountActions({
         isHidden={isOnHold}
         confirm={user}
         submit={remove}
-        warn={own}
+        warn={({ erase }) => own() || (erase === true && t("This deletion is final."))}
         text={
           ldap
             ? `${removal} ${t("The next sync adds the user again, if LDAP still has the entry.")}`
