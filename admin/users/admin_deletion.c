@@ -89,7 +89,8 @@ static void deletion_list(struct rpc_call *call, const Admin__ListDeletionsReque
     answer.grace_days = (uint32_t)(grace.period_us / READ_GRACE_DAY_US);
     answer.deletions = arena_zeroed(&call->arena, max * sizeof(void *));
     READ_EACH (read_removal_list, it, services_context_view(call), 0, true, &rc) {
-        if (it.row->is_from_backup || !strcasestr(it.row->subject->name, request->search))
+        if (it.row->is_from_backup || it.row->peer ||
+            !strcasestr(it.row->subject->name, request->search))
             continue;
         answer.total++;
         if (it.row->id > first || answer.next_page_token[0])

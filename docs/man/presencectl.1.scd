@@ -187,7 +187,8 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 
 *user remove* _USER_ [--erase] [--yes]
 	Remove a user and all of the user's data. The name is free at once. Colleagues keep their own
-	archives of the conversations, unless --erase is given.
+	archives of the conversations, unless --erase is given. Without --erase, *deleted restore* undoes
+	this during the grace period.
 
 *user disable* _USER_, *user enable* _USER_
 	Refuse or allow a user's logins. The data is kept.
@@ -224,6 +225,16 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 
 *contact-group remove* _GROUP_ [--yes]
 	Remove a group from all contact lists. A sync creates it again if the directory has it.
+
+*deleted list* [--search _TEXT_]
+	List what is in its grace period (the setting deletion.grace\_days), newest first.
+
+*deleted restore* _KIND_ _NAME_ [--as _NEW_] [--id _ID_]
+	Bring back a removed _user_, _room_ or _team_. A conflict changes nothing. *--id* chooses
+	among several removals of one name. If the command is interrupted, run it again.
+
+*deleted erase* _KIND_ _NAME_ [--id _ID_] [--yes], *deleted erase* --all [--yes]
+	End the grace period now. What is on hold stays.
 
 *session list* [_USER_]
 	List the sessions.

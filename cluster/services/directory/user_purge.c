@@ -94,6 +94,8 @@ static void purger_propose(struct purger *p, const Store__RemovalRow *row)
         change.action = STORE__REMOVAL_CHANGE__ACTION__RESTORE;
     } else if (row->is_from_backup) {
         change.action = STORE__REMOVAL_CHANGE__ACTION__ERASE;
+    } else if (row->peer) {
+        change.action = STORE__REMOVAL_CHANGE__ACTION__EXPIRE;
     } else {
         change.action = STORE__REMOVAL_CHANGE__ACTION__EXPIRE;
         p->erased_kind = read_removal_kind_name(row->subject->kind);

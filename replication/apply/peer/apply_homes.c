@@ -8,6 +8,7 @@
 #include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_own_entry.h"
+#include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
@@ -486,6 +487,8 @@ void apply_homes_user_deleted(struct apply *a, struct span user)
     }
     Peering__DirectoryEntry *entry = apply_own_entry_user(a, user, NULL);
     apply_own_entry_add(a, entry, APPLY_OWN_ENTRY_DELETED, SPAN("true"));
+    if (removal_table_at(a, user, a->index))
+        apply_own_entry_add(a, entry, APPLY_OWN_ENTRY_RESTORABLE, SPAN("true"));
     homes_announce_with_reason(a, &entry, 1);
 }
 

@@ -18,6 +18,7 @@ void apply_own_entry_add(struct apply *a, Peering__DirectoryEntry *entry, const 
 /* The attributes by which a removed entry says what became of the user. Without one, the user
  * may have moved or lost IM. */
 #define APPLY_OWN_ENTRY_DELETED    "deleted"
+#define APPLY_OWN_ENTRY_RESTORABLE "restorable" /* with "deleted": the account may return */
 #define APPLY_OWN_ENTRY_RENAMED_TO "renamed_to"
 #define APPLY_OWN_ENTRY_FORWARD_S  "forward_seconds"
 

@@ -3,11 +3,15 @@
 
 #include <stdlib.h>
 
+#include "replication/apply/apply_grace.h"
 #include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_own_entry.h"
 #include "replication/apply/peer/apply_peer_accounts.h"
+#include "replication/apply/removal/removal_restore.h"
+#include "replication/apply/removal/removal_save.h"
+#include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_rename.h"
 #include "replication/apply/user/apply_roster.h"
@@ -43,6 +47,20 @@ static bool follow_is_doubtful(struct apply *a, struct span address, const char 
     return state->is_due || (state->is_receiving && !state->has_users);
 }
 
+/* The rows about a user who may return are saved for this cluster's own grace period. */
+static void follow_deletion(struct apply *a, const Peering__DirectoryEntry *entry)
+{
+    const struct span address = span_text(entry->address);
+
+    if (read_peer_attribute(entry, APPLY_OWN_ENTRY_RESTORABLE) &&
+        apply_grace(a).period_us > 0 && !removal_table_get(a, a->index)) {
+        const struct removal saved = removal_save_remote(a, address);
+        if (saved.row)
+            removal_table_add(a, saved.row, saved.parts, saved.count);
+    }
+    apply_users_forget_remote(a, address);
+}
+
 /* The peer has withdrawn the address, and no other cluster claims it. */
 static void follow_departure(struct apply *a, const Peering__DirectoryEntry *entry)
 {
@@ -62,7 +80,7 @@ static void follow_departure(struct apply *a, const Peering__DirectoryEntry *ent
              apply_address_row(a, address)->lost_account[0])
         apply_peer_accounts_renamed(a, address, span_text(to));
     else
-        apply_users_forget_remote(a, address);
+        follow_deletion(a, entry);
 }
 
 /* Whether the entry changes the name that contact lists show. */
@@ -123,5 +141,7 @@ void apply_peer_users_receive(struct apply *a, const Peering__DirectoryPage *pag
             follow_departure(a, entry);
         else if (!apply_has_level(a, LEVEL_ACCOUNT_IDS))
             follow_arrival(a, span_text(entry->address));
+        else
+            removal_restore_remote(a, span_text(entry->address), apply_homes_account(entry));
     }
 }

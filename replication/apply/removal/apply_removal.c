@@ -34,7 +34,7 @@ static void removal_erase(struct apply *a, Store__RemovalRow *row)
 {
     const struct read_address_periods periods = removal_table_periods(a, row);
 
-    if (row->is_from_backup) {
+    if (row->is_from_backup || row->peer) {
         removal_discard(a, row);
         return;
     }

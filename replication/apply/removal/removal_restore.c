@@ -81,7 +81,7 @@ static bool restore_user(struct apply *a, const Store__RemovalRow *row, char *na
         !apply_object_restore_user(a, name, saved ? &entry : NULL))
         return false;
     const struct read_address_periods periods =
-        apply_address_reclaim(a, removal_table_periods(a, row).list[0], entry.uuid);
+        apply_address_reclaim(a, removal_table_periods(a, row), entry.uuid);
     apply_users_take_address(a, user);
     apply_address_attach(a, periods, user);
     set.policy = restore_policy(a, STEAL(row->counters->policy), false);
@@ -176,6 +176,8 @@ static bool restore_team(struct apply *a, const Store__RemovalRow *row, char *na
 static bool restore_subject(struct apply *a, const Store__RemovalRow *row, char *name,
                             const Store__ObjectRow *new_entry)
 {
+    if (row->peer)
+        return restore_fail(a, STORE__RESULT__OUTCOME__NOT_FOUND);
     if (row->user)
         return restore_user(a, row, name, new_entry);
     return row->room ? restore_room(a, row, span_text(name)) : restore_team(a, row, name);
@@ -199,4 +201,21 @@ void removal_restore(struct apply *a, Store__RemovalRow *row, const Store__Remov
     removal_table_delete(a, row);
     if (row->room && apply_room_row_find(a, span_text(name), &room))
         apply_room_team_notify_members(a, &room);
+}
+
+void removal_restore_remote(struct apply *a, struct span user, const char *account)
+{
+    read_removal_key(&a->key, KEYSPACE_REMOVAL_IDENTITY, READ_REMOVAL_USER, account);
+    const Store__RemovalRow *row = removal_table_get(a, apply_get_number(a, KEYSPACE_MENTIONS));
+
+    if (!row || row->peer != a->peer)
+        return;
+    if (!apply_address_has_messages(a, user)) {
+        const struct read_address_periods periods =
+            apply_address_reclaim(a, removal_table_periods(a, row), NULL);
+        if (periods.count > 0)
+            apply_address_attach(a, periods, user);
+    }
+    (void)removal_parts_restore(a, row->id, SIZE_MAX);
+    removal_table_delete(a, row);
 }

@@ -6,3 +6,7 @@
 #include "replication/apply/apply.h"
 
 void removal_restore(struct apply *a, Store__RemovalRow *row, const Store__RemovalChange *c);
+
+/* a->peer has begun to list an account at this address. If it had removed that account, the
+ * rows about it return. */
+void removal_restore_remote(struct apply *a, struct span user, const char *account);

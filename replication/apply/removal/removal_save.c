@@ -90,11 +90,14 @@ static Store__RemovalSubject *save_user(struct apply *a, struct span address)
 {
     Store__RemovalSubject *subject = save_subject(a, READ_REMOVAL_USER, address);
     const uint64_t peer = read_peer_home(a->view, address);
+    const Store__AddressRow *row = apply_address_row(a, address);
 
-    if (!peer ||
-        read_peer_attribute(read_peer_entry(a->view, peer, PEERING__DIRECTORY_ENTRY__KIND__USER,
-                                            address, a->arena),
-                            APPLY_OWN_ENTRY_VERSION))
+    if (!peer && row->lost_peer && row->lost_account[0])
+        subject->identity = row->lost_account;
+    else if (!peer || read_peer_attribute(read_peer_entry(a->view, peer,
+                                                          PEERING__DIRECTORY_ENTRY__KIND__USER,
+                                                          address, a->arena),
+                                          APPLY_OWN_ENTRY_VERSION))
         (void)apply_checked(
             a, read_identity_of_holder(a->view, address, a->arena, &subject->identity));
     return subject;
@@ -175,10 +178,6 @@ static void save_contact(struct apply *a, struct removal *r, struct span owner,
 
 static void save_contacts(struct apply *a, struct removal *r, struct span user)
 {
-    const struct apply_list others = save_mentions(a, user, KEYSPACE_MENTION_ROSTER, SIZE_MAX);
-    for (size_t i = 0; i < others.count; i++)
-        save_contact(a, r, others.rows[i].key, user);
-
     keyspace_text(&a->key, a->group, user);
     const struct apply_list own = apply_list_prefix(a, KEYSPACE_ROSTER, SIZE_MAX);
     for (size_t i = 0; i < own.count; i++)
@@ -249,9 +248,8 @@ static void save_lists(struct apply *a, struct removal *r, struct span owner, st
     }
 }
 
-static void save_blocks(struct apply *a, struct removal *r, struct span user)
+static void save_blocks_of_others(struct apply *a, struct removal *r, struct span user)
 {
-    save_lists(a, r, user, SPAN_NONE);
     const struct apply_list others = save_mentions(a, user, KEYSPACE_MENTION_BLOCK, SIZE_MAX);
     for (size_t i = 0; i < others.count; i++)
         if (!span_equal(others.rows[i].key, user))
@@ -305,7 +303,7 @@ static void save_node(struct apply *a, struct removal *r, struct span name)
     const Store__ItemNodeRow *node = APPLY_GET(a, KEYSPACE_ITEMS, store__item_node_row);
     if (!node)
         return;
-    if (strcmp(node->creator, user) == 0) {
+    if (r->row->counters && strcmp(node->creator, user) == 0) {
         r->row->counters->item_node_count--;
         r->row->counters->item_size -= node->size;
     }
@@ -362,6 +360,37 @@ static void save_objects(struct apply *a, Store__RemovalRow *row, struct span us
         row->lines[row->n_lines++] = UNCONST(lines.rows[i].key.ptr + a->key.size);
 }
 
+static void save_rows_about(struct apply *a, struct removal *r, struct span user)
+{
+    save_blocks_of_others(a, r, user);
+    const struct apply_list others = save_mentions(a, user, KEYSPACE_MENTION_ROSTER, SIZE_MAX);
+    for (size_t i = 0; i < others.count; i++)
+        save_contact(a, r, others.rows[i].key, user);
+    const struct apply_list rooms = save_mentions(a, user, KEYSPACE_MENTION_ROOM, SIZE_MAX);
+    for (size_t i = 0; i < rooms.count; i++) {
+        Store__RoomRow *row = NULL;
+        Store__RemovalSubject *room = save_room(a, rooms.rows[i].key, &row);
+        if (room)
+            save_affiliation(a, r, room, row, user);
+    }
+    const struct apply_list nodes = save_mentions(a, user, KEYSPACE_MENTION_PUBSUB, SIZE_MAX);
+    for (size_t i = 0; i < nodes.count; i++)
+        save_node(a, r, nodes.rows[i].key);
+}
+
+struct removal removal_save_remote(struct apply *a, struct span user)
+{
+    struct removal r = {.row = SAVE_NEW(a, store__removal_row)};
+
+    if (!apply_address_row(a, user)->lost_account[0])
+        return (struct removal){0};
+    r.row->peer = a->peer;
+    r.row->subject = save_user(a, user);
+    save_periods(a, r.row, 0);
+    save_rows_about(a, &r, user);
+    return r;
+}
+
 struct removal removal_save_user(struct apply *a, struct span user)
 {
     struct removal r = {.row = SAVE_NEW(a, store__removal_row)};
@@ -370,7 +399,8 @@ struct removal removal_save_user(struct apply *a, struct span user)
     r.row->user = apply_user(a, user);
     if (!r.row->user)
         return (struct removal){0};
-    r.row->subject = save_user(a, user);
+    r.row->subject = save_subject(a, READ_REMOVAL_USER, user);
+    (void)apply_checked(a, read_identity(a->view, user, a->arena, &r.row->subject->identity));
     save_periods(a, r.row, 0);
     save_objects(a, r.row, user);
     *counters = *apply_counters(a, user);
@@ -387,18 +417,9 @@ struct removal removal_save_user(struct apply *a, struct span user)
         save_own(a, &r, READ_REMOVAL_PART(PREFS))->value = save_value(a, KEYSPACE_PREFS);
     save_items(a, &r, READ_REMOVAL_PART(ITEM));
     save_inbox(a, &r, user);
-    save_blocks(a, &r, user);
+    save_lists(a, &r, user, SPAN_NONE);
     save_contacts(a, &r, user);
-    const struct apply_list rooms = save_mentions(a, user, KEYSPACE_MENTION_ROOM, SIZE_MAX);
-    for (size_t i = 0; i < rooms.count; i++) {
-        Store__RoomRow *row = NULL;
-        Store__RemovalSubject *room = save_room(a, rooms.rows[i].key, &row);
-        if (room)
-            save_affiliation(a, &r, room, row, user);
-    }
-    const struct apply_list nodes = save_mentions(a, user, KEYSPACE_MENTION_PUBSUB, SIZE_MAX);
-    for (size_t i = 0; i < nodes.count; i++)
-        save_node(a, &r, nodes.rows[i].key);
+    save_rows_about(a, &r, user);
     return r;
 }
 

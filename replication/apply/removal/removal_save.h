@@ -13,6 +13,8 @@ struct removal {
 
 struct removal removal_save_user(struct apply *a, struct span user);
 struct removal removal_save_room(struct apply *a, struct span room);
+/* The rows about a user whom a->peer has just withdrawn. */
+struct removal removal_save_remote(struct apply *a, struct span user);
 /* With its first members, at most members_max. */
 struct removal removal_save_team(struct apply *a, struct span team, size_t members_max);
 

@@ -33,6 +33,13 @@ static void table_index(struct apply *a, const Store__RemovalRow *row, bool is_a
 
     if (row->is_from_backup)
         return;
+    read_removal_key(&a->key, KEYSPACE_REMOVAL_IDENTITY, subject->kind, subject->identity);
+    if (is_added && subject->identity[0])
+        apply_put_number(a, KEYSPACE_MENTIONS, row->id);
+    else if (apply_get_number(a, KEYSPACE_MENTIONS) == row->id)
+        apply_delete(a, KEYSPACE_MENTIONS);
+    if (row->peer)
+        return;
     apply_address_set_waiting(a, removal_table_periods(a, row), is_added ? row->id : 0);
     read_removal_key(&a->key, KEYSPACE_REMOVAL_NAME, subject->kind, subject->name);
     strbuf_add_u64be(&a->key, row->id);
@@ -40,11 +47,6 @@ static void table_index(struct apply *a, const Store__RemovalRow *row, bool is_a
         apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
     else
         apply_delete(a, KEYSPACE_MENTIONS);
-    read_removal_key(&a->key, KEYSPACE_REMOVAL_IDENTITY, subject->kind, subject->identity);
-    if (!is_added)
-        apply_delete(a, KEYSPACE_MENTIONS);
-    else if (subject->identity[0])
-        apply_put_number(a, KEYSPACE_MENTIONS, row->id);
 }
 
 void removal_table_add(struct apply *a, Store__RemovalRow *row,
@@ -69,7 +71,8 @@ void removal_table_add(struct apply *a, Store__RemovalRow *row,
         apply_put(a, KEYSPACE_MENTIONS, &parts[i]->base);
     }
     removal_table_put(a, row);
-    a->result->number = row->id;
+    if (!row->peer)
+        a->result->number = row->id;
 }
 
 Store__RemovalPart **removal_table_take(struct apply *a, uint64_t id, size_t max)

@@ -11,7 +11,7 @@ Store__RemovalRow *removal_table_get(struct apply *a, uint64_t id);
 void removal_table_put(struct apply *a, const Store__RemovalRow *row);
 
 /* Stores parts, and the row. A row without an ID is new, and its grace period begins. Sets
- * Result.number to the ID. */
+ * Result.number to the ID of this cluster's own removal. */
 void removal_table_add(struct apply *a, Store__RemovalRow *row,
                        Store__RemovalPart *const *parts, size_t count);
 

@@ -399,9 +399,10 @@ void apply_address_set_waiting(struct apply *a, struct read_address_periods peri
 }
 
 struct read_address_periods
-apply_address_reclaim(struct apply *a, struct read_address_period known, const char *account)
+apply_address_reclaim(struct apply *a, struct read_address_periods known, const char *account)
 {
-    const struct span address = apply_address_now(a, known.address, known.until);
+    const struct span address =
+        apply_address_now(a, known.list[0].address, known.list[0].until);
     Store__AddressRow *row = apply_address_row(a, address);
     struct read_address_periods own = {
         arena_zeroed(a->arena, (row->n_former + 1) * sizeof(*own.list)), 0};
@@ -409,7 +410,13 @@ apply_address_reclaim(struct apply *a, struct read_address_period known, const c
 
     for (size_t i = 0; i < row->n_former; i++) {
         Store__AddressPeriod *period = row->former[i];
-        if (period->is_removed && strcmp(period->account, account) == 0)
+        bool is_own = account && strcmp(period->account, account) == 0;
+        /* A period that ended below command level 3 names no account. */
+        for (size_t k = 0; (!account || !period->account[0]) && k < known.count; k++)
+            is_own = is_own || (span_is(known.list[k].address, period->address) &&
+                                known.list[k].until > period->after &&
+                                known.list[k].until <= period->until);
+        if (period->is_removed && is_own)
             own.list[own.count++] = (struct read_address_period){span_text(period->address),
                                                                  period->after, period->until};
         else

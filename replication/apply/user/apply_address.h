@@ -74,9 +74,9 @@ uint64_t apply_address_taken(struct apply *a, struct span address);
 void apply_address_set_waiting(struct apply *a, struct read_address_periods periods,
                                uint64_t removal);
 
-/* Level 4. Undo apply_address_remove(). The first takes all periods of a removed account, given
- * one of them, away from its address. The second gives periods to the next holder of a free
- * address. */
+/* Level 4. Undo apply_address_remove(). The first takes all periods of a removed account away
+ * from its address; with account NULL, only the known ones. The second gives periods to the
+ * next holder of a free address. */
 struct read_address_periods
-apply_address_reclaim(struct apply *a, struct read_address_period known, const char *account);
+apply_address_reclaim(struct apply *a, struct read_address_periods known, const char *account);
 void apply_address_attach(struct apply *a, struct read_address_periods periods, struct span to);

@@ -7,11 +7,13 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_waiting.h"
 #include "replication/apply/user/roster_side.h"
 #include "replication/apply/user/roster_table.h"
 #include "replication/raft/level.h"
+#include "replication/read/read_peer.h"
 #include "replication/read/read_roster.h"
 
 enum {
@@ -405,6 +407,16 @@ static struct apply_list roster_list(struct apply *a, struct span user)
                : list;
 }
 
+/* A peer deletes its rows about a removed user anyway. If it can save them, they must still
+ * have their subscriptions then. */
+static bool roster_is_saved_by_peer(struct apply *a, const struct roster_side *s)
+{
+    const uint64_t peer = apply_peer_of(a, s->contact);
+
+    return removal_table_at(a, s->user, a->index) && peer != ROUTING_FEDERATION &&
+           read_peer_has_features(apply_outbox_peer(a, peer));
+}
+
 /* is_remote_notified: also cancel the subscriptions of contacts at components and peer
  * clusters. */
 static void roster_delete_rows(struct apply *a, struct span user, bool is_remote_notified)
@@ -415,7 +427,9 @@ static void roster_delete_rows(struct apply *a, struct span user, bool is_remote
         const struct span contact = keyspace_text_at(list.rows[i].key, 1);
         const enum routing realm = apply_realm(a, contact);
         struct roster_side mine = roster_side_load(a, user, contact);
-        if (is_remote_notified && (realm == ROUTING_COMPONENT || realm == ROUTING_PEER)) {
+        if (is_remote_notified &&
+            (realm == ROUTING_COMPONENT ||
+             (realm == ROUTING_PEER && !roster_is_saved_by_peer(a, &mine)))) {
             /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
             struct roster_side theirs = roster_side_load(a, contact, user);
             roster_part(a, &mine, &theirs);
