@@ -18,6 +18,7 @@ from cases import case, expect, wait_for
 from empty_site import CORP, EmptySite
 from server import DOMAIN, PASSWORD, Server
 from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE
+from terminal import Terminal
 from wire import can_sign_in
 
 to_close = contextlib.ExitStack()
@@ -228,10 +229,27 @@ def an_export_restores_what_was_changed():
         expect(line in shown, shown)
     config(node, "apply", b"\xef\xbb\xbf" + before.replace("\n", "\r\n").encode())
     node.ctl("ucservice", "show", "extra")
-    config(node, "apply", before.encode("utf-16"), "--prune")
+    warned = config(node, "apply", before.encode("utf-16"), "--prune")
+    expect("warning: n1: ucservice extra is removed" in warned, warned)
     expect(
         node.ctl("config", "export").stdout == before and "component-secret" not in before, before
     )
+
+
+@case
+def a_terminal_is_asked_before_a_removal():
+    node = server()
+    node.ctl("oauthclient", "add", "app", "--redirect-uri", "https://localhost/")
+    config(node, "diff", "oauthclient: []", "--prune", code=4)
+    apply = (f"{node.build}/presencectl --socket {node.folder}/run/admin.sock config apply "
+             f"-f {node.folder}/site.yaml --prune")
+    with contextlib.closing(Terminal(node.folder, f"{apply}; {apply}; cat")) as terminal:
+        expect("its tokens end permanently" in terminal.wait("Continue?"), terminal.screen())
+        terminal.type("n")
+        terminal.wait("Continue?", count=2)
+        node.ctl("oauthclient", "show", "app")
+        terminal.type("y")
+        terminal.wait("1 change made")
 
 
 @case

@@ -190,6 +190,7 @@ static int cli_apply_initialise(struct cli_change *c, const char *domain)
         return CLI_EXIT_REFUSED;
     }
     c->is_empty = !status->is_initialised && c->is_dry;
+    c->loss.node = status->node_name;
     if (!c->is_quiet)
         (void)printf("%s:\n", status->node_name);
     if (status->is_initialised)
@@ -285,6 +286,9 @@ int cli_apply_run(struct cli_command *command)
     a.change.folder =
         slash ? arena_text(&arena, span_of(a.file, (size_t)(slash - a.file) + 1)) : "./";
     exit_code = cli_apply_all(&a, command, clusters);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = cli_loss_confirm(&a.change.loss, command, !is_diff);
+    cli_loss_done(&a.change.loss);
     if (exit_code == CLI_EXIT_OK && !is_diff) {
         a.change.is_dry = a.change.is_quiet = false;
         exit_code = cli_apply_all(&a, command, clusters);

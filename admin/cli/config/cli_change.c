@@ -142,6 +142,8 @@ static bool cli_change_setting(struct cli_change *c, const struct config_file_it
         return true;
     if (!cli_change_call(c, CLI_REQUEST(SettingService_Set, &set)))
         return false;
+    if (c->is_dry && !is_secret)
+        cli_loss_add_setting(&c->loss, c->command, item->name, set.value);
     cli_change_report(c, "~ setting %s: %s -> %s", item->name, now ? now->value : "",
                       set.value[0] || !now ? value : now->standard);
     return true;
@@ -392,6 +394,10 @@ bool cli_change_remove(struct cli_change *c, const struct config_file_item *item
         is_done = cli_change_call(c, CLI_REQUEST(GroupService_Remove, &group));
     else
         is_done = cli_change_call(c, CLI_REQUEST(SettingService_Set, &reset));
+    if (c->is_dry && (item->kind || item->group))
+        cli_loss_add_removal(&c->loss, cli_change_noun(item), item->name);
+    else if (c->is_dry)
+        cli_loss_add_setting(&c->loss, c->command, item->name, "");
     if (is_done)
         cli_change_report(c, "- %s %s", cli_change_noun(item), item->name);
     return is_done;

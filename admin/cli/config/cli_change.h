@@ -4,6 +4,7 @@
 #pragma once
 
 #include "admin/cli/config/cli_config.h"
+#include "admin/cli/config/cli_loss.h"
 
 struct cli_change {
     struct cli_command *command; /* connected to the cluster */
@@ -13,6 +14,7 @@ struct cli_change {
     bool is_empty;          /* only in a dry run: the cluster is not initialised */
     bool sets_secrets;      /* also set the secrets of existing objects */
     size_t count;           /* changes so far */
+    struct cli_loss loss;   /* of a dry run */
     struct cli_reply reply; /* after a failure */
 };
 

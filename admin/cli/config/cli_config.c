@@ -239,8 +239,9 @@ static const struct cli_verb cli_config_verb_rows[] = {
      .run = cli_config_export},
     {"config", "diff", "-f FILE", "Show what `config apply` would change; exit 4 if anything.",
      CLI_OPTION_OFFLINE, .run = cli_apply_run, .flags = cli_config_flags},
-    {"config", "apply", "-f FILE", "Change one or several clusters to match a YAML file.",
-     CLI_OPTION_OFFLINE, .run = cli_apply_run, .flags = cli_config_flags},
+    {"config", "apply", "-f FILE [--yes]",
+     "Change one or several clusters to match a YAML file.",
+     CLI_OPTION_OFFLINE | CLI_OPTION_YES, .run = cli_apply_run, .flags = cli_config_flags},
 };
 
 const struct cli_verb_table cli_config_verbs = CLI_VERBS(cli_config_verb_rows);

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Collects what a configuration file would remove, during the dry run that precedes it. */
+#pragma once
+
+#include "admin/cli/core/cli_command.h"
+
+struct cli_loss {
+    struct strbuf text; /* a line for each loss */
+    const char *node;   /* of the current cluster; borrowed */
+};
+
+/* value: "" for the default. */
+void cli_loss_add_setting(struct cli_loss *loss, struct cli_command *command, const char *name,
+                          const char *value);
+void cli_loss_add_removal(struct cli_loss *loss, const char *noun, const char *name);
+
+/* Prints the warning, if there is one. If may_ask, a terminal is asked whether to continue.
+ * Returns an exit code. */
+int cli_loss_confirm(struct cli_loss *loss, const struct cli_command *command, bool may_ask);
+void cli_loss_done(struct cli_loss *loss);
