@@ -52,6 +52,7 @@
 #include "admin/users/admin_trace.h"
 #include "admin/users/admin_user_count.h"
 #include "admin/users/admin_xep0227.h"
+#include "admin/users/partial_restore.h"
 #include "admin/users/retraction_steps.h"
 #include "cluster/services/backup/backup_module.h"
 #include "cluster/services/backup/upload_repair.h"
@@ -134,6 +135,7 @@ static const struct services_module *const modules[] = {
     &user_purge_module,
     &capacity_alarm_module,
     &retraction_steps_module,
+    &partial_restore_module,
     &restore_module,
     &time_module,
     &authority_module,

@@ -138,7 +138,8 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	Add users from tables with user and password columns, or from XEP-0227 files (.xml). Those
 	also bring rosters, vCards, private XML, PEP items, block lists, offline messages and
 	archives. Any refusal is reported and makes the exit status 1. Existing users are refused;
-	with --merge they get the data that they lack. --dry-run changes nothing.
+	with --merge they get the data that they lack, and with --with-deleted also what was
+	deleted here. --dry-run changes nothing.
 
 *migrate cisco* _FILE_|_FOLDER_... [--as-of _TIME_] [--not-moved] [--dry-run] [--report _FILE_] [--encoding _NAME_]
 	Import Unified CM's export, contact lists, and dumps of the external database of Cisco IM
@@ -445,6 +446,9 @@ and *update*.
 	List the scheduled backups, with a target also without a node; or show each schedule's
 	progress and last result.
 
+*backup restore* _FILE_|_TARGET_ --passphrase-file _FILE_ [--user _USER_|--room _ROOM_] [--as _NAME_] [--since _TIME_] [--until _TIME_]
+	Restore one user, one room or a span of time into the running cluster.
+
 *backup run*|*verify*|*cancel* [_SCHEDULE_] [--no-wait]
 	Take a backup now, have the cluster read a whole one (*--backup* _NAME_), or stop either.
 
@@ -453,6 +457,7 @@ and *update*.
 
 *config export*, *config diff*|*apply* -f _FILE_
 	Print the cluster's objects and settings as YAML, or compare or apply such a file.
+	On a terminal, *apply* asks before it removes anything, unless --yes is given.
 
 # ACCESS
 

@@ -35,7 +35,7 @@ int read_backup_owner(const struct statedb_view *view, uint64_t index, struct ar
     if (rc >= 0)
         rc = read_user(view, *address, &user);
     if (rc == 0 && (rc = read_room(view, *address, &room)) == 1)
-        return !room->host_peer && room->created_index <= index;
+        rc = !room->host_peer && room->created_index <= index;
     if (rc != 1)
         return rc;
     rc = read_address_own(view, *address, arena, &own);

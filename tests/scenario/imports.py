@@ -193,6 +193,28 @@ def messages_keep_their_times_and_a_merge_adds_none_twice():
 
 
 @case
+def a_merge_adds_deleted_items_only_on_purpose():
+    waiting = f"<offline-messages>{message('tidy', 'waiting')}</offline-messages>"
+    whole = document(user("tidy", waiting + contact("x") + published(view.BOOKMARKS, 2)
+                          + archive("tidy", ("2021-03-04T05:06:07", "old"))))
+    run(whole)
+    wire = client("tidy")
+    wire.ask(f"<query xmlns='jabber:iq:roster'><item jid='{bare('x')}' subscription='remove'/>"
+             "</query>", "set")
+    wire.ask(f"<pubsub xmlns='{PUBSUB}'><retract node='{view.BOOKMARKS}'>"
+             "<item id='r0@rooms.example'/></retract></pubsub>", "set")
+    wire.send("<presence/>")
+    wire.wait_message("waiting")
+    server().ctl("archive", "purge", "tidy", "--yes")
+    wait_for("the delivery", lambda: "0 items imported, 1 already present, 4 deleted here"
+             in run(whole, "--merge"))
+    expect(not view.contacts(wire) and not view.archive(wire), "a merge has added something")
+    wire.leave()
+    expect("4 items imported, 1 already present" in run(whole, "--with-deleted"), "on purpose")
+    expect("0 items imported, 5 already present" in run(whole, "--with-deleted"), "repeated")
+
+
+@case
 def bad_files_change_nothing():
     good = document(user("never") + "\n" + user("never2"))
     for content, cause in ((good[:-40], "import.xml:5: the file ends early"),

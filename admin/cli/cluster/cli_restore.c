@@ -2,6 +2,7 @@
 #include "admin/cli/cluster/cli_restore.h"
 
 #include "admin/cli/cluster/cli_backup.h"
+#include "admin/cli/cluster/cli_partial_restore.h"
 #include "admin/cli/cluster/cli_restored.h"
 #include "admin/cli/cluster/cli_target.h"
 #include "base/util/cleanup.h"
@@ -88,7 +89,7 @@ static int restore_target(struct cli_command *command)
                                     .state = &state,
                                     .progress = {.what = "restore", .size = backup->size}};
     if (exit_code == CLI_EXIT_OK && !state->is_over)
-        exit_code = cli_target_send_uploads(target);
+        exit_code = cli_target_send_uploads(target, NULL);
     while (exit_code == CLI_EXIT_OK && !state->is_over)
         exit_code = cli_target_read(target, state->received, restore_forward, &stream);
     if (exit_code != CLI_EXIT_OK)
@@ -120,6 +121,11 @@ static const struct cli_verb restore_verbs[] = {
     {"cluster", "restore", "FILE|TARGET --passphrase-file FILE [--backup NAME] [--isolated]",
      "Create a cluster on this new node from a backup.", CLI_OPTION_PASSPHRASE, 1, 1,
      .run = cli_restore_run, .flags = cli_restored_flags},
+    {"backup", "restore",
+     "FILE|TARGET --passphrase-file FILE --user USER|--room ROOM|--since TIME",
+     "Restore a user, a room or a span of time into the running cluster.",
+     CLI_OPTION_PASSPHRASE, 1, 1, .run = cli_partial_restore_run,
+     .flags = cli_partial_restore_flags},
 };
 
 const struct cli_verb_table cli_restore_verbs = CLI_VERBS(restore_verbs);

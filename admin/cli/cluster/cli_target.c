@@ -10,11 +10,13 @@
 #include "admin/cli/cluster/cli_tables.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/services/repository/repository_catalog.h"
 #include "cluster/services/repository/repository_key.h"
 #include "cluster/services/repository/repository_verify.h"
 #include "presenced/admin/v1/backup_schedule.rpc.h"
+#include "presenced/admin/v1/partial_restore.rpc.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 
@@ -423,6 +425,7 @@ int cli_target_read(struct cli_target *t, uint64_t offset, cli_target_take_fn ta
 struct target_uploads {
     struct cli_target *target;
     struct cli_backup_progress progress;
+    const struct hashmap *only;
     char *id; /* of the current file */
     bool is_stored;
     uint64_t skipped_count;
@@ -438,7 +441,10 @@ static int target_send_chunk(struct span bytes, uint64_t offset, void *arg)
     chunk.data = (ProtobufCBinaryData){.len = bytes.size, .data = UNCONST(bytes.ptr)};
     CLEANUP(cli_command_release)
     Admin__UploadState *state =
-        CLI_CALL(u->target->command, ScheduledBackupService_RestoreUpload, &chunk, &exit_code);
+        CLI_CALL_AS(Admin__UploadState, u->target->command,
+                    u->only ? RPC_SIGNATURE(PartialRestoreService_SendUpload)
+                            : RPC_SIGNATURE(ScheduledBackupService_RestoreUpload),
+                    &chunk.base, &exit_code);
     u->is_stored = state && state->is_stored;
     return exit_code;
 }
@@ -448,7 +454,8 @@ static int target_send_upload(const struct repository_index_entry *entry, void *
     struct target_uploads *u = arg;
     struct cli_target *t = u->target;
     struct target_stream stream = {.target = t, .take = target_send_chunk, .arg = u};
-    if (entry->type != REPOSITORY_INDEX_UPLOAD)
+    if (entry->type != REPOSITORY_INDEX_UPLOAD ||
+        (u->only && !hashmap_find(u->only, span_text(entry->upload))))
         return 0;
     u->id = UNCONST(entry->upload);
     int rc = target_pass_on(SPAN(""), &stream); /* asks whether the node has it */
@@ -464,10 +471,11 @@ static int target_send_upload(const struct repository_index_entry *entry, void *
     return 0;
 }
 
-int cli_target_send_uploads(struct cli_target *t)
+int cli_target_send_uploads(struct cli_target *t, const struct hashmap *only)
 {
     struct target_uploads u = {
         .target = t,
+        .only = only,
         .progress = {.what = "uploads", .size = t->summary->total_size - t->about.size}};
     const int rc = repository_index_walk(&t->repository, t->index, target_send_upload, &u);
     cli_backup_advance(&u.progress, u.progress.size);

@@ -35,6 +35,7 @@
     }
 
 struct cli_target; /* opaque */
+struct hashmap;
 
 /* Whether the command is about a target, and not a backup file. */
 bool cli_target_is_target(const struct cli_command *command);
@@ -53,8 +54,9 @@ const Admin__Backup *cli_target_about(const struct cli_target *t);
 /* Reads the whole backup. */
 int cli_target_verify(struct cli_target *t);
 
-/* Stores the backup's uploaded files on the node, unless it has them. */
-int cli_target_send_uploads(struct cli_target *t);
+/* Stores the backup's uploaded files on the node, unless it has them. only: the IDs of a
+ * partial restore; NULL for a whole one. */
+int cli_target_send_uploads(struct cli_target *t, const struct hashmap *only);
 
 /* Reads the one database file that contains an offset of the checkpoint's stream. `take` gets
  * its bytes with their offsets, and returns an exit code. */

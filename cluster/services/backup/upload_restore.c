@@ -10,6 +10,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/transfer/file_label.h"
+#include "cluster/transfer/file_mark.h"
 #include "presenced/admin/v1/backup_schedule.rpc.h"
 
 /* While call is set, the pool's thread owns the rest. */
@@ -19,7 +20,7 @@ struct upload_restore {
     struct rpc_call *call;
     const Admin__UploadChunk *chunk;
     int rc;
-    bool is_stored;
+    bool is_stored, is_in_cluster;
 
     /* The file that is being written. Sizes include its label. */
     struct file_store_draft draft;
@@ -76,6 +77,8 @@ static void upload_restore_work(struct pool_job *job)
     u->rc = u->is_stored || u->chunk->data.len == 0 ? 0 : upload_restore_write(u);
     if (u->rc < 0)
         file_store_drop(&u->draft);
+    else if (u->is_stored && u->is_in_cluster)
+        (void)file_mark_set(u->data_dir, FILE_MARK_SINGLE, span_text(u->chunk->id));
 }
 
 static void upload_restore_answer(struct message *self, void *owner)
@@ -104,17 +107,11 @@ static void upload_restore_kept(struct message *self)
     (void)self; /* the module's state */
 }
 
-static void upload_restore_chunk(struct rpc_call *call, const Admin__UploadChunk *request)
+void upload_restore_store(struct rpc_call *call, const Admin__UploadChunk *request)
 {
     struct services_context *services = services_context_of(call);
     struct upload_restore *u = services_module_state(services, &upload_restore_module);
-    if (!services_context_has_users(call))
-        return;
-    if (services_context_is_initialised(services)) {
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                      "restore into a node with an empty data_dir",
-                      "this node is in a cluster already");
-    } else if (!file_store_is_id(span_text(request->id))) {
+    if (!file_store_is_id(span_text(request->id))) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "a file's id has 32 hexadecimal digits");
     } else if (u->call) {
@@ -122,6 +119,7 @@ static void upload_restore_chunk(struct rpc_call *call, const Admin__UploadChunk
     } else {
         u->call = call;
         u->chunk = request;
+        u->is_in_cluster = services_context_is_initialised(services);
         u->job = (struct pool_job){
             .done = {.deliver = upload_restore_answer, .discard = upload_restore_kept},
             .work = upload_restore_work,
@@ -132,6 +130,18 @@ static void upload_restore_chunk(struct rpc_call *call, const Admin__UploadChunk
         u->rc = rc;
         upload_restore_answer(&u->job.done, NULL);
     }
+}
+
+static void upload_restore_chunk(struct rpc_call *call, const Admin__UploadChunk *request)
+{
+    if (!services_context_has_users(call))
+        return;
+    if (services_context_is_initialised(services_context_of(call)))
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "restore into a node with an empty data_dir",
+                      "this node is in a cluster already");
+    else
+        upload_restore_store(call, request);
 }
 
 static void *upload_restore_open(struct services_context *services)

@@ -19,7 +19,8 @@ static bool merge_was_imported(const struct xep0227_import *in, const Store__Sou
     READ_OWNED Store__UserRow *user = NULL;
 
     return digest->as_of_us && read_user(in->view, span_text(in->user), &user) == 1 &&
-           digest->as_of_us >= user->created_us;
+           digest->as_of_us >=
+               (user->first_created_us ? user->first_created_us : user->created_us);
 }
 
 bool import_merge_wants(struct xep0227_import *in, const char *kind, struct span name,

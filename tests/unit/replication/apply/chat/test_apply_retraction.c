@@ -3,8 +3,10 @@
  * limits. */
 #include "tests/support/roomcase.h"
 
+#include "base/util/cleanup.h"
 #include "replication/apply/chat/apply_retraction.h"
 #include "replication/read/read.h"
+#include "replication/read/read_retraction.h"
 
 #define RETRACT "<retract xmlns='urn:xmpp:message-retract:1' id='m'/>"
 #define PRIVATE "<x xmlns='http://jabber.org/protocol/muc#user'/>"
@@ -27,6 +29,69 @@ static uint64_t put(const char *from, const char *id, const char *body)
     return 0;
 }
 
+/* Returns the number of steps. */
+static size_t finish_searches(void)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    Store__RetractionStep step = STORE__RETRACTION_STEP__INIT;
+    size_t count = 0;
+
+    for (; read_retraction_next(store_view(s), &key) == 1; count++) {
+        step.key = (ProtobufCBinaryData){key.size, (uint8_t *)key.data};
+        assert_int_equal(
+            store_apply(s, STORE_COMMAND(RETRACTION_STEP, retraction_step, &step)).outcome,
+            STORE__RESULT__OUTCOME__DONE);
+    }
+    return count;
+}
+
+static bool is_tombstone(uint64_t index)
+{
+    READ_OWNED Store__MessageRow *row = NULL;
+    assert_int_equal(read_message(store_view(s), index, &row), 1);
+    return row->is_retracted;
+}
+
+static void fill(size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        (void)put(STORE_ALICE "/a", "later", "x");
+}
+
+static void steps_follow_a_rename_and_take_the_corrections(void **state)
+{
+    (void)state;
+    store_populate(s);
+    (void)store_upgrade(s);
+    const uint64_t same_id = put(STORE_ALICE "/a", "m", "<body>older</body>");
+    const uint64_t original = put(STORE_ALICE "/a", "m", "<body>x</body>");
+    fill(450);
+    const uint64_t correction =
+        put(STORE_ALICE "/a", "c",
+            "<body>y</body><replace xmlns='urn:xmpp:message-correct:0' id='m'/>");
+    (void)put(STORE_ALICE "/a", "r", RETRACT);
+    assert_false(is_tombstone(original));
+    (void)store_rename(s, STORE_ALICE, "alicia@demo.example");
+    assert_in_range(finish_searches(), 4, 8);
+    assert_true(is_tombstone(original) && is_tombstone(correction));
+    assert_false(is_tombstone(same_id));
+    store_close(s);
+}
+
+static void the_searches_of_a_sender_are_limited(void **state)
+{
+    (void)state;
+    store_populate(s);
+    (void)store_upgrade(s);
+    fill(APPLY_RETRACTION_LOOKS_MAX + 1);
+    for (size_t i = 0; i < APPLY_RETRACTION_PENDING_MAX / 2; i++) /* one for each archive */
+        assert_true(put(STORE_ALICE "/a", "r", RETRACT));
+    assert_false(put(STORE_ALICE "/a", "r", RETRACT));
+    (void)finish_searches();
+    assert_true(put(STORE_ALICE "/a", "r", RETRACT));
+    store_close(s);
+}
+
 static void a_retraction_finds_its_message(void **state)
 {
     static const struct {
@@ -41,10 +106,10 @@ static void a_retraction_finds_its_message(void **state)
         {"by another occupant", PRIVATE, STORE_ALICE "/b", 0, 0, true, false, false},
         {"the oldest within the search limit", "", STORE_ALICE "/a",
          APPLY_RETRACTION_LOOKS_MAX - 2, 1, true, true, false},
-        {"too old", "", STORE_ALICE "/a", APPLY_RETRACTION_LOOKS_MAX, 1, true, false, true},
+        {"many steps back", "", STORE_ALICE "/a", 700, 1, true, true, false},
         {"too old before level 2", "", STORE_ALICE "/a", APPLY_RETRACTION_LOOKS_MAX, 1, false,
          false, false},
-        {"beyond the search's byte limit", "", STORE_ALICE "/a", 4, 140000, true, false, true},
+        {"beyond the search's byte limit", "", STORE_ALICE "/a", 4, 140000, true, true, false},
     };
     static char filler[140001];
     (void)state;
@@ -59,6 +124,7 @@ static void a_retraction_finds_its_message(void **state)
         for (size_t k = 0; k < rows[i].later_count; k++)
             (void)put(STORE_ALICE "/a", "later", filler);
         const bool is_refused = put(rows[i].by, "r'", RETRACT) == 0;
+        (void)finish_searches();
         assert_int_equal(read_message(store_view(s), index, &row), 1);
         if (row->is_retracted != rows[i].is_retracted || is_refused != rows[i].is_refused ||
             row->is_retracted != (row->body.len > 0 && memmem(row->body.data, row->body.len,
@@ -71,6 +137,10 @@ static void a_retraction_finds_its_message(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_retraction_finds_its_message)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_retraction_finds_its_message),
+        cmocka_unit_test(steps_follow_a_rename_and_take_the_corrections),
+        cmocka_unit_test(the_searches_of_a_sender_are_limited),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

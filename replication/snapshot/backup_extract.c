@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/snapshot/backup_extract.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "proto/auth/address.h"
+#include "replication/read/read.h"
+#include "replication/read/read_archive.h"
+#include "replication/read/read_backup.h"
+#include "replication/read/read_compliance.h"
+#include "replication/read/read_expiry.h"
+#include "replication/read/read_history.h"
+#include "replication/read/read_identity.h"
+#include "replication/read/read_peer.h"
+#include "replication/read/read_room.h"
+#include "replication/read/read_upload.h"
+#include "replication/read/row_type.h"
+#include "replication/state/statedb_scan.h"
+
+/* The limits of one call. Its command delays all later log entries. */
+enum { EXTRACT_LOOKS_MAX = 2000, EXTRACT_ROWS_MAX = 250, EXTRACT_BYTES_MAX = 128 * 1024 };
+
+/* One call. A read error is stored in `rc`, and counts as "not found" until the call ends. */
+struct extract_step {
+    struct backup_extract *x;
+    struct arena *arena;
+    Store__HistoryRestore *command;
+    size_t size; /* bytes of the command */
+    struct strbuf key, value;
+    int rc;
+};
+
+static bool extract_is(struct extract_step *s, int rc)
+{
+    s->rc = MIN(s->rc, rc);
+    return rc == 1;
+}
+
+static bool extract_has(struct extract_step *s, const struct statedb_view *view,
+                        enum keyspace_cf cf)
+{
+    return extract_is(s, statedb_get(view, cf, strbuf_span(&s->key), &s->value));
+}
+
+#define EXTRACT_UNPACK(s, bytes, message) ROW_TYPE_CALL(message, extract_unpack, s, bytes)
+static void *extract_unpack(struct extract_step *s, struct span bytes,
+                            const ProtobufCMessageDescriptor *type)
+{
+    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, s->arena};
+    void *row =
+        protobuf_c_message_unpack(type, &allocator, bytes.size, (const uint8_t *)bytes.ptr);
+
+    s->rc = row ? s->rc : ERR_CORRUPT;
+    return row;
+}
+
+static bool extract_is_in_span(const struct backup_extract *x, uint64_t us)
+{
+    return us >= x->since_us && us < x->until_us;
+}
+
+/* ---- Owners ----------------------------------------------------------------------------- */
+
+/* An erasure may leave no periods, so the address alone does not exclude a namesake. */
+int backup_extract_follow(const struct backup_extract *x, uint64_t index, struct arena *arena,
+                          struct span *address)
+{
+    READ_OWNED Store__UserRow *before = NULL;
+    READ_OWNED Store__UserRow *now = NULL;
+    struct span former = *address;
+    char *former_id = NULL, *id = NULL;
+
+    int rc = read_backup_owner(x->backup, index, arena, &former);
+    if (rc == 1)
+        rc = read_backup_owner(x->live, index, arena, address);
+    if (rc != 1)
+        return rc;
+    rc = read_user(x->backup, former, &before);
+    if (rc == 0)
+        return 1; /* a room, whose row says since when it exists */
+    if (rc == 1)
+        rc = read_user(x->live, *address, &now);
+    if (rc != 1 || before->created_us == now->created_us)
+        return rc;
+    rc = read_identity(x->backup, former, arena, &former_id);
+    if (rc == 1)
+        rc = read_identity(x->live, *address, arena, &id);
+    return rc == 1 ? strcmp(former_id, id) == 0 : rc;
+}
+
+/* Before command level 3, an erasure shows only in that nothing is left of the user. */
+static bool extract_has_vanished(struct extract_step *s, const char *party, uint64_t index)
+{
+    const struct backup_extract *x = s->x;
+    struct span former = address_bare_of(span_text(party)), holder = former, now = former;
+    Store__AddressRow *row = NULL;
+
+    if (!extract_is(s, read_backup_owner(x->backup, index, s->arena, &former)) ||
+        extract_is(s, backup_extract_follow(x, index, s->arena, &holder)))
+        return false;
+    (void)extract_is(s, read_address_now(x->live, index, s->arena, &now));
+    (void)extract_is(s, read_address(x->live, now, s->arena, &row));
+    for (size_t i = 0; i < row->n_former; i++)
+        if (index > row->former[i]->after && index <= row->former[i]->until)
+            return false;
+    return !read_peer_home(x->live, now);
+}
+
+static bool extract_is_withdrawn(struct extract_step *s, const Store__MessageRow *m,
+                                 uint64_t index)
+{
+    return extract_is(s, read_backup_is_withdrawn(s->x->live, m, index)) ||
+           (s->x->lacks_erasures && !m->room &&
+            (extract_has_vanished(s, m->from, index) || extract_has_vanished(s, m->to, index)));
+}
+
+/* ---- Files ------------------------------------------------------------------------------ */
+
+static bool extract_is_file_erased(struct extract_step *s, struct span id)
+{
+    keyspace_mention(&s->key, KEYSPACE_GROUP, SPAN(""), KEYSPACE_MENTION_UPLOAD, id);
+    const Store__UploadRow *row =
+        extract_has(s, s->x->backup, KEYSPACE_MENTIONS)
+            ? EXTRACT_UNPACK(s, strbuf_span(&s->value), store__upload_row)
+            : NULL;
+    if (!row)
+        return read_upload_state(s->x->live, id) == READ_UPLOAD_ERASED;
+    keyspace_mention(&s->key, KEYSPACE_GROUP, SPAN(""), KEYSPACE_MENTION_UPLOADER,
+                     span_text(row->account));
+    const Store__UploaderRow *owner =
+        extract_has(s, s->x->live, KEYSPACE_MENTIONS)
+            ? EXTRACT_UNPACK(s, strbuf_span(&s->value), store__uploader_row)
+            : NULL;
+    return owner && owner->is_erased;
+}
+
+/* time_us: about when it was uploaded; UINT64_MAX if the record keeps it. */
+static void extract_add_file(struct extract_step *s, struct span id, uint64_t time_us)
+{
+    struct backup_extract *x = s->x;
+
+    if (!read_compliance_is_file_id(id) || hashmap_find(&x->files, id) ||
+        extract_is_file_erased(s, id))
+        return;
+    (void)hashmap_set(&x->files, id, x);
+    strbuf_add(&x->new_files, id);
+    x->expiring_files += time_us < read_expiry_before_us(x->now_us, x->file_days);
+}
+
+static void extract_upload(struct extract_step *s, struct span key, struct span value)
+{
+    const struct backup_extract *x = s->x;
+    const struct span id = span_from(keyspace_text_at(key, 1), 1);
+    Store__RestoredUpload *u = arena_zeroed(s->arena, sizeof(*u));
+
+    store__restored_upload__init(u);
+    u->row = EXTRACT_UNPACK(s, value, store__upload_row);
+    if (u->row && extract_is_in_span(x, u->row->stamp_us) &&
+        (!x->account || strcmp(x->account, u->row->account) == 0))
+        extract_add_file(s, id, u->row->stamp_us);
+    if (!hashmap_find(&x->files, id) ||
+        extract_is(s, statedb_get(x->live, KEYSPACE_MENTIONS, key, &s->value)))
+        return;
+    u->id = arena_text(s->arena, id);
+    s->command->uploads[s->command->n_uploads++] = u;
+}
+
+/* ---- Messages and records --------------------------------------------------------------- */
+
+struct extract_message {
+    Store__RestoredMessage *restored;
+    bool was_archived, is_present, is_expiring;
+};
+
+static void extract_side(struct extract_step *s, struct extract_message *e, struct span owner)
+{
+    const struct backup_extract *x = s->x;
+    Store__RestoredMessage *m = e->restored;
+    struct read_expiry_rule rule = {0};
+    struct span now = owner;
+
+    keyspace_user_number(&s->key, KEYSPACE_GROUP, owner, m->index);
+    read_history_place(&s->key, read_history_placed_us(m->row));
+    if (!extract_has(s, x->backup, KEYSPACE_ARCHIVE))
+        return;
+    e->was_archived = true;
+    if (!extract_is(s, backup_extract_follow(x, m->index, s->arena, &now)))
+        return;
+    (void)extract_is(s, read_expiry_rule(x->live, now, &rule));
+    e->is_expiring |=
+        m->row->stamp_us <
+        MAX(rule.purged_us,
+            read_expiry_before_us(x->now_us, read_expiry_days(&rule, x->archive_days)));
+    Store__RestoredSide *side = arena_zeroed(s->arena, sizeof(*side));
+    store__restored_side__init(side);
+    side->owner = arena_text(s->arena, owner);
+    side->row = EXTRACT_UNPACK(s, strbuf_span(&s->value), store__archive_row);
+    if (extract_has(s, x->live, KEYSPACE_ARCHIVE))
+        e->is_present = true;
+    else
+        m->sides[m->n_sides++] = side;
+}
+
+/* A tombstone has no files. */
+static void extract_files_of(struct extract_step *s, const Store__RestoredMessage *m)
+{
+    READ_OWNED Store__MessageRow *stored = NULL;
+    struct span text = span_of(m->row->body.data, m->row->body.len);
+    struct span id = read_compliance_next_file(&text);
+
+    if (span_is_none(id) ||
+        (extract_is(s, read_message(s->x->live, m->index, &stored)) && stored->is_retracted))
+        return;
+    for (; !span_is_none(id); id = read_compliance_next_file(&text))
+        extract_add_file(s, id, m->row->stamp_us);
+}
+
+/* only: the one archive that is restored, or SPAN_NONE. */
+static void extract_message(struct extract_step *s, uint64_t index, struct span value,
+                            struct span only)
+{
+    struct backup_extract *x = s->x;
+    Store__MessageRow *row = EXTRACT_UNPACK(s, value, store__message_row);
+
+    if (!row || !extract_is_in_span(x, row->stamp_us))
+        return;
+    const struct span from = address_bare_of(span_text(row->from));
+    const struct span to =
+        address_bare_of(span_text(read_room_is_private(row) ? row->room->only_user : row->to));
+    Store__RestoredMessage *m = arena_zeroed(s->arena, sizeof(*m));
+    struct extract_message e = {.restored = m};
+    store__restored_message__init(m);
+    m->index = index;
+    m->row = row;
+    m->sides = arena_zeroed(s->arena, 2 * sizeof(void *));
+    extract_side(s, &e, span_is_none(only) ? to : only);
+    if (span_is_none(only) && !span_equal(from, to))
+        extract_side(s, &e, from);
+    if (m->n_sides == 0 && !e.is_present) {
+        x->ownerless += e.was_archived;
+        return;
+    }
+    if (m->n_sides > 0 && extract_is_withdrawn(s, row, index)) {
+        x->withdrawn++;
+        return;
+    }
+    extract_files_of(s, m);
+    x->expiring += e.is_expiring;
+    x->present += m->n_sides == 0;
+    if (m->n_sides == 0)
+        return;
+    s->command->messages[s->command->n_messages++] = m;
+    s->size += store__restored_message__get_packed_size(m);
+}
+
+static void extract_any_message(struct extract_step *s, struct span key, struct span value)
+{
+    s->x->done = keyspace_head_u64(key);
+    extract_message(s, keyspace_head_u64(key), value, SPAN_NONE);
+}
+
+static void extract_archive_row(struct extract_step *s, struct span key, struct span value)
+{
+    const struct read_address_period *period = &s->x->periods.list[s->x->pass];
+    const uint64_t index = keyspace_tail_u64(key, sizeof(index));
+    (void)value;
+
+    keyspace_number(&s->key, KEYSPACE_GROUP, index);
+    if (index <= period->after || index > period->until ||
+        !extract_has(s, s->x->backup, KEYSPACE_MESSAGES))
+        return;
+    s->x->done++;
+    extract_message(s, index, strbuf_span(&s->value), period->address);
+}
+
+/* Neither an erasure nor a retraction changes the record. */
+static void extract_record(struct extract_step *s, struct span key, struct span value)
+{
+    struct backup_extract *x = s->x;
+    Store__ComplianceRow *row = EXTRACT_UNPACK(s, value, store__compliance_row);
+    const uint64_t us = !row ? 0 : row->is_imported ? row->sent_us : row->stamp_us;
+
+    x->done = x->total / 2 + keyspace_head_u64(key);
+    if (!row || !extract_is_in_span(x, us))
+        return;
+    for (size_t i = 0; row->kind != STORE__COMPLIANCE_ROW__KIND__DOWNLOAD && i < row->n_files;
+         i++)
+        extract_add_file(s, span_text(row->files[i]->id), UINT64_MAX);
+    x->expiring += us < read_expiry_before_us(x->now_us, x->record_days);
+    if (extract_is(s, statedb_get(x->live, KEYSPACE_COMPLIANCE, key, &s->value))) {
+        x->present++;
+        return;
+    }
+    Store__RestoredRecord *r = arena_zeroed(s->arena, sizeof(*r));
+    store__restored_record__init(r);
+    r->index = keyspace_head_u64(key);
+    r->row = row;
+    s->command->records[s->command->n_records++] = r;
+    s->size += value.size;
+}
+
+/* ---- Passes ----------------------------------------------------------------------------- */
+
+struct extract_pass {
+    enum keyspace_cf cf;
+    void (*take)(struct extract_step *s, struct span key,
+                 struct span value); /* NULL: the end */
+};
+
+/* The passes are the archive's periods, or all messages and the record; and then the uploads.
+ */
+static struct extract_pass extract_pass_of(const struct backup_extract *x,
+                                           struct strbuf *ret_prefix)
+{
+    const size_t last = span_is_none(x->owner) ? 2 : x->periods.count;
+
+    if (x->pass >= last) {
+        keyspace_text(ret_prefix, KEYSPACE_GROUP, SPAN(""));
+        strbuf_add_byte(ret_prefix, KEYSPACE_MENTION_UPLOAD);
+        return (struct extract_pass){KEYSPACE_MENTIONS,
+                                     x->pass == last ? extract_upload : NULL};
+    }
+    if (!span_is_none(x->owner)) {
+        keyspace_text(ret_prefix, KEYSPACE_GROUP, x->periods.list[x->pass].address);
+        return (struct extract_pass){KEYSPACE_ARCHIVE, extract_archive_row};
+    }
+    strbuf_add_u32be(ret_prefix, KEYSPACE_GROUP);
+    return x->pass == 0 ? (struct extract_pass){KEYSPACE_MESSAGES, extract_any_message}
+                        : (struct extract_pass){KEYSPACE_COMPLIANCE, extract_record};
+}
+
+int backup_extract_next(struct backup_extract *x, struct arena *arena,
+                        Store__HistoryRestore *ret_command)
+{
+    CLEANUP(strbuf_done) struct strbuf bound = {0};
+    const struct extract_pass pass = extract_pass_of(x, &bound);
+    Store__HistoryRestore *c = ret_command;
+    struct extract_step s = {.x = x, .arena = arena, .command = c};
+    struct statedb_scan *scan = NULL;
+    struct span key, value;
+
+    store__history_restore__init(c);
+    strbuf_clear(&x->new_files);
+    if (!pass.take)
+        return 0;
+    c->messages = arena_zeroed(arena, EXTRACT_ROWS_MAX * sizeof(void *));
+    c->records = arena_zeroed(arena, EXTRACT_ROWS_MAX * sizeof(void *));
+    c->uploads = arena_zeroed(arena, EXTRACT_ROWS_MAX * sizeof(void *));
+    if (x->cursor.size == 0)
+        strbuf_add(&x->cursor, strbuf_span(&bound));
+    keyspace_after_prefix(&bound);
+    s.rc = statedb_scan_open(x->backup, pass.cf, strbuf_span(&x->cursor), strbuf_span(&bound),
+                             false, &scan);
+    strbuf_clear(&x->cursor);
+    for (size_t looks = 0;
+         s.rc == 0 && x->cursor.size == 0 && statedb_scan_next(scan, &key, &value); looks++) {
+        if (looks == EXTRACT_LOOKS_MAX || s.size + x->new_files.size >= EXTRACT_BYTES_MAX ||
+            c->n_messages + c->n_records + c->n_uploads == EXTRACT_ROWS_MAX)
+            strbuf_add(&x->cursor, key);
+        else
+            pass.take(&s, key, value);
+    }
+    x->pass += x->cursor.size == 0;
+    (void)extract_is(&s, statedb_scan_close(scan));
+    strbuf_done(&s.key);
+    strbuf_done(&s.value);
+    return s.rc < 0 ? s.rc : 1;
+}
+
+int backup_extract_begin(struct backup_extract *x, uint64_t last_index)
+{
+    const struct read_archive_query all = {.with = SPAN_NONE, .shows_hidden = true};
+
+    x->total = 2 * last_index;
+    if (span_is_none(x->owner))
+        return 0;
+    int rc = read_address_own(x->backup, x->owner, &x->arena, &x->periods);
+    if (rc >= 0)
+        rc = read_identity(x->backup, x->owner, &x->arena, &x->account);
+    return rc < 0 ? rc : read_archive_count(x->backup, x->owner, &all, UINT64_MAX, &x->total);
+}
+
+void backup_extract_done(struct backup_extract *x)
+{
+    hashmap_done(&x->files);
+    strbuf_done(&x->new_files);
+    strbuf_done(&x->cursor);
+    arena_done(&x->arena);
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads one archive, or a span of time, from a backup's state, and builds the commands that add
+ * what the running state lacks (apply_backup.h). Both states must come from the same log.
+ *
+ * Blocks on the disk. Errors as in read.h. Threads: any, one at a time. */
+#pragma once
+
+#include "base/util/hashmap.h"
+#include "replication/read/read_address.h"
+
+struct backup_extract {
+    const struct statedb_view *backup, *live;
+    struct span owner; /* a user or a room of the backup; SPAN_NONE: all, and the record */
+    uint64_t since_us, until_us; /* since_us <= time < until_us */
+    bool lacks_erasures;         /* the backup is older than the notes of erasures */
+    uint64_t now_us;
+    uint32_t archive_days, record_days, file_days; /* today's retention; 0: forever */
+
+    uint64_t done, total; /* the progress, in no fixed unit */
+    /* Of messages and records. Those that retention will delete again are `expiring`. */
+    uint64_t present, withdrawn, ownerless, expiring;
+    uint64_t expiring_files;
+    struct hashmap files;    /* the IDs of the uploads that belong to the selection */
+    struct strbuf new_files; /* those that the last call found, without separators */
+
+    struct arena arena;
+    struct read_address_periods periods;
+    char *account;
+    size_t pass;
+    struct strbuf cursor;
+};
+
+/* Set the first group of members, and zero the rest. last_index: that of the backup. */
+int backup_extract_begin(struct backup_extract *x, uint64_t last_index);
+void backup_extract_done(struct backup_extract *x);
+
+/* Examines a bounded number of rows. The command is in the arena, and may be empty. Returns 1,
+ * or 0 if nothing was left. */
+int backup_extract_next(struct backup_extract *x, struct arena *arena,
+                        Store__HistoryRestore *ret_command);
+
+/* Whether the user or room that had an address at an index of the backup exists in both states.
+ * If so, returns 1 and replaces the address with the present one. */
+int backup_extract_follow(const struct backup_extract *x, uint64_t index, struct arena *arena,
+                          struct span *address);
