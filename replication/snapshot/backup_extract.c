@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "proto/archive/message_text.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
 #include "replication/read/read_archive.h"
@@ -80,6 +81,8 @@ int backup_extract_follow(const struct backup_extract *x, uint64_t index, struct
         return 1; /* a room, whose row says since when it exists */
     if (rc == 1)
         rc = read_user(x->live, *address, &now);
+    if (rc == 1 && before->arrived_us != now->arrived_us)
+        return 0; /* a move has given the messages other indexes */
     if (rc != 1 || before->created_us == now->created_us)
         return rc;
     rc = read_identity(x->backup, former, arena, &former_id);
@@ -167,6 +170,47 @@ static void extract_upload(struct extract_step *s, struct span key, struct span 
 
 /* ---- Messages and records --------------------------------------------------------------- */
 
+struct extract_copy {
+    const struct extract_step *step;
+    const Store__MessageRow *wanted;
+    bool is_found;
+};
+
+static struct span extract_text(const struct extract_step *s, const Store__MessageRow *m)
+{
+    return message_text_read(span_of(m->body.data, m->body.len), s->arena).body;
+}
+
+static bool extract_find_copy(const struct read_archive_row *row, void *arg)
+{
+    struct extract_copy *c = arg;
+
+    c->is_found =
+        row->index > c->step->x->last_index && strcmp(row->message->id, c->wanted->id) == 0 &&
+        (c->wanted->id[0] ||
+         span_equal(extract_text(c->step, row->message), extract_text(c->step, c->wanted)));
+    return !c->is_found;
+}
+
+/* Whether an import has brought the message back since the backup, under another index. */
+static bool extract_was_imported(struct extract_step *s, const Store__MessageRow *m,
+                                 struct span owner)
+{
+    const uint64_t us = m->sent_us ? m->sent_us : m->stamp_us;
+    const struct read_archive_query query = {.with = SPAN_NONE,
+                                             .start_us = us,
+                                             .end_us = us,
+                                             .is_placed_only = true,
+                                             .shows_hidden = true,
+                                             .max = EXTRACT_ROWS_MAX};
+    struct extract_copy copy = {.step = s, .wanted = m};
+    bool is_complete = false;
+
+    (void)extract_is(
+        s, read_archive(s->x->live, owner, &query, extract_find_copy, &copy, &is_complete));
+    return copy.is_found;
+}
+
 struct extract_message {
     Store__RestoredMessage *restored;
     bool was_archived, is_present, is_expiring;
@@ -195,7 +239,7 @@ static void extract_side(struct extract_step *s, struct extract_message *e, stru
     store__restored_side__init(side);
     side->owner = arena_text(s->arena, owner);
     side->row = EXTRACT_UNPACK(s, strbuf_span(&s->value), store__archive_row);
-    if (extract_has(s, x->live, KEYSPACE_ARCHIVE))
+    if (extract_has(s, x->live, KEYSPACE_ARCHIVE) || extract_was_imported(s, m->row, now))
         e->is_present = true;
     else
         m->sides[m->n_sides++] = side;
@@ -371,6 +415,7 @@ int backup_extract_begin(struct backup_extract *x, uint64_t last_index)
 {
     const struct read_archive_query all = {.with = SPAN_NONE, .shows_hidden = true};
 
+    x->last_index = last_index;
     x->total = 2 * last_index;
     if (span_is_none(x->owner))
         return 0;

@@ -26,6 +26,7 @@ struct backup_extract {
     struct arena arena;
     struct read_address_periods periods;
     char *account;
+    uint64_t last_index;
     size_t pass;
     struct strbuf cursor;
 };

@@ -54,7 +54,8 @@ static void trim(const char *user)
 }
 
 /* E: all expire. P: Bob's archive is purged. R: Alice retracts. M: she sends a message.
- * X: Carol is erased. N: Bob is renamed. S: he gets a successor. */
+ * X: Carol is erased. N: Bob is renamed. S: he gets a successor. I: a message is imported
+ * again. */
 static void act(char letter)
 {
     Store__UserRemove removal = STORE__USER_REMOVE__INIT;
@@ -64,6 +65,9 @@ static void act(char letter)
         put(&live, STORE_ALICE, "r", RETRACT_A, 0);
     if (letter == 'M')
         put(&live, STORE_ALICE, "m", "<body>m</body>", 0);
+    if (letter == 'I')
+        put(&live, STORE_ALICE, "a", "<body>a</body>",
+            backup.stamp_us - UINT64_C(3) * STORE_SECOND_US);
     if (letter == 'X')
         (void)store_remove(&live, STORE_CAROL);
     if (letter == 'N')
@@ -125,6 +129,7 @@ static void what_was_lost_returns_once(void **state)
     } rows[] = {
         {"nothing was lost", "", NULL, "iac", "ia", 0, 0},
         {"before newer messages", "EM", NULL, "iacm", "iam", 0, 0},
+        {"imported again", "EI", NULL, "iac", "ia", 0, 0},
         {"a span", "E", NULL, "ac", "a", 6, 0},
         {"one archive", "E", STORE_BOB, "iac", "", 0, 0},
         {"the other side has kept them", "P", STORE_BOB, "iac", "ia", 0, 0},
