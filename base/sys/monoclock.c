@@ -55,11 +55,6 @@ uint64_t monoclock_earliest_us(void)
     return clock_with_offset(atomic_load(&wall_earliest_offset_us));
 }
 
-bool monoclock_may_expire(void)
-{
-    return atomic_load(&wall_offset_us) == atomic_load(&wall_earliest_offset_us);
-}
-
 void monoclock_set_wall(int64_t offset_us, int64_t earliest_offset_us)
 {
     atomic_store(&wall_offset_us, offset_us);

@@ -22,9 +22,6 @@ uint64_t monoclock_wall_us(void);
  * Erase by this time only. */
 uint64_t monoclock_earliest_us(void);
 
-/* Whether the time is certain enough to delete anything by its age. */
-bool monoclock_may_expire(void);
-
 /* From now on the time and the earliest time are monoclock_us() plus these offsets. One thread
  * calls it. */
 void monoclock_set_wall(int64_t offset_us, int64_t earliest_offset_us);

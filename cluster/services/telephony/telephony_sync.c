@@ -10,6 +10,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
+#include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
@@ -32,6 +33,7 @@ enum {
     KEYSYNC_GAP_MS = 1000, /* minimum between token-triggered syncs of one cluster */
     KEYSYNC_TIMEOUT_MS = 5000,
     KEYSYNC_STAMP_SECONDS = 3600, /* a sync that changes nothing is stored this often */
+    KEYSYNC_SKEW_MAX_S = 90,      /* between the two clusters' times */
     KEYSYNC_ATTEMPTS_MAX = 4,
     KEYSYNC_HUB_REPEATS = 2, /* a spoke's new key may not have reached the hub yet */
     KEYSYNC_UUID_SIZE = 40,
@@ -175,6 +177,22 @@ static enum telephony_remote_status keysync_take_keys(const struct statedb_view 
     return count > 0 ? TELEPHONY_REMOTE_OK : TELEPHONY_REMOTE_UNSUPPORTED;
 }
 
+/* Its tokens are dated by its time, and checked by ours. Earlier releases send no time. */
+static void keysync_compare_time(const struct xml_node *result, struct strbuf *reason)
+{
+    const uint64_t ours_s = wallclock_us() / 1000000;
+    uint64_t theirs_s = 0;
+    if (decimal_u64(span_text(telephony_remote_text(result, "time")), &theirs_s) < 0)
+        return;
+    const uint64_t skew_s = MAX(ours_s, theirs_s) - MIN(ours_s, theirs_s);
+    if (skew_s > KEYSYNC_SKEW_MAX_S)
+        strbuf_printf(
+            reason,
+            "its clock is %llu minutes %s this cluster's, so its tokens may be refused; "
+            "compare `presencectl cluster time` on both",
+            (unsigned long long)(skew_s + 30) / 60, theirs_s < ours_s ? "behind" : "ahead of");
+}
+
 static void keysync_profile_sent(const struct telephony_remote_reply *reply, void *arg)
 {
     (void)arg;
@@ -248,6 +266,8 @@ static void keysync_fetched(const struct telephony_remote_reply *reply, void *ar
     if (status == TELEPHONY_REMOTE_OK)
         status = keysync_take_keys(replica_view(services->replica), reply->result, &now, &batch,
                                    &reason);
+    if (status == TELEPHONY_REMOTE_OK)
+        keysync_compare_time(reply->result, &reason);
     run->has_more =
         reply->status == TELEPHONY_REMOTE_OK &&
         !telephony_learned_stage(replica_view(services->replica), &now, reply->result, &batch);

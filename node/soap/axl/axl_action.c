@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/axl/axl_action.h"
 
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/node_config.h"
@@ -142,6 +143,7 @@ static void axl_got_token_keys(struct axl_call *call, const void *reply)
     xml_builder_leaf(&call->out, "clusterId", export->cluster_id);
     xml_builder_leaf(&call->out, "clusterKind", export->cluster_kind);
     xml_builder_leaf(&call->out, "version", export->version);
+    xml_builder_leaf_number(&call->out, "time", wallclock_us() / 1000000);
     xml_builder_leaf_number(&call->out, "keyCount", export->key_count);
     xml_builder_leaf(&call->out, "keys", export->keys);
     xml_builder_leaf_bool(&call->out, "writable", *(const bool *)call->state);

@@ -73,11 +73,6 @@ uint64_t monoclock_earliest_us(void)
     return world_us();
 }
 
-bool monoclock_may_expire(void)
-{
-    return true;
-}
-
 void monoclock_set_wall(int64_t offset_us, int64_t earliest_offset_us)
 {
     (void)offset_us, (void)earliest_offset_us;
