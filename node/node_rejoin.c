@@ -58,10 +58,12 @@ void node_rejoin_begin(const struct node_config *config, const char *why)
     uint64_t id = 0;
     node_rejoin_list(config->data_dir, "former-*/cluster/reason", &earlier);
     if (!config->listeners.link.is_enabled || !rejoin_has_members(config->data_dir)) {
-        log_error("node: the Raft log is lost, and no other node has a copy",
-                  LOG_STR("why", why),
-                  LOG_STR("hint", "move data_dir away, start the node, and run `presencectl "
-                                  "cluster restore` with the last backup"));
+        log_error(
+            "node: the Raft log is lost, and no other node has a copy", LOG_STR("why", why),
+            LOG_STR(
+                "hint",
+                "`presenced --salvage FILE` begins a new log from the state; if that fails, "
+                "move data_dir away, start the node, and run `presencectl cluster restore`"));
         return;
     }
     int rc = node_identity_load(config->data_dir, &id, &error);

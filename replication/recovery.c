@@ -10,6 +10,7 @@
 #include "base/util/mem.h"
 #include "replication/apply/applier.h"
 #include "replication/applying.h"
+#include "replication/log/log_mark.h"
 #include "replication/log/raftdb.h"
 #include "replication/raft/command.h"
 #include "replication/raft/consensus_boot.h"
@@ -231,6 +232,9 @@ int recovery_open(const struct replica_config *config, uint64_t before,
     r->node_id = config->node_id;
     r->kind = applying_kind(NULL);
     int rc = recovery_open_databases(r, config, why);
+    if ((rc == ERR_CORRUPT || rc == ERR_NOT_FOUND) && (!r->raftdb || raftdb_is_lost(r->raftdb)))
+        strbuf_add_text(why,
+                        "\nhint: if no node has an intact log, run presenced --salvage first");
     if (rc == 0)
         rc = recovery_choose_end(r, before, why);
     if (rc == 0)
@@ -301,5 +305,5 @@ int recovery_commit(struct recovery *r, struct strbuf *why)
         rc = raftdb_batch_commit(r->raftdb);
     if (rc < 0)
         strbuf_add_text(why, "a disk write failed: nothing has changed");
-    return rc;
+    return rc < 0 ? rc : log_mark_reset(r->raftdb, false);
 }

@@ -17,6 +17,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/checkpoint_source.h"
+#include "replication/log/log_mark.h"
 #include "replication/log/log_writer.h"
 #include "replication/log/raftdb.h"
 #include "replication/log/raftdb_error.h"
@@ -103,9 +104,10 @@ static int open_databases(struct replica *r, struct strbuf *why)
         return ERR_STORAGE;
     if (rc == ERR_CORRUPT && r->events.log_lost)
         r->events.log_lost(why->data, r->events.arg);
-    if (rc < 0)
-        return rc;
-    rc = statedb_dir_open(r->data_dir, r->raftdb, &r->statedb, why);
+    if (rc == 0)
+        rc = log_mark_check(r->raftdb, why);
+    if (rc == 0)
+        rc = statedb_dir_open(r->data_dir, r->raftdb, &r->statedb, why);
     if (rc < 0)
         return rc;
     /* A state without a log belongs to another store, or its log was lost. */

@@ -10,6 +10,7 @@
 #include "replication/log/free_space.h"
 #include "replication/log/log_writer.h"
 #include "replication/log/raftdb.h"
+#include "replication/log/rocks.h"
 #include "replication/raft/proposal_queue.h"
 #include "replication/raft/read_index.h"
 #include "replication/replica_core.h"
@@ -189,8 +190,11 @@ static void replica_io_closed(void *arg)
     wheel_cancel(loop_wheel(r->loop), &r->notify_all);
     checkpoint_source_close(r->checkpoint_source);
     state_writer_close(STEAL(r->flusher)); /* also completes a running flush */
-    if (!atomic_cell_get(&r->shared.is_failed))
-        (void)statedb_flush_all(r->statedb); /* only saves a replay at the next start */
+    /* Saves a replay at the next start, and leaves nothing in the write-ahead logs. */
+    if (!atomic_cell_get(&r->shared.is_failed) && statedb_flush_all(r->statedb) == 0) {
+        rocks_flush(raftdb_rocks(r->raftdb));
+        statedb_flush_tables(r->statedb);
+    }
     if (r->events.closed)
         r->events.closed(r->events.arg);
     loop_stop(r->loop);

@@ -50,7 +50,8 @@ Everything that is not in the node file is a cluster setting; see *presencectl*(
 
 *--salvage* _FILE_
 	Replace the damaged state of a stopped node with its readable rows, list what is lost, and
-	keep the original. Only for a state of which no node has an intact copy.
+	keep the original. Only for a state of which no node has an intact copy. If the Raft log is
+	lost, begin a new one from the state instead.
 
 *--verify-table* _TABLE_
 	Verify the checksums of one _.sst_ file. The exit status is 3 if it is damaged.

@@ -8,6 +8,7 @@
 #include "base/util/cursor.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
+#include "replication/log/log_mark.h"
 #include "replication/log/raftdb.h"
 #include "replication/log/store_metrics.h"
 
@@ -20,6 +21,7 @@ struct log_writer {
     /* Owned by the writing thread. */
     struct message sync; /* queued while the batch is not empty */
     bool is_sync_queued;
+    int mark_fd;                /* log_mark.h */
     uint64_t generation, index; /* the log's end after the batch */
 };
 
@@ -82,6 +84,8 @@ static void sync_due(struct message *self, void *owner)
     const uint64_t since_us = monoclock_us();
     report->rc = raftdb_batch_commit(w->raftdb);
     store_metrics_took(w->metrics.fsync_seconds, since_us, monoclock_us());
+    if (report->rc == 0)
+        log_mark_write(w->mark_fd, w->raftdb);
     loop_reply(w->home, &report->message);
 }
 
@@ -190,6 +194,7 @@ int log_writer_open(struct raftdb *raftdb, struct loop *home, log_writer_written
         loop_free(w->loop);
         return rc;
     }
+    w->mark_fd = log_mark_open(raftdb);
     *ret_writer = STEAL(w);
     return 0;
 }
@@ -201,5 +206,6 @@ void log_writer_close(struct log_writer *w)
     loop_stop(w->loop);
     loop_join(w->loop);
     loop_free(w->loop);
+    cleanup_close(&w->mark_fd);
     free(w);
 }

@@ -474,7 +474,7 @@ int raftdb_open(const struct raftdb_config *config, struct raftdb **ret_db, stru
 {
     static const char *const families[FAMILY_COUNT] = {
         [FAMILY_DEFAULT] = "default", [FAMILY_LOG] = "log", [FAMILY_META] = "meta"};
-    int rc = wal_check_directory(config->path, why);
+    int rc = config->is_salvage ? 0 : wal_check_directory(config->path, why);
     if (rc < 0)
         return rc;
     CLEANUP(free_raftdb) struct raftdb *db = mem_zeroed(1, sizeof(*db));
@@ -482,6 +482,7 @@ int raftdb_open(const struct raftdb_config *config, struct raftdb **ret_db, stru
                                        .families = families,
                                        .family_count = FAMILY_COUNT,
                                        .may_create = config->may_create,
+                                       .is_salvage = config->is_salvage,
                                        .write_buffer_size = WRITE_BUFFER_SIZE,
                                        .db_write_buffer_size = WRITE_BUFFERS_SIZE};
     rc = rocks_open(&rocks, &db->rocks, why);
@@ -551,6 +552,11 @@ int raftdb_bootstrap_restored(struct raftdb *db, uint64_t term,
 void raftdb_cool(const struct raftdb *db)
 {
     rocks_cool(&db->rocks);
+}
+
+const struct rocks *raftdb_rocks(const struct raftdb *db)
+{
+    return &db->rocks;
 }
 
 struct damage *raftdb_damage(const struct raftdb *db)

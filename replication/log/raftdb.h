@@ -3,9 +3,9 @@
  *
  * Each write starts only after the previous one is synced, so a recovered log must have no gap.
  * raftdb_load() verifies contiguous indexes, checksums and non-decreasing terms. A lost tail is
- * detected by complete writes after a damaged one (wal_check.h) and by the state's applied row,
- * which is never ahead of the synced log (startup_image.h). A node that fails these checks must
- * not vote, because it has lost acknowledged data.
+ * detected by complete writes after a damaged one (wal_check.h), by a mark (log_mark.h) and by
+ * the state's applied row, which is never ahead of the synced log (startup_image.h). A node
+ * that fails these checks must not vote, because it has lost acknowledged data.
  *
  * Threads: a batch is filled and committed on one thread (the log writer); the rest on the
  * replication thread; raftdb_read() on any. Errors: ERR_STORAGE, ERR_CORRUPT. */
@@ -20,6 +20,7 @@
 
 struct damage;
 struct raftdb;
+struct rocks;
 
 struct raftdb_config {
     const char *path;
@@ -27,6 +28,7 @@ struct raftdb_config {
     uint64_t node_id;
     const char *node_name;
     bool may_create;
+    bool is_salvage;     /* read-only, and ends before the first damaged write */
     uint64_t loaded_max; /* entries up to the snapshot that raftdb_load() reads; 0: all */
 };
 
@@ -129,6 +131,9 @@ int raftdb_batch_commit(struct raftdb *db);
 
 /* Releases cache memory. Any thread; blocks. */
 void raftdb_cool(const struct raftdb *db);
+
+/* The database itself. */
+const struct rocks *raftdb_rocks(const struct raftdb *db);
 
 /* The record of damaged files (damage.h). Any thread. */
 struct damage *raftdb_damage(const struct raftdb *db);

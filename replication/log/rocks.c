@@ -158,8 +158,8 @@ static rocksdb_cache_t *rocks_cache(void)
 }
 
 /* Point-in-time recovery keeps the synced writes when the WAL's tail is torn.
- * track_and_verify_wals_in_manifest, which has no C setter, detects a lost WAL file. The
- * callers' own checks detect the rest (replication/log/raftdb.h). */
+ * track_and_verify_wals_in_manifest, which has no C setter, detects a lost WAL file, except the
+ * current one. The callers' own checks detect the rest (replication/log/raftdb.h). */
 static int rocks_make_options(const struct rocks_config *config, struct rocks *r,
                               struct strbuf *why)
 {
@@ -430,8 +430,12 @@ void rocks_cool(const struct rocks *r)
         rocksdb_cache_set_capacity(r->cache, COOL_CACHE_SIZE);
         rocks_fit_cache(r);
     }
-    if (rocks_total(r, "rocksdb.cur-size-all-mem-tables") <= COOL_MEMTABLES_MAX)
-        return;
+    if (rocks_total(r, "rocksdb.cur-size-all-mem-tables") > COOL_MEMTABLES_MAX)
+        rocks_flush(r);
+}
+
+void rocks_flush(const struct rocks *r)
+{
     rocksdb_flushoptions_t *options = rocksdb_flushoptions_create();
     rocksdb_flushoptions_set_wait(options, 1);
     for (size_t i = 0; i < rocks_family_count(r); i++) {

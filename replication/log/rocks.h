@@ -80,6 +80,9 @@ void rocks_fit_cache(const struct rocks *r);
  * at the next write. Any thread; blocks. */
 void rocks_cool(const struct rocks *r);
 
+/* Writes the memtables to table files, so that no write-ahead log is needed. Blocks. */
+void rocks_flush(const struct rocks *r);
+
 /* Translates and frees an error text: 0 for NULL. Damage is ERR_CORRUPT, and is recorded for
  * the database that returned it. r and why may be NULL. */
 int rocks_error(const struct rocks *r, char *error, struct strbuf *why);

@@ -272,3 +272,8 @@ int statedb_flush_all(struct statedb *db)
     }
     return db->is_failed ? ERR_STORAGE : statedb_flush_sync(db);
 }
+
+void statedb_flush_tables(const struct statedb *db)
+{
+    rocks_flush(&db->base->rocks);
+}

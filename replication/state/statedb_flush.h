@@ -49,3 +49,6 @@ int statedb_flush_all(struct statedb *db);
 
 /* The same for the rows flushed earlier; other threads may be writing. */
 int statedb_flush_sync(struct statedb *db);
+
+/* Moves the flushed rows from the write-ahead log to table files. Blocks. */
+void statedb_flush_tables(const struct statedb *db);

@@ -3,6 +3,7 @@
 """A node whose log is damaged or was set back joins again under a new ID; a duplicate does not."""
 import contextlib
 import pathlib
+import shutil
 import subprocess
 import sys
 import time
@@ -266,6 +267,75 @@ def single_node_stops():
         node.process.expect_end(DAMAGED)
         expect("cluster restore" in node.tail() and not list(node.folder.glob("data/former-*")),
                node.tail())
+        expect("--salvage" in node.tail() and "new Raft log" in offline(node, "--salvage"))
+        node.start().ctl("user", "show", "alice")
+
+
+def offline(node, verb, *options):
+    done = subprocess.run([node.build / "presenced", verb, node.config, *options],
+                          check=False, capture_output=True, text=True)
+    expect(done.returncode == 0, done.stderr)
+    return done.stdout
+
+
+def delete_write_ahead_logs(node):
+    for path in (node.folder / "data").rglob("*.log"):
+        path.unlink()
+
+
+@case
+def a_single_node_notices_a_lost_log_and_begins_a_new_one():
+    def salvage():
+        node.spawn()
+        node.process.expect_end(DAMAGED)
+        expect("Start this node" in offline(node, "--salvage"))
+        shutil.rmtree(next(node.folder.glob("data/damaged-*")))
+        node.start()
+
+    with contextlib.closing(Server().start()) as node:
+        node.add_users("alice")
+        node.stop()
+        delete_write_ahead_logs(node)
+        node.start().add_users("bob")
+        node.stop()
+        damage_log(node)
+        salvage()
+        node.add_users("carol")
+        node.stop()
+        shutil.rmtree(node.folder / "data/raftdb")
+        salvage()
+        node.add_users("dave")
+        node.kill()
+        for path in node.folder.glob("data/raftdb/*.log"):
+            path.write_bytes(b"")
+        salvage()
+        for name in ("alice", "bob", "carol"):
+            signed_in(node, name).leave()
+
+
+@case
+def all_nodes_lose_their_logs():
+    with contextlib.closing(Cluster(3)) as made:
+        first = made.nodes[0]
+        first.add_users("alice")
+        first.stop()
+        first.start()
+        made.wait_well()
+        first.add_users("bob")
+        made.wait_well()
+        for node in made.nodes:
+            node.kill()
+            delete_write_ahead_logs(node)
+        for node in made.nodes:
+            node.spawn()
+            wait_for("the loss", lambda node=node: "waiting to join again" in node.tail(), LIMIT_S)
+        for node in made.nodes:
+            expect("has lost synced writes" in node.log.read_text(), node.tail())
+            node.kill()
+        expect("--recover-lost-majority" in offline(first, "--salvage"))
+        offline(first, "--recover-lost-majority", "--confirm", DOMAIN)
+        first.start()
+        signed_in(made.nodes[1].join(first), "alice").leave()
 
 
 if __name__ == "__main__":

@@ -280,3 +280,10 @@ void rocksdb_delete_file_in_range_cf(rocksdb_t *db,
     (void)db, (void)column_family, (void)start_key, (void)start_key_len;
     (void)limit_key, (void)limit_key_len, (void)errptr;
 }
+
+/* Turns log_mark.h off: its real file would outlast a simulated database. */
+uint64_t rocksdb_get_latest_sequence_number(rocksdb_t *db)
+{
+    (void)db;
+    return 0;
+}
