@@ -376,16 +376,17 @@ static int node_open_replica(struct presence_node *node, struct strbuf *why)
                                           .wanted = node_want_state,
                                           .closed = node_replica_gone,
                                           .arg = node};
-    const struct replica_config config = {.data_dir = node->config->data_dir,
-                                          .node_name = node->config->name,
+    const struct node_config *file = node->config;
+    const struct replica_config config = {.data_dir = file->data_dir,
+                                          .node_name = file->name,
                                           .node_id = node_id,
                                           .may_create = true,
                                           .keeps_time = true,
-                                          .is_witness =
-                                              node->config->role == NODE_CONFIG_WITNESS,
+                                          .defers_upgrade = file->defers_upgrade,
+                                          .is_witness = file->role == NODE_CONFIG_WITNESS,
                                           .is_log_retained = node->cluster != NULL,
                                           .seed = (uint32_t)monoclock_us() | 1,
-                                          .keep_entries = node->config->limits.log_entries};
+                                          .keep_entries = file->limits.log_entries};
     rc = replica_open(&config, &events, &node->replica, why);
     if (rc == 0)
         rc = node_store_load_settings(node->replica, why);

@@ -46,6 +46,7 @@ struct replica_config {
     bool is_witness;       /* log and vote only: see applier_concerns_cluster() */
     bool is_founder;       /* bootstrap if empty: replica_found() */
     bool is_log_retained;  /* compact nothing before the first replica_retain() */
+    bool defers_upgrade;   /* announces its former command level, not COMMAND_LEVEL */
     bool keeps_time;       /* checks the clock and sets the process's time: replica_time.h */
     uint32_t seed;         /* for the election timers; not 0 */
 

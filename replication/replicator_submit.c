@@ -98,6 +98,19 @@ static bool submit_supports_level(struct replicator *r)
     return rc >= 0 && !r->is_failed;
 }
 
+/* The level to announce. In a deferred upgrade, a new member takes the cluster's. A node's own
+ * row cannot be outdated, because NodeUp names its epoch. */
+static uint32_t submit_level(const struct replicator *r, const Store__NodeRow *row)
+{
+    uint32_t level = 0;
+    if (!r->config->defers_upgrade || !row)
+        return COMMAND_LEVEL;
+    if (row->epoch > 0)
+        return MIN(row->level, (uint32_t)COMMAND_LEVEL);
+    return read_node_level(statedb_view(r->statedb), &level) == 0 && level > 0 ? level
+                                                                               : COMMAND_LEVEL;
+}
+
 /* Each incarnation first proposes NodeUp with the next epoch. From then on, proposals of
  * earlier incarnations that are not in the log yet are refused. */
 static void submit_up(struct replicator *r, uint64_t leader, uint64_t now_ms)
@@ -113,8 +126,10 @@ static void submit_up(struct replicator *r, uint64_t leader, uint64_t now_ms)
         return;
     }
     r->up_asked_ms = now_ms;
+    if (!row && r->config->defers_upgrade && leader != r->config->node_id)
+        return; /* its state does not have the cluster's level yet */
     proposal_fill_node_up(&up, r->config->node_id, r->config->node_name,
-                          (row ? row->epoch : 0) + 1, r->boot_id);
+                          (row ? row->epoch : 0) + 1, r->boot_id, submit_level(r, row));
     const struct span entry = strbuf_span(&up.command);
     submit_send(r, leader, &entry, 1);
     proposal_release(&up);

@@ -17,8 +17,10 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_cursor.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 /* ---- This node -------------------------------------------------------------------------- */
@@ -283,7 +285,7 @@ static void status_fill_words(struct arena *arena, const struct cluster_health *
     answer->restart_blocker = status_text(health->restart_blocker);
     answer->reason = status_text(health->worst.text);
     answer->hint = status_text(health->worst.hint);
-    answer->notes = arena_zeroed(arena, health->note_count * sizeof(void *));
+    answer->notes = arena_zeroed(arena, (health->note_count + 1) * sizeof(void *));
     for (size_t i = 0; i < health->note_count; i++) {
         Admin__ClusterNote *note = arena_zeroed(arena, sizeof(*note));
         admin__cluster_note__init(note);
@@ -291,6 +293,30 @@ static void status_fill_words(struct arena *arena, const struct cluster_health *
         note->hint = status_text(health->notes[i].hint);
         answer->notes[answer->n_notes++] = note;
     }
+}
+
+Admin__ClusterNote *admin_status_deferral(const struct services_context *services,
+                                          struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    READ_EACH (read_node_table, it, replica_view(services->replica), NULL) {
+        const bool is_self = strcmp(it.row->name, services->node->name) == 0;
+        if (!it.row->is_removed && it.row->epoch > 0 && it.row->level < COMMAND_LEVEL &&
+            (is_self ? services->node->defers_upgrade
+                     : strcmp(it.row->version, services->version) == 0))
+            strbuf_printf(&text, "%s %s", text.size ? "," : "the upgrade is deferred by",
+                          it.row->name);
+    }
+    if (text.size == 0)
+        return NULL;
+    strbuf_add_text(
+        &text, ": every node can go back, and the features of the new command level are off");
+    Admin__ClusterNote *note = arena_zeroed(arena, sizeof(*note));
+    admin__cluster_note__init(note);
+    note->text = arena_text(arena, strbuf_span(&text));
+    note->hint = status_text(
+        "to finish, remove defer_upgrade from their node files, and restart them in turn");
+    return note;
 }
 
 Admin__ClusterStatus *admin_status_describe(const struct services_context *services,
@@ -320,6 +346,11 @@ Admin__ClusterStatus *admin_status_describe(const struct services_context *servi
         answer.nodes[answer.n_nodes++] = node;
     }
     status_fill_words(arena, health, &answer);
+    (void)read_node_level(replica_view(services->replica), &answer.command_level);
+    Admin__ClusterNote *deferral = admin_status_deferral(services, arena);
+    answer.is_upgrade_deferred = deferral != NULL;
+    if (deferral)
+        answer.notes[answer.n_notes++] = deferral;
     restore_module_describe(services, arena, &answer);
     capacity_alarm_describe(services, &all, arena, &answer);
     if (read_cluster(replica_view(services->replica), &row) == 1) {

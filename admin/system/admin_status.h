@@ -23,6 +23,10 @@ extern const struct services_module admin_status_module;
 Admin__ClusterStatus *admin_status_describe(const struct services_context *services,
                                             struct arena *arena);
 
+/* Describes a deferred upgrade, in the arena; NULL if there is none. */
+Admin__ClusterNote *admin_status_deferral(const struct services_context *services,
+                                          struct arena *arena);
+
 /* All nodes as this node knows them, sorted by name. Its own row is current. */
 struct admin_status_nodes {
     const struct cluster_node *nodes; /* in the call's arena */

@@ -20,11 +20,11 @@ static size_t merge_rank(const finding *f)
 static bool merge_is_about_cluster(const finding *f)
 {
     static const char *const ids[] = {
-        "raft.quorum",     "raft.failover",      "raft.copies",       "node.others",
-        "node.versions",   "node.groups",        "node.drained",      "clock.nodes",
-        "ldap.sync",       "ldap.schedule",      "ldap.roles",        "sso.test",
-        "sso.certificate", "credentials.expiry", "federation.stream", "pws.endpoint",
-        "sso.metadata"};
+        "raft.quorum",   "raft.failover",   "raft.copies",        "node.others",
+        "node.versions", "node.upgrade",    "node.groups",        "node.drained",
+        "clock.nodes",   "ldap.sync",       "ldap.schedule",      "ldap.roles",
+        "sso.test",      "sso.certificate", "credentials.expiry", "federation.stream",
+        "pws.endpoint",  "sso.metadata"};
     const struct check_family *family = check_family_at(merge_rank(f));
     for (size_t i = 0; i < COUNT_OF(ids); i++)
         if (strcmp(ids[i], f->id) == 0)

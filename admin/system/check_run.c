@@ -363,6 +363,9 @@ static void check_others(struct check_report *c)
 static void check_node(struct check_report *c)
 {
     const struct check_run *run = check_run_of(c);
+    const Admin__ClusterNote *deferral = admin_status_deferral(c->services, &c->arena);
+    if (deferral)
+        check_report_add(c, "node.upgrade", WARN, deferral->hint, "%s", deferral->text);
     check_others(c);
     check_sites_nodes(c, &run->all);
     for (size_t i = 0; i < run->all.count; i++) {

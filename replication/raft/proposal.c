@@ -30,14 +30,14 @@ void proposal_fill(struct proposal *p, const Store__Command *command)
 }
 
 void proposal_fill_node_up(struct proposal *p, uint64_t node_id, const char *node_name,
-                           uint64_t epoch, uint64_t boot_id)
+                           uint64_t epoch, uint64_t boot_id, uint32_t level)
 {
     Store__NodeUp up = STORE__NODE_UP__INIT;
     up.node_id = node_id;
     up.node_name = UNCONST(node_name);
     up.epoch = epoch;
     up.boot_id = boot_id;
-    up.level = COMMAND_LEVEL;
+    up.level = level;
     proposal_fill(p, STORE_COMMAND(NODE_UP, node_up, &up));
 }
 

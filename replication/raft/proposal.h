@@ -49,7 +49,7 @@ void proposal_fill(struct proposal *p, const Store__Command *command);
 
 /* The same with NodeUp of a node, its new epoch and the process's boot id. */
 void proposal_fill_node_up(struct proposal *p, uint64_t node_id, const char *node_name,
-                           uint64_t epoch, uint64_t boot_id);
+                           uint64_t epoch, uint64_t boot_id, uint32_t level);
 
 /* Stores a copy of a result. */
 void proposal_set_result(struct proposal *p, const Store__Result *result);

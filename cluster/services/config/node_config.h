@@ -58,8 +58,9 @@ struct node_config_seed {
 struct node_config {
     char file[NODE_CONFIG_PATH_SIZE]; /* path of the source file */
     char name[NODE_CONFIG_NAME_SIZE];
-    uint32_t kind;                        /* enum node_config_kind */
-    uint32_t role;                        /* enum node_config_role */
+    uint32_t kind; /* enum node_config_kind */
+    uint32_t role; /* enum node_config_role */
+    bool defers_upgrade;
     char site[NODE_CONFIG_NAME_SIZE];     /* optional */
     char domain[NODE_CONFIG_DOMAIN_SIZE]; /* optional: cluster init must match it */
     char addresses[NODE_CONFIG_ADDRESSES_MAX][NODE_CONFIG_ADDRESS_SIZE];

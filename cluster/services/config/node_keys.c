@@ -39,6 +39,9 @@ static const struct settings_key node_keys[] = {
     SETTINGS_TEXT(struct node_config, site, "site", "",
                   "Data centre or availability zone of this node. Votes, copies of uploads and "
                   "redundancy groups are spread over sites."),
+    SETTINGS_BOOL(struct node_config, defers_upgrade, "defer_upgrade", "false",
+                  "Whether the node keeps the command level of its former release, so that the "
+                  "cluster can go back."),
     SETTINGS_TEXT(struct node_config, domain, "domain", "",
                   "Domain of the cluster; cluster init must name the same."),
     SETTINGS_TEXT(

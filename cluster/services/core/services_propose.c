@@ -89,7 +89,8 @@ bool services_propose_succeeded(struct rpc_call *call, int rc, const Store__Resu
         if (!it.row->is_removed && it.row->epoch > 0 && it.row->level < COMMAND_LEVEL)
             strbuf_printf(&old, "%s%s", old.size ? ", " : "", it.row->name);
     if (old.size > 0)
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "upgrade those nodes, then retry",
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "upgrade those nodes, or restart them without defer_upgrade, then retry",
                       "this needs the new version on every node; not upgraded yet: %s",
                       old.data);
     else

@@ -16,7 +16,7 @@ static int set_up(void **state)
     static struct desk desk;
     desk = (struct desk){.proposer = {.node = 3, .epoch = 7}};
     for (size_t i = 0; i < PROPOSALS; i++) {
-        proposal_fill_node_up(&desk.proposals[i], 3, "n3", 7, i + 1);
+        proposal_fill_node_up(&desk.proposals[i], 3, "n3", 7, i + 1, COMMAND_LEVEL);
         proposal_queue_push(&desk.proposer.waiting, &desk.proposals[i]);
     }
     *state = &desk;

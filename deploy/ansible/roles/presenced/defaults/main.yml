@@ -14,6 +14,7 @@ presenced_repository_url: ""
 presenced_repository_key_file: ""
 presenced_version: ""
 presenced_allow_downgrade: false
+presenced_defer_upgrade: false
 
 presenced_host: "{{ inventory_hostname }}"
 presenced_name: "{{ presenced_host.split('.')[0] | lower }}"
