@@ -56,8 +56,11 @@ static int cli_ldap_status(struct cli_command *command)
 }
 
 static const struct cli_flag cli_ldap_sync_flags[] = {
-    {"confirm-disable", NULL, "Disable missing users even beyond the directory's limit.", NULL},
-    {"relink", NULL, "Let a new entry take over the missing user with its user ID.", NULL},
+    {"confirm-disable", NULL,
+     "Disable missing users, and empty teams, even beyond the directory's limit.", NULL},
+    {"relink", NULL,
+     "Let a new entry take over the missing user with its user ID, or the team with its cn.",
+     NULL},
     {"take-over", "USER",
      "Let an entry take over this local user despite a role, a hold or other names; may be "
      "repeated. '*': all.",

@@ -49,7 +49,8 @@ static bool group_page_add(uint64_t id, const Store__ContactGroupRow *row, void 
 {
     struct group_page *page = arg;
     CLEANUP(strbuf_done) struct strbuf token = {0};
-    if (page->ask->user[0] && !read_contact_group_is_viewer(page->of_user, id, row->options))
+    if (row->member_count == 0 ||
+        (page->ask->user[0] && !read_contact_group_is_viewer(page->of_user, id, row->options)))
         return true;
     page->answer.total++;
     for (const char *c = row->options->name; *c; c++)
@@ -104,12 +105,14 @@ struct group_target {
 static bool group_match(uint64_t id, const Store__ContactGroupRow *row, void *arg)
 {
     struct group_target *target = arg;
-    if (strcmp(row->options->name, target->name) == 0 &&
+    /* An empty group, which waits for its LDAP group to return, yields to any other. */
+    if ((row->member_count > 0 || target->count == 0) &&
+        strcmp(row->options->name, target->name) == 0 &&
         (!target->directory[0] ||
          strcasecmp(row->options->directory, target->directory) == 0)) {
         target->id = id;
         target->group = group_make(target->arena, row);
-        target->count++;
+        target->count += row->member_count > 0;
     }
     return strcasecmp(row->options->name, target->name) == 0;
 }
@@ -126,7 +129,7 @@ static const struct group_target *group_find(struct rpc_call *call, const char *
                                              group_match, target);
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
-    else if (target->count == 0)
+    else if (!target->group)
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, GROUP_LIST_COMMAND,
                       "there is no contact group %.*s", SPAN_ARG(shown));
     else if (target->count > 1)

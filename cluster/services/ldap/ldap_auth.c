@@ -54,6 +54,7 @@ struct ldap_auth_request {
     struct ldap_source *others; /* loaded only if the entry is absent there */
     size_t other_count;
     bool is_absent; /* the last directory that answered has no such entry */
+    bool is_empty;  /* the user's own directory finds nobody at all */
     const char *user_id, *ldap_id;
     struct span password;
     enum ldap_auth_result result;
@@ -89,7 +90,7 @@ static int ldap_auth_add_match(struct ldap_conn *c, LDAPMessage *entry, void *ar
 {
     struct ldap_auth_match *match = arg;
     if (++match->count > 1)
-        return ERR_EXISTS;
+        return 0;
     char *dn = ldap_get_dn(c->ld, entry);
     strbuf_add_text(&match->dn, dn ? dn : "");
     ldap_memfree(dn);
@@ -187,9 +188,31 @@ static int ldap_auth_open_search(struct ldap_auth_attempt *a)
     return rc;
 }
 
+/* Searches for the users that also match a term, which may be empty. Stops at the second. */
+static int ldap_auth_search_term(struct ldap_auth_attempt *a, const struct ldap_schema *schema,
+                                 const char *term, struct ldap_auth_match *match)
+{
+    CLEANUP(strbuf_done) struct strbuf filter = {0};
+    strbuf_printf(&filter, "(&%s%s)", schema->user_filter, term);
+    ldap_auth_match_done(match);
+    *match = (struct ldap_auth_match){.schema = schema};
+    const char *const attributes[] = {schema->id_attribute, schema->password_attribute,
+                                      schema->expiry_attribute, NULL};
+    struct ldap_conn_search search = {.base = a->source->search_base,
+                                      .scope = LDAP_SCOPE_SUBTREE,
+                                      .filter = filter.data,
+                                      .attributes = attributes,
+                                      .size_limit = 2,
+                                      .entry = ldap_auth_add_match,
+                                      .arg = match};
+    const int rc = ldap_conn_search(&a->pair->search, &search);
+    match->schema = NULL;
+    return rc == ERR_TOO_BIG && match->count > (term[0] ? 1 : 0) ? 0 : rc;
+}
+
 static int ldap_auth_search(struct ldap_auth_attempt *a)
 {
-    const struct ldap_auth_request *r = a->request;
+    struct ldap_auth_request *r = a->request;
     struct ldap_conn *c = &a->pair->search;
     struct ldap_source source = *a->source;
     struct ldap_schema schema = {0};
@@ -199,31 +222,23 @@ static int ldap_auth_search(struct ldap_auth_attempt *a)
     if (rc < 0)
         return rc;
     a->pair->server_type = schema.is_active_directory ? "active-directory" : "openldap";
-    CLEANUP(strbuf_done) struct strbuf filter = {0};
-    strbuf_printf(&filter, "(&%s", schema.user_filter);
-    if (r->others || r->mode == LDAP_AUTH_LOOKUP) {
-        ldap_schema_id_filter(&schema, r->ldap_id, &filter);
-    } else {
-        strbuf_printf(&filter, "(%s=", schema.attributes[LDAP_SCHEMA_USER_ID]);
-        ldap_conn_escape(&filter, span_text(r->user_id));
-        strbuf_add_byte(&filter, ')');
+    CLEANUP(strbuf_done) struct strbuf by_name = {0}, by_id = {0};
+    strbuf_printf(&by_name, "(%s=", schema.attributes[LDAP_SCHEMA_USER_ID]);
+    ldap_conn_escape(&by_name, span_text(r->user_id));
+    strbuf_add_byte(&by_name, ')');
+    rc = ldap_auth_search_term(a, &schema, by_name.data, &a->match);
+    /* The entry may have been renamed. Debian's OpenLDAP has no index for this search. */
+    if (rc == 0 && (r->others || r->mode == LDAP_AUTH_LOOKUP) &&
+        (a->match.count != 1 || !span_is(strbuf_span(&a->match.id), r->ldap_id))) {
+        ldap_schema_id_filter(&schema, r->ldap_id, &by_id);
+        rc = ldap_auth_search_term(a, &schema, by_id.data, &a->match);
     }
-    strbuf_add_byte(&filter, ')');
-    ldap_auth_match_done(&a->match);
-    a->match = (struct ldap_auth_match){.schema = &schema};
-    const char *const attributes[] = {schema.id_attribute, schema.password_attribute,
-                                      schema.expiry_attribute, NULL};
-    struct ldap_conn_search search = {.base = source.search_base,
-                                      .scope = LDAP_SCOPE_SUBTREE,
-                                      .filter = filter.data,
-                                      .attributes = attributes,
-                                      .entry = ldap_auth_add_match,
-                                      .arg = &a->match};
-    rc = ldap_conn_search(c, &search);
-    a->match.schema = NULL;
-    if (rc == ERR_EXISTS)
-        ldap_conn_close(c); /* more results may follow */
-    return rc == ERR_EXISTS ? 0 : rc;
+    if (rc == 0 && a->match.count == 0 && !r->others) {
+        CLEANUP(ldap_auth_match_done) struct ldap_auth_match anybody = {0};
+        rc = ldap_auth_search_term(a, &schema, "", &anybody);
+        r->is_empty = rc == 0 && anybody.count == 0;
+    }
+    return rc;
 }
 
 static int ldap_auth_find(struct ldap_auth_attempt *a)
@@ -367,6 +382,8 @@ static void ldap_auth_work(struct pool_job *job)
         is_sure &= ldap_auth_ask_directory(r, &r->others[i]);
     if (!is_sure && r->is_absent && r->mode != LDAP_AUTH_BIND)
         r->result = LDAP_AUTH_UNSURE;
+    if (r->is_absent && r->is_empty) /* more likely a wrong filter than a leaver */
+        r->result = LDAP_AUTH_UNAVAILABLE;
 }
 
 /* ---- On the caller's loop ------------------------------------------------------------- */

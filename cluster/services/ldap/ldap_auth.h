@@ -4,9 +4,10 @@
  * A check searches for the user ID as the manager, with an escaped filter, and binds as the DN
  * it finds, over pooled connections (ldap_pool.h). If the user's directory has no such entry,
  * the other directories are searched for its LDAP ID, because it may have moved since the last
- * sync. A password is sent at most once, because directories count wrong ones and lock the
- * account. Checks run on threads of their own, so a hung server delays only other checks. The
- * configuration is read from the replicated LdapAuthentication objects for each check.
+ * sync. A directory that finds nobody at all counts as unavailable. A password is sent at most
+ * once, because directories count wrong ones and lock the account. Checks run on threads of
+ * their own, so a hung server delays only other checks. The configuration is read from the
+ * replicated LdapAuthentication objects for each check.
  *
  * Threads: one instance per process, shared by all loops. A request belongs to the loop that
  * started it. */

@@ -404,7 +404,7 @@ static int ldap_conn_search_page(struct ldap_conn *c, struct ldap_conn_search *s
     if (code == LDAP_SUCCESS)
         code = ldap_search_ext(c->ld, search->base, search->scope, search->filter,
                                UNCONST(search->attributes), 0, controls, NULL, NULL,
-                               LDAP_NO_LIMIT, &id);
+                               search->size_limit, &id);
     ldap_control_free(controls[0]);
     int rc = code == LDAP_SUCCESS ? 0 : ldap_conn_fail_code(c, "search", code);
     while (rc >= 0) {

@@ -71,6 +71,7 @@ struct ldap_conn_search {
     const char *filter;
     const char *const *attributes; /* NULL-terminated */
     uint32_t page_size;            /* RFC 2696; 0: no paging */
+    int size_limit;                /* entries; 0: none */
     /* Called for each entry. It may start another search. A negative result ends the search. */
     int (*entry)(struct ldap_conn *c, LDAPMessage *entry, void *arg);
     void *arg;

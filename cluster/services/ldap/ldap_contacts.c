@@ -2,6 +2,7 @@
 #include "cluster/services/ldap/ldap_contacts.h"
 
 #include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/ldap/ldap_teams.h"
 #include "replication/raft/command.h"
@@ -103,6 +104,8 @@ struct contacts_step {
     struct ldap_sync *sync;
     bool has_names; /* the directory supplies roster names, so none is stored */
     size_t compared, changed;
+    struct hashmap
+        successors; /* IDs of open groups with members; see contacts_note_successor() */
 };
 
 struct contacts_leavers {
@@ -276,20 +279,87 @@ static size_t contacts_send_outsiders(struct job_run *run, uint64_t id, const ch
     return change.n_leaving;
 }
 
+/* A group continues another one of its LDAP ID. In a relink, it also continues one of its name.
+ */
+static bool contacts_note_successor(uint64_t id, const Store__ContactGroupRow *row, void *arg)
+{
+    struct contacts_step *step = arg;
+    struct ldap_sync *s = step->sync;
+    if (row->member_count == 0 || !row->options->is_open || !row->options->ldap_id[0])
+        return true;
+    uint64_t *kept = arena_zeroed(&s->run->scratch, sizeof(*kept));
+    *kept = id;
+    (void)hashmap_set(&step->successors, span_text(row->options->ldap_id), kept);
+    if (s->run->job->checkpoint->relink &&
+        hashmap_find(&s->contact_group_ids, span_of(&id, sizeof(id))))
+        (void)hashmap_set(&step->successors, span_text(row->options->name), kept);
+    return true;
+}
+
+struct contacts_transfer {
+    struct contacts_step *step;
+    Store__RosterSet set;
+    Store__RosterRemove remove;
+};
+
+static bool contacts_move_watcher(struct span user, struct span name, void *arg)
+{
+    struct contacts_transfer *t = arg;
+    struct job_run *run = t->step->sync->run;
+    (void)name;
+    t->set.user = t->remove.user = arena_text(&run->scratch, user);
+    const struct job_item item = {0, t->set.user, NULL};
+    job_run_send(run, item, STORE_COMMAND(ROSTER_SET, roster_set, &t->set));
+    job_run_send(run, item, STORE_COMMAND(ROSTER_REMOVE, roster_remove, &t->remove));
+    t->step->changed++;
+    return !job_run_is_full(run);
+}
+
+/* Moves the next watchers of an emptied group to the group that continues it, if there is one.
+ */
+static void contacts_move_watchers(struct contacts_step *step, uint64_t id,
+                                   const Store__ContactGroupOptions *options, bool is_own)
+{
+    const struct statedb_view *view = step->sync->run->view;
+    struct contacts_transfer t = {step, STORE__ROSTER_SET__INIT, STORE__ROSTER_REMOVE__INIT};
+    struct cluster_settings settings;
+    const uint64_t *successor = hashmap_find(&step->successors, span_text(options->ldap_id));
+    if (!successor && is_own)
+        successor = hashmap_find(&step->successors, span_text(options->name));
+    if (!successor)
+        return;
+    cluster_settings_get(&settings, view);
+    t.set.contact_group = *successor;
+    t.set.items_max = settings.roster_max;
+    t.remove.contact_group = id;
+    (void)read_contact_group_users(view, KEYSPACE_CONTACT_GROUP_WATCHERS, id,
+                                   contacts_move_watcher, &t);
+}
+
+/* A group that is gone loses its members, but keeps its watchers for its return. */
 static bool contacts_withdraw_group(uint64_t id, const Store__ContactGroupRow *row, void *arg)
 {
     struct contacts_step *step = arg;
     struct ldap_sync *s = step->sync;
     Store__ContactGroupChange change = STORE__CONTACT_GROUP_CHANGE__INIT;
-    if (strcmp(row->options->directory, s->source.directory->name) != 0)
-        return true;
-    if (!s->fetch.is_incomplete &&
-        !hashmap_find(&s->contact_group_ids, span_of(&id, sizeof(id)))) {
+    const bool is_own = strcmp(row->options->directory, s->source.directory->name) == 0;
+    const bool is_gone = is_own && !s->fetch.is_incomplete &&
+                         !hashmap_find(&s->contact_group_ids, span_of(&id, sizeof(id)));
+    const bool is_kept = row->watcher_count > 0 && row->options->is_open &&
+                         row->options->ldap_id[0] &&
+                         (!is_own || s->source.directory->enterprise_groups);
+    if (is_kept && row->member_count == 0) {
+        contacts_move_watchers(step, id, row->options, is_own);
+    } else if (is_gone && is_kept) {
+        const struct ldap_fetch_group empty = {
+            .name = row->options->name, .contact_name = row->options->name, .contact_id = id};
+        (void)contacts_send_leavers(step, &empty, row->member_count);
+    } else if (is_gone) {
         change.id = id;
         change.is_removed = true;
         ldap_contacts_send(s->run, row->options->name, &change);
         step->changed += 1 + row->member_count + row->watcher_count;
-    } else if (!row->options->is_open && row->watcher_count > 0) {
+    } else if (is_own && !row->options->is_open && row->watcher_count > 0) {
         step->changed += contacts_send_outsiders(s->run, id, row->options->name);
     }
     return step->changed < READ_CONTACT_GROUP_STEP_MAX && !job_run_is_full(s->run);
@@ -298,7 +368,10 @@ static bool contacts_withdraw_group(uint64_t id, const Store__ContactGroupRow *r
 bool ldap_contacts_remove(struct ldap_sync *s)
 {
     struct contacts_step step = {.sync = s};
-    if (s->stores_groups_once && !s->run->job->dry_run)
-        (void)read_contact_group_search(s->run->view, SPAN(""), contacts_withdraw_group, &step);
+    if (!s->stores_groups_once || s->run->job->dry_run)
+        return true;
+    (void)read_contact_group_search(s->run->view, SPAN(""), contacts_note_successor, &step);
+    (void)read_contact_group_search(s->run->view, SPAN(""), contacts_withdraw_group, &step);
+    hashmap_done(&step.successors);
     return step.changed == 0;
 }

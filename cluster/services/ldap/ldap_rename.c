@@ -170,6 +170,32 @@ static void change_set_aside(struct ldap_sync *s, const Admin__EndUser *former,
     }
 }
 
+void ldap_rename_replace(struct ldap_sync *s, const Admin__EndUser *former)
+{
+    struct arena *arena = &s->run->scratch;
+    Admin__EndUser *user = object_value_clone(former, arena);
+
+    change_set_aside(s, former, user, change_spare_address(former, "replaced", arena));
+    user->ldap_id = user->uuid; /* frees the entry's ID */
+    user->disabled = user->ldap_missing = true;
+    Store__ObjectOp *op =
+        ldap_audit_edit(s, (struct job_item){0, former->name, NULL}, NULL, former, user);
+    if (op)
+        op->rename->forward_s = 0;
+}
+
+const char *ldap_rename_former_address(const Admin__EndUser *user, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf tag = {0}, address = {0};
+
+    strbuf_printf(&tag, ".left-%.*s@", RENAMING_TAG_DIGITS, user->uuid);
+    const char *at = strstr(user->address, tag.data);
+    if (!at)
+        return NULL;
+    strbuf_printf(&address, "%.*s@%s", (int)(at - user->address), user->address, at + tag.size);
+    return arena_text(arena, strbuf_span(&address));
+}
+
 static void change_leaver(struct ldap_sync *s, const struct ldap_rename_change *change,
                           const Admin__EndUser *former)
 {

@@ -10,6 +10,7 @@
 #include "cluster/services/ldap/ldap_groups.h"
 #include "cluster/services/ldap/ldap_links.h"
 #include "cluster/services/ldap/ldap_photos.h"
+#include "cluster/services/ldap/ldap_relink.h"
 #include "cluster/services/ldap/ldap_rename.h"
 #include "cluster/services/ldap/ldap_sync_module.h"
 #include "cluster/services/ldap/ldap_teams.h"
@@ -40,6 +41,9 @@ static void sync_free(struct message *message)
     ldap_fetch_done(&s->fetch);
     ldap_lookup_done(&s->lookup);
     ldap_image_clear(&s->photos.batch);
+    ldap_loss_done(&s->loss);
+    hashmap_done(&s->former_accounts);
+    hashmap_done(&s->former_groups);
     hashmap_done(&s->by_user_id);
     hashmap_done(&s->names);
     hashmap_done(&s->renames.wanted);
@@ -190,27 +194,40 @@ static bool sync_photos(struct ldap_sync *s)
 
 /* ---- Deciding ------------------------------------------------------------------------- */
 
+static bool sync_begin_count(struct ldap_sync *s)
+{
+    return ldap_loss_begin(&s->loss, s->run->view, &s->fetch,
+                           s->run->job->checkpoint->relink) == 0 ||
+           sync_fail(s, "the store cannot be read");
+}
+
 /* Enforces max_disable_percent. Disabling a single user is allowed above the limit, or a small
  * directory would always need confirmation. */
 static bool sync_check_share(struct ldap_sync *s)
 {
     struct job_run *run = s->run;
     const uint32_t percent = s->source.directory->max_disable_percent;
-    if (s->missing_count * 100 <= s->active_count * percent ||
-        run->job->checkpoint->confirm_disable ||
-        (s->missing_count == 1 && s->fetch.user_count > 0 && percent > 0))
+    CLEANUP(strbuf_done) struct strbuf loss = {0};
+    if (s->missing_count * 100 > s->active_count * percent &&
+        (s->missing_count > 1 || s->fetch.user_count == 0 || percent == 0))
+        strbuf_printf(&loss, "%zu of %zu users would be disabled", s->missing_count,
+                      s->active_count);
+    if (ldap_loss_is_large(&s->loss, &s->fetch)) {
+        strbuf_add_text(&loss, loss.size ? ", and " : "");
+        ldap_loss_describe(&s->loss, &loss);
+    }
+    if (loss.size == 0 || run->job->checkpoint->confirm_disable)
         return true;
     if (run->job->dry_run) {
         job_run_report(run, (struct job_item){0, "", NULL}, "warning",
-                       "a sync would stop for confirmation: %zu of %zu users would be disabled",
-                       s->missing_count, s->active_count);
+                       "a sync would stop for confirmation: %s", loss.data);
         return true;
     }
-    job_run_set_message(
-        run,
-        "%zu of %zu users would be disabled, more than %u%%; nothing was changed. "
-        "See `presencectl ldap preview %s`, then sync with --confirm-disable",
-        s->missing_count, s->active_count, percent, s->source.directory->name);
+    job_run_set_message(run,
+                        "%s, more than %u%%; nothing was changed. "
+                        "See `presencectl ldap preview %s`, then sync with --confirm-disable, "
+                        "or with --relink if the same entries have new IDs",
+                        loss.data, percent, s->source.directory->name);
     job_run_finish(run, JOB_NEEDS_CONFIRMATION);
     return false;
 }
@@ -248,6 +265,10 @@ static const struct sync_phase {
     {sync_await_entries, "reading the directory"},
     {ldap_values_collect_names, "looking for users who have left"},
     {ldap_rename_collect, NULL},
+    {ldap_relink_find_accounts, NULL},
+    {ldap_relink_set_aside, NULL},
+    {ldap_relink_give_back, NULL},
+    {sync_begin_count, NULL},
     {ldap_users_find_missing, NULL},
     {sync_ask_others, NULL},
     {sync_await_others, NULL},
@@ -257,6 +278,9 @@ static const struct sync_phase {
     {ldap_users_apply, NULL},
     {ldap_users_disable, "disabling users who have left"},
     {ldap_links_load, "updating groups"},
+    {ldap_relink_find_groups, NULL},
+    {ldap_relink_groups, NULL},
+    {ldap_links_reload, NULL},
     {ldap_teams_begin, NULL},
     {ldap_links_rename, NULL},
     {ldap_links_reload, NULL},

@@ -11,6 +11,7 @@
 #include "cluster/services/jobs/job_run.h"
 #include "cluster/services/ldap/ldap_fetch.h"
 #include "cluster/services/ldap/ldap_lookup.h"
+#include "cluster/services/ldap/ldap_loss.h"
 #include "cluster/services/object/audit_row.h"
 
 extern const struct job_type ldap_sync_type;
@@ -65,8 +66,12 @@ struct ldap_sync {
     size_t active_count;             /* enabled users of the directory */
     struct ldap_fetch_link *missing; /* addresses of users whose entry is gone */
     size_t missing_count;
+    struct ldap_loss loss;
     struct ldap_fetch_link *moved; /* users who changed their directory; see ldap_groups.h */
     struct hashmap by_user_id;     /* entries, for a relink */
+
+    struct hashmap former_accounts; /* by the LDAP ID of the new entry; see ldap_relink.h */
+    struct hashmap former_groups;   /* by cn; the same */
 
     const char *domain;               /* the default one */
     struct hashmap names;             /* of all entries; see ldap_values.h */

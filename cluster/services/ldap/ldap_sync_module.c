@@ -5,6 +5,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/jobs/job_module.h"
+#include "cluster/services/ldap/ldap_change.h"
 #include "cluster/services/ldap/ldap_check.h"
 #include "cluster/services/ldap/ldap_migration.h"
 #include "cluster/services/ldap/ldap_probe.h"
@@ -66,6 +67,7 @@ static void ldap_module_free(void *state)
 static const struct rpc_method ldap_module_methods[] = {
     ADMIN_METHOD(LdapDirectoryService_Test, ADMIN, ldap_probe_directory),
     ADMIN_METHOD(LdapAuthenticationService_Test, ADMIN, ldap_probe_authentication),
+    ADMIN_METHOD(LdapService_PreviewChange, ADMIN, ldap_change_preview),
     ADMIN_METHOD(LdapService_Sync, ADMIN, ldap_sync_api_sync),
     ADMIN_METHOD(LdapService_CancelSync, ADMIN, ldap_sync_api_cancel),
     ADMIN_METHOD(LdapService_GetSyncStatus, VIEWER, ldap_sync_api_status),

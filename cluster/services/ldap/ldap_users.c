@@ -58,13 +58,18 @@ static bool ldap_users_visit(struct ldap_users_scan *scan, const Admin__EndUser 
     const bool is_known = ldap_users_is_ours(s, user) && (entry || !s->fetch.is_incomplete);
     const bool is_renamed =
         (is_known || (user->ldap_missing && !entry)) && ldap_rename_note_user(s, user, entry);
+    const struct ldap_fetch_user *successor =
+        ldap_users_is_missing(s, user)
+            ? hashmap_find(&s->by_user_id,
+                           span_text(object_rules_fold(span_text(user->name), &run->scratch)))
+            : NULL;
+    if (is_known && (entry || successor))
+        ldap_loss_add(&s->loss, run->view, user->address, entry ? entry : successor);
     if (is_known)
         ldap_values_note_user(s, user, entry, is_renamed);
     else if (entry && !user->ldap_missing) /* it has moved here, or is in both directories */
         ldap_lookup_add(&s->lookup, &s->lookup.ids, user->ldap_id, user->ldap_directory);
-    if (!ldap_users_is_missing(s, user) ||
-        hashmap_find(&s->by_user_id,
-                     span_text(object_rules_fold(span_text(user->name), &run->scratch))))
+    if (!ldap_users_is_missing(s, user) || successor)
         return scan->count < LDAP_SYNC_STEP_USERS;
     if (ldap_users_needs_disabling(s, user)) {
         struct ldap_fetch_link *link = arena_zeroed(&s->arena, sizeof(*link));
@@ -86,7 +91,8 @@ bool ldap_users_find_missing(struct ldap_sync *s)
     for (; run->job->checkpoint->relink && s->position < s->fetch.user_count; s->position++) {
         const char *id = s->fetch.users[s->position]->values[LDAP_SCHEMA_USER_ID];
         (void)hashmap_set(&s->by_user_id,
-                          span_text(object_rules_fold(span_text(id), &run->scratch)), s);
+                          span_text(object_rules_fold(span_text(id), &run->scratch)),
+                          s->fetch.users[s->position]);
     }
     struct ldap_users_scan scan = {.sync = s};
     const struct span after =

@@ -93,7 +93,8 @@ static bool groups_offer_found(uint64_t id, const Store__ContactGroupRow *row, v
 {
     struct groups_offer *offer = arg;
 
-    if ((row->options->is_open || read_contact_group_is_member(offer->mine, id)) &&
+    if (row->member_count > 0 &&
+        (row->options->is_open || read_contact_group_is_member(offer->mine, id)) &&
         !read_contact_group_is_viewer(offer->mine, id, row->options))
         groups_offer(offer, id, row);
     return offer->count < GROUPS_OFFERED_MAX && ++offer->examined < GROUPS_EXAMINED_MAX;

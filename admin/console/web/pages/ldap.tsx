@@ -64,7 +64,7 @@ export function Syncs({ rows }: { rows: LdapSyncStatus[] }) {
             )}
             ask={
               state === "needs-confirmation"
-                ? ["confirmDisable"]
+                ? ["confirmDisable", "relink"]
                 : job?.failed
                   ? ["takeOver"]
                   : []

@@ -114,6 +114,21 @@ export function CreateObject({
   );
 }
 
+/** What a sync would remove after a change of an LDAP filter or search base. */
+async function previewLdap(kind: Kind, name: string, edited: Values): Promise<string> {
+  const tried = Object.entries(edited).filter(([key]) => /filter$|searchBase$/i.test(key));
+  if (!tried.length) return "";
+  const object = Object.fromEntries(tried);
+  const fields = tried.map(([key]) => key.replace(/[A-Z]/g, "_$&").toLowerCase());
+  const { summary } = await call(
+    "LdapService_PreviewChange",
+    kind.noun === "ldap"
+      ? { directories: [{ name, object, fields }] }
+      : { filters: [{ ...object, name }] },
+  );
+  return summary;
+}
+
 export function EditObject({
   kind,
   object,
@@ -142,6 +157,11 @@ export function EditObject({
       ask={ask}
       initial={object}
       test={kind.test ? (edited) => testConnection(kind, object.name, edited) : undefined}
+      preview={
+        ["ldap", "ldapfilter"].includes(kind.noun)
+          ? (edited) => previewLdap(kind, object.name, edited)
+          : undefined
+      }
       submit={save}
     />
   );
