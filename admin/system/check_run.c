@@ -41,6 +41,7 @@
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/check_family.h"
 #include "replication/read/read.h"
+#include "replication/read/read_removal.h"
 #include "replication/replica.h"
 
 enum {
@@ -193,12 +194,16 @@ static void check_disk_waiting(struct check_report *c)
     const struct retention_size_query query = {.view = replica_view(c->services->replica),
                                                .data_dir = c->services->node->data_dir};
     Admin__RetentionSize size;
+    size_t removals = 0;
 
-    if (retention_size_count(&query, &arena, &size) == 0 && size.summary[0])
+    READ_EACH (read_removal_list, it, query.view, 0, false, NULL)
+        removals++;
+    if (retention_size_count(&query, &arena, &size) == 0 && (size.summary[0] || removals))
         check_report_add(
             c, "disk.waiting", WARN,
             "presencectl deleted erase --all frees the space, and cannot be undone",
-            "waiting for the end of the grace period: %s", size.summary);
+            "waiting for the end of the grace period: %s%s%zu removed users, rooms or teams",
+            size.summary, size.summary[0] ? ", and " : "", removals);
 }
 
 static void check_disk(struct check_report *c)

@@ -10,10 +10,11 @@
 #include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "presenced/admin/v1/deletion.pb-c.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_address.h"
-#include "replication/read/read_grace.h"
+#include "replication/read/read_expiry.h"
 #include "replication/read/read_removal.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
@@ -259,10 +260,16 @@ static void admin_archive_keep(struct rpc_call *call, const Admin__KeepArchiveRe
 struct archive_purge {
     const char *user;
     uint64_t before_us;
-    uint32_t grace_days; /* 0: the messages are erased now */
+    const ProtobufCMessage *answer;
 };
 
 static void archive_purge_next(struct rpc_call *call);
+
+static void archive_fail_unpurged(struct rpc_call *call, const char *owner)
+{
+    rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl deleted list",
+                  "no purge of the archive of %s is in its grace period", owner);
+}
 
 static void archive_purged(struct rpc_call *call, const Store__Result *result)
 {
@@ -274,13 +281,15 @@ static void archive_purged(struct rpc_call *call, const Store__Result *result)
             "the archive of %s is on hold", purge->user);
         return;
     }
+    if (result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND) {
+        archive_fail_unpurged(call, purge->user);
+        return;
+    }
     if (result->has_more) {
         archive_purge_next(call);
         return;
     }
-    Admin__PurgeArchiveResponse answer = ADMIN__PURGE_ARCHIVE_RESPONSE__INIT;
-    answer.grace_days = purge->grace_days;
-    rpc_call_finish(call, &answer.base);
+    rpc_call_finish(call, purge->answer);
 }
 
 /* Purges in batches, because a large command would delay all commands behind it. */
@@ -294,28 +303,68 @@ static void archive_purge_next(struct rpc_call *call)
     services_propose(call, STORE_COMMAND(ARCHIVE_TRIM, archive_trim, &body), archive_purged);
 }
 
+/* Sets call->user. On error, fails the call and returns NULL. */
+static struct archive_purge *archive_purge_new(struct rpc_call *call, const char *name,
+                                               const ProtobufCMessage *answer)
+{
+    struct archive_purge *purge = call->user = arena_zeroed(&call->arena, sizeof(*purge));
+    purge->answer = answer;
+    purge->user = admin_room_is_address(call, name) ? admin_room_existing(call, name)
+                                                    : directory_account_existing(call, name);
+    return purge->user ? purge : NULL;
+}
+
+static void archive_hide(struct rpc_call *call, const struct archive_purge *purge)
+{
+    Store__ArchivePurge body = STORE__ARCHIVE_PURGE__INIT;
+    body.owner = UNCONST(purge->user);
+    body.before_us = purge->before_us;
+    services_propose(call, STORE_COMMAND(ARCHIVE_PURGE, archive_purge, &body), archive_purged);
+}
+
 static void admin_archive_purge(struct rpc_call *call,
                                 const Admin__PurgeArchiveRequest *request)
 {
-    const char *user = admin_room_is_address(call, request->user)
-                           ? admin_room_existing(call, request->user)
-                           : directory_account_existing(call, request->user);
-    if (!user)
+    Admin__PurgeArchiveResponse *answer = arena_zeroed(&call->arena, sizeof(*answer));
+    struct archive_purge *purge = archive_purge_new(call, request->user, &answer->base);
+    if (!purge)
         return;
-    struct archive_purge *purge = arena_zeroed(&call->arena, sizeof(*purge));
-    purge->user = user;
-    purge->before_us = request->before_us ? request->before_us : monoclock_wall_us();
     const uint64_t period_us = read_grace(services_context_view(call)).period_us;
-    purge->grace_days = request->erase ? 0 : (uint32_t)(period_us / READ_GRACE_DAY_US);
-    call->user = purge;
-    if (purge->grace_days == 0) {
+    admin__purge_archive_response__init(answer);
+    answer->grace_days = request->erase ? 0 : (uint32_t)(period_us / READ_GRACE_DAY_US);
+    purge->before_us = request->before_us ? request->before_us : monoclock_wall_us();
+    if (answer->grace_days > 0)
+        archive_hide(call, purge);
+    else
         archive_purge_next(call);
+}
+
+void admin_archive_undo_purge(struct rpc_call *call, const char *name)
+{
+    Admin__RestoreDeletionResponse *answer = arena_zeroed(&call->arena, sizeof(*answer));
+    const struct archive_purge *purge = archive_purge_new(call, name, &answer->base);
+    if (!purge)
         return;
-    }
-    Store__ArchivePurge body = STORE__ARCHIVE_PURGE__INIT;
-    body.owner = UNCONST(user);
-    body.before_us = purge->before_us;
-    services_propose(call, STORE_COMMAND(ARCHIVE_PURGE, archive_purge, &body), archive_purged);
+    admin__restore_deletion_response__init(answer);
+    answer->name = UNCONST(purge->user);
+    archive_hide(call, purge);
+}
+
+void admin_archive_erase_purged(struct rpc_call *call, const char *name)
+{
+    Admin__EraseDeletionResponse *answer = arena_zeroed(&call->arena, sizeof(*answer));
+    struct archive_purge *purge = archive_purge_new(call, name, &answer->base);
+    struct read_expiry_rule rule;
+    if (!purge)
+        return;
+    admin__erase_deletion_response__init(answer);
+    answer->name = UNCONST(purge->user);
+    (void)read_expiry_rule(services_context_view(call), span_text(purge->user), &rule);
+    purge->before_us = rule.purged_us;
+    if (rule.purged_us || rule.kind == STORE__ARCHIVE_POLICY__KIND__HOLD)
+        archive_purge_next(call);
+    else
+        archive_fail_unpurged(call, purge->user);
 }
 
 /* ---- The module -------------------------------------------------------------------------- */

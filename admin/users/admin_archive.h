@@ -5,3 +5,7 @@
 #include "cluster/services/core/services_module.h"
 
 extern const struct services_module admin_archive_module;
+
+/* DeletionService.Restore and Erase for the kind "archive". Both end the call. */
+void admin_archive_undo_purge(struct rpc_call *call, const char *name);
+void admin_archive_erase_purged(struct rpc_call *call, const char *name);

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "admin/users/admin_archive.h"
 #include "admin/users/admin_room.h"
 #include "admin/users/deletion_restore.h"
 #include "base/sys/log.h"
@@ -11,6 +12,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
+#include "cluster/services/object/audit_row.h"
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/deletion.rpc.h"
 #include "replication/apply/refusal.h"
@@ -146,7 +148,8 @@ static struct deletion *deletion_find(struct rpc_call *call, const char *kind, c
         d->kind++;
     if (d->kind > READ_REMOVAL_TEAM) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl deleted list",
-                      "the kind must be user, room or team");
+                      "the kind must be user, room, team or archive; an archive takes no ID "
+                      "and no new name");
         return NULL;
     }
     d->name = deletion_name(call, d->kind, name);
@@ -214,6 +217,10 @@ static void deletion_restored(struct rpc_call *call, const Store__Result *result
 static void deletion_restore(struct rpc_call *call,
                              const Admin__RestoreDeletionRequest *request)
 {
+    if (strcmp(request->kind, "archive") == 0 && !request->id && !request->new_name[0]) {
+        admin_archive_undo_purge(call, request->name);
+        return;
+    }
     struct deletion *d = deletion_find(call, request->kind, request->name, request->id);
     struct object_error error;
 
@@ -268,16 +275,29 @@ static void deletion_all_erased(struct rpc_call *call, const Store__Result *resu
     rpc_call_finish(call, &answer.base);
 }
 
+/* GraceEnd frees only the expired messages that a round has marked. result: NULL at first. */
+static void deletion_mark_all(struct rpc_call *call, const Store__Result *result)
+{
+    Store__GraceMark mark = STORE__GRACE_MARK__INIT;
+    Store__GraceEnd end = STORE__GRACE_END__INIT;
+
+    mark.after = rpc_call_text(call, result ? result->reason : "");
+    mark.audit_retention_us = audit_row_options(services_context_view(call)).retention_us;
+    mark.is_exact = true;
+    if (!result || result->has_more)
+        services_propose(call, STORE_COMMAND(GRACE_MARK, grace_mark, &mark), deletion_mark_all);
+    else
+        services_propose(call, STORE_COMMAND(GRACE_END, grace_end, &end), deletion_all_erased);
+}
+
 static void deletion_erase_all(struct rpc_call *call,
                                const Admin__EraseDeletionRequest *request)
 {
-    Store__GraceEnd end = STORE__GRACE_END__INIT;
-
     if (request->kind[0] || request->name[0] || request->id)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "give either all, or a kind and a name");
     else if (read_node_has_level(services_context_view(call), LEVEL_GRACE))
-        services_propose(call, STORE_COMMAND(GRACE_END, grace_end, &end), deletion_all_erased);
+        deletion_mark_all(call, NULL);
     else
         deletion_all_erased(call, NULL); /* nothing waits */
 }
@@ -288,6 +308,10 @@ static void deletion_erase(struct rpc_call *call, const Admin__EraseDeletionRequ
 
     if (request->all) {
         deletion_erase_all(call, request);
+        return;
+    }
+    if (strcmp(request->kind, "archive") == 0 && !request->id) {
+        admin_archive_erase_purged(call, request->name);
         return;
     }
     const struct deletion *d = deletion_find(call, request->kind, request->name, request->id);

@@ -48,10 +48,12 @@ void apply_grace_changed(struct apply *a)
 
 /* ---- Marks ------------------------------------------------------------------------------ */
 
-/* Lowers a scope's marks to its horizon, and adds one if that has advanced by step_us. */
+/* Lowers a scope's marks to its horizon, and adds one if that has advanced. Unless is_exact, it
+ * must have advanced by a share of the period. */
 static void grace_mark(struct apply *a, struct read_grace grace, struct span scope,
-                       uint64_t step_us)
+                       bool is_exact)
 {
+    const uint64_t step_us = is_exact ? 0 : grace.period_us / APPLY_GRACE_MARKS;
     uint64_t before[APPLY_GRACE_MARKS_MAX], since[APPLY_GRACE_MARKS_MAX], last_us = 0;
     Store__ExpiryRow row = STORE__EXPIRY_ROW__INIT;
     struct read_expiry_horizon horizon;
@@ -133,7 +135,7 @@ static void grace_add_hint(struct apply *a, uint32_t days)
 }
 
 /* Moves the horizons to the present time and settings, and stores the row. */
-static void grace_advance(struct apply *a, Store__GraceRow *row)
+static void grace_advance(struct apply *a, Store__GraceRow *row, bool is_exact)
 {
     const struct span scopes[] = {READ_EXPIRY_ARCHIVES, READ_EXPIRY_RECORD, READ_EXPIRY_FILES};
 
@@ -148,7 +150,7 @@ static void grace_advance(struct apply *a, Store__GraceRow *row)
     grace_add_hint(a, row->archive_days);
     const struct read_grace grace = apply_grace(a);
     for (size_t i = 0; i < COUNT_OF(scopes); i++)
-        grace_mark(a, grace, scopes[i], grace.period_us / APPLY_GRACE_MARKS);
+        grace_mark(a, grace, scopes[i], is_exact);
 }
 
 /* ---- Archives with marks of their own ------------------------------------------------------
@@ -200,7 +202,7 @@ void apply_grace_trimmed(struct apply *a, struct span owner, uint64_t before_us)
     const uint64_t purged_us = grace_rule(a, owner).purged_us;
 
     if (purged_us > 0 && purged_us <= before_us && grace_set_own(a, owner, &(uint64_t){0}))
-        grace_mark(a, apply_grace(a), owner, 0);
+        grace_mark(a, apply_grace(a), owner, true);
 }
 
 static void grace_purge(struct apply *a, const Store__ArchivePurge *c)
@@ -218,8 +220,8 @@ static void grace_purge(struct apply *a, const Store__ArchivePurge *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
     } else {
         if (!grace_row_get(a))
-            grace_advance(a, grace_row_for(a, READ_GRACE_MAX_US));
-        grace_mark(a, apply_grace(a), owner, 0);
+            grace_advance(a, grace_row_for(a, READ_GRACE_MAX_US), false);
+        grace_mark(a, apply_grace(a), owner, true);
     }
 }
 
@@ -237,7 +239,7 @@ static void grace_round_step(struct apply *a, const Store__GraceMark *c)
         return;
     if (!c->after[0]) {
         row->audit_retention_us = c->audit_retention_us;
-        grace_advance(a, row);
+        grace_advance(a, row, c->is_exact);
     }
     READ_EACH (read_account_policies, it, a->view,
                c->after[0] ? span_text(c->after) : SPAN_NONE, &rc) {
@@ -254,7 +256,7 @@ static void grace_round_step(struct apply *a, const Store__GraceMark *c)
                                      !grace_set_own(a, owner, NULL)))
             continue;
         grace_add_hint(a, rule.days);
-        grace_mark(a, grace, owner, grace.period_us / APPLY_GRACE_MARKS);
+        grace_mark(a, grace, owner, c->is_exact);
     }
 }
 
@@ -303,7 +305,7 @@ void apply_grace_setting_changed(struct apply *a, const char *name, struct read_
         row->former_until_us = former.now_us + former.period_us;
     }
     row->changed_index = a->index;
-    grace_advance(a, row);
+    grace_advance(a, row, false);
 }
 
 bool apply_grace_keeps_audit(struct apply *a, Store__ObjectRow *row)

@@ -23,7 +23,7 @@ from pathlib import Path
 from cases import expect, wait_for
 from network import libc
 from node_process import SANITIZER_OPTIONS, NodeProcess
-from server import ROOT
+from server import FAKETIME, ROOT
 
 LIMIT_S = 120
 CLONE_FS = 0x200
@@ -92,9 +92,9 @@ class Machine:
             enter(other)
             yield
 
-    def run(self, command, secret=None, statuses=(0,)):
+    def run(self, command, secret=None, statuses=(0,), answer="y"):
         """Runs a shell command on a terminal, and returns its output. Types the secret at each
-        prompt for a password or a token."""
+        prompt for a password or a token, and the answer at each question."""
         terminal, device = pty.openpty()
         process = subprocess.Popen([*self.inside, "setsid", "--ctty", "sh", "-ec", command],
                                    stdin=device, stdout=device, stderr=device, env=self.environment)
@@ -108,6 +108,8 @@ class Machine:
                     process.wait(LIMIT_S)
                     break
                 self.on_output(output)
+                if output.endswith("[y/N] "):
+                    os.write(terminal, f"{answer}\n".encode())
                 if secret and (prompt := re.search(r"([Pp]assword|Token|Secret).*: \Z", output)):
                     if "word" in prompt[1]:  # turning the echo off discards earlier input
                         wait_for("hidden input", lambda: not has_echo(terminal), LIMIT_S)
@@ -134,6 +136,7 @@ class NodeMachine(Machine):
         super().__init__(*arguments)
         self.process, self.log = None, self.folder / "log"
         self.nodes, self.ctl_options = {self.name: self}, []
+        self.program = ["presenced"]
         for name, script in PROGRAMS.items():
             (self.folder / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
             (self.folder / "bin" / name).chmod(0o755)
@@ -154,6 +157,23 @@ class NodeMachine(Machine):
         node.ctl_options = ["--socket", f"/run/presenced/{name}/witness/admin.sock"]
         return node
 
+    def give_clock(self):
+        """From its next start on, the functions of node_time.py accept this node."""
+        program = "presenced_libc" if BUILD.name == "release" else "presenced"
+        self.passed_s = 0
+        (self.folder / "passed").write_bytes(bytes(8))
+        self.turn_clock(0)
+        for name in (program, "libpassing_time.so"):
+            shutil.copy(BUILD / name, self.folder)
+        self.program = ["env", f"LD_PRELOAD={self.folder}/libpassing_time.so {FAKETIME}",
+                        f"PASSING_TIME_FILE={self.folder}/passed", "DONT_FAKE_MONOTONIC=1",
+                        f"FAKETIME_TIMESTAMP_FILE={self.folder}/clock",
+                        "FAKETIME_CACHE_DURATION=1", str(self.folder / program)]
+
+    def turn_clock(self, seconds):
+        (self.folder / "clock.new").write_text(f"{seconds:+d}\n")
+        (self.folder / "clock.new").replace(self.folder / "clock")
+
     def on_output(self, output):
         for name in re.findall(rf"{START_REQUEST} presenced@(\S+)\n", output):
             if not self.nodes[name].process:
@@ -173,7 +193,7 @@ class NodeMachine(Machine):
                 self.name, self.log_tail,
                 [*self.inside, "setpriv", "--reuid=presenced", "--regid=presenced", "--init-groups",
                  "--inh-caps=+net_bind_service", "--ambient-caps=+net_bind_service",
-                 "presenced", "--config", f"/etc/presenced/{self.name}.yaml"],
+                 *self.program, "--config", f"/etc/presenced/{self.name}.yaml"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, umask=0o077,
                 env={**self.environment, "NOTIFY_SOCKET": notify})
             wait_for(f"READY=1 from {self.name}", lambda: self.process.poll() or (

@@ -85,7 +85,7 @@ class Slapd:
             make_authority(self.pki)
         self.ca = self.pki / "ca.pem"
         names = ",".join(f"DNS:{host}" for host in hosts) or f"IP:{self.address}"
-        make_certificate(self.pki, self.folder.name, "/CN=slapd", f"subjectAltName={names}")
+        make_certificate(self.pki, self.folder.name, "/CN=slapd", f"subjectAltName={names}", 90)
         (self.folder / "data").mkdir()
         self.config = self.folder / "slapd.conf"
         self.write_config(size_limit)

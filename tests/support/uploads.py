@@ -23,18 +23,18 @@ def transfer(node, method, url, body=None, **fields):
     return answer.status, content
 
 
-def slot(wire, data):
+def slot(wire, data, domain=None):
     """Returns the URLs for PUT and GET."""
-    domain = wire.jid.split("/")[0].split("@")[1]
+    domain = domain or wire.jid.split("/")[0].split("@")[1]
     answer = wire.ask(f"<request xmlns='{NS}' filename='a.txt' size='{len(data)}' "
                       "content-type='text/plain'/>", to=f"upload.{domain}")
     expect(answer.get("type") == "result", show(answer))
     return [answer.find(f".//{{{NS}}}{one}").get("url") for one in ("put", "get")]
 
 
-def upload(node, wire, data):
+def upload(node, wire, data, domain=None):
     """Returns the URL for downloads."""
-    put, get = slot(wire, data)
+    put, get = slot(wire, data, domain)
     status, content = transfer(node, "PUT", put, data)
     expect(status == 201, status, content)
     return get

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "admin/cli/core/cli_grace.h"
 #include "admin/cli/core/cli_retention.h"
 #include "admin/cli/users/cli_xep0227.h"
 #include "base/sys/monoclock.h"
@@ -68,11 +69,7 @@ static int cli_archive_purge(struct cli_command *command)
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("archive of %s purged\n", request.user);
-    if (answer->grace_days)
-        (void)printf("to undo this within %u day%s: presencectl deleted restore archive %s\n",
-                     answer->grace_days, answer->grace_days == 1 ? "" : "s", request.user);
-    else
-        (void)printf("the deletion is final\n");
+    cli_grace_print(answer->grace_days, "archive", request.user);
     return exit_code;
 }
 

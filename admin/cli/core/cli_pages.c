@@ -49,6 +49,8 @@ int cli_pages_print(struct cli_command *command, const struct cli_pages *pages)
     } else if (exit_code == CLI_EXIT_OK) {
         if (pages->more_key)
             (void)json_object_set_new(document, pages->more_key, json_false());
+        if (pages->extra_key)
+            (void)json_object_set_new(document, pages->extra_key, rpc_json_of(pages->extra));
         cli_output_json(json_incref(document), command->format);
     }
     json_decref(document);

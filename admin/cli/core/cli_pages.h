@@ -11,6 +11,8 @@ struct cli_pages {
     const char *name;          /* of the list field in the response */
     const char *more_key;      /* if set, a key that the document has with the value false */
     const char *total_key;     /* if set, a key that the document takes from the last page */
+    const char *extra_key;     /* if set, a key that the document has with the next value */
+    const ProtobufCMessage *extra;
     const char *const *headers;
     size_t header_count;
     void (*add_rows)(struct cli_table *table, const void *page);

@@ -5,6 +5,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "presenced/admin/v1/deletion.rpc.h"
+#include "presenced/admin/v1/retention.rpc.h"
 
 #define DELETED_ID_HELP "Which removal, if the name was removed several times."
 
@@ -57,17 +58,39 @@ static void deleted_rows(struct cli_table *table, const void *answer)
     }
 }
 
+static void deleted_print_expired(const Admin__RetentionSize *expired, const char *search)
+{
+    for (size_t i = 0; i < expired->n_purged; i++)
+        if (strcasestr(expired->purged[i], search))
+            cli_output_line("purged: archive %s", expired->purged[i]);
+    if (expired->summary[0] && !search[0])
+        cli_output_line("expired or purged, and not yet erased: %s", expired->summary);
+    if (expired->grace_days == 0)
+        cli_output_line(
+            "deletion is final in this cluster; see the setting deletion.grace_days");
+}
+
 static int cli_deleted_list(struct cli_command *command)
 {
     static const char *const headers[] = {"KIND",    "NAME",      ">ID",
                                           "REMOVED", "ERASED IN", "NOTE"};
     Admin__ListDeletionsRequest request = ADMIN__LIST_DELETIONS_REQUEST__INIT;
     request.search = deleted_flag(command, "search");
-    return cli_pages_print(command,
-                           &(struct cli_pages){CLI_PAGES_METHOD(DeletionService_List, &request),
-                                               .name = "deletions", .headers = headers,
-                                               .header_count = COUNT_OF(headers),
-                                               .add_rows = deleted_rows});
+    const Admin__GetHiddenRequest count = ADMIN__GET_HIDDEN_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Admin__RetentionSize *expired =
+        CLI_CALL(command, RetentionService_GetHidden, &count, &exit_code);
+    if (!expired)
+        return exit_code;
+    exit_code = cli_pages_print(
+        command, &(struct cli_pages){CLI_PAGES_METHOD(DeletionService_List, &request),
+                                     .name = "deletions", .headers = headers,
+                                     .header_count = COUNT_OF(headers), .extra_key = "expired",
+                                     .extra = &expired->base, .add_rows = deleted_rows});
+    if (command->format == CLI_TABLE || command->format == CLI_WIDE)
+        deleted_print_expired(expired, request.search);
+    return exit_code;
 }
 
 static int cli_deleted_restore(struct cli_command *command)
@@ -124,8 +147,8 @@ static const struct cli_verb deleted_verbs[] = {
     {"deleted", "list", "[--search TEXT]", "List what was removed and can still be restored.",
      0, 0, 0, .run = cli_deleted_list, .flags = deleted_list_flags},
     {"deleted", "restore", "KIND NAME [--as NEW] [--id ID]",
-     "Bring back a removed user, room or team.", 0, 2, 2, .run = cli_deleted_restore,
-     .flags = deleted_restore_flags},
+     "Bring back a removed user, room or team, or a purged archive.", 0, 2, 2,
+     .run = cli_deleted_restore, .flags = deleted_restore_flags},
     {"deleted", "erase", "KIND NAME [--id ID] | --all [--yes]",
      "Erase what was removed now, without waiting for its grace period.", CLI_OPTION_YES, 0, 2,
      .run = cli_deleted_erase, .flags = deleted_erase_flags},
