@@ -272,9 +272,9 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	In the *archive* commands, a room's whole address may stand for a user; its policy cannot
 	be _off_.
 
-*archive export* _FILE_ _USER_..., *archive purge* _USER_ [--before _DAYS_] [--yes]
+*archive export* _FILE_ _USER_..., *archive purge* _USER_ [--before _DAYS_] [--erase] [--yes]
 	Export archives (XEP-0227), or delete all or old messages from a user's archive. The other
-	parties keep their copies.
+	parties keep their copies. *--erase* skips the grace period.
 
 *compliance search* [_WORD_...] [_CRITERION_...] [--limit _NUMBER_] [--no-wait] [--job _JOB_]
 	Search the compliance record and all archives. The criteria are *--user*, *--with* and *--room*,

@@ -8,6 +8,7 @@
     upgrade    three nodes of release 0.2.0 are upgraded under load, and killed as they convert
     large      an archive page, a restart and memory, with ten times the messages
     search     one user searches 10,000 and 100,000 messages, while others chat
+    undo       a message and a page with a grace period; undoing a removal; restoring one user
 """
 import argparse
 import contextlib
@@ -21,6 +22,7 @@ import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import archive_undo
 import bystanders
 import damage
 import machine
@@ -51,11 +53,15 @@ def ratio(name, value, other, unit, limit):
     target(name, value / other, limit, f"{value:.4g} against {other:.4g} {unit}")
 
 
+def store_of(options, side, times=1):
+    return (options.data or options.folder) / f"{side}-{options.users}-{times * options.messages}"
+
+
 def filled(options, side, times=1, limits=""):
     """One node with so many times --messages. Each store is written once. Beyond --messages,
     clients send in bursts and without stream management, which takes half the time."""
     build = options.build if side == CURRENT else regression.build_of(side, options)
-    saved = (options.data or options.folder) / f"{side}-{options.users}-{times * options.messages}"
+    saved = store_of(options, side, times)
     if not (saved / "figures.json").exists() and times == 1:
         with contextlib.closing(Site(options, build)) as site:
             site.fill(options.messages)
@@ -163,6 +169,7 @@ def measure_retention(site):
         node.start_blank()
     site.wait_well()
     node = site.nodes[0]
+    node.insist("cluster", "confirm-time", "--yes")
     before = store_size(node)
     node.ctl("setting", "set", "archive.days", "1")
     leader = site.leader()
@@ -353,8 +360,29 @@ def part_search(options):
         ratio("other users' p99 during searches", busy["p99_ms"], quiet["p99_ms"], "ms", 3)
 
 
+def part_undo(options):
+    """Both sides open the store that the release has filled."""
+    def opened(side):
+        build = options.build if side == CURRENT else regression.build_of(side, options)
+        return contextlib.closing(Site(options, build, store_of(options, options.release)))
+
+    with filled(options, options.release):
+        costs = {options.release: [], CURRENT: []}
+    for side in [*costs] * options.rounds:
+        with opened(side) as site:
+            costs[side].append(archive_undo.costs(site, has_grace=side == CURRENT))
+    for name in costs[CURRENT][0]:
+        then, now = (statistics.median(one[name] for one in runs) for runs in costs.values())
+        ratio(f"{name}, against {options.release}", now, then, "µs", 1.1)
+    with opened(CURRENT) as site:
+        ratio("restoring one user, against a whole restore", *archive_undo.restore_s(site), "s",
+              1.5)
+        ratio("undoing a removal with 200,000 messages, against 20,000",
+              *archive_undo.undo_ms(site), "ms", 1.2)
+
+
 PARTS = {"size": part_size, "cluster": part_cluster, "integrity": part_integrity,
-         "upgrade": part_upgrade, "large": part_large, "search": part_search}
+         "upgrade": part_upgrade, "large": part_large, "search": part_search, "undo": part_undo}
 
 
 def parse():
@@ -362,7 +390,7 @@ def parse():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("part", nargs="*", choices=[*PARTS, []])
     parser.add_argument("--messages", type=int, default=2_000_000)
-    parser.add_argument("--rounds", type=int, default=3, help="for the part `integrity`")
+    parser.add_argument("--rounds", type=int, default=3, help="for the parts `integrity` and `undo`")
     parser.add_argument("--users", type=int, default=5000)
     parser.add_argument("--sides", nargs="+", choices=[CURRENT, *regression.WITH_TARGETS],
                         help="for the part `large`; by default this tree and --release")

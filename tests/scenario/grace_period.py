@@ -58,7 +58,7 @@ def expire_all(node):
 
 def expect_erased(node, url):
     wait_for("the audit records", lambda: all(
-        text in node.ctl("audit", "list", "--method", "Retention/").stdout
+        text in node.ctl("audit", "--method", "Retention/").stdout
         for text in ("erased 6 expired messages", "erased 1 files")), LIMIT_S)
     expect("erased expired messages" in node.log.read_text(), node.tail())
     for name in SIZES:
