@@ -340,6 +340,19 @@ def announcements_are_sent_kept_and_audited():
 
 
 @case
+def a_removed_user_is_restored_under_another_name():
+    node().ctl("setting", "set", "deletion.grace_days", 7)
+    node().add_users("mistake")
+    node().ctl("user", "remove", "mistake", "--yes")
+    node().add_users("mistake")
+    with console_of("root") as page:
+        page.go("deleted")
+        act(page, "tr:has-text('mistake@')", "Restore", {"New name": "returned"})
+        page.see(".empty", "Nothing is waiting")
+    wait_for("login", lambda: can_sign_in(node(), "returned", PASSWORD.format("mistake")))
+
+
+@case
 def every_page_is_accessible():
     """In both themes and in Korean."""
     node().ctl("group", "add", "pair1", "n2", "n3")

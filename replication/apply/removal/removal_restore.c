@@ -20,7 +20,7 @@
 
 enum { RESTORE_TEAM_PARTS = 1000 };
 
-static bool restore_fail(struct apply *a, Store__Result__Outcome outcome)
+static bool restore_refuse(struct apply *a, Store__Result__Outcome outcome)
 {
     apply_outcome(a, outcome);
     return false;
@@ -69,7 +69,7 @@ static bool restore_user(struct apply *a, const Store__RemovalRow *row, char *na
 
     /* Only an entry lets the ID find an account under another name. */
     if (!apply_is_bare(user) || (!new_entry && strcmp(name, row->subject->name) != 0))
-        return restore_fail(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return restore_refuse(a, STORE__RESULT__OUTCOME__MALFORMED);
     if (saved)
         entry = *saved;
     entry.uuid = row->user->uuid = row->subject->identity;
@@ -101,7 +101,7 @@ static bool restore_room(struct apply *a, const Store__RemovalRow *row, struct s
     struct apply_room_row room;
 
     if (!apply_occupant_is_room(a, name))
-        return restore_fail(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return restore_refuse(a, STORE__RESULT__OUTCOME__MALFORMED);
     if (!restore_may_take(a, row, name) ||
         !apply_room_row_create(a, name, row->room->secret, 0, &room))
         return false;
@@ -143,7 +143,7 @@ static bool restore_team(struct apply *a, const Store__RemovalRow *row, char *na
     int rc = 0;
 
     if (team && team->removal != row->id && !restore_drop_links(saved, team))
-        return restore_fail(a, STORE__RESULT__OUTCOME__EXISTS);
+        return restore_refuse(a, STORE__RESULT__OUTCOME__EXISTS);
     change.team = name;
     apply_team_change(a, &change);
     team = apply_team(a, name);
@@ -177,7 +177,7 @@ static bool restore_subject(struct apply *a, const Store__RemovalRow *row, char 
                             const Store__ObjectRow *new_entry)
 {
     if (row->peer)
-        return restore_fail(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return restore_refuse(a, STORE__RESULT__OUTCOME__NOT_FOUND);
     if (row->user)
         return restore_user(a, row, name, new_entry);
     return row->room ? restore_room(a, row, span_text(name)) : restore_team(a, row, name);

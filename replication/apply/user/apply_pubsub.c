@@ -6,6 +6,7 @@
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/pubsub_privilege.h"
+#include "replication/apply/user/pubsub_service.h"
 
 /* A node that a command changes. The row is written when all checks have passed. */
 struct pubsub_node {
@@ -15,18 +16,9 @@ struct pubsub_node {
 
 /* ---- Rows ------------------------------------------------------------------------------- */
 
-struct span apply_pubsub_service(struct apply *a)
-{
-    CLEANUP(strbuf_done) struct strbuf service = {0};
-
-    strbuf_add_text(&service, APPLY_PUBSUB_SERVICE);
-    strbuf_add(&service, apply_default_domain(a));
-    return arena_copy(a->arena, strbuf_span(&service));
-}
-
 static struct pubsub_node pubsub_node_find(struct apply *a, char *name)
 {
-    const struct span service = apply_pubsub_service(a);
+    const struct span service = pubsub_service_address(a);
 
     return (struct pubsub_node){apply_text(a, service), name,
                                 apply_item_node(a, service, name)};
@@ -158,16 +150,6 @@ static void pubsub_affiliate(struct apply *a, Store__ItemNodeRow *row, const cha
 }
 
 /* The first owner who has an account, or NULL. */
-char *apply_pubsub_other_owner(struct apply *a, const Store__ItemNodeRow *row, const char *user)
-{
-    for (size_t i = 0; i < row->n_members; i++)
-        if (row->members[i]->affiliation == PUBSUB_PRIVILEGE(OWNER) &&
-            strcmp(row->members[i]->address, user) != 0 &&
-            apply_has_user(a, span_text(row->members[i]->address)))
-            return row->members[i]->address;
-    return NULL;
-}
-
 static enum refusal pubsub_set_affiliations(struct apply *a, const struct pubsub_node *node,
                                             const Store__PubsubChange *c, struct span user)
 {
@@ -178,7 +160,7 @@ static enum refusal pubsub_set_affiliations(struct apply *a, const struct pubsub
                          c->affiliations[i]->affiliation);
     if (node->row->n_members > APPLY_PUBSUB_LIST_MAX)
         return REFUSAL_TOO_MANY_AFFILIATIONS;
-    if (!apply_pubsub_other_owner(a, node->row, ""))
+    if (!pubsub_service_other_owner(a, node->row, ""))
         return REFUSAL_LAST_OWNER;
     pubsub_prune(a, node, SPAN_NONE);
     for (size_t i = 0; i < c->n_affiliations; i++)
@@ -346,7 +328,7 @@ static void pubsub_forget_in(struct apply *a, struct pubsub_node *node, char *us
     Store__ItemNodeRow *row = node->row;
 
     pubsub_affiliate(a, row, user, PUBSUB_PRIVILEGE(NONE));
-    char *successor = apply_pubsub_other_owner(a, row, "");
+    char *successor = pubsub_service_other_owner(a, row, "");
     if (!successor) {
         pubsub_delete_orphan(a, node);
         return;

@@ -29,13 +29,6 @@ void apply_pubsub_forget(struct apply *a, struct span user);
 /* Gives a user's nodes, affiliations and subscriptions to the new address. */
 void apply_pubsub_rename(struct apply *a, struct span from, struct span to);
 
-/* The address under which the service's items are stored. */
-struct span apply_pubsub_service(struct apply *a);
-
-/* The first owner with an account here who is not `user`, or NULL. */
-char *apply_pubsub_other_owner(struct apply *a, const Store__ItemNodeRow *row,
-                               const char *user);
-
 /* Restores a PUBSUB part of a removal for this user. Returns false if the node is gone, or
  * another one has its name. */
 bool apply_pubsub_restore(struct apply *a, char *user, const Store__RemovalPart *part);

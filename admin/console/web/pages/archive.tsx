@@ -8,6 +8,7 @@ import type {
   RetentionSize,
 } from "../core/messages";
 import { Action } from "../ui/action";
+import { useUndoText } from "./grace";
 
 export function policyText(policy: string): string {
   const texts = new Map([
@@ -37,7 +38,11 @@ export async function previewRetention(request: PreviewRetentionRequestInput): P
   const text = sizeText(size);
   if (!text) return "";
   return size.graceDays
-    ? t("This removes data ({0}). The former value brings it back for {1} days.", text, size.graceDays)
+    ? t(
+        "This removes data ({0}). The former value brings it back for {1} days.",
+        text,
+        size.graceDays,
+      )
     : t("This deletes data within an hour ({0}). The deletion is final.", text);
 }
 
@@ -87,6 +92,7 @@ export function ArchivePolicy({
 }
 
 export function PurgeArchive({ address }: { address: string }) {
+  const undo = useUndoText();
   return (
     <Action
       id="ArchiveService_Purge"
@@ -95,9 +101,7 @@ export function PurgeArchive({ address }: { address: string }) {
       look="danger"
       values={{ user: address }}
       confirm={address}
-      text={t(
-        "All messages of this archive are deleted. Other archives keep their copies. Without a grace period, this cannot be undone.",
-      )}
+      text={`${t("All messages of this archive are deleted. Other archives keep their copies.")} ${undo}`}
     />
   );
 }

@@ -1,25 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from "preact/hooks";
 import { formatTime, label, language, t } from "../core/i18n";
-import { POLL, useQuery } from "../core/live";
+import { ON_ACTION, POLL, useQuery } from "../core/live";
 import type { Deletion } from "../core/messages";
 import { Action } from "../ui/action";
-import { ListTable } from "../ui/table";
-import { Search, Section } from "../ui/widgets";
-
-/** Undefined until it is known. */
-function useGraceDays(): number | undefined {
-  return useQuery("DeletionService_List", { pageSize: 1 }, []).data?.graceDays;
-}
-
-/** For the dialog of a removal: how it can be undone, or that it is final. */
-export function useUndoText(): string {
-  const days = useGraceDays();
-  if (days === undefined) return "";
-  return days
-    ? t("An admin can undo this under Users, Recently removed. Grace period in days: {0}.", days)
-    : t("This deletion is final.");
-}
+import { ListTable, Table } from "../ui/table";
+import { Loaded, Search, Section } from "../ui/widgets";
+import { sizeText } from "./archive";
+import { useGraceDays } from "./grace";
 
 function erasureOf({ isHeld, secondsLeft }: Deletion) {
   const date = new Date(Date.now() + Number(secondsLeft) * 1000);
@@ -28,7 +16,7 @@ function erasureOf({ isHeld, secondsLeft }: Deletion) {
     : date.toLocaleString(language, { dateStyle: "medium", timeStyle: "short" });
 }
 
-function DeletionActions({ kind, name, id, isHeld, isNameTaken }: Deletion) {
+function DeletionActions({ kind, name, id, isHeld, isNameTaken }: Partial<Deletion>) {
   const newName = { description: t("The former name is in use again.") };
   return (
     <>
@@ -39,7 +27,11 @@ function DeletionActions({ kind, name, id, isHeld, isNameTaken }: Deletion) {
         verb={t("Restore")}
         values={{ kind, name, id }}
         ask={isNameTaken ? { newName } : {}}
-        text={t("It returns with all that it had. Former sessions and tokens stay ended.")}
+        text={
+          kind === "user"
+            ? t("The user returns with all data, but must log in again on each device.")
+            : t("It returns with all that it had.")
+        }
       />
       <Action
         id="DeletionService_Erase"
@@ -55,7 +47,7 @@ function DeletionActions({ kind, name, id, isHeld, isNameTaken }: Deletion) {
   );
 }
 
-export function Deleted() {
+function Removals() {
   const [search, setSearch] = useState("");
   const empty =
     useGraceDays() === 0
@@ -81,8 +73,49 @@ export function Deleted() {
           [t("Will be erased"), erasureOf],
         ]}
         empty={search ? t("Nothing matches the search.") : empty}
-        actions={(row) => row.kind !== "expired" && <DeletionActions {...row} />}
+        actions={(row) => <DeletionActions {...row} />}
       />
     </Section>
+  );
+}
+
+/** Counting takes seconds, so it is not polled. */
+function Expired() {
+  const query = useQuery("RetentionService_GetHidden", {}, [ON_ACTION]);
+  return (
+    <Section title={t("Expired or purged")}>
+      <Loaded query={query}>
+        {(size) => (
+          <>
+            <p>
+              {sizeText(size)
+                ? t(
+                    "Waiting to be erased ({0}). A longer retention brings back what has expired.",
+                    sizeText(size),
+                  )
+                : t("Nothing is waiting to be erased.")}
+            </p>
+            {size.purged.length > 0 && (
+              <Table
+                rows={size.purged.map((name) => ({ kind: "archive", name }))}
+                rowKey={({ name }) => name}
+                empty=""
+                columns={[[t("Purged archive"), ({ name }) => name]]}
+                actions={(row) => <DeletionActions {...row} />}
+              />
+            )}
+          </>
+        )}
+      </Loaded>
+    </Section>
+  );
+}
+
+export function Deleted() {
+  return (
+    <>
+      <Removals />
+      <Expired />
+    </>
   );
 }

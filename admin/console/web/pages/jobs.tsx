@@ -10,7 +10,7 @@ import { Action, type Ask } from "../ui/action";
 import { writableFields } from "../ui/object";
 import { ListTable, Table } from "../ui/table";
 import { Badge, Loaded, Section, Viewer } from "../ui/widgets";
-import { useUndoText } from "./deleted";
+import { useUndoText } from "./grace";
 
 export function Progress({ job }: { job?: Job }) {
   if (!job) return null;

@@ -17,7 +17,7 @@ import { ListTable, Table } from "../ui/table";
 import { Badge, Facts, Loaded, Search, Section } from "../ui/widgets";
 import { SendMessage } from "./announcements";
 import { ArchivePolicy, policyText, PurgeArchive } from "./archive";
-import { useUndoText } from "./deleted";
+import { useUndoText } from "./grace";
 
 type RoomForm = Pick<CreateRoomRequestInput, "room" | "owner" | "teams"> &
   Pick<RoomOptionsInput, "name">;

@@ -11,7 +11,7 @@ import { ListTable } from "../ui/table";
 import { Facts, Loaded, Search, Section } from "../ui/widgets";
 import { SendMessage } from "./announcements";
 import { ArchivePolicy, policyText } from "./archive";
-import { useUndoText } from "./deleted";
+import { useUndoText } from "./grace";
 import { RoomTable } from "./rooms";
 
 function usersField(): Schema {

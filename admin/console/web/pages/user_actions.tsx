@@ -12,7 +12,7 @@ import { Action } from "../ui/action";
 import { EditObject } from "../ui/object";
 import { ListTable } from "../ui/table";
 import { Viewer } from "../ui/widgets";
-import { useUndoText } from "./deleted";
+import { useUndoText } from "./grace";
 import type { Person } from "./user";
 
 export function LoginActions({

@@ -187,7 +187,9 @@ function ActionForm({
             class={shownLoss ? "danger" : (look ?? "primary")}
             disabled={state.isBusy === true || typed !== (confirm ?? "")}
           >
-            {shownLoss ? t("Continue anyway") : (verb ?? (look === "danger" ? name : standardVerb))}
+            {shownLoss
+              ? t("Continue anyway")
+              : (verb ?? (look === "danger" ? name : standardVerb))}
           </button>
         </div>
       </footer>

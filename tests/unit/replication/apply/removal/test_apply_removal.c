@@ -2,17 +2,11 @@
 /* Removals with a grace period: what returns, who sees what meanwhile, and what is erased. */
 #include "tests/support/unit.h"
 
-#include "replication/apply/chat/apply_room_end.h"
 #include "replication/apply/removal/apply_removal.h"
-#include "replication/apply/removal/removal_parts.h"
-#include "replication/apply/removal/removal_restore.h"
-#include "replication/apply/removal/removal_save.h"
-#include "replication/apply/removal/removal_table.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_grace.h"
 #include "replication/read/read_identity.h"
-#include "replication/read/read_removal.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
 #include "tests/support/store.h"
