@@ -55,7 +55,7 @@ def texts(wire, contact):
 
 
 def was_audited(text):
-    return text in str(document(node(), "audit", "list"))
+    return text in str(document(node(), "audit"))
 
 
 @case
