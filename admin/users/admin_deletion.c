@@ -152,9 +152,10 @@ static struct deletion *deletion_find(struct rpc_call *call, const char *kind, c
                       "and no new name");
         return NULL;
     }
-    d->name = deletion_name(call, d->kind, name);
-    if (!d->name)
+    name = deletion_name(call, d->kind, name);
+    if (!name) /* the call has ended, and d with it */
         return NULL;
+    d->name = name;
     READ_EACH (read_removal_named, it, services_context_view(call), d->kind, d->name, &rc) {
         if (id && it.id != id)
             continue;

@@ -82,11 +82,12 @@ static bool preview_take_policy(struct rpc_call *call,
         .n_users = request->n_users,
         .users = arena_zeroed(&call->arena, (request->n_users + 1) * sizeof(char *))};
     for (size_t i = 0; i < request->n_users; i++) {
-        p->set.users[i] = admin_room_is_address(call, request->users[i])
-                              ? admin_room_existing(call, request->users[i])
-                              : UNCONST(directory_account_existing(call, request->users[i]));
-        if (!p->set.users[i])
+        char *address = admin_room_is_address(call, request->users[i])
+                            ? admin_room_existing(call, request->users[i])
+                            : UNCONST(directory_account_existing(call, request->users[i]));
+        if (!address) /* the call has ended, and p with it */
             return false;
+        p->set.users[i] = address;
     }
     p->query.policy = &p->set;
     return true;

@@ -57,6 +57,7 @@ VALUES = {
     "Bulk_RenameUsers.columns": ["name", "address"],
     "Bulk_SetSipCredentials.columns": ["name", "sip_password"],
     "CalendarServer.type": "caldav",
+    "Deletion.kind": "user",
     "CentralProfile.servers": [NOBODY],
     "Domain.name": "a.test",
     "JabberConfig.content": "<config/>",
@@ -74,6 +75,7 @@ VALUES = {
 }
 # One of several ways to complete a request. None of these fields is always required.
 CHOSEN = {
+    "Deletion_Erase": ["kind", "name"],
     "Announcement_Send": ["text"],
     "Archive_Keep": ["users"],
     "Bulk_ConvertAddresses": ["toDomain", "dryRun"],

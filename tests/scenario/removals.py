@@ -105,6 +105,7 @@ def a_former_holder_returns_under_another_name():
     says(run("deleted", "restore", "user", "wes"), REFUSED, "another user has the name")
     remove("user", "wes")
     says(run("deleted", "restore", "user", "wes"), REFUSED, "several times")
+    expect("invalid user" in run("deleted", "restore", "user", "a/b").stderr)
     newer, older = (entry["id"] for entry in waiting("wes"))
     restore("user", "wes", "--id", older, "--as", "wesley")
     expect(user(node(), "wesley")["uuid"] == account)
