@@ -250,6 +250,9 @@ def a_new_server_gets_the_configuration_files_password():
     says(apply(slapd().tls_uri, "unread.secret"), OK)
     says(apply(slapd().uri, "manager.secret"), OK, "bind_password: replaced")
     expect(unit.sync()["state"] == "succeeded" and user(node(), "sue"))
+    (folder / "ldap.yaml").write_text("ldapfilter: [{name: nobody, filter: '(uid=nobody)'}]\n"
+                                      "ldap: [{name: secret, filter: nobody}]\n")
+    says(run("config", "diff", "--file", folder / "ldap.yaml"), DEGRADED, "warning: n1:", "secret")
     node().ctl("ldap", "remove", unit.name, "--yes")
 
 

@@ -237,6 +237,8 @@ static int cli_apply_cluster(struct cli_apply *a, const struct cli_command *give
         exit_code = cli_apply_plan(a, cluster);
     if (exit_code == CLI_EXIT_OK)
         exit_code = cli_apply_steps(a);
+    if (exit_code == CLI_EXIT_OK && c->is_dry)
+        cli_loss_end_cluster(&c->loss, &command);
     c->command = NULL;
     cli_client_free(command.client);
     return exit_code;

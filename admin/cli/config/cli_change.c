@@ -111,6 +111,14 @@ static bool cli_change_resolve(struct cli_change *c, const struct config_file_re
 
 /* ---- Settings and groups ---------------------------------------------------------------- */
 
+static bool cli_change_set(struct cli_change *c, const Admin__SetSettingRequest *set,
+                           bool is_secret)
+{
+    if (c->is_dry && !is_secret)
+        cli_loss_add_setting(&c->loss, c->command, set->name, set->value);
+    return cli_change_call(c, CLI_REQUEST(SettingService_Set, set));
+}
+
 static bool cli_change_setting(struct cli_change *c, const struct config_file_item *item)
 {
     Admin__GetSettingRequest get = ADMIN__GET_SETTING_REQUEST__INIT;
@@ -140,10 +148,8 @@ static bool cli_change_setting(struct cli_change *c, const struct config_file_it
         return cli_change_refuse(c, "it is a secret: use {file: PATH} or {env: NAME}", "");
     if (!set.value[0] ? now && !now->is_set : !is_secret && strcmp(now->value, value) == 0)
         return true;
-    if (!cli_change_call(c, CLI_REQUEST(SettingService_Set, &set)))
+    if (!cli_change_set(c, &set, is_secret))
         return false;
-    if (c->is_dry && !is_secret)
-        cli_loss_add_setting(&c->loss, c->command, item->name, set.value);
     cli_change_report(c, "~ setting %s: %s -> %s", item->name, now ? now->value : "",
                       set.value[0] || !now ? value : now->standard);
     return true;
@@ -352,6 +358,8 @@ static bool cli_change_send(struct cli_change *c, const struct config_file_item 
     memcpy(object_value_at(request, "object"), &o->wanted, sizeof(o->wanted));
     *(char ***)object_value_at(request, "fields") = o->fields;
     *object_value_count_at(request, "fields") = o->count;
+    if (c->is_dry)
+        cli_loss_add_change(&c->loss, request, !o->now);
     /* A singleton has no Create, and a dry run before `cluster init` has not read it. */
     const char *method = o->now || object_kind_is_singleton(kind) ? "Update" : "Create";
     if (!cli_change_call(c, cli_client_method(kind->service, method), request))
@@ -393,11 +401,9 @@ bool cli_change_remove(struct cli_change *c, const struct config_file_item *item
     else if (item->group)
         is_done = cli_change_call(c, CLI_REQUEST(GroupService_Remove, &group));
     else
-        is_done = cli_change_call(c, CLI_REQUEST(SettingService_Set, &reset));
+        is_done = cli_change_set(c, &reset, false);
     if (c->is_dry && (item->kind || item->group))
         cli_loss_add_removal(&c->loss, cli_change_noun(item), item->name);
-    else if (c->is_dry)
-        cli_loss_add_setting(&c->loss, c->command, item->name, "");
     if (is_done)
         cli_change_report(c, "- %s %s", cli_change_noun(item), item->name);
     return is_done;

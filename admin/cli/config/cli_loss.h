@@ -5,14 +5,19 @@
 #include "admin/cli/core/cli_command.h"
 
 struct cli_loss {
-    struct strbuf text; /* a line for each loss */
-    const char *node;   /* of the current cluster; borrowed */
+    struct strbuf text;                 /* a line for each loss */
+    const char *node;                   /* of the current cluster; borrowed */
+    struct strbuf directories, filters; /* its LDAP changes: arrays of borrowed pointers */
 };
 
 /* value: "" for the default. */
 void cli_loss_add_setting(struct cli_loss *loss, struct cli_command *command, const char *name,
                           const char *value);
 void cli_loss_add_removal(struct cli_loss *loss, const char *noun, const char *name);
+/* request: of the object's Create or Update, borrowed until cli_loss_end_cluster(). */
+void cli_loss_add_change(struct cli_loss *loss, const ProtobufCMessage *request, bool is_new);
+/* Tries the cluster's LDAP changes together, because a directory may get a new filter. */
+void cli_loss_end_cluster(struct cli_loss *loss, struct cli_command *command);
 
 /* Prints the warning, if there is one. If may_ask, a terminal is asked whether to continue.
  * Returns an exit code. */
