@@ -307,11 +307,14 @@ static void archive_purge_next(struct rpc_call *call)
 static struct archive_purge *archive_purge_new(struct rpc_call *call, const char *name,
                                                const ProtobufCMessage *answer)
 {
+    const char *owner = admin_room_is_address(call, name)
+                            ? admin_room_existing(call, name)
+                            : directory_account_existing(call, name);
+    if (!owner)
+        return NULL;
     struct archive_purge *purge = call->user = arena_zeroed(&call->arena, sizeof(*purge));
-    purge->answer = answer;
-    purge->user = admin_room_is_address(call, name) ? admin_room_existing(call, name)
-                                                    : directory_account_existing(call, name);
-    return purge->user ? purge : NULL;
+    *purge = (struct archive_purge){.user = owner, .answer = answer};
+    return purge;
 }
 
 static void archive_hide(struct rpc_call *call, const struct archive_purge *purge)

@@ -84,6 +84,9 @@ def a_wrong_retention_is_undone():
         expect(len(ctl_json(node, "deleted", "list")["expired"]["purged"]) == 1, "not listed")
         node.ctl("deleted", "restore", "archive", "bob")
         expect(seen(node) == (3, 1, 3), seen(node))
+        for verb, name in (("restore", "bob"), ("restore", "nobody"), ("erase --yes", "bob")):
+            refused = node.ctl("deleted", *verb.split(), "archive", name, may_fail=True)
+            expect(refused.returncode == 1 and name in refused.stderr, refused.stderr)
         node.ctl("team", "join", "interns", "bob")
         warning = node.ctl("archive", "keep", 1, "@interns").stderr
         expect("3 messages in 1 archive" in warning and seen(node) == (0, 0, 3), warning)

@@ -44,6 +44,7 @@ static void sync_free(struct message *message)
     ldap_loss_done(&s->loss);
     hashmap_done(&s->former_accounts);
     hashmap_done(&s->former_groups);
+    hashmap_done(&s->removed);
     hashmap_done(&s->by_user_id);
     hashmap_done(&s->names);
     hashmap_done(&s->renames.wanted);

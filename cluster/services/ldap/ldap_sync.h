@@ -72,6 +72,8 @@ struct ldap_sync {
 
     struct hashmap former_accounts; /* by the LDAP ID of the new entry; see ldap_relink.h */
     struct hashmap former_groups;   /* by cn; the same */
+    struct hashmap removed;         /* addresses of users in their grace period, by LDAP ID */
+    uint64_t removed_id;            /* the last removal that was read for that */
 
     const char *domain;               /* the default one */
     struct hashmap names;             /* of all entries; see ldap_values.h */

@@ -15,6 +15,7 @@
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/object_rules.h"
 #include "replication/read/read_peer.h"
+#include "replication/read/read_removal.h"
 
 static bool ldap_users_is_ours(const struct ldap_sync *s, const Admin__EndUser *user)
 {
@@ -174,6 +175,28 @@ static bool ldap_users_has_left_directory(const struct ldap_sync *s, const Admin
     return user->ldap_missing || (query && !query->found && !query->is_unsure);
 }
 
+/* Reports an entry whose account is in its grace period. A new account would take the names,
+ * and so keep the removal from being undone. */
+static bool ldap_users_is_removed(struct ldap_sync *s, const struct ldap_fetch_user *entry)
+{
+    READ_EACH (read_removal_list, it, s->run->view, s->removed_id, false, NULL) {
+        const Store__ObjectRow *row = it.row->entry;
+        s->removed_id = it.row->id;
+        for (size_t i = 0; row && i < row->n_keys; i++)
+            if (row->keys[i]->index == READ_OBJECT_USER_LDAP_ID)
+                (void)hashmap_set(&s->removed, span_text(row->keys[i]->value),
+                                  arena_text(&s->arena, span_text(it.row->subject->name)));
+    }
+    const char *address = hashmap_find(&s->removed, span_text(entry->id));
+    if (address)
+        job_run_report(
+            s->run, (struct job_item){0, entry->dn, NULL}, "warning",
+            "skipped: the user %s was removed. `deleted restore` brings that account "
+            "back; after `deleted erase`, a sync creates a new one",
+            address);
+    return address != NULL;
+}
+
 /* Finds the user of an entry (NULL: it is new). False if the entry is reported and skipped. */
 static bool ldap_users_match(struct ldap_sync *s, const struct ldap_fetch_user *entry,
                              Admin__EndUser **ret_user)
@@ -184,6 +207,8 @@ static bool ldap_users_match(struct ldap_sync *s, const struct ldap_fetch_user *
     int rc = directory_user_by_field(run->view, "ldap_id", span_text(entry->id), &run->scratch,
                                      &user);
     const bool is_same_entry = rc == 1;
+    if (rc == 0 && ldap_users_is_removed(s, entry))
+        return false;
     if (rc == 0 && ldap_values_lacks_last_name(s, entry)) {
         job_run_report(run, item, "warning", "skipped: the entry has no last name (%s)",
                        s->fetch.schema.attributes[LDAP_SCHEMA_LAST_NAME]);
