@@ -359,7 +359,7 @@ static bool cli_change_send(struct cli_change *c, const struct config_file_item 
     *(char ***)object_value_at(request, "fields") = o->fields;
     *object_value_count_at(request, "fields") = o->count;
     if (c->is_dry)
-        cli_loss_add_change(&c->loss, request, !o->now);
+        cli_loss_add_change(&c->loss, kind, request, !o->now);
     /* A singleton has no Create, and a dry run before `cluster init` has not read it. */
     const char *method = o->now || object_kind_is_singleton(kind) ? "Update" : "Create";
     if (!cli_change_call(c, cli_client_method(kind->service, method), request))

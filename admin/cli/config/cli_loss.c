@@ -30,14 +30,15 @@ static bool loss_changes_search(const Admin__LdapDirectoryRequest *request)
     return false;
 }
 
-void cli_loss_add_change(struct cli_loss *loss, const ProtobufCMessage *request, bool is_new)
+void cli_loss_add_change(struct cli_loss *loss, const struct object_kind *kind,
+                         const void *request, bool is_new)
 {
-    const Admin__LdapFilterRequest *filter = (const void *)request;
+    const Admin__LdapFilterRequest *filter = request;
 
-    if (request->descriptor == &admin__ldap_directory_request__descriptor && !is_new &&
-        loss_changes_search((const void *)request))
+    if (kind->request == &admin__ldap_directory_request__descriptor && !is_new &&
+        loss_changes_search(request))
         strbuf_add(&loss->directories, span_of((const void *)&request, sizeof(void *)));
-    else if (request->descriptor == &admin__ldap_filter_request__descriptor)
+    else if (kind->request == &admin__ldap_filter_request__descriptor)
         strbuf_add(&loss->filters, span_of((const void *)&filter->object, sizeof(void *)));
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "admin/cli/core/cli_command.h"
+#include "proto/rpc/object/object_kind.h"
 
 struct cli_loss {
     struct strbuf text;                 /* a line for each loss */
@@ -15,7 +16,8 @@ void cli_loss_add_setting(struct cli_loss *loss, struct cli_command *command, co
                           const char *value);
 void cli_loss_add_removal(struct cli_loss *loss, const char *noun, const char *name);
 /* request: of the object's Create or Update, borrowed until cli_loss_end_cluster(). */
-void cli_loss_add_change(struct cli_loss *loss, const ProtobufCMessage *request, bool is_new);
+void cli_loss_add_change(struct cli_loss *loss, const struct object_kind *kind,
+                         const void *request, bool is_new);
 /* Tries the cluster's LDAP changes together, because a directory may get a new filter. */
 void cli_loss_end_cluster(struct cli_loss *loss, struct cli_command *command);
 
