@@ -44,7 +44,7 @@ class Desk:
         self.company, self.random = company, random.Random(seed)
         self.nodes = [company[name] for name in company.central]
         self.admin, self.numbers = self.nodes[0], itertools.count()
-        # By person or room. A message is doubtful if its sender got neither answer nor error.
+        # By person or room. A message is doubtful if its sender got no acknowledgement.
         self.accepted, self.doubtful = collections.defaultdict(set), collections.defaultdict(set)
         self.files, self.audited = {}, set()
         for node in self.nodes:
@@ -113,21 +113,15 @@ class Desk:
                 wire.leave()
                 return
 
-    def send(self, wire, to, archives):
-        """The answer to a later request shows that the server has stored or refused it."""
-        body, errors = f"text-{next(self.numbers)}-end", []
-
-        def is_answer(element):
-            if element.get("id") == body and element.get("type") == "error":
-                errors.append(element)
-            return element.get("id") == f"after-{body}"
-
+    def send(self, wire, to, archives, count):
+        """count: of the session's stanzas, with this one."""
+        body = f"text-{next(self.numbers)}-end"
         for archive in archives:
             self.doubtful[archive].add(body)
         kind = "groupchat" if to == ROOM else "chat"
-        wire.send(f"<message to='{to}' type='{kind}' id='{body}'><body>{body}</body></message>"
-                  f"<iq type='get' id='after-{body}'><query xmlns='jabber:iq:roster'/></iq>")
-        expect(wire.until(is_answer).get("type") == "result", "no roster")
+        wire.send(f"<message to='{to}' type='{kind}' id='{body}'><body>{body}</body></message>")
+        errors = [element for element in wire.wait_acknowledged(count)
+                  if element.get("id") == body and element.get("type") == "error"]
         for archive in archives:
             self.doubtful[archive].remove(body)
             if not errors:
@@ -135,13 +129,14 @@ class Desk:
 
     def talk(self, name, other):
         with self.company["you"].entered(), self.session(name) as wire:
-            self.send(wire, self.address(other), (name, other))
+            wire.enable(is_resumable=False)
+            self.send(wire, self.address(other), (name, other), 1)
             wire.send(f"<presence to='{ROOM}/{name}'><x xmlns='http://jabber.org/protocol/muc'>"
                       "<history maxstanzas='0'/></x></presence>")
             own = wire.until(lambda e: e.tag == CLIENT + "presence"
                              and e.get("from") == f"{ROOM}/{name}")
             if own.get("type") is None and own.find(".//*[@code='201']") is None:
-                self.send(wire, ROOM, [ROOM])
+                self.send(wire, ROOM, [ROOM], 3)
             if len(self.files) < len(PEOPLE) or self.random.random() < 0.1:
                 data = self.random.randbytes(100)
                 self.files[uploads.upload(wire.server, wire, data, DOMAIN)] = data
