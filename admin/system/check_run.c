@@ -11,7 +11,6 @@
 #include <sys/statfs.h>
 #include <unistd.h>
 
-#include "admin/compliance/retention_size.h"
 #include "admin/core/admin_hooks.h"
 #include "admin/system/admin_health.h"
 #include "admin/system/admin_status.h"
@@ -22,6 +21,7 @@
 #include "admin/system/check_sites.h"
 #include "admin/system/cluster_health.h"
 #include "admin/system/expiry_list.h"
+#include "admin/system/retention_size.h"
 #include "admin/system/scrub_module.h"
 #include "base/event/pool.h"
 #include "base/net/reach.h"

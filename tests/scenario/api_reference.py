@@ -81,6 +81,7 @@ CHOSEN = {
     "Bulk_ConvertAddresses": ["toDomain", "dryRun"],
     "CalendarServer_Create": ["url", "user", "password"],
     "Message_Send": ["user"],
+    "Retention_Preview": ["policy"],
     "Room_Update": ["options"],
 }
 # The refusal of a complete request, where this test lacks the state or the value that it needs.

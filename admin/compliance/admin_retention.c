@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "admin/users/admin_retention.h"
+#include "admin/compliance/admin_retention.h"
 
 #include "admin/compliance/compliance_work.h"
-#include "admin/compliance/retention_size.h"
+#include "admin/system/retention_size.h"
 #include "admin/users/admin_room.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "admin/compliance/retention_size.h"
+#include "admin/system/retention_size.h"
 
 #include <inttypes.h>
 
