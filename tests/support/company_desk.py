@@ -113,14 +113,20 @@ class Desk:
                 wire.leave()
                 return
 
-    def send(self, wire, to, archives, count):
-        """count: of the session's stanzas, with this one."""
+    def send(self, wire, to, archives):
+        """A room answers each message. Any other must be the session's first stanza."""
         body = f"text-{next(self.numbers)}-end"
         for archive in archives:
             self.doubtful[archive].add(body)
         kind = "groupchat" if to == ROOM else "chat"
         wire.send(f"<message to='{to}' type='{kind}' id='{body}'><body>{body}</body></message>")
-        errors = [element for element in wire.wait_acknowledged(count)
+        if to == ROOM:
+            answers = [wire.until(lambda element: element.get("id") == body)]
+        else:  # an error may directly follow the acknowledgement
+            answers = wire.wait_acknowledged(1)
+            wire.send("<iq type='get' id='ping'><ping xmlns='urn:xmpp:ping'/></iq>")
+            wire.until(lambda element: answers.append(element) or element.get("id") == "ping")
+        errors = [element for element in answers
                   if element.get("id") == body and element.get("type") == "error"]
         for archive in archives:
             self.doubtful[archive].remove(body)
@@ -130,13 +136,13 @@ class Desk:
     def talk(self, name, other):
         with self.company["you"].entered(), self.session(name) as wire:
             wire.enable(is_resumable=False)
-            self.send(wire, self.address(other), (name, other), 1)
+            self.send(wire, self.address(other), (name, other))
             wire.send(f"<presence to='{ROOM}/{name}'><x xmlns='http://jabber.org/protocol/muc'>"
                       "<history maxstanzas='0'/></x></presence>")
             own = wire.until(lambda e: e.tag == CLIENT + "presence"
                              and e.get("from") == f"{ROOM}/{name}")
             if own.get("type") is None and own.find(".//*[@code='201']") is None:
-                self.send(wire, ROOM, [ROOM], 3)
+                self.send(wire, ROOM, [ROOM])
             if len(self.files) < len(PEOPLE) or self.random.random() < 0.1:
                 data = self.random.randbytes(100)
                 self.files[uploads.upload(wire.server, wire, data, DOMAIN)] = data
