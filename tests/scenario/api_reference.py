@@ -91,6 +91,7 @@ UNREACHED = {
     "Compliance_ReadExport": "no such export",
     "IdentityProvider_Create": "either metadata (SAML) or issuer",
     "PartialRestore_Begin": "the backup is damaged or incomplete",
+    "Peer_GetMovePreview": "there is no peer",
     "Peer_MoveUser": "there is no peer",
     "PushApp_Create": "key is not a service account's",
     "Pws_Logout": "no such session",

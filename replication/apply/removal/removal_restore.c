@@ -120,16 +120,16 @@ static bool restore_room(struct apply *a, const Store__RemovalRow *row, struct s
 
 /* Takes the LDAP groups that `other` has out of a team's row. Returns whether there were any.
  */
-static bool restore_drop_links(Store__TeamRow *team, const Store__TeamRow *other)
+static bool restore_drop_links(Store__TeamRow *saved, const Store__TeamRow *other)
 {
-    const size_t count = team->n_links;
+    const size_t count = saved->n_links;
 
     for (size_t k = 0; k < other->n_links; k++)
-        for (size_t i = team->n_links; i-- > 0;)
-            if (strcasecmp(team->links[i]->directory, other->links[k]->directory) == 0 &&
-                strcmp(team->links[i]->ldap_id, other->links[k]->ldap_id) == 0)
-                team->links[i] = team->links[--team->n_links];
-    return team->n_links < count;
+        for (size_t i = saved->n_links; i-- > 0;)
+            if (strcasecmp(saved->links[i]->directory, other->links[k]->directory) == 0 &&
+                strcmp(saved->links[i]->ldap_id, other->links[k]->ldap_id) == 0)
+                saved->links[i] = saved->links[--saved->n_links];
+    return saved->n_links < count;
 }
 
 /* The team may exist: its removal was interrupted, or a sync has created it again from the same
