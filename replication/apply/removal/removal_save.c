@@ -4,8 +4,8 @@
 #include "base/util/decimal.h"
 #include "replication/apply/peer/apply_own_entry.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/apply/user/pubsub_lookup.h"
 #include "replication/apply/user/pubsub_privilege.h"
-#include "replication/apply/user/pubsub_service.h"
 #include "replication/read/read_contact_group.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_object.h"
@@ -294,7 +294,7 @@ static void save_node_member(struct apply *a, struct removal *r, const Store__It
 
 static void save_node(struct apply *a, struct removal *r, struct span name)
 {
-    const struct span service = pubsub_service_address(a);
+    const struct span service = pubsub_lookup_service(a);
     const char *user = r->row->subject->name;
     const size_t first = r->count;
 
@@ -307,7 +307,7 @@ static void save_node(struct apply *a, struct removal *r, struct span name)
         r->row->counters->item_node_count--;
         r->row->counters->item_size -= node->size;
     }
-    const char *successor = pubsub_service_other_owner(a, node, user);
+    const char *successor = pubsub_lookup_other_owner(a, node, user);
     if (successor) {
         save_node_member(a, r, node, user, successor);
     } else {

@@ -5,8 +5,8 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_item.h"
+#include "replication/apply/user/pubsub_lookup.h"
 #include "replication/apply/user/pubsub_privilege.h"
-#include "replication/apply/user/pubsub_service.h"
 
 /* A node that a command changes. The row is written when all checks have passed. */
 struct pubsub_node {
@@ -18,7 +18,7 @@ struct pubsub_node {
 
 static struct pubsub_node pubsub_node_find(struct apply *a, char *name)
 {
-    const struct span service = pubsub_service_address(a);
+    const struct span service = pubsub_lookup_service(a);
 
     return (struct pubsub_node){apply_text(a, service), name,
                                 apply_item_node(a, service, name)};
@@ -160,7 +160,7 @@ static enum refusal pubsub_set_affiliations(struct apply *a, const struct pubsub
                          c->affiliations[i]->affiliation);
     if (node->row->n_members > APPLY_PUBSUB_LIST_MAX)
         return REFUSAL_TOO_MANY_AFFILIATIONS;
-    if (!pubsub_service_other_owner(a, node->row, ""))
+    if (!pubsub_lookup_other_owner(a, node->row, ""))
         return REFUSAL_LAST_OWNER;
     pubsub_prune(a, node, SPAN_NONE);
     for (size_t i = 0; i < c->n_affiliations; i++)
@@ -328,7 +328,7 @@ static void pubsub_forget_in(struct apply *a, struct pubsub_node *node, char *us
     Store__ItemNodeRow *row = node->row;
 
     pubsub_affiliate(a, row, user, PUBSUB_PRIVILEGE(NONE));
-    char *successor = pubsub_service_other_owner(a, row, "");
+    char *successor = pubsub_lookup_other_owner(a, row, "");
     if (!successor) {
         pubsub_delete_orphan(a, node);
         return;

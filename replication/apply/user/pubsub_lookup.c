@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "replication/apply/user/pubsub_service.h"
+#include "replication/apply/user/pubsub_lookup.h"
 
 #include "base/util/cleanup.h"
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/pubsub_privilege.h"
 
-struct span pubsub_service_address(struct apply *a)
+struct span pubsub_lookup_service(struct apply *a)
 {
     CLEANUP(strbuf_done) struct strbuf service = {0};
 
@@ -14,8 +14,8 @@ struct span pubsub_service_address(struct apply *a)
     return arena_copy(a->arena, strbuf_span(&service));
 }
 
-char *pubsub_service_other_owner(struct apply *a, const Store__ItemNodeRow *row,
-                                 const char *user)
+char *pubsub_lookup_other_owner(struct apply *a, const Store__ItemNodeRow *row,
+                                const char *user)
 {
     for (size_t i = 0; i < row->n_members; i++)
         if (row->members[i]->affiliation == PUBSUB_PRIVILEGE(OWNER) &&

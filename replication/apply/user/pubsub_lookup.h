@@ -5,8 +5,8 @@
 #include "replication/apply/apply.h"
 
 /* The address under which the service's items are stored. */
-struct span pubsub_service_address(struct apply *a);
+struct span pubsub_lookup_service(struct apply *a);
 
 /* The first owner with an account here who is not `user`, or NULL. */
-char *pubsub_service_other_owner(struct apply *a, const Store__ItemNodeRow *row,
-                                 const char *user);
+char *pubsub_lookup_other_owner(struct apply *a, const Store__ItemNodeRow *row,
+                                const char *user);
