@@ -169,7 +169,7 @@ run_on() { # NODE ARGUMENTS...; the step's log shows the command
 }
 
 # A demo needs no backup. A cluster of one node has no other clock to confirm its time, so after
-# an hour's pause it would warn.
+# a month's pause it would warn for a day.
 prepare_checks() { # NODE
     run_on "$1" setting set backup.warning_days 0
     confirm_time "$1"

@@ -288,6 +288,8 @@ static Store__Result__Outcome object_apply_op(struct apply *a, const Store__Obje
     }
     Store__ObjectRow row = *op->row;
     row.version = a->index;
+    if (row.expires_us && !a->peer)
+        row.expires_us += apply_time_step_back_us(a);
     /* A user who moves here keeps the ID, also in place of an account without IM. */
     if (former &&
         !(a->peer && read_identity_is_valid(row.uuid) && apply_has_level(a, LEVEL_ACCOUNT_IDS)))

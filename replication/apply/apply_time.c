@@ -34,6 +34,11 @@ uint64_t apply_time_earliest_us(struct apply *a)
     return latest_us - (jumps_us > RUNNING_TIME_SLACK_US ? MIN(jumps_us, latest_us) : 0);
 }
 
+uint64_t apply_time_step_back_us(struct apply *a)
+{
+    return read_time_step_back_us(time_row_get(a), a->stamp_us);
+}
+
 uint64_t apply_time_token_us(struct apply *a)
 {
     return apply_has_level(a, LEVEL_RUNNING_TIME) ? apply_time_earliest_us(a) : a->stamp_us;
@@ -146,16 +151,11 @@ static void time_add_period(struct apply *a, Store__TimeRow *row, uint64_t shift
 /* ---- Running time and jumps ---------------------------------------------------------------
  */
 
-/* Whether a forward jump takes back the last step back, within a day. If that step itself undid
- * a jump, it was the correction. */
 static bool time_undoes_set_back(const Store__TimeRow *row, const Store__TimeJump *jump)
 {
-    const Store__WrongPeriod *last = row->n_periods ? row->periods[row->n_periods - 1] : NULL;
-    return last && last->last_index == row->set_back_index &&
-           last->stage == STORE__WRONG_PERIOD__STAGE__SEARCH &&
-           jump->from_us <= row->set_back_us + RUNNING_TIME_JUMP_LIFE_US &&
-           MAX(jump->size_us, last->shift_us) - MIN(jump->size_us, last->shift_us) <=
-               TRUSTED_TIME_TOLERANCE_US + last->shift_us / 16;
+    const uint64_t back_us = read_time_step_back_us(row, jump->from_us);
+    return back_us && MAX(jump->size_us, back_us) - MIN(jump->size_us, back_us) <=
+                          TRUSTED_TIME_TOLERANCE_US + back_us / 16;
 }
 
 /* If the time before a forward jump was certainly behind, its messages must get their dates

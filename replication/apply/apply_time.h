@@ -31,3 +31,6 @@ uint64_t apply_time_earliest_us(struct apply *a);
 
 /* The time by which a new token removes expired ones: from level 4 on, the earliest time. */
 uint64_t apply_time_token_us(struct apply *a);
+
+/* See read_time_step_back_us(). */
+uint64_t apply_time_step_back_us(struct apply *a);

@@ -201,6 +201,13 @@ def upgrades_the_previous_release_under_load():
                              must_fail=True)
             expect("not ready after 2 s" in done.stdout and pids(site)[1:] == before[1:], done)
 
+            trial = given | {"presenced_defer_upgrade": True}
+            site.play(trial)
+            expect(first.status()["isUpgradeDeferred"])
+            site.play(trial | {"presenced_package_file": str(old),
+                               "presenced_allow_downgrade": True})
+            expect({one.status()["version"] for one in site.hosts} == {version})
+
             site.play(given)
             chatters.wait_progress()
             print("#", chatters.check_archives())

@@ -11,12 +11,14 @@ from datetime import datetime, timezone
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import tokens
 import uploads
 from archive_query import query, texts
 from cases import case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, USAGE, says
-from node_time import error_of, pass_time, step_clock, time_of
+from node_time import error_of, move_time, pass_time, step_clock, time_of
 from people import bare
+from provisioning import Telephony, add_app_user
 from released import RELEASE_0_3_0, released_build
 from server import Cluster, Server
 from wire import signed_in
@@ -149,17 +151,23 @@ def a_pair_keeps_its_time_until_the_operator_decides():
 
 @case
 def a_single_node_follows_its_clock():
-    with contextlib.closing(Server(has_clock=True)) as node:
+    with contextlib.closing(Server(passes_time=True)) as node:
         chat = Chat(node.start())
         chat.say(node)
-        step_clock(node, -DAY * 9)
-        says(node.ctl("cluster", "time", may_fail=True), DEGRADED, "9 days behind")
-        step_all([node], -DAY * 9)
+        node.ctl("setting", "set", "upload.keep_days", 7)
+        step_clock(node, -YEAR)
+        says(node.ctl("cluster", "time", may_fail=True), DEGRADED, "366 days behind")
+        step_all([node], -YEAR)
+        files = {uploads.upload(node, signed_in(node, "alice"), b"contents"): b"contents"}
+        node.ctl("setting", "set", "archive.days", 90)
         wrong = chat.say(node)
         expect(chat.misdated(node) == [wrong])
         step_all([node], 0)
+        pass_time([node], 2 * DAY)
         wait_for("passing checks", lambda: not findings(node))
-        expect(not chat.misdated(node))
+        node.add_users("carol")
+        expect(not chat.misdated(node) and "archive.days" in node.ctl("audit").stdout)
+        uploads.expect_downloads(node, files)
         restart(node, 16 * DAY)  # a holiday
         expect(abs(error_of(node) - 16 * DAY) < ERROR_S and not findings(node), time_of(node))
         restart(node, -30 * YEAR)
@@ -183,6 +191,21 @@ def a_node_that_was_set_up_years_behind_needs_no_command():
         chat.expect_found_today(node)
         with contextlib.closing(Server(name="n2", pki=node.pki)) as second:
             second.join(node)
+
+
+@case
+def the_key_sync_names_a_wrong_clock():
+    with (contextlib.closing(Server().start()) as central,
+          contextlib.closing(Telephony(pki=central.pki, has_clock=True)) as remote):
+        remote.turn_clock(-7200)
+        add_app_user(remote.start(), "axl", "axl-read-only")
+        tokens.enable(remote)
+        central.ctl("telephony", "add", "t1", "--address", remote.address, "--axl-user", "axl",
+                    "--ca-certificate", central.pki / "ca.pem", "--axl-password-stdin",
+                    stdin="secret-axl")
+        says(central.ctl("check", "telephony", may_fail=True), DEGRADED, "120 minutes behind")
+        move_time(remote, 0)
+        says(central.ctl("telephony", "sync", "t1"), OK, "Synchronized")
 
 
 @case

@@ -275,7 +275,7 @@ def a_large_group_has_presence_on_request() -> None:
     unit.sync()
     two.sees(dict.fromkeys([names[0], *names[2:]], ("both", ["All"])), names[0])
     slapd().delete(f"cn=All,{unit.base}")
-    unit.sync()
+    unit.sync("--confirm-disable")
     two.sees({})
     one.sees({})
     expect("All" not in listed(node()))

@@ -314,6 +314,21 @@ def a_single_node_notices_a_lost_log_and_begins_a_new_one():
 
 
 @case
+def a_restored_node_begins_a_new_log_from_its_staged_state():
+    with contextlib.closing(Server().start()) as original, contextlib.closing(Server()) as node:
+        backup = (original.folder / "backup", "--passphrase-file", original.folder / "passphrase")
+        backup[2].write_text("correct horse battery staple\n")
+        original.ctl("cluster", "backup", *backup)
+        node.start_blank().ctl("cluster", "restore", *backup, "--isolated")
+        node.wait_clients().add_users("alice")
+        node.stop()
+        for path in node.folder.glob("data/raftdb/*.sst"):
+            path.unlink()
+        offline(node, "--salvage")
+        signed_in(node.start(), "alice").leave()
+
+
+@case
 def all_nodes_lose_their_logs():
     with contextlib.closing(Cluster(3)) as made:
         first = made.nodes[0]

@@ -75,9 +75,11 @@ void ldap_loss_add(struct ldap_loss *loss, const struct statedb_view *view, cons
 
 bool ldap_loss_is_large(const struct ldap_loss *loss, const struct ldap_fetch *fetch)
 {
-    const uint32_t percent = fetch->source->directory->max_disable_percent;
+    const Admin__LdapDirectory *d = fetch->source->directory;
+    const uint32_t percent = d->max_disable_percent;
+    const bool is_narrowed = d->group_filter[0] || d->group_search_base[0];
     return (loss->lost_groups * 100 > loss->groups * percent &&
-            (loss->lost_groups > 1 || fetch->group_count == 0)) ||
+            (loss->lost_groups > 1 || (is_narrowed && fetch->group_count == 0))) ||
            (loss->lost_memberships * 100 > loss->memberships * percent &&
             loss->lost_memberships > LOSS_MEMBERSHIPS_FREE);
 }

@@ -23,6 +23,7 @@
 #include "node/xmpp/web/upload_reply.h"
 #include "proto/auth/upload_slot.h"
 #include "replication/read/read.h"
+#include "replication/read/read_time.h"
 #include "replication/read/read_upload.h"
 #include "replication/replica.h"
 
@@ -316,6 +317,9 @@ static struct upload_put *put_new(struct c2s *c, struct http_exchange *x,
     memcpy(p->id, slot->id.ptr, sizeof(p->id));
     p->label = (struct file_store_label){
         .size = slot->size, .created_us = monoclock_wall_us(), .origin = p->place->node_id};
+    READ_OWNED Store__TimeRow *time = NULL;
+    (void)read_time(replica_view(p->place->replica), &time);
+    p->label.created_us += read_time_step_back_us(time, p->label.created_us);
     memcpy(p->label.type, type.ptr, type.size);
     p->pace = (struct wheel_timer){.expired = put_pace, .arg = p};
     loop_timer_after(p->loop, &p->pace, UPLOAD_PUT_PACE_MS);

@@ -49,7 +49,7 @@ static void upload_note_owner(struct apply *a, const Store__UploadGrant *c)
     if (c->keep_days > 0)
         upload_trim_rows(a, c);
     row.index = a->index;
-    row.stamp_us = a->stamp_us;
+    row.stamp_us = a->stamp_us + apply_time_step_back_us(a);
     upload_row_key(a, KEYSPACE_MENTION_UPLOAD, c->file->id);
     apply_put(a, KEYSPACE_MENTIONS, &row.base);
     upload_row_key(a, KEYSPACE_MENTION_UPLOADER, row.account);
