@@ -25,9 +25,9 @@ enum {
     TIME_REPAIR_MS = 5000,        /* of one call */
     TIME_LOG_AHEAD_US = 10000000, /* twice the tolerance: the leader's clock may differ */
 };
-#define TIME_HOLIDAY_US (TRUSTED_TIME_SECOND_US * 86400 * 31) /* a longer jump is suspicious   \
-                                                               */
-#define TIME_CONFIRM "presencectl cluster confirm-time"
+/* A longer jump is suspicious. */
+#define TIME_HOLIDAY_US (TRUSTED_TIME_SECOND_US * 86400 * 31)
+#define TIME_CONFIRM    "presencectl cluster confirm-time"
 
 struct time_state {
     struct replica_time time;
@@ -108,8 +108,8 @@ static struct time_finding time_judge_expiry(const struct time_state *s, struct 
     return (struct time_finding){
         "clock.confirmed", is_suspect ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
         time_sentence(arena, "the time has jumped ahead by", s->jump_us,
-                      "(a clock was set, or the cluster was off); deletion by age does not "
-                      "count them yet"),
+                      "(a clock was set, or the cluster was off); deletion by age disregards "
+                      "that for now"),
         is_suspect ? "if the clocks are wrong, correct them within a day" : NULL};
 }
 

@@ -255,6 +255,27 @@ def a_job_is_stopped_and_push_devices_are_removed():
 
 
 @case
+def a_new_ldap_filter_shows_what_it_would_remove():
+    node = site().central
+    node.ctl("ldapfilter", "add", "staff", "--filter", "(uid=*)")
+    add_directory(node, "tried", site().slapd, "--filter", "staff")
+    node.ctl("ldap", "sync", "tried", may_fail=True)
+    with browser().open(node) as page:
+        for path, within, values, text in (
+            ("ldap", f"{section('LDAP directories')} {row('tried')}",
+             {"Search base": f"ou=typo,{PEOPLE}"}, "the new search fails"),
+            ("objects/ldapfilter", row("staff"), {"Filter": "(uid=nobody)"}, "finds nobody"),
+        ):
+            page.go(path)
+            page.press(within, "Edit")
+            page.fill("dialog", values)
+            page.click("dialog [type=submit]")
+            page.see("dialog", text)
+            page.press("dialog", "Cancel")
+    expect(ctl_json(node, "ldapfilter", "show", "staff")["filter"] == "(uid=*)")
+
+
+@case
 def a_telephony_cluster_has_its_own_menu():
     with browser().open(site().telephony) as page:
         paths = set(inspect_all_pages(page, "telephony"))

@@ -11,6 +11,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
+from node_time import move_time
 from peers import LIMIT_S, RelayedServer, link, peer, peers_of, wait_drained, wait_state
 from provisioning import ctl_json, findings
 from server import DOMAIN
@@ -130,8 +131,7 @@ def certificates_and_the_ca_renew_before_they_expire():
             node.relay.cut()
         for node, other in ((one, two), (two, one)):
             wait_state(node, other.name, "down")
-            wait_finding(node, "clock", "clock.jump")
-            node.ctl("cluster", "confirm-time", "--yes")
+            move_time(node, days * DAY)
         for node in (one, two):
             node.relay.heal()
             node.ctl("enduser", "add", f"{node.name}{days}")

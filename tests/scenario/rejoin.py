@@ -325,7 +325,7 @@ def a_restored_node_begins_a_new_log_from_its_staged_state():
         for path in node.folder.glob("data/raftdb/*.sst"):
             path.unlink()
         offline(node, "--salvage")
-        signed_in(node.start(), "alice").leave()
+        signed_in(node.start_blank().wait_clients(), "alice").leave()
 
 
 @case
