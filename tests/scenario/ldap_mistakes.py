@@ -6,10 +6,12 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import tokens
 from archive_query import query, texts
 from cases import case, expect
 from jobs import contacts, document, ended, report, user
 from ldap_site import Unit, logs_in, node, plain, slapd, teams, to_close
+from ldap_tap import LdapTap
 from server import DOMAIN, PASSWORD
 from wire import Wire
 
@@ -69,12 +71,24 @@ def many_lost_memberships_stop_a_sync():
 @case
 def a_directory_that_finds_nobody_is_down():
     unit, uids = watched_unit("nobody")
+    tap = LdapTap(slapd())
+    to_close.callback(tap.close)
+    unit.point("--server", tap.uri, "--plaintext")
+    tokens.enable(node())
+    token = tokens.get_tokens(node(), uids[0])["refresh_token"]
+    tap.searches.clear()
+    expect(tokens.refresh(node(), token).ok)
+    by_id = user(node(), uids[0])["ldapId"].encode()  # Debian's OpenLDAP has no index for it
+    expect(tap.searches and not any(by_id in search for search in tap.searches), tap.searches)
+
     ctl("ldapfilter", "add", "nobody", "--filter", NOBODY)
     expect("3 of 3 users" in ctl("ldap", "update", unit.name, "--filter", "nobody").stderr)
     expect(plain(uids[0], PASSWORD.format(uids[0])) == "temporary-auth-failure")
+    expect(tokens.refresh(node(), token).ok)
     expect("1 of 3 users" in ctl("ldapfilter", "update", "nobody", "--filter",
                                  f"(&(uid=*)(!(uid={uids[0]})))").stderr)
     expect(plain(uids[0], PASSWORD.format(uids[0])) == "not-authorized" and logs_in(uids[1]))
+    expect(tokens.refresh(node(), token).json()["error"] == "invalid_grant")
     expect("search fails" in ctl("ldap", "update", unit.name, "--search-base",
                                  f"ou=typo,{unit.base}").stderr)
 

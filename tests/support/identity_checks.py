@@ -142,7 +142,10 @@ class Checks:
             is_known = any(account.name == name for account in self.model.accounts[cluster])
             if not is_known and (is_password or not own):
                 continue
-            opened = self.site.try_login(cluster, exchange)
+            # A directory that finds nobody counts as down.
+            staffed = {each.directory for each in self.model.people if each.state == "active"}
+            has_empty = any(HOMES[each] == cluster for each in HOMES.keys() - staffed)
+            opened = self.site.try_login(cluster, exchange, is_password and has_empty)
             if opened:
                 is_own = own and own.is_enabled and own.name == opened
                 expect(is_own, what, "of", person, "as", name, "opens", opened, "at", cluster)

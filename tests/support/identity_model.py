@@ -118,6 +118,7 @@ class Model:
         self.teams = {}  # by group
         self.rooms = []  # all teams that have had a room, also removed ones
         self.contact_groups = {}  # by group
+        self.viewers = {}  # of the contact groups that are gone, by group
         self.parties = {}  # label: (sender, recipient)
         # Each of these is about the link that leads to a cluster from its peer.
         self.is_cut = dict.fromkeys(PEER_OF, False)
@@ -195,10 +196,12 @@ class Model:
 
     def sync_group(self, group, cluster):
         if not self.members(group):
-            self.contact_groups.pop(group, None)
+            if group in self.contact_groups:  # it keeps its viewers
+                self.viewers[group] = self.contact_groups.pop(group).viewers
             return
         self.teams.setdefault(group, Team(group))
         contacts = self.contact_groups.setdefault(group, ContactGroup())
+        contacts.viewers += self.viewers.pop(group, [])
         contacts.name = group.name
         contacts.members = [a for a in self.accounts[cluster] if a.person in self.members(group)]
 

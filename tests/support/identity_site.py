@@ -30,12 +30,12 @@ class Client(Wire):
             self.bounces.append(element.get("id"))
         return element
 
-    def log_in(self, mechanism, message):
+    def log_in(self, mechanism, message, may_be_down=False):
         """Returns the name of the account that has opened, or None."""
         self.open()
         self.features()
         result = tokens.authenticate(self, mechanism, message)
-        expect(result != "temporary-auth-failure", mechanism, result)
+        expect(may_be_down or result != "temporary-auth-failure", mechanism, result)
         if result != "success":
             return None
         self.open()
@@ -109,10 +109,10 @@ class Site(contextlib.ExitStack):
     def client(self, account):
         return self.clients[account][0]
 
-    def try_login(self, cluster, exchange):
+    def try_login(self, cluster, exchange, may_be_down=False):
         """The name of the account that opens, or None."""
         client = Client(self.nodes[cluster])
-        name = client.log_in(*exchange)
+        name = client.log_in(*exchange, may_be_down)
         client.leave()
         return name
 

@@ -25,6 +25,7 @@ def element(data):
 
 class LdapTap:
     """binds: the DN of each bind. searchers: the DN that each search's connection was bound as.
+    searches: their requests, in BER.
     user_delay_s holds back the binds of users. With a CA, the relay itself uses ldaps. `rewrite`
     is a text in the responses and another of the same length to put in its place."""
 
@@ -33,7 +34,7 @@ class LdapTap:
         self.ca, self.rewrite, self.rewritten = ca, rewrite, 0
         self.listener = socket.create_server((free_address(), 0))
         self.uri = "ldap://{}:{}".format(*self.listener.getsockname())
-        self.binds, self.searchers, self.open = [], [], set()
+        self.binds, self.searchers, self.searches, self.open = [], [], [], set()
         self.accepted = self.user_delay_s = 0
         threading.Thread(target=self.accept, daemon=True).start()
 
@@ -75,6 +76,7 @@ class LdapTap:
                         time.sleep(0 if identity == MANAGER_DN else self.user_delay_s)
                     elif operation == SEARCH:
                         self.searchers.append(identity)
+                        self.searches.append(request)
                     server.sendall(data[: len(data) - len(message[2])])
                     data = message[2]
         self.open.discard(client)
