@@ -3,14 +3,17 @@
 
 #include <stdlib.h>
 
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "proto/auth/upload_slot.h"
+#include "replication/read/read.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
-#include "replication/read/read_room.h"
+#include "replication/read/read_expiry.h"
+#include "replication/read/read_removal.h"
 
 enum { HELD_PAGE = 1000 }; /* messages between checks for cancellation */
 
@@ -40,13 +43,12 @@ static void held_free_archives(struct hashmap *archives)
 /* Returns false to stop. */
 static bool held_found_policy(struct held_update *u, struct span name)
 {
-    Store__ArchivePolicy policy;
-    READ_OWNED Store__RoomRow *room = NULL;
+    struct read_expiry_rule rule;
 
-    u->rc = read_account_policy(u->view, name, &policy);
-    if (u->rc == 0)
-        u->rc = read_room(u->view, name, &room);
-    if (room ? read_room_is_held(room) : policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD) {
+    u->rc = read_expiry_rule(u->view, name, &rule);
+    if (u->rc == 0 && rule.has_own_expiry)
+        u->rc = read_expiry_was_held(u->view, name);
+    if (u->rc == 1 || rule.kind == STORE__ARCHIVE_POLICY__KIND__HOLD) {
         strbuf_add(&u->names, name);
         strbuf_add_byte(&u->names, '\0');
     }
@@ -70,8 +72,10 @@ static int held_read_archive(const struct held_update *u, struct span name,
                              struct held_archive *archive)
 {
     for (bool is_complete = false; !is_complete;) {
-        const struct read_archive_query query = {
-            .after = archive->after, .after_us = archive->after_us, .max = HELD_PAGE};
+        const struct read_archive_query query = {.after = archive->after,
+                                                 .after_us = archive->after_us,
+                                                 .max = HELD_PAGE,
+                                                 .shows_hidden = true};
         const int rc = atomic_cell_get(&u->held->is_cancelled)
                            ? ERR_CLOSED
                            : read_archive(u->view, name, &query, held_found_message, archive,
@@ -85,13 +89,46 @@ static int held_read_archive(const struct held_update *u, struct span name,
     return 0;
 }
 
+static int held_read_period(const struct held_update *u, const Store__AddressPeriod *period)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    int rc = 0;
+
+    keyspace_text(&key, KEYSPACE_GROUP, span_text(period->address));
+    CLEANUP(read_cursor_done)
+    struct read_cursor c = read_cursor_prefix(u->view, KEYSPACE_ARCHIVE, &key, &rc);
+    while (rc == 0 && read_cursor_next(&c)) {
+        const uint64_t index = keyspace_tail_u64(c.key, sizeof(uint64_t));
+        READ_OWNED Store__MessageRow *m = NULL;
+        if (atomic_cell_get(&u->held->is_cancelled))
+            return ERR_CLOSED;
+        if (index > period->after && index <= period->until)
+            (void)read_cursor_check(&c, read_message(u->view, index, &m));
+        struct span text = m ? read_archive_as_sent(m) : SPAN(""), id;
+        while (!span_is_none(id = read_compliance_next_file(&text)))
+            (void)hashmap_set(&u->held->ids, id, u->held);
+    }
+    return rc;
+}
+
+/* A removed user or room may be on hold, or may just have been released. */
+static int held_read_removals(const struct held_update *u)
+{
+    int rc = 0;
+
+    READ_EACH (read_removal_list, it, u->view, 0, false, &rc)
+        for (size_t i = 0; rc == 0 && i < it.row->n_periods; i++)
+            rc = held_read_period(u, it.row->periods[i]);
+    return rc;
+}
+
 int held_uploads_update(struct held_uploads *h, const struct statedb_view *view)
 {
     struct held_update u = {.held = h, .view = view};
     struct hashmap former = h->archives;
     int rc = 0;
 
-    if (read_compliance_is_on(view))
+    if (read_compliance_is_on(view) || read_grace(view).period_us > 0)
         READ_EACH (read_account_policies, it, view, SPAN_NONE, &rc)
             if (!held_found_policy(&u, it.address))
                 break;
@@ -108,6 +145,8 @@ int held_uploads_update(struct held_uploads *h, const struct statedb_view *view)
         rc = held_read_archive(&u, name, archive);
         at += name.size + 1;
     }
+    if (rc >= 0)
+        rc = held_read_removals(&u);
     held_free_archives(&former);
     strbuf_done(&u.names);
     return rc < 0 ? rc : 0;

@@ -19,6 +19,7 @@
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_expiry.h"
 #include "replication/read/read_history.h"
+#include "replication/read/read_time.h"
 #include "replication/replica.h"
 
 enum {
@@ -51,7 +52,7 @@ struct retention {
     uint64_t imported_after_us; /* as record_after, for imported rows, which come first */
     bool is_in_imported;
     enum retention_marks marks;           /* while marking, `user` is the cursor */
-    uint64_t changed_index;               /* of the GraceRow, when the round began */
+    uint64_t changed_index;               /* retention_last_change() when the round began */
     uint64_t message_count, record_count; /* erased in this round */
     bool is_proposed;
     bool is_closing;
@@ -121,16 +122,17 @@ static void retention_answered(int rc, const Store__Result *result, void *arg)
                      1 + loop_now_ms(r->config.loop) - r->proposed_ms);
 }
 
-/* Whether a policy has changed, or the horizons rest on a time that has been set back. */
-static bool retention_has_old_marks(const struct retention *r)
+/* The last entry that has changed a policy or set the time back; 0: no marks are needed. */
+static uint64_t retention_last_change(const struct retention *r)
 {
     const struct statedb_view *view = replica_view(r->config.replica);
     READ_OWNED Store__GraceRow *row = NULL;
+    READ_OWNED Store__TimeRow *time = NULL;
 
     if (read_grace_row(view, &row) != 1)
         return read_grace(view).period_us > 0;
-    return row->changed_index != r->changed_index ||
-           row->time_us > r->config.now_us() + RETENTION_ROUND_MS * UINT64_C(1000);
+    const uint64_t set_back = read_time(view, &time) == 1 ? time->set_back_index : 0;
+    return MAX(MAX(row->changed_index, set_back), 1);
 }
 
 static bool retention_is_resting(struct retention *r, const struct replica_status *status)
@@ -138,7 +140,7 @@ static bool retention_is_resting(struct retention *r, const struct replica_statu
     const uint64_t rest_ms =
         status->disk_free < status->free_space_min ? RETENTION_SOON_MS : RETENTION_ROUND_MS;
     if (loop_now_ms(r->config.loop) - r->rest_ms >= rest_ms ||
-        (r->rest_ms && status->is_leader && retention_has_old_marks(r)))
+        (r->rest_ms && status->is_leader && retention_last_change(r) != r->changed_index))
         r->rest_ms = 0;
     if (r->rest_ms)
         loop_timer_after(r->config.loop, &r->timer, RETENTION_LOOK_MS);
@@ -191,15 +193,13 @@ static void retention_propose(struct retention *r, const Store__Command *command
 /* Proposes a step of marking. Returns false if the round needs none. */
 static bool retention_mark(struct retention *r, const struct cluster_settings *settings)
 {
-    const struct statedb_view *view = replica_view(r->config.replica);
     Store__GraceMark mark = STORE__GRACE_MARK__INIT;
-    READ_OWNED Store__GraceRow *row = NULL;
 
     if (r->marks == RETENTION_UNMARKED) {
-        const bool has_grace =
-            read_grace_row(view, &row) == 1 || read_grace(view).period_us > 0;
-        r->marks = has_grace ? RETENTION_MARKING : RETENTION_MARKED;
-        r->changed_index = row ? row->changed_index : 0;
+        const uint64_t index = retention_last_change(r);
+        r->record_began_us = index == r->changed_index ? r->record_began_us : 0;
+        r->changed_index = index;
+        r->marks = index ? RETENTION_MARKING : RETENTION_MARKED;
     }
     if (r->marks == RETENTION_MARKED)
         return false;

@@ -44,6 +44,7 @@ void compliance_message_of_record(uint64_t position, const Store__ComplianceRow 
     m->position = position;
     m->time_us = row->sent_us ? row->sent_us : row->stamp_us;
     m->source = message_text("record");
+    m->is_restored = row->is_restored;
     m->type = message_text(row->kind == STORE__COMPLIANCE_ROW__KIND__UPLOAD ? "upload"
                            : row->kind == STORE__COMPLIANCE_ROW__KIND__DOWNLOAD
                                ? "download"

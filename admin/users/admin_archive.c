@@ -12,9 +12,11 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "presenced/admin/v1/deletion.pb-c.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_expiry.h"
+#include "replication/read/read_node.h"
 #include "replication/read/read_removal.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
@@ -260,6 +262,7 @@ static void admin_archive_keep(struct rpc_call *call, const Admin__KeepArchiveRe
 struct archive_purge {
     const char *user;
     uint64_t before_us;
+    bool is_final;
     const ProtobufCMessage *answer;
 };
 
@@ -300,6 +303,8 @@ static void archive_purge_next(struct rpc_call *call)
     body.user = UNCONST(purge->user);
     body.before_us = purge->before_us;
     body.rows_max = ARCHIVE_STEP_ROWS;
+    body.is_final =
+        purge->is_final && read_node_has_level(services_context_view(call), LEVEL_GRACE);
     services_propose(call, STORE_COMMAND(ARCHIVE_TRIM, archive_trim, &body), archive_purged);
 }
 
@@ -336,6 +341,7 @@ static void admin_archive_purge(struct rpc_call *call,
     admin__purge_archive_response__init(answer);
     answer->grace_days = request->erase ? 0 : (uint32_t)(period_us / READ_GRACE_DAY_US);
     purge->before_us = request->before_us ? request->before_us : monoclock_wall_us();
+    purge->is_final = request->erase;
     if (answer->grace_days > 0)
         archive_hide(call, purge);
     else
@@ -364,6 +370,7 @@ void admin_archive_erase_purged(struct rpc_call *call, const char *name)
     answer->name = UNCONST(purge->user);
     (void)read_expiry_rule(services_context_view(call), span_text(purge->user), &rule);
     purge->before_us = rule.purged_us;
+    purge->is_final = true;
     if (rule.purged_us || rule.kind == STORE__ARCHIVE_POLICY__KIND__HOLD)
         archive_purge_next(call);
     else

@@ -68,7 +68,7 @@ static Admin__Deletion *deletion_describe(struct rpc_call *call, const Store__Re
     entry->id = row->id;
     entry->removed_us = row->removed_us;
     entry->seconds_left = read_grace_left_us(grace, row->since_us) / 1000000;
-    entry->is_held = row->has_held_colleague || read_removal_is_held(view, row) == 1;
+    entry->is_held = row->is_held_by_others || read_removal_is_held(view, row) == 1;
     entry->is_name_taken = admin_deletion_is_taken(view, row->subject->kind, entry->name);
     return entry;
 }

@@ -275,6 +275,7 @@ static void partial_begin(struct rpc_call *call,
 /* A log index means the same only in this cluster and in those that it was restored from. */
 static bool partial_is_own_backup(struct partial *p)
 {
+    const char *hint = "use cluster restore --isolated, user export and user import";
     const Store__RestoreRecord *record = restore_record_read(p->extract.live, &p->arena);
     READ_OWNED Store__ClusterRow *theirs = NULL;
     READ_OWNED Store__ClusterRow *ours = NULL;
@@ -284,12 +285,15 @@ static bool partial_is_own_backup(struct partial *p)
         for (size_t i = 0; i <= (record ? record->n_ancestors : 0); i++) {
             const ProtobufCBinaryData id =
                 i ? record->ancestors[i - 1]->cluster_id : ours->cluster_id;
-            if (span_equal(span_of(id.data, id.len),
-                           span_of(theirs->cluster_id.data, theirs->cluster_id.len)))
-                return true;
+            if (!span_equal(span_of(id.data, id.len),
+                            span_of(theirs->cluster_id.data, theirs->cluster_id.len)))
+                continue;
+            return i == 0 || statedb_index(p->copy.db) < record->ancestors[i - 1]->end_index ||
+                   object_value_fail(
+                       &p->error, RPC_STATUS_FAILED_PRECONDITION, hint,
+                       "the backup is newer than the one from which this cluster was restored");
         }
-    return object_value_fail(&p->error, RPC_STATUS_FAILED_PRECONDITION,
-                             "use cluster restore --isolated, user export and user import",
+    return object_value_fail(&p->error, RPC_STATUS_FAILED_PRECONDITION, hint,
                              "the backup is of another cluster");
 }
 

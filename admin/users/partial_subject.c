@@ -69,6 +69,10 @@ static bool subject_may_return(const struct partial_subject *s, const struct sta
         return object_value_fail(ret_error, RPC_STATUS_FAILED_PRECONDITION,
                                  "presencectl deleted restore brings back its latest state",
                                  "%.200s is in its grace period", subject->name);
+    if (read_history_is_deleted(view, KEYSPACE_DELETION_REMOVED, span_text(subject->name),
+                                subject->index) != 0)
+        return object_value_fail(ret_error, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                                 "%.200s was erased", subject->name);
     if (!s->is_room && !subject_was_removed(view, s->saved.row, arena))
         return object_value_fail(ret_error, RPC_STATUS_FAILED_PRECONDITION, NULL,
                                  "%.200s was erased, or has moved to a peer", subject->name);

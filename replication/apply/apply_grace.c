@@ -6,6 +6,7 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/apply_time.h"
 #include "replication/read/read_account.h"
+#include "replication/read/read_time.h"
 
 enum {
     GRACE_FILE_DAYS = 30, /* the default of upload.keep_days */
@@ -76,10 +77,22 @@ static void grace_mark(struct apply *a, struct read_grace grace, struct span sco
     }
     if (last_us == (count ? old->before_us[count - 1] : 0))
         return;
+    row = old ? *old : row;
     row.before_us = before;
     row.since_us = since;
     row.n_before_us = row.n_since_us = n;
     apply_put(a, KEYSPACE_CLUSTER, &row.base);
+}
+
+void apply_grace_rename(struct apply *a, struct span from, struct span to)
+{
+    read_expiry_key(&a->key, a->group, from);
+    const Store__ExpiryRow *row = APPLY_GET(a, KEYSPACE_CLUSTER, store__expiry_row);
+    if (!row)
+        return;
+    apply_delete(a, KEYSPACE_CLUSTER);
+    read_expiry_key(&a->key, a->group, to);
+    apply_put(a, KEYSPACE_CLUSTER, &row->base);
 }
 
 void apply_grace_forget(struct apply *a, struct span owner)
@@ -184,9 +197,25 @@ static bool grace_set_own(struct apply *a, struct span owner, const uint64_t *pu
     return true;
 }
 
+/* Notes the begin or the end of a hold. is_unknown: one may just have ended. */
+static void grace_note_hold(struct apply *a, struct span owner, bool is_held, bool is_unknown)
+{
+    Store__ExpiryRow row = STORE__EXPIRY_ROW__INIT;
+
+    read_expiry_key(&a->key, a->group, owner);
+    const Store__ExpiryRow *old = APPLY_GET(a, KEYSPACE_CLUSTER, store__expiry_row);
+    row = old ? *old : row;
+    if ((bool)row.is_held == is_held && !is_unknown)
+        return;
+    row.is_held = is_held;
+    row.released_us = apply_grace(a).now_us;
+    apply_put(a, KEYSPACE_CLUSTER, &row.base);
+}
+
 void apply_grace_separate(struct apply *a, struct span owner)
 {
-    (void)grace_set_own(a, owner, NULL);
+    if (grace_set_own(a, owner, NULL))
+        grace_note_hold(a, owner, false, true);
 }
 
 static struct read_expiry_rule grace_rule(struct apply *a, struct span owner)
@@ -255,6 +284,10 @@ static void grace_round_step(struct apply *a, const Store__GraceMark *c)
         if (!rule.has_own_expiry && (rule.kind == STORE__ARCHIVE_POLICY__KIND__STANDARD ||
                                      !grace_set_own(a, owner, NULL)))
             continue;
+        READ_OWNED Store__TimeRow *time = NULL;
+        if (rule.purged_us > a->stamp_us && apply_checked(a, read_time(a->view, &time)) == 1)
+            (void)grace_set_own(a, owner, &time->set_back_us); /* spares the newer messages */
+        grace_note_hold(a, owner, rule.kind == STORE__ARCHIVE_POLICY__KIND__HOLD, false);
         grace_add_hint(a, rule.days);
         grace_mark(a, grace, owner, c->is_exact);
     }
@@ -300,7 +333,7 @@ void apply_grace_setting_changed(struct apply *a, const char *name, struct read_
     (void)apply_checked(a, read_grace_days(a->view, READ_GRACE_SETTING, &days));
     if (days * READ_GRACE_DAY_US >= former.period_us) {
         row->former_us = row->former_until_us = 0;
-    } else if (former.now_us >= row->former_until_us) {
+    } else if (days * READ_GRACE_DAY_US < former.setting_us) {
         row->former_us = former.period_us;
         row->former_until_us = former.now_us + former.period_us;
     }

@@ -31,7 +31,8 @@ void apply_grace_changed(struct apply *a);
  * passes before any of it is erased. It writes the CountersRow or the RoomRow. */
 void apply_grace_separate(struct apply *a, struct span owner);
 
-/* Deletes the marks of an archive whose address is given up. */
+/* Move or delete the marks of an archive whose address is given up. */
+void apply_grace_rename(struct apply *a, struct span from, struct span to);
 void apply_grace_forget(struct apply *a, struct span owner);
 
 /* Call when an archive has no message left that is older than before_us. */

@@ -13,7 +13,7 @@
 #include "replication/read/read_expiry.h"
 #include "replication/read/read_history.h"
 #include "replication/read/read_node.h"
-#include "replication/read/read_room.h"
+#include "replication/read/read_removal.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 
@@ -185,34 +185,48 @@ int read_compliance_find(const struct statedb_view *view, uint64_t since_us,
 
 /* ---- Expiry ----------------------------------------------------------------------------- */
 
+/* As read_compliance_is_kept(), for the user or the room that had an address at the position.
+ */
+static int compliance_is_kept_by(const struct statedb_view *view, struct span address,
+                                 uint64_t position, bool is_for_erasure)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    Store__RemovalRow *removal = NULL;
+    struct read_expiry_rule rule;
+    uint64_t id = 0;
+
+    int rc = read_removal_at(view, address, position, &id);
+    if (id && (rc = read_removal(view, id, &arena, &removal)) == 1)
+        return is_for_erasure ? 1 : read_removal_is_held(view, removal);
+    if (rc < 0 || (rc = read_address_now(view, position, &arena, &address)) < 0 ||
+        (rc = read_expiry_rule(view, address, &rule)) < 0)
+        return rc;
+    if (rule.kind == STORE__ARCHIVE_POLICY__KIND__HOLD)
+        return 1;
+    return is_for_erasure && rule.has_own_expiry ? read_expiry_was_held(view, address) : 0;
+}
+
 int read_compliance_is_kept(const struct statedb_view *view,
                             const Store__ComplianceState *state,
-                            const Store__ComplianceRow *row, uint64_t position)
+                            const Store__ComplianceRow *row, uint64_t position,
+                            bool is_for_erasure)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     READ_OWNED Store__ClusterRow *cluster = NULL;
-    READ_OWNED Store__RoomRow *room = NULL;
-    int rc = 0;
+    READ_OWNED Store__GraceRow *grace = NULL;
 
     if (row->kind == STORE__COMPLIANCE_ROW__KIND__DOWNLOAD && row->n_files > 0)
         return read_compliance_file(view, span_text(row->files[0]->id), NULL);
-    for (size_t i = 0; state->hold_count > 0 && i < row->n_users; i++) {
-        Store__ArchivePolicy policy;
-        struct span user = span_text(row->users[i]);
-        if ((rc = read_address_now(view, position, &arena, &user)) < 0 ||
-            (rc = read_account_policy(view, user, &policy)) < 0)
-            return rc;
-        if (policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD)
-            return 1;
-    }
-    if (!row->room[0] || state->room_hold_count == 0)
-        return 0;
+    int rc = read_grace_row(view, &grace);
+    rc = MIN(rc, 0);
+    for (size_t i = 0; rc == 0 && (grace || state->hold_count > 0) && i < row->n_users; i++)
+        rc = compliance_is_kept_by(view, span_text(row->users[i]), position, is_for_erasure);
+    if (rc != 0 || !row->room[0] || (!grace && state->room_hold_count == 0))
+        return rc;
     struct span name = span_text(row->room);
     if (row->is_imported && (rc = read_cluster(view, &cluster)) == 1)
         name = read_history_room_now(view, name, span_text(cluster->domain), &arena);
-    if (rc >= 0)
-        rc = read_room(view, name, &room);
-    return rc == 1 ? read_room_is_held(room) : rc;
+    return rc < 0 ? rc : compliance_is_kept_by(view, name, position, is_for_erasure);
 }
 
 int read_compliance_is_expired(const struct statedb_view *view, const Store__ComplianceRow *row,
@@ -224,7 +238,7 @@ int read_compliance_is_expired(const struct statedb_view *view, const Store__Com
         return 0;
     int rc = read_compliance_state(view, &state);
     if (rc >= 0)
-        rc = read_compliance_is_kept(view, &state, row, position);
+        rc = read_compliance_is_kept(view, &state, row, position, false);
     return rc < 0 ? rc : !rc;
 }
 

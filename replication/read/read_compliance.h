@@ -77,10 +77,12 @@ static inline uint64_t read_compliance_date_us(const Store__ComplianceRow *row)
     return row->is_imported && row->sent_us ? row->sent_us : row->stamp_us;
 }
 
-/* Returns 1 if a hold keeps the row, or if it is a download of a file that is kept; or 0. */
+/* Returns 1 if a hold keeps the row, or if it is a download of a file that is kept; or 0.
+ * is_for_erasure: so does the grace period of a removal, or after a hold. */
 int read_compliance_is_kept(const struct statedb_view *view,
                             const Store__ComplianceState *state,
-                            const Store__ComplianceRow *row, uint64_t position);
+                            const Store__ComplianceRow *row, uint64_t position,
+                            bool is_for_erasure);
 /* Returns 1 if the row is older than before_us and not kept, or 0. */
 int read_compliance_is_expired(const struct statedb_view *view, const Store__ComplianceRow *row,
                                uint64_t position, uint64_t before_us);

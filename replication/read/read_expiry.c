@@ -100,3 +100,17 @@ uint64_t read_expiry_erasable_us(const struct statedb_view *view, struct span sc
             before_us = row->before_us[i];
     return MIN(before_us, expired_us);
 }
+
+int read_expiry_was_held(const struct statedb_view *view, struct span owner)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    READ_OWNED Store__ExpiryRow *row = NULL;
+
+    read_expiry_key(&key, KEYSPACE_GROUP, owner);
+    const int rc = READ_ROW(view, KEYSPACE_CLUSTER, &key, store__expiry_row, &row);
+    if (rc != 1 || !row->released_us)
+        return MIN(rc, 0);
+    const struct read_grace grace = read_grace(view);
+    return grace.rc < 0 ? grace.rc
+                        : row->is_held || !read_grace_is_over(grace, row->released_us);
+}

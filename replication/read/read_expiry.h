@@ -53,4 +53,8 @@ int read_expiry_horizon(const struct statedb_view *view, struct span scope,
 uint64_t read_expiry_erasable_us(const struct statedb_view *view, struct span scope,
                                  uint64_t expired_us);
 
+/* Whether an archive was on hold within the last period, so that its records and files must not
+ * be erased yet. Returns 1, 0 or an error. */
+int read_expiry_was_held(const struct statedb_view *view, struct span owner);
+
 void read_expiry_key(struct strbuf *key, uint32_t group, struct span scope);

@@ -42,10 +42,11 @@ struct read_grace read_grace(const struct statedb_view *view)
     if (rc >= 0)
         rc = read_time(view, &time);
     if (rc < 0)
-        return (struct read_grace){READ_GRACE_MAX_US, 1, rc};
+        return (struct read_grace){READ_GRACE_MAX_US, 1, rc, 0};
     struct read_grace grace = {.period_us = level >= LEVEL_GRACE ? days * READ_GRACE_DAY_US : 0,
                                .now_us = 1 + (time ? time->running_us : 0) +
                                          (row ? row->skipped_us : 0)};
+    grace.setting_us = grace.period_us;
     if (row && grace.now_us < row->former_until_us)
         grace.period_us = MAX(grace.period_us, row->former_us);
     return grace;

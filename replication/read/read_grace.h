@@ -21,9 +21,10 @@ struct statedb_view;
 #define READ_GRACE_MAX_US  (365 * READ_GRACE_DAY_US)
 
 struct read_grace {
-    uint64_t period_us; /* 0: deletion is final */
-    uint64_t now_us;    /* the grace clock */
-    int rc;             /* 0, or a read error; then no period is over */
+    uint64_t period_us;  /* 0: deletion is final */
+    uint64_t now_us;     /* the grace clock */
+    int rc;              /* 0, or a read error; then no period is over */
+    uint64_t setting_us; /* at most period_us */
 };
 
 struct read_grace read_grace(const struct statedb_view *view);

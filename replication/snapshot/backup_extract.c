@@ -213,7 +213,7 @@ static bool extract_was_imported(struct extract_step *s, const Store__MessageRow
 
 struct extract_message {
     Store__RestoredMessage *restored;
-    bool was_archived, is_present, is_expiring;
+    bool was_archived, is_present, is_expiring, is_purged;
 };
 
 static void extract_side(struct extract_step *s, struct extract_message *e, struct span owner)
@@ -241,6 +241,10 @@ static void extract_side(struct extract_step *s, struct extract_message *e, stru
     side->row = EXTRACT_UNPACK(s, strbuf_span(&s->value), store__archive_row);
     if (extract_has(s, x->live, KEYSPACE_ARCHIVE) || extract_was_imported(s, m->row, now))
         e->is_present = true;
+    else if (side->row &&
+             extract_is(s, read_history_is_deleted(x->live, KEYSPACE_DELETION_PURGED, owner,
+                                                   side->row->stamp_us)))
+        e->is_purged = true;
     else
         m->sides[m->n_sides++] = side;
 }
@@ -281,7 +285,7 @@ static void extract_message(struct extract_step *s, uint64_t index, struct span 
     if (span_is_none(only) && !span_equal(from, to))
         extract_side(s, &e, from);
     if (m->n_sides == 0 && !e.is_present) {
-        x->ownerless += e.was_archived;
+        *(e.is_purged ? &x->withdrawn : &x->ownerless) += e.was_archived;
         return;
     }
     if (m->n_sides > 0 && extract_is_withdrawn(s, row, index)) {

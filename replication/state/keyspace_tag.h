@@ -128,6 +128,8 @@ enum keyspace_source { KEYSPACE_SOURCE_TAGS(KEYSPACE_TAG_CONSTANT) };
 #define KEYSPACE_DELETION_TAGS(X)                                                              \
     X(KEYSPACE_DELETION_TRIMMED, 't')   /* live messages of an archive, or of all */           \
     X(KEYSPACE_DELETION_RETRACTED, 'r') /* one message (read_retraction.h) */                  \
+    X(KEYSPACE_DELETION_PURGED, 'p')    /* of one archive, on purpose */                       \
+    X(KEYSPACE_DELETION_REMOVED, 'o')   /* its owner, on purpose; log indexes, not times */    \
     X(KEYSPACE_DELETION_ERASED, 'e')    /* a user, with the other side of each conversation */
 enum keyspace_deletion { KEYSPACE_DELETION_TAGS(KEYSPACE_TAG_CONSTANT) };
 

@@ -32,7 +32,7 @@ def removal(kind, name, verb="remove"):
 
 def ldap_filter(option):
     """The sync stops, and the operator overrules it if that is possible."""
-    return ([f"ldap update corporate {option} typo", f"{SYNC} --confirm-disable || true"],
+    return ([f"ldap update corporate {option} typo", f"{SYNC} --confirm-disable"],
             [f"ldap update corporate {option} ''", SYNC])
 
 
@@ -58,11 +58,17 @@ def mistakes(desk, choices):
     }
 
 
+def run(desk, command):
+    """Returns False while the daily sync is in the way. Another mistake may stop a sync."""
+    statuses = (0, 1) if command.startswith(SYNC) else (0,)
+    return "already reading" not in desk.admin.run(f"presencectl {command}", statuses=statuses)
+
+
 def perform(desk, steps):
     for step in steps:
         print("#", step, flush=True)
         if isinstance(step, str):
-            desk.admin.run(f"presencectl {step}", statuses=(0, 1) if step == SYNC else (0,))
+            wait_for(step, lambda command=step: run(desk, command), LIMIT_S)
             continue
         for node in desk.nodes:
             node.turn_clock(step)
@@ -83,7 +89,7 @@ def make_and_correct(desk, choices, names, days):
             desk.pass_days(pauses.count(number))
     if "clocks" in names:
         desk.admin.run("presencectl cluster confirm-time --yes")
-    desk.admin.run(f"presencectl {SYNC}")
+    perform(desk, [SYNC])
     desk.expect_whole()
 
 

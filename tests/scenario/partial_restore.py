@@ -208,5 +208,21 @@ def backups_of_every_release_are_read():
             remove_and_restore(node.start(), source)
 
 
+@case
+def what_was_erased_by_name_does_not_return():
+    with contextlib.closing(Server()) as node:
+        uma, _ = populate(node.start())
+        node.ctl("setting", "set", "deletion.grace_days", 7)
+        source = back_up(node)
+        node.ctl("archive", "purge", "uma", "--erase", "--yes")
+        done = restore(node, source, "--since", "1d")
+        expect(done.returncode == 0 and not rows(uma), done.stdout, done.stderr)
+        for kind, name in (("room", "desk"), ("user", "uma")):
+            node.ctl(kind, "remove", name, "--yes")
+            node.ctl("deleted", "erase", kind, name, "--yes")
+            done = restore(node, source, f"--{kind}", name)
+            expect(done.returncode == 1 and "was erased" in done.stderr, done.stdout, done.stderr)
+
+
 if __name__ == "__main__":
     sys.exit(cases.main(clusterwork.close))

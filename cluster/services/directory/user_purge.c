@@ -112,10 +112,8 @@ static bool purger_is_due(const struct purger *p, const Store__RemovalRow *row,
 {
     if (row->is_from_backup)
         return grace.now_us > row->since_us + PURGER_BACKUP_US;
-    return row->restored_as[0] ||
-           (read_grace_is_over(grace, row->since_us) &&
-            (p->is_retry || !row->has_held_colleague) &&
-            read_removal_is_held(replica_view(p->services->replica), row) == 0);
+    return row->restored_as[0] || (read_grace_is_over(grace, row->since_us) &&
+                                   (p->is_retry || !row->is_held_by_others) && !row->is_held);
 }
 
 static void purger_begin_pass(struct purger *p)

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_expiry.h"
 #include "replication/read/read_history.h"
 
 enum { EARLIER_AHEAD_ROWS = 500 }; /* that one scan reads beyond what is needed */
@@ -147,9 +148,15 @@ int import_earlier_is_deleted(struct xep0227_import *in, struct span owner, stru
                               uint64_t time_us, bool is_standard)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    int *has_any = earlier_state(in, "deleted", SPAN(""), sizeof(*has_any)); /* plus 1 */
+    int *has_any = earlier_state(in, "deleted", SPAN(""), sizeof(*has_any));      /* plus 1 */
+    uint64_t *purged_us = earlier_state(in, "purged", owner, sizeof(*purged_us)); /* plus 1 */
     struct read_address_periods own;
+    struct read_expiry_rule rule;
 
+    if (*purged_us == 0 && read_expiry_rule(in->view, owner, &rule) == 0)
+        *purged_us = 1 + rule.purged_us;
+    if (time_us + 1 < *purged_us)
+        return 1;
     if (*has_any == 0)
         *has_any = 1 + (read_history_has_deleted(in->view) != 0);
     if (*has_any == 1)

@@ -16,6 +16,7 @@
 #include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_backup.h"
+#include "replication/read/read_expiry.h"
 #include "replication/read/read_history.h"
 
 static uint32_t import_message_kind(const struct stanza *stanza)
@@ -177,7 +178,8 @@ static bool import_is_user(const struct xep0227_import *in, const char *address)
     return span_is(span_first(text, span_index(text, '/')), in->user);
 }
 
-/* Whether a user of the message was erased, or it was retracted. 1, 0 or an error. */
+/* Whether a user of the message was erased, it was retracted, or a purge covers it that is
+ * final or has yet to erase. 1, 0 or an error. */
 static int import_is_withdrawn(struct xep0227_import *in, const Store__MessagePut *put)
 {
     Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
@@ -187,7 +189,15 @@ static int import_is_withdrawn(struct xep0227_import *in, const Store__MessagePu
     row.id = put->id;
     row.body = put->body;
     row.stamp_us = put->original_us;
-    const int rc = read_backup_is_withdrawn(in->view, &row, 0);
+    struct read_expiry_rule rule;
+    int rc = read_expiry_rule(in->view, span_text(in->user), &rule);
+    if (rc == 0)
+        rc = row.stamp_us < rule.purged_us
+                 ? 1
+                 : read_history_is_deleted(in->view, KEYSPACE_DELETION_PURGED,
+                                           span_text(in->user), row.stamp_us);
+    if (rc == 0)
+        rc = read_backup_is_withdrawn(in->view, &row, 0);
     return rc != 0 ? rc : import_archived_is_retracted(in, put);
 }
 

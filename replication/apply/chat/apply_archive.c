@@ -319,6 +319,11 @@ static void archive_trim_user(struct apply *a, const Store__ArchiveTrim *c, size
     count +=
         archive_trim_rows(a, apply_address_archive(a, user, max - count), c->before_us, &times);
     apply_history_deleted(a, KEYSPACE_DELETION_TRIMMED, user, times.first_us, times.last_us);
+    const struct read_address_periods own =
+        c->is_final ? apply_address_own(a, user) : (struct read_address_periods){0};
+    for (size_t i = 0; c->before_us > 0 && i < own.count; i++)
+        apply_history_deleted(a, KEYSPACE_DELETION_PURGED, own.list[i].address, 0,
+                              MIN(c->before_us - 1, a->stamp_us));
     a->result->has_more = count == max;
     a->result->count = (uint32_t)count;
     if (count < max)

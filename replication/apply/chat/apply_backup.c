@@ -55,6 +55,8 @@ static bool backup_put_side(struct apply *a, const Store__RestoredMessage *m,
     struct span now = owner;
 
     if (!side->row || !backup_is_party(m->row, owner) ||
+        apply_checked(a, read_history_is_deleted(a->view, KEYSPACE_DELETION_PURGED, owner,
+                                                 side->row->stamp_us)) != 0 ||
         apply_checked(a, read_backup_owner(a->view, m->index, a->arena, &now)) != 1)
         return false;
     keyspace_user_number(&a->key, a->group, owner, m->index);
@@ -111,7 +113,9 @@ static bool backup_put_record(struct apply *a, const Store__RestoredRecord *r)
     keyspace_number(&a->key, a->group, r->index);
     if (!r->row || r->index == 0 || r->index >= a->index || apply_has(a, KEYSPACE_COMPLIANCE))
         return false;
-    apply_put(a, KEYSPACE_COMPLIANCE, &r->row->base);
+    Store__ComplianceRow marked = *r->row;
+    marked.is_restored = true;
+    apply_put(a, KEYSPACE_COMPLIANCE, &marked.base);
     if (r->row->is_imported)
         backup_list_placed(a, KEYSPACE_HISTORY_RECORDED, r->row->sent_us, r->index);
     for (size_t i = 0;

@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_grace.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/compliance/apply_kept_file.h"
 #include "replication/raft/level.h"
@@ -15,7 +16,7 @@ enum { EXPIRY_ROWS_MAX = 64, EXPIRY_LOOKUPS_MAX = 256 };
 static bool expiry_is_kept(struct apply *a, const Store__ComplianceState *state,
                            const Store__ComplianceRow *row, uint64_t position)
 {
-    return apply_checked(a, read_compliance_is_kept(a->view, state, row, position)) != 0;
+    return apply_checked(a, read_compliance_is_kept(a->view, state, row, position, true)) != 0;
 }
 
 /* The cursor stays before the last time while rows of that time may be left. */
@@ -54,6 +55,7 @@ static void expiry_trim_live(struct apply *a, const Store__ComplianceTrim *c)
     CLEANUP(strbuf_done) struct strbuf upper = {0};
     const uint64_t last = MIN(c->last, a->index);
     Store__ComplianceState state;
+    const bool has_grace = apply_grace(a).period_us > 0;
     size_t lookups = 0;
 
     if (c->after >= last)
@@ -70,7 +72,7 @@ static void expiry_trim_live(struct apply *a, const Store__ComplianceTrim *c)
         if (!row || row->stamp_us >= c->before_us)
             return;
         a->result->number = position;
-        lookups += row->n_files + (state.hold_count > 0 ? row->n_users : 0);
+        lookups += row->n_files + (state.hold_count > 0 || has_grace ? row->n_users : 0);
         if (expiry_is_kept(a, &state, row, position))
             continue;
         apply_delete_key(a, KEYSPACE_COMPLIANCE, rows.rows[i].key);

@@ -2,6 +2,7 @@
 #include "replication/apply/removal/apply_removal.h"
 
 #include "replication/apply/apply_grace.h"
+#include "replication/apply/chat/apply_history.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/peer/apply_shared_object.h"
 #include "replication/apply/removal/removal_parts.h"
@@ -30,22 +31,31 @@ static void removal_discard(struct apply *a, const Store__RemovalRow *row)
     removal_table_delete(a, row);
 }
 
-static void removal_erase(struct apply *a, Store__RemovalRow *row)
+/* is_ordered: by an operator, and not by the end of the period. */
+static void removal_erase(struct apply *a, Store__RemovalRow *row, bool is_ordered)
 {
+    const bool was_held = row->is_held_by_others;
     const struct read_address_periods periods = removal_table_periods(a, row);
 
     if (row->is_from_backup || row->peer) {
         removal_discard(a, row);
         return;
     }
-    row->has_held_colleague =
-        row->user && !row->had_held_colleague && apply_purge_periods_meet_hold(a, periods);
-    if (row->restored_as[0] || row->has_held_colleague || removal_is_held(a, row)) {
+    row->is_held_by_others =
+        (!row->is_held && removal_is_held(a, row)) ||
+        (row->user && !row->had_held_colleague && apply_purge_periods_meet_hold(a, periods));
+    const bool is_released = was_held && !row->is_held_by_others && !is_ordered;
+    if (is_released) /* that may be a mistake too */
+        row->since_us = apply_grace(a).now_us;
+    if (row->restored_as[0] || row->is_held || row->is_held_by_others || is_released) {
         removal_table_put(a, row);
         apply_refuse(a, row->restored_as[0] ? REFUSAL_INTERRUPTED : REFUSAL_HELD);
         return;
     }
     removal_discard(a, row);
+    for (size_t i = 0; is_ordered && i < periods.count; i++)
+        apply_history_deleted(a, KEYSPACE_DELETION_REMOVED, periods.list[i].address,
+                              periods.list[i].after + 1, periods.list[i].until);
     apply_purge_archive(a, periods);
 }
 
@@ -95,16 +105,18 @@ static void removal_change(struct apply *a, Store__RemovalRow *row,
         removal_restore(a, row, c);
         break;
     case STORE__REMOVAL_CHANGE__ACTION__ERASE:
-        removal_erase(a, row);
+        removal_erase(a, row, true);
         break;
     case STORE__REMOVAL_CHANGE__ACTION__EXPIRE:
         if (read_grace_is_over(apply_grace(a), row->since_us))
-            removal_erase(a, row);
+            removal_erase(a, row, false);
         else
             apply_outcome(a, STORE__RESULT__OUTCOME__STALE);
         break;
     case STORE__REMOVAL_CHANGE__ACTION__HOLD:
     case STORE__REMOVAL_CHANGE__ACTION__RELEASE:
+        if (row->is_held)
+            row->since_us = apply_grace(a).now_us;
         row->is_held = c->action == STORE__REMOVAL_CHANGE__ACTION__HOLD;
         removal_table_put(a, row);
         if (row->is_held && row->team)

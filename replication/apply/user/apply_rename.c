@@ -51,7 +51,7 @@ static void rename_policy(struct apply *a, struct span from, struct span to)
         APPLY_GET(a, KEYSPACE_MENTIONS, store__archive_policy);
 
     rename_mention(a, SPAN(""), KEYSPACE_MENTION_POLICY, from, to);
-    apply_grace_forget(a, from);
+    apply_grace_rename(a, from, to);
     if (!replaced || replaced->kind == STORE__ARCHIVE_POLICY__KIND__STANDARD)
         return;
     keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, to);

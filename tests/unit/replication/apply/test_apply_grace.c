@@ -176,6 +176,51 @@ static int is_first_record_hidden(void)
     return read_compliance_is_hidden(store_view(&s), row, first_index);
 }
 
+/* Returns how many rows of the record were erased. */
+static uint32_t trim_record(void)
+{
+    Store__ComplianceTrim c = STORE__COMPLIANCE_TRIM__INIT;
+    c.last = s.index;
+    c.before_us = read_expiry_erasable_us(store_view(&s), READ_EXPIRY_RECORD, s.stamp_us);
+    return store_apply(&s, STORE_COMMAND(COMPLIANCE_TRIM, compliance_trim, &c)).count;
+}
+
+static void a_hold_on_a_removed_user_keeps_the_record(void **state)
+{
+    Store__UserRemove remove = STORE__USER_REMOVE__INIT;
+    Store__RemovalChange c = STORE__REMOVAL_CHANGE__INIT;
+    (void)state;
+    remove.user = UNCONST(STORE_ALICE);
+    remove.keeps_history = true;
+    remove.rows_max = 100;
+    c.id = store_apply(&s, STORE_COMMAND(USER_REMOVE, user_remove, &remove)).number;
+    c.action = STORE__REMOVAL_CHANGE__ACTION__HOLD;
+    assert_int_equal(store_apply(&s, STORE_COMMAND(REMOVAL_CHANGE, removal_change, &c)).outcome,
+                     0);
+    set("compliance.days", "1");
+    pass_days(8);
+    assert_int_equal(is_first_record_hidden(), 0);
+    c.action = STORE__REMOVAL_CHANGE__ACTION__RELEASE;
+    (void)store_apply(&s, STORE_COMMAND(REMOVAL_CHANGE, removal_change, &c));
+    c.action = STORE__REMOVAL_CHANGE__ACTION__EXPIRE;
+    for (unsigned day = 1; day <= 7; day++) {
+        pass_days(1);
+        (void)store_apply(&s, STORE_COMMAND(REMOVAL_CHANGE, removal_change, &c));
+        assert_int_equal(trim_record(), day < 7 ? 0 : MESSAGES);
+    }
+}
+
+static void a_purge_under_a_wrong_clock_spares_later_messages(void **state)
+{
+    (void)state;
+    move_clocks(1, s.stamp_us + 30 * DAY);
+    assert_int_equal(purge(UINT64_MAX), 0);
+    move_clocks(1, s.stamp_us - 30 * DAY);
+    (void)store_message(&s, (struct store_message){.from = STORE_BOB, .to = STORE_ALICE});
+    pass_days(8);
+    EXPECT_ARCHIVE(STORE_ALICE, 1, 1);
+}
+
 static void a_hold_stops_the_erasure(void **state)
 {
     (void)state;
@@ -191,8 +236,10 @@ static void a_hold_stops_the_erasure(void **state)
     keep(STORE_ALICE, KIND(STANDARD), 0);
     pass_days(6);
     EXPECT_ARCHIVE(STORE_ALICE, 0, MESSAGES);
+    assert_int_equal(trim_record(), 0);
     pass_days(1);
     EXPECT_ARCHIVE(STORE_ALICE, 0, 0);
+    assert_int_equal(trim_record(), MESSAGES);
 }
 
 static void a_jump_of_the_clocks_shortens_nothing(void **state)
@@ -210,6 +257,8 @@ static void a_jump_of_the_clocks_shortens_nothing(void **state)
 static void a_lower_period_waits_for_the_former_one(void **state)
 {
     (void)state;
+    set(READ_GRACE_SETTING, "6");
+    pass_days(6);
     set(READ_GRACE_SETTING, "");
     set("archive.days", "1");
     pass_days(6);
@@ -327,6 +376,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_corrected_value_shows_everything_again, begin, end),
         cmocka_unit_test_setup_teardown(a_user_who_loses_a_team_gets_a_whole_period, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(a_hold_on_a_removed_user_keeps_the_record, begin, end),
+        cmocka_unit_test_setup_teardown(a_purge_under_a_wrong_clock_spares_later_messages,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(a_hold_stops_the_erasure, begin, end),
         cmocka_unit_test_setup_teardown(a_jump_of_the_clocks_shortens_nothing, begin, end),
         cmocka_unit_test_setup_teardown(a_lower_period_waits_for_the_former_one, begin, end),
