@@ -368,7 +368,6 @@ static int node_open_replica(struct presence_node *node, struct strbuf *why)
         rc = node_cluster_new(node->config, node_id, node->version, &links, &node->cluster);
     if (rc < 0)
         return rc;
-
     const struct replica_events events = {.failed = node_replica_failed,
                                           .log_lost = node_log_lost,
                                           .changed = node_replica_changed,

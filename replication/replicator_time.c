@@ -66,13 +66,16 @@ static void time_read_row(struct replicator *r)
     r->time.is_redating = row->n_periods > 0 && row->periods[0]->is_behind;
 }
 
-/* Without the running time, a guess lasts until it is confirmed. */
+/* Without the running time in its state, a node trusts an unconfirmed clock only after a short
+ * gap, and once it is up: its state may be older than the log, or empty. */
 static int64_t time_earliest_offset(struct replicator *r, int64_t steady_us)
 {
     const struct trusted_time *t = &r->time.trusted;
-    if (r->time.running.record.stamp_us || t->basis >= TRUSTED_TIME_RESUMED)
+    if (r->time.running.record.stamp_us || t->basis == TRUSTED_TIME_CONFIRMED ||
+        (t->basis == TRUSTED_TIME_RESUMED && r->is_up))
         return running_time_earliest(&r->time.running, steady_us, t->offset_us);
-    return MIN(t->floor_us, t->offset_us);
+    const int64_t floor_us = MAX(t->floor_us, TRUSTED_TIME_MIN_US - steady_us);
+    return MIN(floor_us, t->offset_us);
 }
 
 static void time_update(struct replicator *r)

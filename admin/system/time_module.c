@@ -56,7 +56,7 @@ static struct time_state time_state_read(const struct services_context *services
     const uint64_t now_us = wallclock_us();
     s.error_us = (int64_t)(monoclock_system_us() - now_us);
     s.log_ahead_us = (int64_t)(s.time.log_us - now_us);
-    s.jump_us = time_jump_us();
+    s.jump_us = s.time.log_us ? time_jump_us() : 0;
     if (read_time(replica_view(services->replica), &row) == 1) {
         s.is_guess_logged = row->doubt_us > 0;
         s.has_wrong_dates = row->n_periods > 0 && services->node->role == NODE_CONFIG_FULL;

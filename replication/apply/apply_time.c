@@ -165,7 +165,7 @@ static void time_add_behind_period(struct apply *a, Store__TimeRow *row,
 {
     Store__WrongPeriod *p = arena_zeroed(a->arena, sizeof(*p));
     store__wrong_period__init(p);
-    if (time_undoes_set_back(row, jump))
+    if (row->n_periods > 0 && time_undoes_set_back(row, jump))
         row->n_periods--; /* the dates before that step were right */
     else if (jump->from_us >= TRUSTED_TIME_MIN_US || a->stamp_us < TRUSTED_TIME_MIN_US)
         return;
