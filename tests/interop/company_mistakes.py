@@ -53,7 +53,8 @@ def mistakes(desk, choices):
         "team": removal("team", "Support"),
         "user filter": ldap_filter("--filter"),
         "group filter": ldap_filter("--group-filter"),
-        "old file": (["config apply -f old.yaml"], ["config apply -f current.yaml --prune", SYNC]),
+        "old file": (["config apply -f old.yaml --prune"],
+                     ["config apply -f current.yaml --prune", SYNC]),
         "clocks": ([3000 * DAY_S if choices.random() < 0.5 else 40 * DAY_S], [0]),
     }
 

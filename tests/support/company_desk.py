@@ -44,7 +44,7 @@ class Desk:
         self.company, self.random = company, random.Random(seed)
         self.nodes = [company[name] for name in company.central]
         self.admin, self.numbers = self.nodes[0], itertools.count()
-        # By person or room. A message is doubtful if its sender got no acknowledgement.
+        # By person or room. A message is doubtful if its sender got no answer.
         self.accepted, self.doubtful = collections.defaultdict(set), collections.defaultdict(set)
         self.files, self.audited = {}, set()
         for node in self.nodes:
@@ -68,11 +68,12 @@ class Desk:
                 member=[self.company.people[name].dn for name in TRADERS]))
         ctl("setting", "set", "compliance.record_all", "true")
         ctl("setting", "set", "upload.keep_days", 1)
+        ctl("ldapfilter", "add", "typo", "--filter", "(objectClass=inetOrgPersn)")
+        ctl("setting", "set", "deletion.grace_days", "--default")
         self.save_configuration("old.yaml")
         ctl("ldap", "update", "corporate", "--sync-groups", "--enterprise-groups",
             "--group-search-base", f"ou=groups,{SUFFIX}")
         ctl("ldap", "sync", "corporate")
-        ctl("ldapfilter", "add", "typo", "--filter", "(objectClass=inetOrgPersn)")
         for name, value in SETTINGS.items():
             ctl("setting", "set", name, value)
         ctl("team", "join", "Support", *map(self.address, SUPPORT))
@@ -114,7 +115,7 @@ class Desk:
                 return
 
     def send(self, wire, to, archives):
-        """A room answers each message. Any other must be the session's first stanza."""
+        """A room answers each message. In a chat, a later message to nobody gets the answer."""
         body = f"text-{next(self.numbers)}-end"
         for archive in archives:
             self.doubtful[archive].add(body)
@@ -122,10 +123,9 @@ class Desk:
         wire.send(f"<message to='{to}' type='{kind}' id='{body}'><body>{body}</body></message>")
         if to == ROOM:
             answers = [wire.until(lambda element: element.get("id") == body)]
-        else:  # an error may directly follow the acknowledgement
-            answers = wire.wait_acknowledged(1)
-            wire.send("<iq type='get' id='ping'><ping xmlns='urn:xmpp:ping'/></iq>")
-            wire.until(lambda element: answers.append(element) or element.get("id") == "ping")
+        else:
+            answers, later = [], wire.message(f"nobody@{STAFF_DOMAIN}", "later")
+            wire.until(lambda element: answers.append(element) or element.get("id") == later)
         errors = [element for element in answers
                   if element.get("id") == body and element.get("type") == "error"]
         for archive in archives:
@@ -135,7 +135,6 @@ class Desk:
 
     def talk(self, name, other):
         with self.company["you"].entered(), self.session(name) as wire:
-            wire.enable(is_resumable=False)
             self.send(wire, self.address(other), (name, other))
             wire.send(f"<presence to='{ROOM}/{name}'><x xmlns='http://jabber.org/protocol/muc'>"
                       "<history maxstanzas='0'/></x></presence>")
