@@ -48,6 +48,10 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Data centre or availability zone of this node. Votes, copies of uploads and redundancy
 	groups are spread over sites.
 
+*defer\_upgrade* (true, false)
+	Whether the node keeps the command level of its former release, so that the cluster can go
+	back. Default: false.
+
 *domain* (text)
 	Domain of the cluster; cluster init must name the same.
 

@@ -377,12 +377,13 @@ def part_undo(options):
     with opened(CURRENT) as site:
         ratio("restoring one user, against a whole restore", *archive_undo.restore_s(site), "s",
               1.5)
-        ratio("undoing a removal with 200,000 messages, against 20,000",
+        ratio("undoing a removal with ten times the messages",
               *archive_undo.undo_ms(site), "ms", 1.2)
 
 
 PARTS = {"size": part_size, "cluster": part_cluster, "integrity": part_integrity,
-         "upgrade": part_upgrade, "large": part_large, "search": part_search, "undo": part_undo}
+         "upgrade": part_upgrade, "large": part_large, "search": part_search,
+         "undo": part_undo}
 
 
 def parse():

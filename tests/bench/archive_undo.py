@@ -12,6 +12,7 @@ from node_time import pass_time
 from server import Server
 
 DAY_S, HIDDEN_SHARE = 86400, 0.8
+FEW_USERS = 22  # the generator needs them for its contact lists
 
 
 def seconds(node, *arguments):
@@ -96,11 +97,12 @@ def restore_s(site):
 
 
 def undo_ms(site):
-    """With 200,000 messages, and with 20,000."""
+    """With ten times the user's messages, and as they are."""
     node, medians = site.nodes[0], []
     node.ctl("setting", "set", "deletion.grace_days", 7)
-    for count in (20_000, 180_000):
-        site.write(count, users=2)
+    for count in (1, 9 * archive_size(site) * FEW_USERS // 2):
+        site.write(count, users=FEW_USERS)
+        print(f"# the user has {archive_size(site)} messages", flush=True)
         site.settle()
         times = []
         for _ in range(15):

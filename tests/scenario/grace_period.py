@@ -111,7 +111,8 @@ def a_full_disk_says_what_waits():
     with with_yesterdays_chat(disk_mib=4096) as (node, url):
         resize_disk(node, 900 << 20)
         expire_all(node)
-        waiting = wait_for("the finding", lambda: findings(node, "disk").get("disk.waiting"), LIMIT_S)
+        waiting = wait_for("the finding", lambda: findings(node, "disk").get("disk.waiting"),
+                           LIMIT_S)
         expect(SIZES["archive.days"] in waiting, waiting)
         node.ctl("deleted", "erase", "--all", "--yes")
         expect_erased(node, url)

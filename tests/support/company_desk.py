@@ -12,7 +12,7 @@ import inbox
 import slapd
 import uploads
 from archive_query import query, texts
-from cases import expect, wait_for
+from cases import wait_for
 from company import DOMAIN, STAFF_DOMAIN
 from company_clusters import Endpoint
 from company_machine import LIMIT_S
@@ -183,7 +183,8 @@ class Desk:
                     (item.get("jid"), item.get("subscription"), sorted(item.itertext()))
                     for item in items)
                 seen[name, "conversations"] = sorted(inbox.unread(wire))
-            seen[name, "account"] = ctl_json(self.admin, "enduser", "show", self.address(name))["uuid"]
+            entry = ctl_json(self.admin, "enduser", "show", self.address(name))
+            seen[name, "account"] = entry["uuid"]
         seen["teams"] = self.admin.ctl("team", "list").stdout
         return seen
 
