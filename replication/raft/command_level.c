@@ -20,6 +20,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_USER_REMOVE, &store__user_remove__descriptor, "rows_max", 1},
     {STORE__COMMAND__BODY_USER_REMOVE, &store__user_remove__descriptor, "is_purge_step", 1},
     {STORE__COMMAND__BODY_USER_REMOVE, &store__user_remove__descriptor, "keeps_history", 2},
+    {STORE__COMMAND__BODY_USER_REMOVE, &store__user_remove__descriptor, "expected_version", 4},
     {STORE__COMMAND__BODY_OBJECT_CHANGE, &store__object_op__descriptor, "rename", 2},
     {STORE__COMMAND__BODY_OBJECT_CHANGE, &store__object_op__descriptor, "is_dependent", 2},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_limits__descriptor, "is_addressed", 2},

@@ -68,6 +68,7 @@ enum {
     LEVEL_PGFEED_HOST_LISTS = 3,
 
     LEVEL_SPOOLED_TIMES = 4, /* archives find spooled messages under their own time */
+    LEVEL_VERSIONED_REMOVAL = 4,
     LEVEL_PARTIAL_RESTORE = 4,
     LEVEL_RETRACTION_STEPS = 4,
     LEVEL_KEPT_ROOMS = 4,    /* a temporary room outlasts a failed resumption */
