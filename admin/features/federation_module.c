@@ -13,6 +13,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/federation.rpc.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_node.h"
@@ -70,7 +71,7 @@ static void federation_list(struct rpc_call *call, const Admin__ListFederationRe
     if (count)
         qsort((void *)row->routes, count, sizeof(void *), federation_compare_routes);
     for (size_t i = 0; i < count; i++) {
-        if (list.n_streams == FEDERATION_PAGE) {
+        if (list.n_streams == object_rpc_page_size(request->page_size, FEDERATION_PAGE)) {
             list.next_page_token = key.data;
             break;
         }

@@ -5,6 +5,7 @@
 
 #include "admin/access/access_caller.h"
 #include "admin/http/rest_request.h"
+#include "admin/http/rest_warning.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/decimal.h"
@@ -153,7 +154,12 @@ static void rest_call_succeed(struct rest_call *c)
         rest_call_slice(&c->request, c->answer);
     strbuf_printf(&version, "\"%s\"", has_version ? text : "");
     const struct http_msg_field etag = {SPAN("etag"), strbuf_span(&version)};
-    rest_problem_answer_json(c->outer, c->answer, has_version ? &etag : NULL);
+    const struct http_msg_field warning = {SPAN("presenced-warning"),
+                                           strbuf_span(&c->request.warning)};
+    if (warning.value.size && !rest_warning_put(&c->request.warning, c->answer))
+        rest_problem_answer_json(c->outer, c->answer, &warning);
+    else
+        rest_problem_answer_json(c->outer, c->answer, has_version ? &etag : NULL);
 }
 
 static void rest_call_end(struct http_exchange *x, const struct http_msg_field *trailers,

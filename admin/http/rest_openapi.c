@@ -51,6 +51,30 @@ static void rest_openapi_require(json_t *operation, json_t *schema)
     rest_openapi_set(body, "required", json_true());
 }
 
+/* Gives a change of an object a schema without defaults. Generated clients send the default of
+ * each field that their caller has not set. */
+static void rest_openapi_omit_defaults(json_t *operation, json_t *schemas)
+{
+    CLEANUP(strbuf_done) struct strbuf target = {0};
+    json_t *content = json_object_get(json_object_get(operation, "requestBody"), "content");
+    json_t *body = json_object_get(json_object_get(content, "application/json"), "schema");
+    const char *former = json_string_value(json_object_get(body, "$ref"));
+    const json_t *whole = former ? json_object_get(schemas, strrchr(former, '/') + 1) : NULL;
+    if (!json_object_get(whole, "x-kind"))
+        return;
+    json_t *schema = json_deep_copy(whole), *properties = json_object_get(schema, "properties");
+    for (void *at = json_object_iter(properties); at;
+         at = json_object_iter_next(properties, at)) {
+        (void)json_object_del(json_object_iter_value(at), "default");
+        (void)json_object_del(json_object_iter_value(at), "x-required");
+    }
+    (void)json_object_del(schema, "x-kind");
+    rest_openapi_set(schema, "x-update-of", json_string(strrchr(former, '/') + 1));
+    strbuf_printf(&target, "%sUpdate", former);
+    rest_openapi_set(schemas, strrchr(target.data, '/') + 1, schema);
+    rest_openapi_set(body, "$ref", json_string(target.data));
+}
+
 /* For the methods of object.proto. */
 static void rest_openapi_summarize(json_t *operation, json_t *schemas,
                                    const struct object_kind *kind, const char *method)
@@ -86,6 +110,8 @@ static void rest_openapi_add_operation(json_t *operation, json_t *schemas,
     const struct rpc_method *method = rpc_table_find(table, span_text(path));
     if (method)
         rest_openapi_describe_role(operation, method);
+    if (strcmp(strrchr(path, '/'), "/Create") != 0)
+        rest_openapi_omit_defaults(operation, schemas);
     for (size_t n = 0; object_kind_at(n); n++)
         if (object_kind_at(n)->noun && strcmp(object_kind_at(n)->service, service) == 0)
             rest_openapi_summarize(operation, schemas, object_kind_at(n),
@@ -203,12 +229,15 @@ static void rest_openapi_add_kind(json_t *schema, const struct object_kind *kind
                                "path", rest_openapi_collection(kind), "singleton",
                                object_kind_is_singleton(kind), "clusters",
                                rest_openapi_clusters(kind), "test", kind->has_test));
-    for (void *at = json_object_iter(properties); at;
-         at = json_object_iter_next(properties, at)) {
+    for (void *at = json_object_iter(properties), *next = NULL; at; at = next) {
+        next = json_object_iter_next(properties, at);
         const ProtobufCFieldDescriptor *descriptor =
             rpc_json_input_field(kind->type, span_text(json_object_iter_key(at)));
         const struct object_field *field = object_kind_field(kind, span_text(descriptor->name));
-        if (field) {
+        if (field && (field->flags & OBJECT_READ_ONLY) && (field->flags & OBJECT_SECRET)) {
+            (void)json_object_del(properties,
+                                  json_object_iter_key(at)); /* in no request or reply */
+        } else if (field) {
             rest_openapi_add_rules(json_object_iter_value(at), field, descriptor);
             rest_openapi_add_place(json_object_iter_value(at), kind, field);
         } else if (descriptor->id == 2 || descriptor->id == 4) { /* uuid and notice */

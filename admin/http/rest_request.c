@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "admin/http/rest_warning.h"
 #include "base/util/decimal.h"
 #include "proto/http/http_params.h"
 #include "proto/rpc/object/object_kind.h"
@@ -121,6 +122,24 @@ static json_t *rest_request_body(struct rest_request *r, const struct http_msg *
     return NULL;
 }
 
+/* Makes If-Match the `version` of a request or of its object. */
+static void rest_request_take_version(struct rest_request *r, const struct http_msg *m,
+                                      const ProtobufCMessageDescriptor *type, json_t *object)
+{
+    const ProtobufCFieldDescriptor *field = rpc_json_input_field(type, SPAN("version"));
+    struct span version = http_msg_find(m, "if-match");
+    if (version.size > 2 && version.ptr[0] == '"')
+        version = span_of(version.ptr + 1, version.size - 2);
+    if (!version.size || span_is(version, "*") || strcmp(r->route->verb, "GET") == 0)
+        return;
+    if (field && field->type == PROTOBUF_C_TYPE_UINT64)
+        (void)json_object_set_new(object, "version",
+                                  json_stringn_nocheck(version.ptr, version.size));
+    else
+        rest_warning_add(&r->warning, "If-Match",
+                         "is ignored, because this route has no version");
+}
+
 /* Wraps a configuration object in its request. Server-set fields are ignored, so that a client
  * can send back an object that it has read. */
 static json_t *rest_request_wrap(struct rest_request *r, const struct http_msg *m,
@@ -128,13 +147,9 @@ static json_t *rest_request_wrap(struct rest_request *r, const struct http_msg *
 {
     const struct object_kind *kind = object_kind_by_type(type);
     const bool is_update = strcmp(r->route->verb, "PATCH") == 0;
-    struct span version = http_msg_find(m, "if-match");
+    const bool is_create = strcmp(strrchr(r->route->method, '/'), "/Create") == 0;
     json_t *fields = json_array();
-    if (version.size > 2 && version.ptr[0] == '"')
-        version = span_of(version.ptr + 1, version.size - 2);
-    if (version.size && !span_is(version, "*"))
-        (void)json_object_set_new(object, "version",
-                                  json_stringn_nocheck(version.ptr, version.size));
+    rest_request_take_version(r, m, type, object);
     strbuf_clear(&r->message);
     if (rpc_json_input_pack(type, object, &r->message, &r->detail) < 0) {
         rest_request_refuse(r, 400, "%s", r->detail.data);
@@ -152,6 +167,8 @@ static json_t *rest_request_wrap(struct rest_request *r, const struct http_msg *
         if (is_set && rest_request_member(object, type, field))
             (void)json_array_append_new(fields, json_string(field->name));
     }
+    if (is_create && json_array_size(fields) == 0) /* without `fields`, every switch is off */
+        (void)json_array_append_new(fields, json_string("name"));
     return json_pack("{so so}", "object", object, "fields", fields);
 }
 
@@ -257,8 +274,12 @@ bool rest_request_read(struct rest_request *r, const struct http_msg *m,
     if (request && r->route->is_object)
         request = rest_request_wrap(
             r, m, rpc_json_input_field(method->in, SPAN("object"))->descriptor, request);
+    else if (request)
+        rest_request_take_version(r, m, method->in, request);
     rest_request_name_options(method->in, request);
     const bool is_read = request && rest_request_fill(r, m, method->in, request);
+    if (is_read)
+        rest_warning_find(&r->warning, method, request);
     json_decref(request);
     return is_read;
 }
@@ -268,4 +289,5 @@ void rest_request_done(struct rest_request *r)
     arena_wipe(&r->arena);
     strbuf_wipe(&r->message);
     strbuf_done(&r->detail);
+    strbuf_done(&r->warning);
 }

@@ -25,6 +25,7 @@ struct rest_request {
     uint32_t page_size, page_start; /* of a sliced list; size 0: all */
     struct rest_problem problem;    /* after a failure */
     struct strbuf detail;
+    struct strbuf warning; /* for the reply; see rest_warning.h */
 };
 
 /* Each returns false and sets `problem` on failure. */

@@ -8,12 +8,14 @@
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
+#include "base/util/hex.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/object/object_rpc.h"
+#include "cluster/services/object/object_secret.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/rpc_call.h"
 #include "replication/apply/chat/apply_room.h"
@@ -112,44 +114,96 @@ static Admin__Room *room_describe(struct rpc_call *call, struct span name,
     return room;
 }
 
-static bool room_add_occupant(struct rpc_call *call, Admin__Room *room,
-                              const Store__RoomOccupantRow *row)
-{
-    Admin__RoomOccupant *item = arena_zeroed(&call->arena, sizeof(*item));
+/* One of a room's two lists, which are paged together. The page token is "SESSION/ADDRESS": the
+ * last occupant's session ID in hexadecimal, and the last member. */
+struct room_list {
+    struct span last;
+    size_t max;
+    bool has_more;
+};
 
-    admin__room_occupant__init(item);
-    item->nick = rpc_call_text(call, row->nick);
-    item->address = rpc_call_text(call, row->address);
-    item->role = UNCONST(room_roles[row->role]);
-    room->inside[room->n_inside++] = item;
-    return room->n_inside < ROOM_USERS_MAX;
+/* Whether the entry with this key belongs on a page that has `count` entries so far. */
+static bool room_list_takes(struct room_list *list, struct span key, size_t count,
+                            struct arena *arena)
+{
+    if (span_compare(key, list->last) <= 0)
+        return false;
+    list->has_more = count == list->max;
+    if (!list->has_more)
+        list->last = arena_copy(arena, key);
+    return !list->has_more;
+}
+
+static int room_add_members(struct rpc_call *call, Admin__Room *room, struct room_list *list)
+{
+    int rc = 0;
+
+    room->members = arena_zeroed(&call->arena, list->max * sizeof(void *));
+    READ_EACH (read_room_members, it, services_context_view(call), span_text(room->room), &rc) {
+        if (list->has_more)
+            break;
+        if (!room_list_takes(list, it.address, room->n_members, &call->arena))
+            continue;
+        Admin__RoomMember *item =
+            object_value_new(&admin__room_member__descriptor, &call->arena);
+        item->user = arena_text(&call->arena, it.address);
+        item->affiliation = UNCONST(room_affiliations[it.row->affiliation]);
+        item->nick = rpc_call_text(call, it.row->nick);
+        room->members[room->n_members++] = item;
+    }
+    return rc;
+}
+
+static int room_add_occupants(struct rpc_call *call, Admin__Room *room, struct room_list *list)
+{
+    int rc = 0;
+
+    room->inside = arena_zeroed(&call->arena, list->max * sizeof(void *));
+    READ_EACH (read_room_occupants, it, services_context_view(call), span_text(room->room),
+               &rc) {
+        if (list->has_more)
+            break;
+        const struct span id = span_of(it.row->session_id.data, it.row->session_id.len);
+        const struct span key = hex_write(id, arena_zeroed(&call->arena, 2 * id.size));
+        if (!room_list_takes(list, key, room->n_inside, &call->arena))
+            continue;
+        Admin__RoomOccupant *item =
+            object_value_new(&admin__room_occupant__descriptor, &call->arena);
+        item->nick = rpc_call_text(call, it.row->nick);
+        item->address = rpc_call_text(call, it.row->address);
+        item->role = UNCONST(room_roles[it.row->role]);
+        room->inside[room->n_inside++] = item;
+    }
+    return rc;
 }
 
 /* Answers with the room's current stored state. */
-static void room_answer(struct rpc_call *call, const char *name)
+static void room_answer(struct rpc_call *call, const char *name, uint32_t page_size,
+                        struct span token)
 {
+    CLEANUP(strbuf_done) struct strbuf next = {0};
     READ_OWNED Store__RoomRow *row = room_read(call, name);
+    const size_t slash = span_index(token, '/'),
+                 max = object_rpc_page_size(page_size, ROOM_USERS_MAX);
+    struct room_list occupants = {.last = span_first(token, slash), .max = max};
+    struct room_list members = {.last = span_from(token, slash + 1), .max = max};
 
     if (!row)
         return;
     Admin__Room *room = room_describe(call, span_text(name), row);
     room->options = room_options_of(row, &call->arena);
-    room->members = arena_zeroed(&call->arena, ROOM_USERS_MAX * sizeof(void *));
-    room->inside = arena_zeroed(&call->arena, ROOM_USERS_MAX * sizeof(void *));
-    READ_EACH (read_room_members, it, services_context_view(call), span_text(name), NULL) {
-        Admin__RoomMember *item = arena_zeroed(&call->arena, sizeof(*item));
-
-        admin__room_member__init(item);
-        item->user = arena_text(&call->arena, it.address);
-        item->affiliation = UNCONST(room_affiliations[it.row->affiliation]);
-        item->nick = rpc_call_text(call, it.row->nick);
-        room->members[room->n_members++] = item;
-        if (room->n_members >= ROOM_USERS_MAX)
-            break;
+    room->notice = object_secret_notice(call, NULL);
+    int rc = room_add_members(call, room, &members);
+    if (rc >= 0)
+        rc = room_add_occupants(call, room, &occupants);
+    if (rc < 0) {
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+        return;
     }
-    READ_EACH (read_room_occupants, it, services_context_view(call), span_text(name), NULL)
-        if (!room_add_occupant(call, room, it.row))
-            break;
+    if (members.has_more || occupants.has_more) {
+        strbuf_printf(&next, "%.*s/%.*s", SPAN_ARG(occupants.last), SPAN_ARG(members.last));
+        room->next_page_token = next.data;
+    }
     rpc_call_finish(call, &room->base);
 }
 
@@ -158,7 +212,7 @@ static void admin_room_get(struct rpc_call *call, const Admin__GetRoomRequest *r
     const char *name = admin_room_address(call, request->room);
 
     if (name)
-        room_answer(call, name);
+        room_answer(call, name, request->page_size, span_text(request->page_token));
 }
 
 struct room_page {
@@ -326,7 +380,7 @@ static void room_propose(struct rpc_call *call, Store__RoomChange *change,
 static void room_changed(struct rpc_call *call, const Store__Result *result)
 {
     if (admin_room_is_done(call, call->user, result))
-        room_answer(call, call->user);
+        room_answer(call, call->user, 0, SPAN(""));
 }
 
 /* Applies options to the change's configuration. On error, fails the call. */
@@ -352,6 +406,29 @@ static bool room_take_options(struct rpc_call *call, Store__RoomChange *change,
         return false;
     }
     return true;
+}
+
+/* Without `fields`, proto3 cannot tell false from absent, so false does not override a default.
+ */
+static void room_note_switches(struct rpc_call *call, const Admin__RoomOptions *given,
+                               Store__RoomConfig *config)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const ProtobufCMessageDescriptor *type = given->base.descriptor;
+    Store__RoomRow row = STORE__ROOM_ROW__INIT;
+
+    row.config = config;
+    const Admin__RoomOptions *stored = room_options_of(&row, &call->arena);
+    for (unsigned i = 0; i < type->n_fields; i++) {
+        const char *name = type->fields[i].name;
+        if (type->fields[i].type == PROTOBUF_C_TYPE_BOOL && strcmp(name, "persistent") != 0 &&
+            !object_value_equal(given, stored, name))
+            strbuf_printf(&text, "%s%s", text.size ? ", " : "", name);
+    }
+    if (text.size == 0)
+        return;
+    strbuf_add_text(&text, ": true by default, because `fields` is empty");
+    call->warning = arena_text(&call->arena, strbuf_span(&text));
 }
 
 static void admin_room_create(struct rpc_call *call, const Admin__CreateRoomRequest *request)
@@ -384,6 +461,8 @@ static void admin_room_create(struct rpc_call *call, const Admin__CreateRoomRequ
         return;
     if (!request->options || !request->options->subject[0])
         change.subject = NULL;
+    if (request->options && request->n_fields == 0)
+        room_note_switches(call, request->options, &config);
     entropy_fill(secret, sizeof(secret));
     owner.affiliation = STORE__ROOM_AFFILIATION__AFFILIATION_OWNER;
     change.steps = steps;

@@ -5,6 +5,7 @@
 #include "base/util/err.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/jobs/job_api.h"
+#include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/migration.pb-c.h"
 #include "proto/rpc/object/object_value.h"
 #include "replication/read/read.h"
@@ -19,6 +20,7 @@ struct absent_page {
     struct arena *arena, scratch;
     const struct statedb_view *view;
     uint64_t as_of_us;
+    size_t page_size;
     Admin__AbsentItemList *answer;
     const char *user;
     const Store__SourceRow *list; /* the user's */
@@ -49,7 +51,7 @@ static bool absent_continues(struct absent_page *p, struct span address, struct 
     CLEANUP(strbuf_done) struct strbuf token = {0};
 
     if (!absent_has_ended(p) &&
-        (++p->row_count >= ABSENT_ROWS || p->answer->n_items >= ABSENT_ITEMS)) {
+        (++p->row_count >= ABSENT_ROWS || p->answer->n_items >= p->page_size)) {
         strbuf_printf(&token, "%.*s%s%.*s", SPAN_ARG(address), contact.size ? "/" : "",
                       SPAN_ARG(contact));
         p->answer->next_page_token = arena_text(p->arena, strbuf_span(&token));
@@ -194,7 +196,10 @@ static int absent_fill(struct absent_page *p, const Admin__ListAbsentRequest *re
 
 void migration_absent_list(struct rpc_call *call, const Admin__ListAbsentRequest *request)
 {
-    struct absent_page p = {.arena = &call->arena, .as_of_us = request->as_of_us};
+    struct absent_page p = {.arena = &call->arena,
+                            .as_of_us = request->as_of_us,
+                            .page_size =
+                                object_rpc_page_size(request->page_size, ABSENT_ITEMS)};
 
     p.view = job_api_view(call);
     if (!p.view)

@@ -56,6 +56,16 @@ SCALARS: dict[int, Json] = {
     Field.TYPE_UINT64: UINT64,
     Field.TYPE_FIXED64: UINT64,
 }
+# The descriptions of fields that many messages have, unless they have a comment.
+PAGE_FIELDS = {"page_token": "The previous page's `nextPageToken`; empty: the first page.",
+               "next_page_token": "Empty on the last page."}
+OBJECT_FIELDS = {"name": "Unique, without regard to case.",
+                 "uuid": "Stays the same when the object is renamed.",
+                 "version": "Grows with each change. A change with a stale one is refused; 0: any.",
+                 "notice": "A remark on the change. A warning begins with `warning: `."}
+CHANGE_FIELDS = {"name": "The object's present name; empty: `object.name`.",
+                 "object": "The new values.",
+                 "fields": "The fields of `object` that the caller has set."}
 PROBLEM: Json = {
     "type": "object", "description": "An error (RFC 9457).",
     "required": ["type", "title", "status", "detail", "code"],
@@ -180,7 +190,9 @@ class Api:
         schema = dict(SCALARS.get(field.type) or reference(self.names[field.type_name]))
         if field.label == Field.LABEL_REPEATED:
             schema = {"type": "array", "items": schema}
-        if comment := self.comments[f"{owner}.{field.name}"]:
+        common = next((known for known in (OBJECT_FIELDS, CHANGE_FIELDS)
+                       if known.keys() <= set(self.fields(owner))), PAGE_FIELDS)
+        if comment := self.comments[f"{owner}.{field.name}"] or common.get(field.name):
             schema["description"] = comment
         return schema
 
@@ -205,6 +217,8 @@ class Api:
                        "schema": self.field_schema(request, field)}
                       for field in self.types[request].field
                       if field.json_name in in_path or not has_body]
+        if route.verb == "GET" and self.names[request] == "ObjectRequest":
+            parameters = [one for one in parameters if one["name"] != "version"]
         if route.is_sliced:
             parameters += [
                 {"name": "pageSize", "in": "query", "schema": SCALARS[Field.TYPE_UINT32]},
@@ -219,10 +233,9 @@ class Api:
             "operationId": f"{tag}_{route.method.name}", "tags": [tag],
             "summary": summary, "description": "".join(more), "parameters": parameters,
             "x-grpc-method": f"/{route.service}/{route.method.name}",
+            "x-request": reference(self.names[request]),
             "responses": {"200": {"description": "Done.", "content": dict.fromkeys(media, answer)},
                           "default": {"$ref": "#/components/responses/Problem"}}}
-        if not has_body and any(parameter["in"] == "query" for parameter in parameters):
-            operation["x-request"] = reference(self.names[request])
         if has_body:
             body = next((field.type_name for field in self.types[request].field
                          if route.is_object and field.name == "object"), request)

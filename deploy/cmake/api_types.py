@@ -28,23 +28,27 @@ OUTPUT = "core/messages.ts"  # in the console's folder
 # The fields of configuration objects that replies omit. The descriptors do not mark them;
 # tests/scenario/console.py compares this table with a node's OpenAPI document.
 WRITE_ONLY = {
-    "AppUser": ("password", "verifier"),
+    "AppUser": ("password",),
     "AuditSyslog": ("clientKey",),
     "BackupSchedule": ("passphrase", "privateKey", "s3SecretKey", "sftpPassword"),
     "CalendarServer": ("clientSecret", "password"),
-    "EndUser": ("convertToLocal", "featureGroupTemplate", "password", "sipDigests", "sipPassword"),
+    "EndUser": ("convertToLocal", "featureGroupTemplate", "password", "sipPassword"),
     "Feed": ("clientKey", "password"),
     "IdentityProvider": ("clientSecret",),
-    "IlsConfig": ("password", "passwordKey"),
+    "IlsConfig": ("password",),
     "LdapAuthentication": ("bindPassword",),
     "LdapDirectory": ("bindPassword",),
-    "OauthClient": ("secret", "verifier"),
+    "OauthClient": ("secret",),
     "OutboundProxy": ("password",),
     "PresenceGateway": ("password",),
     "PushApp": ("key",),
     "TelephonyCluster": ("axlPassword", "phonePresence"),
 }
-OMITTED = {**WRITE_ONLY, "Identity": ("sessionToken",)}  # a login's token becomes a cookie
+# Replies also omit what is derived from a password, and a login's token, which becomes a cookie.
+INTERNAL = {"AppUser": ("verifier",), "EndUser": ("sipDigests",), "IlsConfig": ("passwordKey",),
+            "OauthClient": ("verifier",), "Identity": ("sessionToken",)}
+OMITTED = {name: WRITE_ONLY.get(name, ()) + INTERNAL.get(name, ())
+           for name in (*WRITE_ONLY, *INTERNAL)}
 
 
 def load_api() -> Api:

@@ -9,9 +9,11 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"
+#include "base/util/macros.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "proto/rpc/rpc_frame.h"
+#include "proto/rpc/rpc_json_input.h"
 #include "proto/rpc/rpc_message.h"
 
 static void call_head(struct http_exchange *x)
@@ -208,11 +210,38 @@ static struct rpc_call *call_new(const struct rpc_host *host, const struct rpc_c
     return call;
 }
 
+/* Gives the names in a request's `fields` their .proto spelling, so that handlers and the audit
+ * log see only one. They name fields of the request's first message. */
+static void call_normalize_fields(const ProtobufCMessage *request)
+{
+    const ProtobufCMessageDescriptor *type = request->descriptor, *target = NULL;
+    const ProtobufCFieldDescriptor *mask =
+        protobuf_c_message_descriptor_get_field_by_name(type, "fields");
+
+    if (!mask || mask->type != PROTOBUF_C_TYPE_STRING ||
+        mask->label != PROTOBUF_C_LABEL_REPEATED)
+        return;
+    for (unsigned i = 0; !target && i < type->n_fields; i++)
+        if (type->fields[i].type == PROTOBUF_C_TYPE_MESSAGE &&
+            type->fields[i].label != PROTOBUF_C_LABEL_REPEATED)
+            target = type->fields[i].descriptor;
+    char **names = *(char **const *)((const char *)request + mask->offset);
+    const size_t count = *(const size_t *)((const char *)request + mask->quantifier_offset);
+    for (size_t i = 0; target && i < count; i++) {
+        const ProtobufCFieldDescriptor *field =
+            rpc_json_input_field(target, span_text(names[i]));
+        if (field)
+            names[i] = UNCONST(field->name);
+    }
+}
+
 static void call_hand_over(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const struct rpc_host *host = call->host;
     call->exchange->user = call;
     call->request = request;
+    if (request)
+        call_normalize_fields(request);
     if (host->began)
         host->began(call, host->arg);
     if (!request || !host->holds || !host->holds(call, host->arg))

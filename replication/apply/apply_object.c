@@ -421,6 +421,13 @@ static void object_remove_devices(struct apply *a, struct span user)
     }
 }
 
+uint64_t apply_object_user_version(struct apply *a, struct span user)
+{
+    const Store__ObjectRow *row = object_row_get(a, READ_OBJECT_USER, user);
+
+    return row ? row->version : APPLY_OBJECT_NO_ENTRY;
+}
+
 void apply_object_user_removed(struct apply *a, struct span user)
 {
     const Store__ObjectRow *row = object_row_get(a, READ_OBJECT_USER, user);

@@ -75,7 +75,7 @@ def generated_types_know_the_write_only_fields():
         (name, field)
         for name, schema in get("/openapi.json").json()["components"]["schemas"].items()
         for field, rules in schema.get("properties", {}).items()
-        if rules.get("writeOnly")
+        if rules.get("writeOnly") and "x-update-of" not in schema
     }
     listed = {(name, field) for name, fields in api_types.WRITE_ONLY.items() for field in fields}
     expect(served == listed, "correct WRITE_ONLY in deploy/cmake/api_types.py:", served ^ listed)

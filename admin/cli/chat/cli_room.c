@@ -9,6 +9,7 @@
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 
 enum { ROOM_PAGE_SIZE = 500 };
 
@@ -169,6 +170,33 @@ static void room_print(const Admin__Room *room)
     cli_output_print(table);
 }
 
+/* Replaces the room with one that also has the next page of its members and occupants. */
+static int room_read_more(struct cli_command *command, Admin__Room **room)
+{
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+    Admin__GetRoomRequest request = ADMIN__GET_ROOM_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+
+    request.room = (*room)->room;
+    request.page_token = (*room)->next_page_token;
+    CLEANUP(cli_command_release)
+    Admin__Room *page = CLI_CALL(command, RoomService_Get, &request, &exit_code);
+    if (!page)
+        return exit_code;
+    /* Unpacking two messages in a row joins their lists. */
+    Admin__Room earlier = ADMIN__ROOM__INIT;
+    earlier.members = (*room)->members;
+    earlier.n_members = (*room)->n_members;
+    earlier.inside = (*room)->inside;
+    earlier.n_inside = (*room)->n_inside;
+    rpc_message_pack(&earlier.base, &bytes);
+    rpc_message_pack(&page->base, &bytes);
+    cli_command_release((void *)room);
+    *room = (Admin__Room *)protobuf_c_message_unpack(&admin__room__descriptor, NULL, bytes.size,
+                                                     (const uint8_t *)bytes.data);
+    return *room ? CLI_EXIT_OK : CLI_EXIT_REFUSED;
+}
+
 /* Calls a method that answers with the room, and shows it. */
 static int room_call(struct cli_command *command, const struct rpc_signature *method,
                      const ProtobufCMessage *request)
@@ -177,6 +205,8 @@ static int room_call(struct cli_command *command, const struct rpc_signature *me
     CLEANUP(cli_command_release)
     Admin__Room *room = CLI_CALL_AS(Admin__Room, command, method, request, &exit_code);
 
+    while (room && room->next_page_token[0] && exit_code == CLI_EXIT_OK)
+        exit_code = room_read_more(command, &room);
     if (room && !cli_command_print(command, room))
         room_print(room);
     if (room && !room->options && command->given_count > 0) {
@@ -251,7 +281,7 @@ static int cli_room_add(struct cli_command *command)
         return exit_code;
     request.room = UNCONST(command->args[0]);
     request.owner = UNCONST(command->args[1]);
-    request.options = &input.options;
+    request.options = input.field_count > 0 ? &input.options : NULL;
     request.fields = input.fields;
     request.n_fields = input.field_count;
     request.teams = input.teams;

@@ -505,6 +505,10 @@ static void user_removed(struct rpc_call *call, const Store__Result *result)
     removal->grace_days = read_removal_grace_days(services_context_view(call), result);
     if (refusal_of(result) == REFUSAL_HOMED_AT_PEER && user_fail_if_remote(call, removal->name))
         return;
+    if (result->outcome == STORE__RESULT__OUTCOME__STALE) {
+        object_rpc_fail_stale(call, &kinds_directory_user, removal->name);
+        return;
+    }
     if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
         rpc_call_fail(
             call, RPC_STATUS_FAILED_PRECONDITION,
@@ -539,7 +543,7 @@ Store__UserRemove directory_user_rpc_removal(const struct statedb_view *view, co
     return body;
 }
 
-static void user_remove(struct rpc_call *call, const char *user, bool erases,
+static void user_remove(struct rpc_call *call, const char *user, bool erases, uint64_t version,
                         const ProtobufCMessage *reply)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
@@ -552,6 +556,11 @@ static void user_remove(struct rpc_call *call, const char *user, bool erases,
     removal->was_admin = directory_user_role(view, span_text(name)) == RPC_ROLE_ADMIN;
     (void)directory_user_by_address(view, span_text(name), &call->arena, &removal->entry);
     Store__UserRemove body = directory_user_rpc_removal(view, name, erases);
+    if (read_node_has_level(view, LEVEL_VERSIONED_REMOVAL))
+        body.expected_version = version;
+    else if (removal->entry &&
+             !object_rpc_check_version(call, &kinds_directory_user, removal->entry, version))
+        return;
     removal->is_erased = !body.keeps_history;
     READ_EACH (read_sessions_of, it, view, span_text(name), NULL)
         removal->sessions++;
@@ -565,13 +574,13 @@ static void directory_user_rpc_remove(struct rpc_call *call,
 {
     const char *address = directory_account_to_remove(call, request->user, request->erase);
     if (address)
-        user_remove(call, address, request->erase, NULL);
+        user_remove(call, address, request->erase, request->version, NULL);
 }
 
 void directory_user_rpc_remove_account(struct rpc_call *call, const char *user,
                                        const ProtobufCMessage *reply)
 {
-    user_remove(call, user, false, reply);
+    user_remove(call, user, false, object_rpc_version(call), reply);
 }
 
 /* ---- The module -------------------------------------------------------------------------- */

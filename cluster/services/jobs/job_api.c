@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/object/object_rpc.h"
 #include "replication/replica.h"
 
 enum { JOB_PAGE_DEFAULT = 100, JOB_PAGE_MAX = 300 };
@@ -27,6 +28,8 @@ Admin__Job *job_api_read(struct rpc_call *call, const char *id)
     if (!job)
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl job list",
                       "there is no job %.64s", id);
+    else if (!object_rpc_check_version(call, &kinds_ldap_job, job, object_rpc_version(call)))
+        return NULL;
     return job;
 }
 

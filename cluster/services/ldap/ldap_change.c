@@ -11,6 +11,7 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/ldap/ldap_sync.h"
 #include "cluster/services/ldap/ldap_sync_module.h"
+#include "proto/rpc/rpc_json_input.h"
 
 struct ldap_trial {
     struct pool_job job;
@@ -33,7 +34,8 @@ static void trial_merge(Admin__LdapDirectory *d, const Admin__LdapDirectoryReque
         return;
     for (size_t i = 0; i < change->n_fields; i++)
         for (size_t k = 0; k < COUNT_OF(tried); k++)
-            if (strcmp(change->fields[i], tried[k]) == 0)
+            if (rpc_json_input_field(d->base.descriptor, span_text(change->fields[i])) ==
+                object_value_field(d, tried[k]))
                 *(char **)object_value_at(d, tried[k]) =
                     *(char **)object_value_at(change->object, tried[k]);
 }

@@ -195,6 +195,14 @@ bool object_batch_explain(const struct object_kind *kind, const char *name,
     }
 }
 
+bool object_batch_explain_stale(const struct object_kind *kind, const char *name,
+                                struct object_error *ret_error)
+{
+    return object_value_fail(ret_error, RPC_STATUS_ABORTED, "read it again and repeat",
+                             "%s %.200s was changed by someone else: the version is stale",
+                             kind->title, name);
+}
+
 bool object_batch_outcome(const struct object_batch *batch, const Store__Result *result,
                           size_t n, struct object_error *ret_error)
 {
@@ -216,9 +224,7 @@ bool object_batch_outcome(const struct object_batch *batch, const Store__Result 
         return object_value_fail(ret_error, RPC_STATUS_NOT_FOUND, NULL, "there is no %s %.200s",
                                  kind->title, name);
     case STORE__RESULT__OUTCOME__STALE:
-        return object_value_fail(ret_error, RPC_STATUS_ABORTED, "read it again and repeat",
-                                 "%s %.200s was changed by someone else: the version is stale",
-                                 kind->title, name);
+        return object_batch_explain_stale(kind, name, ret_error);
     case STORE__RESULT__OUTCOME__REFUSED:
         return object_value_fail(ret_error, RPC_STATUS_ABORTED, NULL,
                                  "skipped, because an earlier change was refused");

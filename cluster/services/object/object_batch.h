@@ -60,3 +60,7 @@ bool object_batch_outcome(const struct object_batch *batch, const Store__Result 
 /* Describes why the change of an object was refused. Returns false. */
 bool object_batch_explain(const struct object_kind *kind, const char *name,
                           const Store__ObjectRefusal *refusal, struct object_error *error);
+
+/* Sets the error for a stale version, and returns false. */
+bool object_batch_explain_stale(const struct object_kind *kind, const char *name,
+                                struct object_error *ret_error);

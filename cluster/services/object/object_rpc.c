@@ -48,6 +48,31 @@ static void object_call_note(struct rpc_call *call, const struct object_kind *ki
         rpc_call_note_user(call, object_value_text(object, field, 0, NULL));
 }
 
+uint64_t object_rpc_version(const struct rpc_call *call)
+{
+    return call->request && call->request->descriptor == &admin__object_request__descriptor
+               ? RPC_CALL_REQUEST(call, Admin__ObjectRequest)->version
+               : 0;
+}
+
+void object_rpc_fail_stale(struct rpc_call *call, const struct object_kind *kind,
+                           const char *name)
+{
+    struct object_error error;
+
+    (void)object_batch_explain_stale(kind, name, &error);
+    object_rpc_fail(call, &error);
+}
+
+bool object_rpc_check_version(struct rpc_call *call, const struct object_kind *kind,
+                              const void *object, uint64_t version)
+{
+    if (version == 0 || version >= *object_value_version(object))
+        return true;
+    object_rpc_fail_stale(call, kind, *object_value_name(object));
+    return false;
+}
+
 void *object_rpc_read(struct rpc_call *call, const struct object_kind *kind, const char *name)
 {
     const struct object_hooks *hooks = object_edit_hooks(kind);
@@ -61,7 +86,8 @@ void *object_rpc_read(struct rpc_call *call, const struct object_kind *kind, con
     const int rc = object_edit_read(view, kind, span_text(name), &call->arena, &object);
     if (rc == 1) {
         object_call_note(call, kind, object);
-        return object;
+        return object_rpc_check_version(call, kind, object, object_rpc_version(call)) ? object
+                                                                                      : NULL;
     }
     if (rc == 0 && hooks->explain) {
         hooks->explain(view, span_text(name), &call->arena, &error);
@@ -123,6 +149,11 @@ static void object_call_get(struct rpc_call *call, const ProtobufCMessage *reque
     const void *object = object_rpc_read(call, kind, *object_value_name(request));
     if (object)
         rpc_call_finish(call, object_rpc_public(call, kind, object));
+}
+
+size_t object_rpc_page_size(uint32_t requested, size_t max)
+{
+    return requested > 0 && requested < max ? requested : max;
 }
 
 struct object_page {
@@ -313,6 +344,26 @@ static bool object_call_check_secrets(struct rpc_call *call, struct object_edit 
     return object_secret_check(call, edit, r.fields, r.field_count);
 }
 
+/* Without `fields`, proto3 cannot tell false from absent, so a default of true is not applied.
+ */
+static void object_call_note_switches(struct rpc_call *call, struct object_edit *edit)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+
+    if (object_value_count(call->request, "fields") > 0)
+        return;
+    for (size_t i = 0; i < edit->kind->field_count; i++) {
+        const struct object_field *field = &edit->kind->fields[i];
+        if (field->fallback && strcmp(field->fallback, "true") == 0 &&
+            object_value_is_empty(edit->object, field->name))
+            strbuf_printf(&text, "%s%s", text.size ? ", " : "", field->name);
+    }
+    if (text.size == 0)
+        return;
+    strbuf_add_text(&text, ": false instead of the default true, because `fields` is empty");
+    call->warning = arena_text(&call->arena, strbuf_span(&text));
+}
+
 static void object_call_attempt(struct rpc_call *call)
 {
     struct object_call *c = call->user;
@@ -322,6 +373,10 @@ static void object_call_attempt(struct rpc_call *call)
         return;
     const bool is_staged =
         object_edit_stage(&c->edit) && object_call_check_secrets(call, &c->edit);
+    if (is_staged && !c->edit.object && c->edit.op && object_rpc_version(call))
+        c->edit.op->expected_version = object_rpc_version(call);
+    if (is_staged && !c->edit.former)
+        object_call_note_switches(call, &c->edit);
     if (is_staged && hooks->approve)
         hooks->approve(call, &c->edit);
     else
@@ -376,7 +431,8 @@ static bool object_prepare_update(struct rpc_call *call, struct object_edit *edi
         return false;
     }
     const void *former = object_rpc_read(call, edit->kind, r.name);
-    if (!former)
+    if (!former ||
+        !object_rpc_check_version(call, edit->kind, former, *object_value_version(r.object)))
         return false;
     edit->former = former;
     edit->object = object_value_clone(former, &call->arena);

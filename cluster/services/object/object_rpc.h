@@ -22,7 +22,20 @@ void object_rpc_proceed(struct rpc_call *call, bool is_approved);
 /* Ends a call with the error. */
 void object_rpc_fail(struct rpc_call *call, const struct object_error *error);
 
-/* Reads an object for a handler into the call's arena, or fails the call and returns NULL. */
+/* The version in the call's ObjectRequest; 0 if it has none, or another type of request. */
+uint64_t object_rpc_version(const struct rpc_call *call);
+
+/* Ends a call with ABORTED. */
+void object_rpc_fail_stale(struct rpc_call *call, const struct object_kind *kind,
+                           const char *name);
+
+/* Fails the call and returns false if the object has changed since the version (0: any). A
+ * later version passes, because this node may lag: the store makes the exact comparison. */
+bool object_rpc_check_version(struct rpc_call *call, const struct object_kind *kind,
+                              const void *object, uint64_t version);
+
+/* Reads an object for a handler into the call's arena, and checks the version of an
+ * ObjectRequest. On error, fails the call and returns NULL. */
 void *object_rpc_read(struct rpc_call *call, const struct object_kind *kind, const char *name);
 #define OBJECT_RPC_READ(call, kind, name) ((kind##_type *)object_rpc_read(call, &(kind), name))
 
@@ -34,3 +47,6 @@ const void *object_rpc_try(struct rpc_call *call, const struct object_kind *kind
 /* A copy as the API returns it, without secrets, in the call's arena. */
 void *object_rpc_public(struct rpc_call *call, const struct object_kind *kind,
                         const void *object);
+
+/* The size of a page of a list whose default is its maximum. */
+size_t object_rpc_page_size(uint32_t requested, size_t max);

@@ -6,6 +6,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_home.h"
+#include "cluster/services/object/object_rpc.h"
 #include "cluster/services/peering/peer_home.h"
 #include "cluster/services/peering/peer_info.h"
 #include "cluster/services/peering/peer_mesh.h"
@@ -120,10 +121,12 @@ static void peer_handle_duplicates(struct rpc_call *call,
                                    const Admin__ListDuplicatesRequest *request)
 {
     if (services_context_has_directory(call))
-        rpc_call_finish(call, &peer_status_duplicates(services_context_view(call),
-                                                      span_text(request->page_token),
-                                                      PEER_DUPLICATES_PAGE, &call->arena)
-                                   ->base);
+        rpc_call_finish(call,
+                        &peer_status_duplicates(
+                             services_context_view(call), span_text(request->page_token),
+                             object_rpc_page_size(request->page_size, PEER_DUPLICATES_PAGE),
+                             &call->arena)
+                             ->base);
 }
 
 /* ---- Moving a user ---------------------------------------------------------------------- */
@@ -171,10 +174,11 @@ static void peer_handle_list_moves(struct rpc_call *call,
                                    const Admin__ListMovesRequest *request)
 {
     if (services_context_has_directory(call))
-        rpc_call_finish(call, &peer_move_list(services_context_view(call),
-                                              span_text(request->page_token), PEER_MOVES_PAGE,
-                                              &call->arena)
-                                   ->base);
+        rpc_call_finish(
+            call, &peer_move_list(services_context_view(call), span_text(request->page_token),
+                                  object_rpc_page_size(request->page_size, PEER_MOVES_PAGE),
+                                  &call->arena)
+                       ->base);
 }
 
 static void peer_move_cancelled(struct rpc_call *call, const Store__Result *result)

@@ -213,8 +213,11 @@ static void telephony_export_keys(struct rpc_call *call,
 
 static void telephony_described(struct rpc_call *call, const Store__Result *result)
 {
-    (void)result;
-    rpc_call_finish(call, call->request);
+    if (result->outcome == STORE__RESULT__OUTCOME__STALE)
+        object_rpc_fail_stale(call, &kinds_telephony_group_description,
+                              *object_value_name(call->request));
+    else
+        rpc_call_finish(call, call->request);
 }
 
 static void telephony_describe_group(struct rpc_call *call,
@@ -249,6 +252,7 @@ static void telephony_describe_group(struct rpc_call *call,
         note.description = request->description;
         (void)object_batch_put(&batch, kind, &note, OBJECT_BATCH_PUT);
     }
+    batch.ops[0]->expected_version = request->version;
     services_propose(call, object_batch_command(&batch), telephony_described);
 }
 

@@ -2,6 +2,7 @@
 #include "replication/apply/removal/apply_removal.h"
 
 #include "replication/apply/apply_grace.h"
+#include "replication/apply/apply_object.h"
 #include "replication/apply/chat/apply_history.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/peer/apply_shared_object.h"
@@ -151,6 +152,11 @@ void apply_removal_remove_user(struct apply *a, const Store__UserRemove *c)
     const struct span user = span_text(c->user);
     struct read_address_periods removed = {0};
 
+    if (c->expected_version && apply_is_bare(user) &&
+        c->expected_version != apply_object_user_version(a, user)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__STALE);
+        return;
+    }
     if (!c->keeps_history && !c->is_purge_step && apply_is_bare(user) &&
         !apply_has_user(a, user))
         removed = apply_address_removed(a, user);
