@@ -35,6 +35,27 @@ ADDRESSES_HELP = ("IP addresses or host names of this node. Listeners use the fi
 SEEDS_HELP = ("HOST[:PORT] of the cluster's nodes, at most 32; the default port is that of this "
               "node's link listener.")
 
+# The services of the admin API by task, without the suffix "Service".
+API_TASKS = {
+    "Users and contacts": "EndUser User Person Team Roster ContactGroup Domain "
+                          "FeatureGroupTemplate Bulk Job Migration",
+    "Presence and events": "Event Session Pws Calendar CalendarServer",
+    "Rooms and messages": "Room Message Announcement PushSettings PushApp PushDevice",
+    "LDAP directories": "LdapSystem LdapDirectory LdapFilter LdapAuthentication Ldap",
+    "Logins and credentials": "Auth ApiToken AdminCertificate AppUser Login Oauth OauthClient "
+                              "SingleSignOn IdentityProvider Sso",
+    "Archives and compliance": "Archive Retention Compliance Feed AuditRecord AuditSyslog",
+    "Backup and restore": "BackupSchedule ScheduledBackup Backup Restore PartialRestore Deletion",
+    "Nodes and settings": "Cluster Node Group GroupDescription Setting Authority Time "
+                          "OutboundProxy",
+    "Monitoring": "Health Check Diag Log",
+    "Client configuration": "UcService ServiceProfile CentralProfile JabberConfig RemoteAccess",
+    "Telephony": "TelephonyCluster PhonePresence Line SipTrunk PresenceGateway Sip IncomingAcl "
+                 "TlsContext TlsPeerSubject",
+    "Other clusters and servers": "Peer Federation IlsConfig IlsCluster RemoteCluster",
+}
+API_TEST_SERVICE = "ProbeService"
+
 
 class NodeKey(NamedTuple):
     name: str
@@ -280,35 +301,62 @@ def api_operation(verb: str, path: str, operation: Json) -> tuple[str, ...]:
         facts.append(f"Body: {api_type(body, place)}.")
     if query:
         names = ", ".join(code(p["name"]) for p in query)
-        facts.append(f"Query: {names} ({api_type(operation['x-request'], place)}).")
+        facts.append(f"Query: {names}.")
     if required:
         facts.append(f"**Required:** {', '.join(map(code, required))}.")
     replies = operation["responses"]["200"]["content"]
     form = "Reply:" if "application/json" in replies else "Reply: a stream of"
     facts.append(f"{form} {api_type(next(iter(replies.values()))['schema'], place)}.")
     more, _, role = operation["description"].rpartition("Role: ")
-    return (f"`{verb.upper()} {path}`<br>{operation['operationId'].partition('_')[2]}",
+    method = operation["operationId"].partition("_")[2]
+    return (f"`{verb.upper()} {path}`<br>{method}({api_type(operation['x-request'], place)})",
             role.rstrip("."),
             prose(f"{operation['summary']} {more.strip()}".strip()) + "<br>" + " ".join(facts))
 
 
-def api_page(api: Json) -> str:
-    rows: dict[str, list[tuple[str, ...]]] = {tag["name"]: [] for tag in api["tags"]}
+def documented_api(text: str) -> Json:
+    """The OpenAPI document without the test methods, and with one schema for each object."""
+    for name, schema in json.loads(text)["components"]["schemas"].items():
+        if "x-update-of" in schema:
+            text = text.replace(f'/schemas/{name}"', f'/schemas/{schema["x-update-of"]}"')
+    api: Json = json.loads(text)
+    api["paths"] = {path: verbs for path, verbs in api["paths"].items()
+                    if all(API_TEST_SERVICE not in one["tags"] for one in verbs.values())}
+    return api
+
+
+def api_sections(api: Json) -> Iterator[str]:
+    rows: dict[str, list[tuple[str, ...]]] = {}
+    grpc_names = {}
     for path, verbs in api["paths"].items():
         for verb, operation in verbs.items():
-            rows[operation["tags"][0]].append(api_operation(verb, path, operation))
+            name = operation["tags"][0].removesuffix("Service")
+            rows.setdefault(name, []).append(api_operation(verb, path, operation))
+            grpc_names[name] = operation["x-grpc-method"].split("/")[1]
+    if wrong := rows.keys() ^ " ".join(API_TASKS.values()).split():
+        raise RuntimeError(f"API_TASKS and the API differ in {sorted(wrong)}")
+    tags = {tag["name"].removesuffix("Service"): tag for tag in api["tags"]}
+    yield table(("Task", "Services"), [
+        (task, ", ".join(f"[{name}](#{tags[name]['name'].lower()})" for name in names.split()))
+        for task, names in API_TASKS.items()])
+    for task, names in API_TASKS.items():
+        yield f"## {task}"
+        for name in names.split():
+            yield (f"### {tags[name]['name']}\ngRPC: `{grpc_names[name]}`. "
+                   + prose(tags[name]["description"])).strip()
+            yield table(("Route and gRPC method", "Role", "Description"), rows[name])
+
+
+def api_page(api: Json) -> str:
     return page(
         "Admin API operations",
         "[The admin API](../integrate/http-api.md) explains logins, JSON, lists and errors. Each\n"
         "operation has its HTTP route, its gRPC method, and the lowest\n"
         "[role](../operate/administration.md#roles) that may call it. A request is refused\n"
         "without a required field. Other fields may be needed with certain values, as\n"
-        "[their descriptions](api-messages.md) and the error say.",
-        textwrap.fill(", ".join(f"[{name.removesuffix('Service')}](#{name.lower()})"
-                                for name in rows), 120),
-        *(part for tag in api["tags"] for part in (
-            f"## {tag['name']}\n{prose(tag['description'])}".strip(),
-            table(("Route and method", "Role", "Description"), rows[tag["name"]]))))
+        "[their descriptions](api-messages.md) and the error say.\n"
+        "[Provisioning with a generated client](../integrate/provisioning.md) is an example.",
+        *api_sections(api))
 
 
 def api_field(name: str, field: Json) -> tuple[str, ...]:
@@ -344,14 +392,16 @@ def api_messages_page(api: Json) -> str:
         "Admin API messages",
         "The requests and replies of the [operations](api.md), which name the required fields.\n"
         "In JSON, `int64` and `uint64` are strings. A name that ends in `Us` is a time in\n"
-        "microseconds since 1970.", *parts)
+        "microseconds since 1970. In gRPC, `firstName` is spelled `first_name`. Defaults apply\n"
+        "only to a creation, so OpenAPI has a schema without them for each object's update,\n"
+        "such as `EndUserUpdate`.", *parts)
 
 
 def generate(build: Path) -> dict[Path, str]:
     """The content of every generated file."""
     folder, ctl, keys = ROOT / "docs/reference", build / "presencectl", node_keys()
     with temporary_cluster(build, keys) as socket:
-        api = json.loads(fetch(socket, "/openapi.json"))
+        api = documented_api(fetch(socket, "/openapi.json"))
         return {
             folder / "api.md": api_page(api),
             folder / "api-messages.md": api_messages_page(api),

@@ -11,6 +11,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import requests
+from api_clients import used_schemas
 from cases import case, expect
 from server import ADMIN_PORT, DOMAIN, ROOT, Server, free_address, make_certificate
 
@@ -146,6 +147,20 @@ def every_operation_has_a_sentence_and_its_role():
     whole = operations()["User_Create"]
     for fault in ({"summary": ""}, {"summary": "helpdesk"}, {"x-role": None}):
         expect(not is_explained({**whole, **fault}), "not found:", fault)
+
+
+@case
+def every_field_of_a_request_is_described():
+    url = f"https://{node().address}:{ADMIN_PORT}/openapi.json"
+    types = [one["x-request"] for one in operations().values() if one["tags"] != ["ProbeService"]]
+    schemas = used_schemas(session().get(url, timeout=60).json(), types)
+    lacking = [
+        f"{name}.{key}"
+        for name, schema in schemas.items()
+        for key, field in schema.get("properties", {}).items()
+        if not field.get("description")
+    ]
+    expect(len(schemas) > 150 and not lacking, "give them a comment:", *lacking)
 
 
 @case

@@ -1,0 +1,39 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""The manual's provisioning with a generated client, in the example company."""
+
+import pathlib
+import re
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import api_clients
+import cases
+from cases import case, expect
+from company import Company
+from manual import adapted, commands, section
+from provisioning import ctl_json
+
+PAGE = "integrate/provisioning.md#"
+
+
+@case
+def a_generated_client_provisions_a_user():
+    api_clients.install()
+    with Company() as company:
+        you, im1 = company["you"], company["im1"]
+        you.environment["PATH"] = f"{api_clients.VENV}/bin:{you.environment['PATH']}"
+        token = max(company.follow(commands(PAGE + "Create a token")).split(), key=len)
+        company.follow(commands(PAGE + "Generate the client"), "you")
+        program = re.search(r"(?s)```python\n(.*?)```", section(PAGE + "Write the program"))[1]
+        (you.folder / "provision.py").write_text(program)
+        output = company.follow(adapted(commands(PAGE + "Run it"), {"TOKEN": token}), "you")
+        expect(f"It prints `{output.strip()}`" in section(PAGE + "Run it"), output)
+        im1.ctl("user", "enable", "zoe")
+        zoe = next(user for user in ctl_json(im1, "user", "list")["users"]
+                   if user["mail"] == "zoe@example.com")
+        expect(zoe["state"] == "active", zoe)
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main())
