@@ -51,6 +51,7 @@
 #include "admin/users/admin_sessions.h"
 #include "admin/users/admin_trace.h"
 #include "admin/users/admin_user_count.h"
+#include "admin/users/admin_webhook.h"
 #include "admin/users/admin_xep0227.h"
 #include "admin/users/partial_restore.h"
 #include "admin/users/retraction_steps.h"
@@ -147,6 +148,7 @@ static const struct services_module *const modules[] = {
     &admin_logins_module,
     &admin_person_module,
     &admin_message_module,
+    &admin_webhook_module,
     &admin_migration_module,
     &diag_module,
     &scrub_module,

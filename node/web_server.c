@@ -20,6 +20,7 @@
 #include "node/web/sso/sso_service.h"
 #include "node/web/uds/profile_file.h"
 #include "node/web/uds/uds_routes.h"
+#include "node/web/webhook/webhook_routes.h"
 #include "node/web_listener.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -34,8 +35,9 @@ enum {
 
 /* Both end with NULL. */
 static const struct web_service *const web_main_services[] = {
-    &oauth_routes_service, &epas_routes_service, &axl_routes_service,  &uds_routes_service,
-    &sso_service_routes,   &edge_service_routes, &edge_service_health, NULL,
+    &oauth_routes_service, &epas_routes_service,    &axl_routes_service,
+    &uds_routes_service,   &sso_service_routes,     &edge_service_routes,
+    &edge_service_health,  &webhook_routes_service, NULL,
 };
 static const struct web_service *const web_profile_services[] = {
     &profile_file_service,

@@ -5,7 +5,9 @@
 #include "admin/users/room_options.h"
 #include "base/event/loop.h"
 #include "base/sys/entropy.h"
+#include "base/sys/monoclock.h"
 #include "base/sys/token_bucket.h"
+#include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
@@ -16,8 +18,11 @@
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/message.rpc.h"
 #include "proto/rpc/object/object_rules.h"
+#include "replication/apply/chat/apply_server_message.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
+#include "replication/read/read.h"
+#include "replication/read/read_address.h"
 #include "replication/read/read_team.h"
 #include "replication/replica.h"
 
@@ -137,6 +142,23 @@ static bool message_add_recipient(struct message_send *s, struct span user)
     return s->count <= MESSAGE_RECIPIENTS_MAX;
 }
 
+/* A former address forwards the message as it does a client's. NULL: the call has failed. */
+static const char *message_find_user(struct rpc_call *call, const char *name)
+{
+    const char *address = directory_account_jid(call, name);
+    READ_OWNED Store__UserRow *row = NULL;
+    struct span renamed;
+
+    if (!address)
+        return NULL;
+    const struct statedb_view *view = services_context_view(call);
+    if (read_user(view, span_text(address), &row) == 0 &&
+        read_address_forward(view, span_text(address), monoclock_wall_us(), &call->arena,
+                             &renamed) == 1)
+        name = arena_text(&call->arena, renamed);
+    return directory_account_existing(call, name);
+}
+
 /* These two fail the call when they return false. */
 static bool message_find_team(struct message_send *s, const char *team)
 {
@@ -176,7 +198,7 @@ static bool message_find_recipients(struct message_send *s,
     if (s->is_team)
         return message_find_team(s, request->team);
     const char *address = request->room[0] ? admin_room_existing(s->call, request->room)
-                                           : directory_account_existing(s->call, request->user);
+                                           : message_find_user(s->call, request->user);
     if (!address)
         return false;
     (void)message_add_recipient(s, span_text(address));
@@ -215,28 +237,70 @@ static char *message_stanza_id(struct arena *arena)
     return arena_text(arena, hex_write(span_of(bytes, sizeof(bytes)), digits));
 }
 
-/* Takes a call from the allowance of a `sender` token, or fails the call. The module's state
- * maps each holder to a bucket. */
-static bool message_is_within_rate(struct rpc_call *call, uint32_t per_minute)
+uint64_t admin_message_charge(struct hashmap *buckets, const char *sender, uint32_t per_minute,
+                              uint64_t now_ms)
 {
-    struct services_context *services = services_context_of(call);
-    struct hashmap *buckets = services_module_state(services, &admin_message_module);
-    const uint64_t now_ms = loop_now_ms(services->loop);
+    struct token_bucket *bucket = hashmap_find(buckets, span_text(sender));
 
-    if (call->caller.role != RPC_ROLE_SENDER || per_minute == 0)
-        return true;
-    struct token_bucket *bucket = hashmap_find(buckets, span_text(call->caller.name));
     if (!bucket) {
         bucket = mem_zeroed(1, sizeof(*bucket));
         *bucket = (struct token_bucket){.left = UINT32_MAX, .at_ms = now_ms};
-        (void)hashmap_set(buckets, span_text(call->caller.name), bucket);
+        (void)hashmap_set(buckets, span_text(sender), bucket);
     }
     const uint64_t wait_ms =
         token_bucket_charge(bucket, per_minute * (MESSAGE_CALL_COST / 60),
                             per_minute * MESSAGE_CALL_COST, MESSAGE_CALL_COST, now_ms);
-    if (wait_ms == 0)
+    if (wait_ms > 0)
+        bucket->left += MESSAGE_CALL_COST; /* a refused call costs nothing */
+    return wait_ms;
+}
+
+void admin_message_buckets_done(struct hashmap *buckets)
+{
+    void *bucket = NULL;
+
+    for (size_t at = 0; hashmap_next(buckets, &at, NULL, &bucket);)
+        free(bucket);
+    hashmap_done(buckets);
+}
+
+/* The name of the calling webhook, or NULL. */
+static const char *message_webhook(const struct rpc_call *call)
+{
+    return call->caller.role == RPC_ROLE_SENDER &&
+                   span_has_prefix(span_text(call->caller.name), SPAN(ADMIN_MESSAGE_WEBHOOK))
+               ? call->caller.name + strlen(ADMIN_MESSAGE_WEBHOOK)
+               : NULL;
+}
+
+/* A webhook's name is its nick in a room. In a chat it begins the text, because clients show
+ * only the sender's address. */
+static void message_set_content(struct message_send *s, const char *text)
+{
+    CLEANUP(strbuf_done) struct strbuf named = {0};
+    const char *webhook = message_webhook(s->call);
+
+    if (webhook) {
+        strbuf_printf(&named, "%s" APPLY_SERVER_MESSAGE_MARK, webhook);
+        if (s->put.room[0]) {
+            s->put.from = arena_text(&s->call->arena, strbuf_span(&named));
+        } else {
+            strbuf_printf(&named, ": %s", text);
+            text = named.data;
+        }
+    }
+    s->put.body = room_options_element("body", text, &s->call->arena);
+}
+
+/* Takes a call from the allowance of a `sender` token, or fails the call. */
+static bool message_is_within_rate(struct rpc_call *call, uint32_t per_minute)
+{
+    struct services_context *services = services_context_of(call);
+
+    if (call->caller.role != RPC_ROLE_SENDER || per_minute == 0 || message_webhook(call) ||
+        admin_message_charge(services_module_state(services, &admin_message_module),
+                             call->caller.name, per_minute, loop_now_ms(services->loop)) == 0)
         return true;
-    bucket->left += MESSAGE_CALL_COST; /* a refused call costs nothing */
     rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED,
                   "send fewer messages, or raise messages.sender_per_minute",
                   "this token may send %u messages a minute", (unsigned)per_minute);
@@ -267,13 +331,14 @@ static void message_send(struct rpc_call *call, const Admin__SendMessageRequest 
     s->put.is_from_server = true;
     s->put.class_ = STORE__MESSAGE_CLASS__KEEP;
     s->put.kind = request->room[0] ? ROOM_OPTIONS_KIND_GROUPCHAT : ROOM_OPTIONS_KIND_CHAT;
-    s->put.body = room_options_element("body", request->text, &call->arena);
+    message_set_content(s, request->text);
     s->put.id = message_stanza_id(&call->arena);
     s->put.origin_id = request->id;
     /* A looping alert leaves half of an inbox for the messages of colleagues. */
-    s->put.inbox_max = call->caller.role == RPC_ROLE_SENDER && settings.sender_rate
-                           ? (settings.inbox_max + 1) / 2
-                           : settings.inbox_max;
+    s->put.inbox_max =
+        call->caller.role == RPC_ROLE_SENDER && (settings.sender_rate || message_webhook(call))
+            ? (settings.inbox_max + 1) / 2
+            : settings.inbox_max;
     s->put.is_unarchived = !settings.has_archive;
     s->put.is_online_only = !settings.has_offline;
     message_continue(s);
@@ -291,11 +356,7 @@ static void *message_module_open(struct services_context *services)
 
 static void message_module_free(void *state)
 {
-    void *bucket = NULL;
-
-    for (size_t at = 0; hashmap_next(state, &at, NULL, &bucket);)
-        free(bucket);
-    hashmap_done(state);
+    admin_message_buckets_done(state);
     free(state);
 }
 

@@ -43,6 +43,7 @@ WRITE_ONLY = {
     "PresenceGateway": ("password",),
     "PushApp": ("key",),
     "TelephonyCluster": ("axlPassword", "phonePresence"),
+    "Webhook": ("replaceUrl", "verifier"),
 }
 # Replies also omit what is derived from a password, and a login's token, which becomes a cookie.
 INTERNAL = {"AppUser": ("verifier",), "EndUser": ("sipDigests",), "IlsConfig": ("passwordKey",),

@@ -71,9 +71,11 @@ enum {
     LEVEL_VERSIONED_REMOVAL = 4,
     LEVEL_PARTIAL_RESTORE = 4,
     LEVEL_RETRACTION_STEPS = 4,
-    LEVEL_KEPT_ROOMS = 4,    /* a temporary room outlasts a failed resumption */
-    LEVEL_PEER_FEATURES = 4, /* relayed stanzas, erasures, and messages recorded when sent */
-    LEVEL_RUNNING_TIME = 4,  /* and the jumps of the time against it */
-    LEVEL_PAIR = 4,          /* the handover of a vote, and the takeover */
-    LEVEL_GRACE = 4,         /* deletion in two steps */
+    LEVEL_KEPT_ROOMS = 4,      /* a temporary room outlasts a failed resumption */
+    LEVEL_PEER_FEATURES = 4,   /* relayed stanzas, erasures, and messages recorded when sent */
+    LEVEL_RUNNING_TIME = 4,    /* and the jumps of the time against it */
+    LEVEL_PAIR = 4,            /* the handover of a vote, and the takeover */
+    LEVEL_GRACE = 4,           /* deletion in two steps */
+    LEVEL_COMPONENT_ROOMS = 4, /* components use the commands of federation, and upload */
+    LEVEL_WEBHOOKS = 4,
 };

@@ -84,6 +84,7 @@ CHOSEN = {
     "Message_Send": ["user"],
     "Retention_Preview": ["policy"],
     "Room_Update": ["options"],
+    "Webhook_Create": ["user"],
 }
 # The refusal of a complete request, where this test lacks the state or the value that it needs.
 UNREACHED = {

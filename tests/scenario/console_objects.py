@@ -127,6 +127,7 @@ def samples(node):
         "tlspeer": ({}, *described),
         "trunk": ({"Destinations": free_address()}, *described),
         "ucservice": ({"Host": "a.test"}, *described),
+        "webhook": ({"User": "paged"}, "perMinute", "Per minute", "77"),
     }
 
 
@@ -157,6 +158,7 @@ def add_edit_remove(page, node, kind, sample):
 def every_kind_is_added_edited_and_removed():
     schemas = admin_call(site().central, "/openapi.json").json()["components"]["schemas"]
     kinds = {one["x-kind"]["noun"]: one["x-kind"] for one in schemas.values() if "x-kind" in one}
+    site().central.add_users("paged")  # for the webhook
     del kinds["enduser"]  # console_people has the user's page
     for cluster, node in (("central", site().central), ("telephony", site().telephony)):
         forms = samples(node)

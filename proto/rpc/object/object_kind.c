@@ -14,6 +14,7 @@
 #include "proto/rpc/object/kinds_push.h"
 #include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/kinds_telephony.h"
+#include "proto/rpc/object/kinds_webhook.h"
 
 static const struct object_kind_table *const kind_tables[] = {
     &kinds_directory_table, /* ids 1 to 19 */
@@ -29,6 +30,7 @@ static const struct object_kind_table *const kind_tables[] = {
     &kinds_backup_table,    /* 210 to 219 */
     &kinds_proxy_table,     /* 230 to 239 */
     &kinds_feed_table,      /* 240 to 249 */
+    &kinds_webhook_table,   /* 250 */
 };
 
 const struct object_kind *object_kind_at(size_t n)

@@ -6,6 +6,7 @@
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_room_end.h"
+#include "replication/apply/chat/apply_server_message.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/peer/apply_homes.h"
@@ -338,6 +339,8 @@ bool apply_room_row_is_reserved(struct apply *a, struct span room, const char *n
                                 struct span address)
 {
     if (span_is(apply_default_domain(a), nick) && apply_has_level(a, LEVEL_SERVER_MESSAGES))
+        return true;
+    if (strstr(nick, APPLY_SERVER_MESSAGE_MARK) && apply_has_level(a, LEVEL_WEBHOOKS))
         return true;
     keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_RESERVED, room, span_text(nick));
     return apply_has(a, KEYSPACE_ROOMS) && !span_equal(strbuf_span(&a->value), address);

@@ -5,6 +5,7 @@
 #include "replication/apply/chat/apply_dedupe.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_room_row.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_room.h"
 
 static enum refusal server_message_to_room(struct apply *a, Store__MessagePut *put)
@@ -14,9 +15,11 @@ static enum refusal server_message_to_room(struct apply *a, Store__MessagePut *p
 
     if (!apply_room_row_find(a, span_text(put->to), &room))
         return REFUSAL_NO_SUCH_ROOM;
+    /* Some clients drop a message without a nick. */
+    about.nick = put->from[0] && apply_has_level(a, LEVEL_WEBHOOKS)
+                     ? put->from
+                     : apply_text(a, apply_default_domain(a));
     put->from = put->to;
-    about.nick =
-        apply_text(a, apply_default_domain(a)); /* some clients drop a message without */
     apply_message_put_in_room(a, put, room.name, &about,
                               read_room_archives(room.row, put->is_unarchived));
     return REFUSAL_NONE;

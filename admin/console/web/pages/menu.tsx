@@ -119,6 +119,7 @@ function fullMenu(cluster: string): Group[] {
         entry(
           t("Announcements"),
           on("central", page("announcements", t("Announcements"), Announcements)),
+          objects("webhook"),
         ),
       ],
     ],

@@ -52,6 +52,7 @@ function purposeOf(noun: string): string {
     tlspeer: t("Add the name in the certificate of a PBX that connects with TLS."),
     trunk: t("Add a trunk to publish phone presence to the central cluster."),
     ucservice: t("Add a UC service for each server that a service profile names."),
+    webhook: t("Add a webhook, and a monitoring system can post to a room, user or team."),
   };
   return texts[noun] ?? t("Choose Add to create the first one.");
 }
@@ -73,6 +74,7 @@ function removalOf(noun: string): string {
       "Its tokens are refused from now on. Its incoming ACL, its TLS peer subject and the clusters learned from it are removed too.",
     ),
     trunk: t("Phone presence is no longer published through it."),
+    webhook: t("Its URL stops working."),
   };
   return `${texts[noun] ?? t("Its settings are lost.")} ${t("The removal is refused while something else refers to it.")}`;
 }

@@ -6,7 +6,7 @@ static Store__Result server_send(struct store *s, const char *to, const char *id
 {
     Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
     put.is_from_server = true;
-    put.from = store_text(s, STORE_ALICE); /* ignored */
+    put.from = store_text(s, STORE_ALICE); /* never the sender */
     put.to = store_text(s, to);
     put.room = store_text(s, strstr(to, "@conference.") ? to : "");
     put.class_ = STORE__MESSAGE_CLASS__KEEP;

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/users/admin_webhook.h"
+
+#include <openssl/sha.h>
+
+#include "base/sys/entropy.h"
+#include "base/util/cleanup.h"
+#include "base/util/hex.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/config/public_url.h"
+#include "cluster/services/directory/directory_account.h"
+#include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/object/object_rpc.h"
+#include "proto/auth/address.h"
+#include "replication/apply/chat/apply_server_message.h"
+#include "replication/raft/level.h"
+#include "replication/read/read_node.h"
+#include "replication/read/read_room.h"
+#include "replication/read/read_team.h"
+
+enum { WEBHOOK_SECRET_SIZE = 24 }; /* random bytes */
+
+#define WEBHOOK_NOTICE "copy the URL now; it is not shown again: "
+
+static char *webhook_verifier(struct span secret, struct arena *arena)
+{
+    unsigned char hash[SHA256_DIGEST_LENGTH];
+    char digits[2 * sizeof(hash)];
+
+    (void)SHA256((const unsigned char *)secret.ptr, secret.size, hash);
+    return arena_text(arena, hex_write(span_of(hash, sizeof(hash)), digits));
+}
+
+int admin_webhook_find(const struct statedb_view *view, struct span secret, struct arena *arena,
+                       Admin__Webhook **ret_webhook)
+{
+    return OBJECT_FIND(view, kinds_webhook, "verifier",
+                       span_text(webhook_verifier(secret, arena)), arena, ret_webhook);
+}
+
+static void webhook_make_url(struct object_edit *edit, Admin__Webhook *hook)
+{
+    CLEANUP(strbuf_done) struct strbuf notice = {0};
+    const char *public_url = public_url_read(edit->view, edit->arena);
+    uint8_t bytes[WEBHOOK_SECRET_SIZE];
+    char digits[2 * sizeof(bytes)];
+
+    entropy_fill(bytes, sizeof(bytes));
+    const struct span secret = hex_write(span_of(bytes, sizeof(bytes)), digits);
+    hook->verifier = webhook_verifier(secret, edit->arena);
+    strbuf_printf(&notice, WEBHOOK_NOTICE "%s", public_url);
+    if (!public_url[0] && edit->node) {
+        const struct node_config_listener *listener = &edit->node->listeners.services;
+        const char *host = node_config_url_host(edit->node, listener, NULL);
+        strbuf_printf(&notice, strchr(host, ':') ? "https://[%s]:%u" : "https://%s:%u", host,
+                      (unsigned)listener->port);
+    }
+    strbuf_printf(&notice, KINDS_WEBHOOK_PATH "%.*s", SPAN_ARG(secret));
+    edit->notice = arena_text(edit->arena, strbuf_span(&notice));
+}
+
+static bool webhook_check_room(struct object_edit *edit, const char *name)
+{
+    CLEANUP(strbuf_done) struct strbuf service = {0};
+    READ_OWNED Store__RoomRow *row = NULL;
+    const char *domain = directory_domain_default(edit->view, edit->arena), *wrong = NULL;
+
+    strbuf_printf(&service, READ_ROOM_SERVICE "%s", domain ? domain : "");
+    const char *room = directory_account_in_domain(edit->arena, service.data, name, &wrong);
+    return (room && read_room(edit->view, span_text(room), &row) == 1 && !row->host_peer) ||
+           object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
+                             "presencectl room list", "this cluster has no room %.200s", name);
+}
+
+/* A destination that has gone since does not stop other changes. */
+static bool webhook_check_destination(struct object_edit *edit, Admin__Webhook *hook)
+{
+    READ_OWNED Store__TeamRow *team = NULL;
+    Admin__EndUser *user = NULL;
+
+    if (edit->former && object_value_equal(edit->former, hook, "room") &&
+        object_value_equal(edit->former, hook, "user") &&
+        object_value_equal(edit->former, hook, "team"))
+        return true;
+    if ((hook->room[0] != '\0') + (hook->user[0] != '\0') + (hook->team[0] != '\0') != 1)
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "give one of room, user and team, and leave the others empty");
+    if (hook->room[0])
+        return webhook_check_room(edit, hook->room);
+    if (hook->team[0])
+        return read_team(edit->view, hook->team, &team) == 1 ||
+               object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
+                                 "presencectl team list", "there is no team %.200s",
+                                 hook->team);
+    if (directory_user_resolve(edit->view, span_text(hook->user), edit->arena, &user,
+                               &edit->error) != 1)
+        return false;
+    hook->user = user->address;
+    return true;
+}
+
+static bool webhook_stage(struct object_edit *edit)
+{
+    CLEANUP(strbuf_done) struct strbuf occupant = {0};
+    Admin__Webhook *hook = edit->object;
+    struct address address;
+
+    if (!hook)
+        return object_edit_put(edit);
+    if (!read_node_has_level(edit->view, LEVEL_WEBHOOKS))
+        return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                                 "webhooks are not available until all nodes are upgraded");
+    strbuf_printf(&occupant, "room/%s" APPLY_SERVER_MESSAGE_MARK, hook->name);
+    if (address_parse_in(strbuf_span(&occupant), edit->arena, &address) < 0)
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "the name has a character that a nickname cannot have");
+    if (!webhook_check_destination(edit, hook))
+        return false;
+    if (!edit->former || hook->replace_url)
+        webhook_make_url(edit, hook);
+    hook->replace_url = false;
+    return object_edit_put(edit);
+}
+
+static void webhook_committed(struct rpc_call *call, const struct object_edit *edit)
+{
+    if (!edit->notice) {
+        object_rpc_reply(call, edit);
+        return;
+    }
+    const Admin__Webhook *stored =
+        OBJECT_RPC_READ(call, kinds_webhook, *object_value_name(edit->object));
+    if (!stored)
+        return;
+    Admin__Webhook *reply = object_rpc_public(call, &kinds_webhook, stored);
+    reply->notice = UNCONST(edit->notice);
+    reply->url = reply->notice + strlen(WEBHOOK_NOTICE);
+    rpc_call_finish(call, &reply->base);
+}
+
+/* A removed user's webhook is disabled, so the address's next holder gets nothing. */
+static void webhook_follow_user(const struct statedb_view *view, struct object_batch *batch,
+                                const char *from, const char *to)
+{
+    OBJECT_EACH_WITH (kinds_webhook, stored, view, "user", span_text(from), NULL) {
+        Admin__Webhook hook = *stored;
+        hook.user = UNCONST(to ? to : "");
+        hook.enabled = hook.enabled && to;
+        (void)object_batch_put(batch, &kinds_webhook, &hook, OBJECT_BATCH_REPLACE);
+        if (object_batch_is_full(batch))
+            break;
+    }
+}
+
+static const struct object_hooks webhook_hooks[] = {
+    {.kind = &kinds_webhook,
+     .stage = webhook_stage,
+     .committed = webhook_committed,
+     .follow_user = webhook_follow_user},
+};
+
+const struct services_module admin_webhook_module = {SERVICES_HOOKS(webhook_hooks)};

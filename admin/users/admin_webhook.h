@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The rules of incoming webhooks (webhook.proto). Only the hash of a URL's secret is stored.
+ * node/web/webhook serves the URLs. */
+#pragma once
+
+#include "cluster/services/core/services_module.h"
+#include "proto/rpc/object/kinds_webhook.h"
+
+struct arena;
+struct statedb_view;
+
+extern const struct services_module admin_webhook_module;
+
+/* The webhook with this secret. Returns as object_store_find() does. Threads: any. */
+int admin_webhook_find(const struct statedb_view *view, struct span secret, struct arena *arena,
+                       Admin__Webhook **ret_webhook);

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/rpc/object/kinds_webhook.h"
+
+static const struct object_field webhook_fields[] = {
+    {"name", "The sender that readers see, followed by (webhook).", .max = 40},
+    {"room", "The room that gets its messages. Give one of room, user and team.",
+     .flags = OBJECT_COLUMN},
+    {"user", "The user who gets its messages.", .flags = OBJECT_COLUMN | OBJECT_INDEXED},
+    {"team", "The team whose members get its messages.", .flags = OBJECT_COLUMN},
+    {"enabled", "Whether it accepts messages.", .flags = OBJECT_COLUMN, .fallback = "true"},
+    {"per_minute", "The requests that each node accepts in a minute.", .min = 1, .max = 6000,
+     .fallback = "60"},
+    {"replace_url", "Makes a new secret URL. The old one stops working.",
+     .flags = OBJECT_INPUT_ONLY},
+    {"url", "The secret URL. It is shown only when it is made.", .flags = OBJECT_READ_ONLY,
+     .max = 1024},
+    {"verifier", "The hash of the URL's secret.",
+     .flags = OBJECT_SECRET | OBJECT_READ_ONLY | OBJECT_UNIQUE},
+};
+
+const struct object_kind kinds_webhook = {
+    .id = 250,
+    .noun = "webhook",
+    .title = "webhook",
+    OBJECT_MESSAGES(kinds_webhook, Webhook, webhook),
+    .read_role = RPC_ROLE_VIEWER,
+    .write_role = RPC_ROLE_ADMIN,
+    OBJECT_FIELDS(webhook_fields),
+    .clusters = OBJECT_ON_CENTRAL,
+};
+
+static const struct object_kind *const webhook_kinds[] = {&kinds_webhook};
+
+const struct object_kind_table kinds_webhook_table = OBJECT_KINDS(webhook_kinds);
